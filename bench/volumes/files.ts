@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { backupLabels } from "../../src/api/syntax/volume-labels.ts";
 import { runCommand } from "../../src/base/command.ts";
 import { errorMessage } from "../../src/base/errors.ts";
-import { backupLabels } from "../../src/model/backups/backup-labels.ts";
 import { nodeIdOf } from "../../test/support/cluster/test-cluster.ts";
 import { type BenchHosts, createVolume, secondsOf, withHosts } from "./hosts.ts";
 

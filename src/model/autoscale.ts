@@ -1,6 +1,6 @@
 import {
   type AutoscalePolicy,
-  autoscaleLabel,
+  autoscaleIn,
   parsePolicy,
   prometheusLabel,
   withinBounds,
@@ -21,7 +21,7 @@ export interface Basis {
 
 /** The autoscaling policy as the user wrote it. */
 export function policyTextOf(spec: ServiceSpec | null): string | undefined {
-  return spec?.annotations?.labels[autoscaleLabel];
+  return autoscaleIn(spec?.annotations?.labels);
 }
 
 /** The policy of a stored spec. An invalid label, which an earlier version may have accepted, counts as none. */

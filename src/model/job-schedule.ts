@@ -1,4 +1,5 @@
 import { Cron } from "croner";
+import { scheduleIn, serviceLabels } from "../api/syntax/service-labels.ts";
 import { errorMessage } from "../base/errors.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
@@ -24,22 +25,13 @@ export interface JobSchedule {
   readonly overlap: OverlapPolicy;
 }
 
-/** The labels that set the schedule of a job. They are labels so that any Docker client can set them. */
-export const scheduleLabels = {
-  cron: "skep.schedule",
-  timezone: "skep.schedule.timezone",
-  overlap: "skep.schedule.overlap",
-} as const;
-
 const overlaps: readonly OverlapPolicy[] = ["skip", "queue", "replace"];
 
 /** Reads the schedule from a service's labels. Undefined when it has none. */
 export function scheduleOf({ spec }: HasServiceSpec): JobSchedule | undefined {
-  const labels = spec?.annotations?.labels ?? {};
-  const cron = labels[scheduleLabels.cron];
+  const { cron, timezone, overlap } = scheduleIn(spec?.annotations?.labels);
   if (cron === undefined || !isJob({ spec })) return undefined;
-  const overlap = overlaps.find((word) => word === labels[scheduleLabels.overlap]) ?? "skip";
-  return { cron, timezone: labels[scheduleLabels.timezone] ?? "UTC", overlap };
+  return { cron, timezone, overlap: overlaps.find((word) => word === overlap) ?? "skip" };
 }
 
 /** Whether the first run of a scheduled job is still to come. */
@@ -60,43 +52,37 @@ export function scheduledUntilMs(service: Service): number {
   );
 }
 
-/**
- * Validates a service's schedule. Throws INVALID_ARGUMENT for a wrong schedule, and for a service that is not a job.
- */
+/** Throws INVALID_ARGUMENT for a wrong schedule, and for a service that is not a job. */
 export function checkSchedule(spec: ServiceSpec): void {
   const labels = spec.annotations?.labels ?? {};
-  const cron = labels[scheduleLabels.cron];
-  const usedLabel = Object.values(scheduleLabels).find((label) => labels[label] !== undefined);
+  const { cron, timezone, overlap } = scheduleIn(labels);
+  const { schedule, scheduleTimezone, scheduleOverlap } = serviceLabels;
+  const usedLabel = [scheduleTimezone, scheduleOverlap].find((label) => label in labels);
   if (usedLabel !== undefined && cron === undefined) {
-    throw invalid(nameOf(usedLabel), `it means nothing without a ${nameOf(scheduleLabels.cron)}`);
+    throw invalid(nameOf(usedLabel), `it means nothing without a ${nameOf(schedule)}`);
   }
   if (cron === undefined) return;
   if (!isJob({ spec })) {
-    throw invalid(
-      nameOf(scheduleLabels.cron),
-      "only a replicated-job or global-job can have a schedule",
-    );
+    throw invalid(nameOf(schedule), "only a replicated-job or global-job can have a schedule");
   }
-  const overlap = labels[scheduleLabels.overlap] ?? "skip";
   if (!overlaps.some((word) => word === overlap)) {
-    throw invalid(nameOf(scheduleLabels.overlap, overlap), `use one of ${overlaps.join(", ")}`);
+    throw invalid(nameOf(scheduleOverlap, overlap), `use one of ${overlaps.join(", ")}`);
   }
-  const timezone = labels[scheduleLabels.timezone] ?? "UTC";
   try {
     new Intl.DateTimeFormat("en", { timeZone: timezone });
   } catch {
-    throw invalid(nameOf(scheduleLabels.timezone, timezone), "give an IANA name, as Europe/Berlin");
+    throw invalid(nameOf(scheduleTimezone, timezone), "give an IANA name, as Europe/Berlin");
   }
   let next: Date | null;
   try {
     next = new Cron(cron, { timezone }).nextRun();
   } catch (error) {
     throw invalid(
-      nameOf(scheduleLabels.cron, cron),
+      nameOf(schedule, cron),
       `write it as cron does, "30 3 * * *" for 3:30 each night (${errorMessage(error)})`,
     );
   }
-  if (next === null) throw invalid(nameOf(scheduleLabels.cron, cron), "it never comes to pass");
+  if (next === null) throw invalid(nameOf(schedule, cron), "it never comes to pass");
 }
 
 // Names the flag of Skep's CLI, and the label that other clients set: 'schedule-timezone "x" (label

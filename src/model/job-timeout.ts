@@ -1,9 +1,10 @@
+import { serviceLabels } from "../api/syntax/service-labels.ts";
 import { readDurationNanos } from "../base/duration.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import { isJob } from "./service-mode.ts";
 import { invalid } from "./validate/common-checks.ts";
 
-const label = "skep.job-timeout";
+const label = serviceLabels.jobTimeout;
 const limitMs = { min: 1_000, max: 8_760 * 3_600_000 };
 
 /** How long a run of the job may take, with all its attempts; undefined for no limit. */

@@ -1,4 +1,4 @@
-import { archiveLabel, filesTargetOf, folderLabel } from "../api/syntax/project-files/marks.ts";
+import { archiveLabel, filesTargetOf, marksIn } from "../api/syntax/project-files/marks.ts";
 import type { Secret } from "../gen/skep/Secret.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 
@@ -33,6 +33,6 @@ export function usesProjectFiles(spec: TaskSpec | null): boolean {
   const mounts = spec?.container?.mounts ?? [];
   return (
     projectPathsOf(spec).length > 0 ||
-    mounts.some(({ volume }) => volume?.labels[folderLabel] !== undefined)
+    mounts.some(({ volume }) => marksIn(volume?.labels).folder !== undefined)
   );
 }

@@ -2,9 +2,10 @@ import {
   type Hook,
   hasNoNetwork,
   type OptionKey,
+  optionIn,
   optionLabels,
 } from "../api/syntax/compose-labels.ts";
-import { routesLabel } from "../api/syntax/routes/route-text.ts";
+import { routesIn } from "../api/syntax/service-labels.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import { parseDeviceRule, type Throttle, throttleKinds } from "./containers/host-options.ts";
@@ -58,12 +59,12 @@ export const confinedOptionLabels: readonly string[] = optionKeys
 
 /** The value of one of `optionLabels`. It is undefined if it is malformed, which `checkOptions` refuses. */
 export function optionOf(spec: Spec, key: OptionKey): string | undefined {
-  const text = spec?.container?.labels[optionLabels[key]];
+  const text = optionIn(key, spec?.container?.labels);
   return text !== undefined && syntax[key][0](text) ? text : undefined;
 }
 
 export function hasOptions(spec: Spec): boolean {
-  return optionKeys.some((key) => spec?.container?.labels[optionLabels[key]] !== undefined);
+  return optionKeys.some((key) => optionIn(key, spec?.container?.labels) !== undefined);
 }
 
 /** A task of `service run` has no hooks, because they are about the service's own program. */
@@ -80,7 +81,7 @@ export function throttlesOf(spec: Spec): readonly Throttle[] | undefined {
 export function checkOptions({ task, endpoint, annotations }: ServiceSpec): void {
   const labels = task?.container?.labels;
   for (const key of optionKeys) {
-    const text = labels?.[optionLabels[key]];
+    const text = optionIn(key, labels);
     if (text === undefined || optionOf(task, key) !== undefined) continue;
     const shown = JSON.stringify(text.slice(0, 200));
     throw invalid(
@@ -97,7 +98,7 @@ export function checkOptions({ task, endpoint, annotations }: ServiceSpec): void
     );
   }
   const isReached =
-    task?.networks.length || endpoint?.ports.length || annotations?.labels[routesLabel];
+    task?.networks.length || endpoint?.ports.length || routesIn(annotations?.labels);
   if (hasNoNetwork(labels) && isReached) {
     throw invalid("network_mode none", "such a service can have no networks, ports or routes");
   }

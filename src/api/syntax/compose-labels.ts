@@ -1,3 +1,5 @@
+import type { Labels } from "./service-labels.ts";
+
 /**
  * Compose's container label for the key of a service. `skep deploy` sets it on the services to which it gives Compose's
  * meaning. In their tasks, the service's own name leads to tasks and not to the virtual IP.
@@ -24,6 +26,7 @@ export const optionLabels = {
 } as const;
 
 export type OptionKey = keyof typeof optionLabels;
+export const optionIn = (key: OptionKey, labels?: Labels) => labels?.[optionLabels[key]];
 
 /** A command that runs in a container after its start or before its stop. Their labels have a list of these as JSON. */
 export interface Hook {
@@ -34,6 +37,6 @@ export interface Hook {
 }
 
 /** Whether a container with these labels has only a loopback interface. */
-export function hasNoNetwork(labels: Readonly<Record<string, string>> | undefined): boolean {
-  return labels?.[optionLabels.network_mode] === "none";
+export function hasNoNetwork(labels: Labels | undefined): boolean {
+  return optionIn("network_mode", labels) === "none";
 }

@@ -1,7 +1,9 @@
 import { readSubnet, refusal } from "./routes/route-text.ts";
+import type { Labels } from "./service-labels.ts";
 
 /** Labels of the swarm. */
 export const encryptedLabel = "skep.encrypted";
+export const encryptedIn = (labels?: Labels) => labels?.[encryptedLabel] ?? "false";
 export const sendersLabel = "skep.data-path-from";
 /**
  * What holds without `sendersLabel`. Only `swarm init` sets it. The API hides it, because tools such as Ansible expect

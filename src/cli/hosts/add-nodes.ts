@@ -1,4 +1,4 @@
-import { encryptedLabel } from "../../api/syntax/network-settings.ts";
+import { encryptedIn } from "../../api/syntax/network-settings.ts";
 import { must } from "../../base/assert.ts";
 import { formatHostPort } from "../../base/ip.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
@@ -116,7 +116,7 @@ async function warnOfEncryption(
   isWanted: boolean,
 ): Promise<void> {
   const { Spec } = await ask(swarm.swarm.inspect);
-  if ((Spec.Labels[encryptedLabel] === "true") === isWanted) return;
+  if ((encryptedIn(Spec.Labels) === "true") === isWanted) return;
   const change = `skep swarm update --encrypted=${isWanted}`;
   session.warn(
     `the swarm exists already, and keeps its encryption as it is; "${change}" changes that`,

@@ -7,7 +7,7 @@ import { checkPorts } from "./closed-ports.ts";
 import { persistently } from "./each-host.ts";
 import { ask, type ExaminedHost, readDaemon } from "./examine-hosts.ts";
 import { hostText } from "./host-flags.ts";
-import { isWorking, sshLabel } from "./upgrade-order.ts";
+import { isWorking, sshIn, sshLabel } from "./upgrade-order.ts";
 
 const readyMsMax = 120_000;
 
@@ -50,7 +50,7 @@ export async function awaitNode(
     const node = (await ask(swarm.nodes.list)).find(({ ID }) => ID === nodeId);
     if (node === undefined || !isWorking(node))
       throw new Error(`its node has not become ready.\n${doctorHint}`);
-    if (node.Spec.Labels[sshLabel] === address) return node;
+    if (sshIn(node.Spec.Labels) === address) return node;
     await swarm.nodes.update(
       node.ID,
       { ...node.Spec, Labels: { ...node.Spec.Labels, [sshLabel]: address } },

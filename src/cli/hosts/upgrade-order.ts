@@ -1,3 +1,5 @@
+import type { Labels } from "../../api/syntax/service-labels.ts";
+
 // The decisions of `node upgrade`. All functions are pure.
 import type { NodeJson } from "../../api/wire/node.ts";
 import { hostText } from "./host-flags.ts";
@@ -5,6 +7,7 @@ import { isOlder, nodeVersion } from "./versions.ts";
 
 /** The label of a node that has its ssh:// address. */
 export const sshLabel = "skep.ssh";
+export const sshIn = (labels: Labels) => labels[sshLabel];
 
 export function nameOf({ Description, ID }: NodeJson): string {
   return Description.Hostname ?? ID;
@@ -23,7 +26,7 @@ export function sshAddressOf(
 ): string {
   const { user, port } = login;
   const guess = hostText({ kind: "ssh", host: Status.Addr ?? "", user, port, path: undefined });
-  return Spec.Labels[sshLabel] ?? guess;
+  return sshIn(Spec.Labels) ?? guess;
 }
 
 /** Which of the `waiting` nodes comes next: the managers with the leader last, and then the workers. */

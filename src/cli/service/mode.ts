@@ -1,4 +1,4 @@
-import { autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
+import { autoscaleIn } from "../../api/syntax/autoscale/policy.ts";
 import type { ServiceModeJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { invalid, parseChoice, parseCount } from "../../project/values/values.ts";
@@ -44,7 +44,7 @@ export function modeOf(flags: ServiceFlags): ServiceModeJson {
 
 /** Sets the number of replicas. Throws for a global or autoscaled service. */
 export function setReplicas(spec: ServiceSpecJson, replicas: number): void {
-  if (spec.Labels?.[autoscaleLabel] !== undefined) {
+  if (autoscaleIn(spec.Labels) !== undefined) {
     throw new ClusterError(
       "FAILED_PRECONDITION",
       `service ${spec.Name} is autoscaled; change min and max with service update --autoscale, or use --autoscale off --replicas ${replicas}`,

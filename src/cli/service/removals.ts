@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
-import { routeNameIn, routesLabel, routeTexts } from "../../api/syntax/routes/route-text.ts";
+import { routeNameIn, routeTexts } from "../../api/syntax/routes/route-text.ts";
+import { routesIn } from "../../api/syntax/service-labels.ts";
 import type { PortJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { parsePublish } from "../../project/values/ports.ts";
 import { privilegeSettingsOf } from "../../project/values/privilege-settings.ts";
@@ -114,7 +115,7 @@ const removals: Readonly<Record<Exclude<RemovalFlag, "publishRm">, Removal>> = {
     flag: "--route-rm",
     pattern: /^[\w.*-]+([/:]\S*)?$/,
     wanted: "HOST or HOST/PATH",
-    present: ({ Labels }) => routeTexts(Labels[routesLabel]).map(routeNameIn),
+    present: ({ Labels }) => routeTexts(routesIn(Labels)).map(routeNameIn),
     keyOf: routeNameIn,
   },
   secretRm: {

@@ -1,13 +1,11 @@
 import {
-  headerSizeLabel,
   parseBalancers,
   parseHeaderSize,
   parseNodeSelector,
   parseTrustedProxies,
-  proxyNodesLabel,
-  proxyProtocolLabel,
-  trustedProxiesLabel,
+  proxyLabels,
 } from "../../api/syntax/routes/proxy-settings.ts";
+import type { Labels } from "../../api/syntax/service-labels.ts";
 
 export interface ProxyFlags {
   readonly routeNodes?: string;
@@ -17,32 +15,20 @@ export interface ProxyFlags {
 }
 
 /** Pure: the labels of the swarm with the flags for the proxy. */
-export function withProxySettings(
-  labels: Readonly<Record<string, string>>,
-  flags: ProxyFlags,
-): Record<string, string> {
+export function withProxySettings(labels: Labels, flags: ProxyFlags): Labels {
   const changed = { ...labels };
-  const { routeNodes: nodes, routeProxyProtocol: balancers } = flags;
-  if (nodes === "all") delete changed[proxyNodesLabel];
-  else if (nodes !== undefined) {
-    parseNodeSelector(nodes, "--route-nodes");
-    changed[proxyNodesLabel] = nodes;
-  }
-  if (balancers === "off") delete changed[proxyProtocolLabel];
-  else if (balancers !== undefined) {
-    changed[proxyProtocolLabel] = parseBalancers(balancers, "--route-proxy-protocol").join(",");
-  }
-  const { routeTrustedProxies: trusted, routeMaxHeaderSize: size } = flags;
-  if (trusted === "off") delete changed[trustedProxiesLabel];
-  else if (trusted !== undefined) {
-    changed[trustedProxiesLabel] = parseTrustedProxies(trusted, "--route-trusted-proxies").join(
-      ",",
-    );
-  }
-  if (size === "default") delete changed[headerSizeLabel];
-  else if (size !== undefined) {
-    parseHeaderSize(size, "--route-max-header-size");
-    changed[headerSizeLabel] = size;
+  const { nodes, protocol, trusted, headerSize } = proxyLabels;
+  for (const [label, flag, text, unset, parse] of [
+    [nodes, "--route-nodes", flags.routeNodes, "all", parseNodeSelector],
+    [protocol, "--route-proxy-protocol", flags.routeProxyProtocol, "off", parseBalancers],
+    [trusted, "--route-trusted-proxies", flags.routeTrustedProxies, "off", parseTrustedProxies],
+    [headerSize, "--route-max-header-size", flags.routeMaxHeaderSize, "default", parseHeaderSize],
+  ] as const) {
+    if (text === unset) delete changed[label];
+    else if (text !== undefined) {
+      const parsed = parse(text, flag);
+      changed[label] = Array.isArray(parsed) ? parsed.join(",") : text;
+    }
   }
   return changed;
 }

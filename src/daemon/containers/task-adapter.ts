@@ -7,7 +7,7 @@ import type { AttachOptions, ContainerData } from "../../rest/backend/containers
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { connectInput, openAttachOutput } from "../../worker/containers/attach-session.ts";
 import type { ContainerNetworks } from "../../worker/containers/container-networks.ts";
-import { standaloneLabel } from "../../worker/containers/plan-launch.ts";
+import { isStandalone } from "../../worker/containers/plan-launch.ts";
 import type { Worker } from "../../worker/worker.ts";
 import type { LocalEvents } from "../api/local-events.ts";
 import type { AttachedOutput, ContainerAdapter } from "./container-adapter.ts";
@@ -41,7 +41,7 @@ export class TaskAdapter implements ContainerAdapter {
     const { runtime, images, worker } = this.#deps;
     return runtime
       .list()
-      .filter(({ labels }) => labels[standaloneLabel] === undefined)
+      .filter(({ labels }) => !isStandalone(labels))
       .map((info) =>
         taskContainerData(info, runtime.spec(info.id), {
           images,

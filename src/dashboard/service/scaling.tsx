@@ -1,3 +1,4 @@
+import { autoscaleIn, autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
 import type { AutoscaleJson } from "../../api/wire/autoscale.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
@@ -7,12 +8,10 @@ import { changeService } from "./change-service.ts";
 import { ago } from "./task-rows.ts";
 import { PausedWarning } from "./update.tsx";
 
-const policyLabel = "skep.autoscale";
-
 /** Sets the replicas of a replicated service, or the policy by which the autoscaler sets them. */
 export function ScaleButtons({ service }: { readonly service: ServiceJson }) {
   const { ID, Spec } = service;
-  const policy = Spec.Labels[policyLabel];
+  const policy = autoscaleIn(Spec.Labels);
   const scale = (fields: FormData) =>
     changeService(ID, (spec) => ({
       ...spec,
@@ -20,10 +19,10 @@ export function ScaleButtons({ service }: { readonly service: ServiceJson }) {
     }));
   const autoscale = (fields: FormData) =>
     changeService(ID, (spec) => {
-      const { [policyLabel]: _, ...others } = spec.Labels;
+      const { [autoscaleLabel]: _, ...others } = spec.Labels;
       const text = String(fields.get("policy")).trim();
       const isOff = text === "" || text === "off";
-      return { ...spec, Labels: isOff ? others : { ...others, [policyLabel]: text } };
+      return { ...spec, Labels: isOff ? others : { ...others, [autoscaleLabel]: text } };
     });
   const warning = <PausedWarning service={service} />;
   return (

@@ -1,4 +1,5 @@
 import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
+import { routesIn, scheduleIn } from "../../api/syntax/service-labels.ts";
 import "./service.css";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { ServiceJson } from "../../api/wire/service.ts";
@@ -111,8 +112,8 @@ function Summary({ service }: Pick<Props, "service">) {
   const { RunningTasks = 0, DesiredTasks = 0, CompletedTasks = 0 } = ServiceStatus ?? {};
   const image = Spec.TaskTemplate.ContainerSpec?.Image;
   const { tasks } = useCluster();
-  const schedule = Spec.Labels["skep.schedule"];
-  const routes = Spec.Labels["skep.routes"]?.match(/[^;]+/g);
+  const schedule = scheduleIn(Spec.Labels).cron;
+  const routes = routesIn(Spec.Labels)?.match(/[^;]+/g);
   const stack = stackOf(service);
   const ports = Endpoint.Ports?.map(
     (port) =>

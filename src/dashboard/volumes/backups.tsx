@@ -1,3 +1,4 @@
+import { volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { VolumeBackupJson } from "../../api/wire/volume-backup.ts";
 import { formatBytes } from "../../base/size.ts";
@@ -22,6 +23,7 @@ interface Props {
 /** What `skep volume backups` shows, with buttons for `volume backup` and `volume restore`. */
 export function Backups(props: Props) {
   const { ID, Labels } = props.volume;
+  const { schedule = "none", timezone, keep } = volumeSettingsIn(Labels);
   const status = usePolled(api.backups.status, [props.name], 2000);
   const { Pending = [], Running, Last, Next } = status.value ?? {};
   const backUp = () => api.backups.start(props.name).then(status.reload);
@@ -35,9 +37,9 @@ export function Backups(props: Props) {
       <ReadProblem of={status} />
       <Facts
         facts={{
-          Schedule: <code>{Labels["skep.backup"] ?? "none"}</code>,
-          "Time zone": Labels["skep.backup.timezone"],
-          Keeps: Labels["skep.backup.keep"],
+          Schedule: <code>{schedule}</code>,
+          "Time zone": timezone,
+          Keeps: keep,
           "Next backup": !Running && Next && timeText(Next),
           "Last pause": Last && `${(Last.Pause / 1e9).toFixed(1)} s`,
         }}

@@ -1,3 +1,4 @@
+import { backupLabels } from "../../api/syntax/volume-labels.ts";
 import { backoffMs } from "../../base/async/backoff.ts";
 import type { BackupReport } from "../../gen/skep/BackupReport.ts";
 import type { BackupResult } from "../../gen/skep/BackupResult.ts";
@@ -5,11 +6,7 @@ import type { BackupRun } from "../../gen/skep/BackupRun.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeBackups } from "../../gen/skep/VolumeBackups.ts";
 import { clockToleranceMs } from "../../model/agreed-time.ts";
-import {
-  backupLabels,
-  hasBackupSchedule,
-  nextBackupMs,
-} from "../../model/backups/backup-labels.ts";
+import { hasBackupSchedule, nextBackupMs } from "../../model/backups/backup-labels.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../model/volumes/copies.ts";
 import { homeStateOf } from "../../model/volumes/home-state.ts";

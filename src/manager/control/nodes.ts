@@ -1,4 +1,4 @@
-import { drainLabel } from "../../api/syntax/drain-label.ts";
+import { drainIn, drainLabel } from "../../api/syntax/drain-label.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Node } from "../../gen/skep/Node.ts";
@@ -62,14 +62,15 @@ export function nodeMethods({ store, readBarrier, clock }: ControlDeps): NodeMet
 
 /** The label lasts for one drain, so that a later one stops no database by surprise. Throws a ClusterError. */
 function withDrainLabel(view: StoreView, node: Node, spec: NodeSpec): NodeSpec {
-  const { [drainLabel.key]: value, ...labels } = spec.annotations?.labels ?? {};
+  const value = drainIn(spec.annotations?.labels);
+  const { [drainLabel.key]: _, ...labels } = spec.annotations?.labels ?? {};
   if (value === undefined || spec.annotations === null) return spec;
   const subject = `node ${hostnameOf(node)}`;
   if (spec.availability === "DRAIN" && value === drainLabel.value) {
     requireFeature(view, "stopping-drains", subject);
     return spec;
   }
-  if (value === node.spec?.annotations?.labels[drainLabel.key]) {
+  if (value === drainIn(node.spec?.annotations?.labels)) {
     return { ...spec, annotations: { ...spec.annotations, labels } };
   }
   const text = `${subject}: the label ${drainLabel.key} is set by "skep node drain --stop-blocked"`;

@@ -1,4 +1,4 @@
-import { routesLabel } from "../../api/syntax/routes/route-text.ts";
+import { routesLabel } from "../../api/syntax/service-labels.ts";
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ExecCommand } from "../../gen/skep/ExecCommand.ts";

@@ -1,7 +1,7 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { rebalanceLabel } from "../../model/rebalance-label.ts";
+import { rebalancesItself } from "../../model/rebalance-label.ts";
 import { desiredReplicas, isReplicated } from "../../model/service-mode.ts";
 import { type NodeInfo, nodeInfoOf } from "../../scheduler/node-info.ts";
 import { schedule } from "../../scheduler/schedule.ts";
@@ -29,7 +29,7 @@ const nodesMax = 16;
 /** Whether the service should be rebalanced, once or always. */
 export function wantsRebalancing(service: Service): boolean {
   if (service.pendingDelete || service.stopped || !isReplicated(service)) return false;
-  return service.rebalancing || service.spec?.annotations?.labels[rebalanceLabel] === "auto";
+  return service.rebalancing || rebalancesItself(service.spec);
 }
 
 /**

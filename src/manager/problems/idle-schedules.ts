@@ -1,5 +1,6 @@
+import { backupLabels } from "../../api/syntax/volume-labels.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
-import { backupLabels, hasBackupSchedule } from "../../model/backups/backup-labels.ts";
+import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { hostnameOf, inventoryOf } from "../../model/volumes/copies.ts";
 import { nameTestsOf } from "../../model/volumes/task-volumes.ts";

@@ -1,7 +1,8 @@
+import { volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeOrder } from "../../gen/skep/VolumeOrder.ts";
 import { clockAheadMs, confirmedMs } from "../../model/agreed-time.ts";
-import { backupLabels, maxPauseMsOf } from "../../model/backups/backup-labels.ts";
+import { maxPauseMsOf } from "../../model/backups/backup-labels.ts";
 import { hasFeature } from "../../model/features/features.ts";
 import { declaredOwnerOf } from "../../model/volumes/owner.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -47,5 +48,5 @@ export function keepRuleOf(view: StoreView, { labels }: Volume): string | undefi
     ({ transfer, backups }) => transfer?.kind === "TRANSFER_RESTORE" || backups?.verification?.run,
   );
   if (isRead || view.cluster()?.repository?.status?.damage) return undefined;
-  return labels[backupLabels.keep] ?? "";
+  return volumeSettingsIn(labels).keep ?? "";
 }

@@ -1,10 +1,10 @@
+import { backupLabels, policyLabel } from "../../api/syntax/volume-labels.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import { backupLabels, hasBackupSchedule } from "../../model/backups/backup-labels.ts";
+import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { declaredOwnerOf } from "../../model/volumes/owner.ts";
 import { namedVolumesOf, taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import { ownLabelsOf, trackedVolumesOf } from "../../model/volumes/tracking.ts";
-import { policyLabel } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
 import { isGuest, ownUsersOf, withGuestSchedule } from "./guests.ts";

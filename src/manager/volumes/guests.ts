@@ -1,7 +1,8 @@
+import { backupLabels } from "../../api/syntax/volume-labels.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
-import { backupLabels, hasBackupSchedule } from "../../model/backups/backup-labels.ts";
+import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { stackOfTask } from "../../model/volumes/guest-task.ts";

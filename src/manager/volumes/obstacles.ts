@@ -1,3 +1,4 @@
+import { policyLabel } from "../../api/syntax/volume-labels.ts";
 import { formatBytes } from "../../base/size.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -13,7 +14,7 @@ import {
   unfinishedNote,
   unreachableNote,
 } from "../../model/volumes/volume-notes.ts";
-import { policyLabel, policyOf } from "../../model/volumes/volume-policy.ts";
+import { policyOf } from "../../model/volumes/volume-policy.ts";
 import { isUp, takesTasks } from "../../scheduler/filters/ready.ts";
 import { nodeInfoOf } from "../../scheduler/node-info.ts";
 import { schedule } from "../../scheduler/schedule.ts";

@@ -1,3 +1,4 @@
+import { policyLabel } from "../../api/syntax/volume-labels.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import {
   isSingle,
@@ -7,7 +8,6 @@ import {
 } from "../../model/volumes/sharing.ts";
 import { taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import { dataVolumesOf } from "../../model/volumes/tracking.ts";
-import { policyLabel } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { volumeFor } from "./users.ts";
 

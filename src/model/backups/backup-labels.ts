@@ -1,18 +1,10 @@
 import { Cron } from "croner";
+import type { Labels } from "../../api/syntax/service-labels.ts";
+import { backupLabels, policyLabel, volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
 import { readDurationNanos } from "../../base/duration.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { policyLabel } from "../volumes/volume-policy.ts";
+import { policyOf } from "../volumes/volume-policy.ts";
 import { parseRetention } from "./retention.ts";
-
-type Labels = Readonly<Record<string, string>>;
-
-/** The labels of a volume or mount that control its backups. They are labels so that any Docker client can set them. */
-export const backupLabels = {
-  schedule: "skep.backup",
-  timezone: "skep.backup.timezone",
-  keep: "skep.backup.keep",
-  maxPause: "skep.backup.max-pause",
-} as const;
 
 const pauseMs = { min: 100, usual: 30_000, max: 3_600_000 };
 const valueLengthMax = 200;
@@ -61,17 +53,17 @@ export function backupLabelProblem(labels: Labels): string {
 
 /** Whether the labels ask for regular backups. */
 export function hasBackupSchedule(labels: Labels): boolean {
-  return (labels[backupLabels.schedule] ?? off) !== off;
+  return (volumeSettingsIn(labels).schedule ?? off) !== off;
 }
 
 /** Whether the user keeps the volume out of the backups of the other volumes of its task. */
 export function refusesBackups(labels: Labels): boolean {
-  return labels[backupLabels.schedule] === off;
+  return volumeSettingsIn(labels).schedule === off;
 }
 
 /** Pure: the first scheduled time after `afterMs`; undefined without a valid schedule. */
 export function nextBackupMs(labels: Labels, afterMs: number): number | undefined {
-  const { [backupLabels.schedule]: cron = off, [backupLabels.timezone]: zone = "UTC" } = labels;
+  const { schedule: cron = off, timezone: zone = "UTC" } = volumeSettingsIn(labels);
   return cron === off ? undefined : next(cron, zone, afterMs);
 }
 
@@ -81,7 +73,7 @@ export function maxPauseMsOf(labels: Labels): number {
 }
 
 function cacheProblem(labels: Labels): string {
-  const isCache = labels[policyLabel] === "cache" && hasBackupSchedule(labels);
+  const isCache = policyOf(labels) === "cache" && hasBackupSchedule(labels);
   return isCache ? `a volume with ${policyLabel}=cache has no backups, so remove one of them` : "";
 }
 

@@ -1,4 +1,6 @@
 import { variableOf } from "../../api/syntax/secret-variable.ts";
+import type { Labels } from "../../api/syntax/service-labels.ts";
+import { backupLabels, policyLabel } from "../../api/syntax/volume-labels.ts";
 import { familyOf } from "../../base/cidr.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Config } from "../../gen/skep/Config.ts";
@@ -22,9 +24,7 @@ import { hasNewerSettings } from "../routes/proxy-nodes.ts";
 import { hasNewerOptions } from "../routes/route-options.ts";
 import { routesOf } from "../routes/service-routes.ts";
 import { hasOptions } from "../task-options.ts";
-import { policyLabel } from "../volumes/volume-policy.ts";
-
-type Labels = Readonly<Record<string, string>>;
+import { policyOf } from "../volumes/volume-policy.ts";
 
 /** A feature, and how to tell that something uses it. Managers need every feature that is in use. */
 export interface FeatureRow {
@@ -80,7 +80,7 @@ const rows = {
     title: "volumes that stay with their tasks",
     since: "0.3.0",
     service: (spec) =>
-      volumeLabelsOf(spec).some((labels) => (labels[policyLabel] ?? "cache") !== "cache"),
+      volumeLabelsOf(spec).some((labels) => policyLabel in labels && policyOf(labels) !== "cache"),
     table: "volume",
   },
   backups: {
@@ -89,7 +89,7 @@ const rows = {
     service: (spec) =>
       volumeLabelsOf(spec)
         .flatMap((labels) => Object.keys(labels))
-        .some((key) => key.startsWith("skep.backup")),
+        .some((key) => key.startsWith(backupLabels.schedule)),
     cluster: ({ repository }) => Boolean(repository),
   },
   certificates: {

@@ -1,20 +1,22 @@
+import {
+  keepSourceIn,
+  keepSourceLabel,
+  type Labels,
+  serviceLabels,
+} from "../../api/syntax/service-labels.ts";
 import { readDurationNanos } from "../../base/duration.ts";
 import { invalid } from "../validate/common-checks.ts";
 
-// These settings of a service are labels, because Docker's clients drop unknown fields when they update a service.
-const drainLabel = "skep.stop-drain-period";
-const delayLabel = "skep.stop-delay";
-const keepSourceLabel = "skep.keep-source";
+const drainLabel = serviceLabels.stopDrainPeriod;
+const delayLabel = serviceLabels.stopDelay;
 
 export const defaultDrainMs = 5_000;
 /** Traefik polls every 15 s, and may hold a change back for 2 s. On a busy manager, a poll itself takes seconds. */
 const traefikDelayMs = 25_000;
 const periodMaxMs = 3_600_000;
 
-type Labels = Readonly<Record<string, string>>;
-
 export function hasBalancerLabels(labels: Labels): boolean {
-  return labels[drainLabel] !== undefined || labels[keepSourceLabel] !== undefined;
+  return drainLabel in labels || keepSourceLabel in labels;
 }
 
 /** How long a task's busy connections may delay its stop signal. */
@@ -46,7 +48,7 @@ export function beforeStopSignalMs(labels: Labels = {}): number {
 
 /** The published ports whose tasks see the client's address, such as "443/tcp". */
 export function keepSourcePorts(labels: Labels = {}): string[] {
-  return (labels[keepSourceLabel]?.split(",") ?? []).flatMap((text) => readPort(text) ?? []);
+  return keepSourceIn(labels).flatMap((text) => readPort(text) ?? []);
 }
 
 /**
@@ -62,9 +64,7 @@ export function checkBalancerLabels(labels: Labels = {}): void {
       "use a duration from 0s to 1h, such as 30s",
     );
   }
-  const malformed = labels[keepSourceLabel]
-    ?.split(",")
-    .find((text) => readPort(text) === undefined);
+  const malformed = keepSourceIn(labels).find((text) => readPort(text) === undefined);
   if (malformed !== undefined) {
     throw invalid(
       `port "${malformed}" (label ${keepSourceLabel})`,

@@ -1,5 +1,6 @@
 import {
   defaultSendersLabel,
+  encryptedIn,
   encryptedLabel,
   parseSenders,
   sendersLabel,
@@ -11,7 +12,7 @@ type Spec = ClusterSpec | null | undefined;
 
 /** Whether all overlay networks of the swarm shall be encrypted. */
 export function encryptsAll(spec: Spec): boolean {
-  return spec?.annotations?.labels[encryptedLabel] === "true";
+  return encryptedIn(spec?.annotations?.labels) === "true";
 }
 
 /** The subnets that may send VXLAN packets besides the nodes. Only an earlier version can have stored a malformed label. */
@@ -26,7 +27,7 @@ export function sendersOf(spec: Spec): "any" | string[] {
 /** Throws INVALID_ARGUMENT. */
 export function checkNetworkSettings(spec: ClusterSpec): void {
   readSenders(spec);
-  if (["true", "false"].includes(spec.annotations?.labels[encryptedLabel] ?? "false")) return;
+  if (["true", "false"].includes(encryptedIn(spec.annotations?.labels))) return;
   throw new ClusterError("INVALID_ARGUMENT", `label ${encryptedLabel}: give true or false`);
 }
 

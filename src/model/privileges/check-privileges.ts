@@ -8,6 +8,7 @@ import {
   isLabelledOption,
   labelItems,
   type PrivilegeKey,
+  privilegeIn,
   privilegeLabels,
 } from "../../api/syntax/privileges/privilege-labels.ts";
 import { errorMessage } from "../../base/errors.ts";
@@ -44,7 +45,7 @@ export function checkPrivileges(container: PrivilegeSource): void {
 /** Pure: what is wrong with the value of a key, if anything. */
 export function privilegeFault(container: PrivilegeSource, key: PrivilegeKey): string | undefined {
   const [isValid, wanted] = syntax[key];
-  const text = container?.labels[privilegeLabels[key]];
+  const text = privilegeIn(key, container?.labels);
   if (text !== undefined && !isValid(text)) {
     const shown = JSON.stringify(text.slice(0, 200));
     return `the container label ${privilegeLabels[key]} must be ${wanted}, not ${shown}`;

@@ -1,9 +1,13 @@
-import { labelItems, privilegeLabels } from "../../api/syntax/privileges/privilege-labels.ts";
+import {
+  labelItems,
+  privilegeIn,
+  privilegeLabels,
+} from "../../api/syntax/privileges/privilege-labels.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
 import type { PrivilegeSource } from "./task-privileges.ts";
 
 const label = privilegeLabels.security_opt;
-
+const itemsOf = (one: PrivilegeSource) => labelItems(privilegeIn("security_opt", one?.labels));
 const nameOf = (item: string): string => item.split("=", 1).join("");
 
 /** Pure: the names of a container's security options, such as "apparmor", whether they are fields or in the label. */
@@ -13,7 +17,7 @@ export function securityNamesOf(container: PrivilegeSource): string[] {
     ...(noNewPrivileges ? ["no-new-privileges"] : []),
     ...(seccompMode ? ["seccomp"] : []),
     ...(apparmorMode ? ["apparmor"] : []),
-    ...labelItems(container?.labels[label]).map(nameOf),
+    ...itemsOf(container).map(nameOf),
   ];
   // The label is not validated yet, and may be long.
   return ["no-new-privileges", "seccomp", "apparmor", "systempaths"].filter((name) =>
@@ -23,8 +27,8 @@ export function securityNamesOf(container: PrivilegeSource): string[] {
 
 /** Pure: the container without its other security options. */
 export function withOnlySecurityOption(container: ContainerSpec, name: string): ContainerSpec {
-  const { [label]: text, ...others } = container.labels;
-  const items = labelItems(text).filter((item) => nameOf(item) === name);
+  const { [label]: _, ...others } = container.labels;
+  const items = itemsOf(container).filter((item) => nameOf(item) === name);
   const labels = items.length === 0 ? others : { ...others, [label]: items.join(",") };
   if (!container.privileges) return { ...container, labels };
   const { noNewPrivileges, seccompMode, seccompProfile, apparmorMode } = container.privileges;

@@ -8,8 +8,8 @@ import {
 import {
   labelItems,
   type PrivilegeKey,
+  privilegeIn,
   privilegeKeys,
-  privilegeLabels,
 } from "../../api/syntax/privileges/privilege-labels.ts";
 import { readPositiveBytes } from "../../base/size.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
@@ -37,7 +37,7 @@ export interface TaskPrivileges {
 
 /** Pure: reads the labels. It skips malformed values, which `checkPrivileges` refuses. */
 export function privilegesOf(container: PrivilegeSource): TaskPrivileges {
-  const label = (key: PrivilegeKey) => container?.labels[privilegeLabels[key]] ?? "";
+  const label = (key: PrivilegeKey) => privilegeIn(key, container?.labels) ?? "";
   const devices = labelItems(label("devices"));
   const options = labelItems(label("security_opt"));
   return {
@@ -58,7 +58,7 @@ export function privilegesOf(container: PrivilegeSource): TaskPrivileges {
 export function usedPrivilegeKeys(container: PrivilegeSource): PrivilegeKey[] {
   return privilegeKeys.filter(
     (key) =>
-      container?.labels[privilegeLabels[key]] !== undefined ||
+      privilegeIn(key, container?.labels) !== undefined ||
       (key === "security_opt" && Boolean(container?.privileges)),
   );
 }
@@ -67,7 +67,7 @@ export function usedPrivilegeKeys(container: PrivilegeSource): PrivilegeKey[] {
 export function adminPrivilegeKeys(container: PrivilegeSource): PrivilegeKey[] {
   const { seccompMode = "", apparmorMode = "" } = container?.privileges ?? {};
   const loosens =
-    container?.labels[privilegeLabels.security_opt] !== undefined ||
+    privilegeIn("security_opt", container?.labels) !== undefined ||
     [seccompMode, apparmorMode].some((mode) => mode !== "" && mode !== "default");
   return usedPrivilegeKeys(container).filter((key) =>
     key === "security_opt" ? loosens : key !== "shm_size",

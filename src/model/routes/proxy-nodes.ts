@@ -1,13 +1,10 @@
 import {
-  headerSizeLabel,
   type NodeSelector,
   parseBalancers,
   parseHeaderSize,
   parseNodeSelector,
   parseTrustedProxies,
-  proxyNodesLabel,
-  proxyProtocolLabel,
-  trustedProxiesLabel,
+  proxyLabels,
 } from "../../api/syntax/routes/proxy-settings.ts";
 import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 import type { Node } from "../../gen/skep/Node.ts";
@@ -26,23 +23,15 @@ const parsed = new WeakMap<ClusterSpec, ProxySettings>();
 
 /** Reads the labels of the swarm. Throws INVALID_ARGUMENT. */
 export function parseProxySettings(spec: ClusterSpec | null | undefined): ProxySettings {
-  const {
-    [proxyNodesLabel]: nodes,
-    [proxyProtocolLabel]: from,
-    [trustedProxiesLabel]: trusted,
-    [headerSizeLabel]: size,
-  } = spec?.annotations?.labels ?? {};
+  const read = <T>(key: keyof typeof proxyLabels, parse: (text: string, subject: string) => T) => {
+    const [label, text] = [proxyLabels[key], spec?.annotations?.labels[proxyLabels[key]]];
+    return text ? parse(text, `route-${label.split(".").at(-1)} (label ${label})`) : undefined;
+  };
   return {
-    nodes: nodes ? parseNodeSelector(nodes, `route-nodes (label ${proxyNodesLabel})`) : undefined,
-    proxyProtocolFrom: from
-      ? parseBalancers(from, `route-proxy-protocol (label ${proxyProtocolLabel})`)
-      : [],
-    trustedProxies: trusted
-      ? parseTrustedProxies(trusted, `route-trusted-proxies (label ${trustedProxiesLabel})`)
-      : [],
-    headerBytesMax: size
-      ? parseHeaderSize(size, `route-max-header-size (label ${headerSizeLabel})`)
-      : 0,
+    nodes: read("nodes", parseNodeSelector),
+    proxyProtocolFrom: read("protocol", parseBalancers) ?? [],
+    trustedProxies: read("trusted", parseTrustedProxies) ?? [],
+    headerBytesMax: read("headerSize", parseHeaderSize) ?? 0,
   };
 }
 

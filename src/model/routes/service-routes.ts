@@ -1,13 +1,13 @@
-import { accessLogLabel, hasAccessLog } from "../../api/syntax/routes/access-log.ts";
-import { parseRoutes, routeName, routesLabel } from "../../api/syntax/routes/route-text.ts";
+import { accessLogIn, accessLogLabel, hasAccessLog } from "../../api/syntax/routes/access-log.ts";
+import { parseRoutes, routeName } from "../../api/syntax/routes/route-text.ts";
+import type { Labels } from "../../api/syntax/service-labels.ts";
+import { routesIn, routesLabel } from "../../api/syntax/service-labels.ts";
 import type { Route } from "../../gen/skep/Route.ts";
 import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { isJob } from "../service-mode.ts";
 import { invalid } from "../validate/common-checks.ts";
-
-type Labels = Readonly<Record<string, string>>;
 
 /** The weight of a task that `RouteAssignment.weights` does not list. The leader and the proxies must agree on it. */
 export const defaultWeight = 100;
@@ -17,7 +17,7 @@ const parsed = new WeakMap<Labels, readonly Route[]>();
 
 /** The routes in the labels of a service. A malformed label, which only an earlier version can have stored, has none. */
 export function routesOf(labels: Labels | undefined): readonly Route[] {
-  const label = labels?.[routesLabel];
+  const label = routesIn(labels);
   if (labels === undefined || label === undefined) return [];
   try {
     const routes = parsed.get(labels) ?? parseRoutes(label);
@@ -39,11 +39,11 @@ export function routedPorts(labels: Labels | undefined): number[] {
 
 /** Throws INVALID_ARGUMENT for a malformed route, and for a service that cannot have one. */
 export function checkRoutes(spec: ServiceSpec): void {
-  const logged = spec.annotations?.labels[accessLogLabel] ?? "false";
+  const logged = accessLogIn(spec.annotations?.labels);
   if (logged !== "true" && logged !== "false") {
     throw invalid(`access-log "${logged}" (label ${accessLogLabel})`, "give true or false");
   }
-  if (parseRoutes(spec.annotations?.labels[routesLabel] ?? "").length === 0) return;
+  if (parseRoutes(routesIn(spec.annotations?.labels) ?? "").length === 0) return;
   const subject = `route (label ${routesLabel})`;
   if (isJob({ spec })) throw invalid(subject, "a job serves no requests: remove its routes");
   if (usesHostNetwork(spec.task)) {

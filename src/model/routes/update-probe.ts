@@ -1,11 +1,12 @@
 import { routeName } from "../../api/syntax/routes/route-text.ts";
+import { serviceLabels } from "../../api/syntax/service-labels.ts";
 import type { Route } from "../../gen/skep/Route.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { invalid } from "../validate/common-checks.ts";
 import { routesOf } from "./service-routes.ts";
 
-const label = "skep.update-probe";
+const label = serviceLabels.updateProbe;
 /** Further routes of a service get no GET. */
 export const probedRoutesMax = 10;
 

@@ -1,7 +1,5 @@
+import { policyLabel, volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
 import { ClusterError } from "../../base/errors.ts";
-
-/** The label of a volume or mount that chooses its policy. */
-export const policyLabel = "skep.volume";
 
 const policies = ["follow", "stay", "cache"] as const;
 
@@ -14,12 +12,12 @@ export type VolumePolicy = (typeof policies)[number];
 
 /** The policy that labels choose. A value that was stored before it was checked counts as the default. */
 export function policyOf(labels: Readonly<Record<string, string>>): VolumePolicy {
-  return policies.find((policy) => policy === labels[policyLabel]) ?? "follow";
+  return policies.find((policy) => policy === volumeSettingsIn(labels).policy) ?? "follow";
 }
 
 /** Throws INVALID_ARGUMENT for an unknown policy. */
 export function checkPolicy(volume: string, labels: Readonly<Record<string, string>>): void {
-  const value = labels[policyLabel];
+  const value = volumeSettingsIn(labels).policy;
   if (value === undefined || policies.some((policy) => policy === value)) return;
   throw new ClusterError(
     "INVALID_ARGUMENT",

@@ -1,12 +1,5 @@
 import { posix, resolve } from "node:path";
-import {
-  accessLabel,
-  fileLabel,
-  filesTargetOf,
-  folderLabel,
-  kindLabel,
-  sourceLabel,
-} from "../../api/syntax/project-files/marks.ts";
+import { filesTargetOf, folderLabel, marksIn } from "../../api/syntax/project-files/marks.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { stackLabel } from "../names.ts";
@@ -85,15 +78,11 @@ export function memoryOf(stack: string, folder: string, facts: StackFacts): Memo
   };
   for (const volume of all) {
     const { Name: name, Labels: labels } = volume;
-    const [root, source] = [labels[folderLabel], labels[sourceLabel]];
-    const kind = kinds.find((one) => one === labels[kindLabel]);
+    const { folder: root, source, kind: written, isFile, access } = marksIn(labels);
+    const kind = kinds.find((one) => one === written);
     if (labels[stackLabel] !== stack || !root || !source || !kind) continue;
     memory.volumes.set(resolve(folder, root), { name, isMounted: mounted.includes(volume) });
-    memory.paths.set(resolve(folder, source), {
-      kind,
-      isFile: fileLabel in labels,
-      access: labels[accessLabel],
-    });
+    memory.paths.set(resolve(folder, source), { kind, isFile, access });
   }
   return memory;
 }
@@ -109,7 +98,7 @@ function archivesOf(folder: string, { running, secrets }: StackFacts): Memory["a
   );
   const archives: Memory["archives"] = new Map();
   for (const { Name, Labels } of secrets) {
-    const path = Labels[folderLabel];
+    const { folder: path, kind } = marksIn(Labels);
     const uses = references
       .filter(({ SecretName }) => SecretName === Name)
       .flatMap(({ File }) => filesTargetOf(File?.Name)?.use ?? []);
@@ -119,7 +108,7 @@ function archivesOf(folder: string, { running, secrets }: StackFacts): Memory["a
       secret: Name,
       travels: isWritten || uses.includes("files"),
       isWritten,
-      wasMissing: Labels[kindLabel] === missingKind,
+      wasMissing: kind === missingKind,
     });
   }
   return archives;

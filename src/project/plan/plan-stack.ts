@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { autoscaleLabel, parsePolicy, withinBounds } from "../../api/syntax/autoscale/policy.ts";
+import { autoscaleIn, parsePolicy, withinBounds } from "../../api/syntax/autoscale/policy.ts";
 import { hasOwnEncryption } from "../../api/syntax/network-settings.ts";
 import type { NetworkJson } from "../../api/wire/network.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
@@ -162,7 +162,7 @@ export function withCurrentReplicas(
   spec: ServiceSpecJson,
   existing: ServiceJson | undefined,
 ): ServiceSpecJson {
-  const policy = spec.Labels[autoscaleLabel];
+  const policy = autoscaleIn(spec.Labels);
   if (policy === undefined || spec.Mode.Replicated === undefined) return spec;
   const current = (existing?.Spec ?? spec).Mode.Replicated?.Replicas ?? 0;
   return {

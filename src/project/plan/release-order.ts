@@ -1,4 +1,4 @@
-import { routesLabel } from "../../api/syntax/routes/route-text.ts";
+import { routesIn } from "../../api/syntax/service-labels.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import type { ServiceStep } from "./plan-stack.ts";
 
@@ -26,5 +26,5 @@ function givesUpEntrance({ present, spec }: ServiceStep): boolean {
 
 function entrancesOf({ EndpointSpec, Labels }: ServiceSpecJson): (string | number)[] {
   const ports = (EndpointSpec?.Ports ?? []).map(({ PublishedPort }) => PublishedPort);
-  return [...ports, Labels[routesLabel]].flatMap((one) => one || []);
+  return [...ports, routesIn(Labels)].flatMap((one) => one || []);
 }

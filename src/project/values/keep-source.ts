@@ -1,7 +1,6 @@
+import { keepSourceIn, keepSourceLabel } from "../../api/syntax/service-labels.ts";
 import type { PortJson } from "../../api/wire/service.ts";
 import type { PortRequest } from "./ports.ts";
-
-const label = "skep.keep-source";
 
 /**
  * Pure: the labels of a service after ports were added and removed. A label lists the ports that keep the client's
@@ -12,14 +11,14 @@ export function withKeepSource(
   requests: readonly PortRequest[],
   removed: readonly PortJson[] = [],
 ): Record<string, string> {
-  const { [label]: listed, ...others } = labels;
-  const kept = new Set(listed?.split(",").map((text) => text.trim().replace(/\/tcp$/, "")));
+  const { [keepSourceLabel]: _, ...others } = labels;
+  const kept = new Set(keepSourceIn(labels).map((text) => text.trim().replace(/\/tcp$/, "")));
   for (const port of removed) kept.delete(keyOf(port));
   for (const { port, source } of requests) {
     if (source === "keep" && port.PublishMode !== "host") kept.add(keyOf(port));
     if (source === "hide") kept.delete(keyOf(port));
   }
-  return kept.size === 0 ? others : { ...others, [label]: [...kept].join(",") };
+  return kept.size === 0 ? others : { ...others, [keepSourceLabel]: [...kept].join(",") };
 }
 
 function keyOf({ PublishedPort = 0, Protocol = "tcp" }: PortJson): string {

@@ -1,6 +1,7 @@
 import {
   labelItems,
   type PrivilegeKey,
+  privilegeIn,
   privilegeKeys,
   privilegeLabels,
 } from "../../api/syntax/privileges/privilege-labels.ts";
@@ -42,7 +43,7 @@ export function setPrivileges(container: ContainerSpecJson, settings: PrivilegeS
 
 /** Pure: the keys that the container has. */
 export function privilegeSettingsOf(container: ContainerSpecJson = {}): PrivilegeSettings {
-  const label = (key: PrivilegeKey) => container.Labels?.[privilegeLabels[key]];
+  const label = (key: PrivilegeKey) => privilegeIn(key, container.Labels);
   const unlessEmpty = (items: string[]) => (items.length === 0 ? undefined : items);
   return defined({
     privileged: label("privileged") === "true" || undefined,

@@ -1,9 +1,5 @@
-import {
-  parseRoute,
-  routeNameIn,
-  routesLabel,
-  routeTexts,
-} from "../../api/syntax/routes/route-text.ts";
+import { parseRoute, routeNameIn, routeTexts } from "../../api/syntax/routes/route-text.ts";
+import { routesIn, routesLabel } from "../../api/syntax/service-labels.ts";
 import type { ServiceSpecJson, UpdateConfigJson } from "../../api/wire/service.ts";
 import { changedList } from "./lists.ts";
 
@@ -16,8 +12,9 @@ export function withRoutes(
 ): Record<string, string> {
   if (added.length === 0 && removed.length === 0) return labels;
   for (const text of added) parseRoute(text, flag);
-  const { [routesLabel]: label, ...others } = labels;
-  const texts = changedList(routeTexts(label), added, removed.map(routeNameIn), routeNameIn);
+  const { [routesLabel]: _, ...others } = labels;
+  const before = routeTexts(routesIn(labels));
+  const texts = changedList(before, added, removed.map(routeNameIn), routeNameIn);
   return texts.length === 0 ? others : { ...others, [routesLabel]: texts.join(";") };
 }
 

@@ -1,26 +1,12 @@
 import { autoscaleLabel, parsePolicy } from "../../api/syntax/autoscale/policy.ts";
 import { canaryLabel, canaryShareShape, readCanaryShare } from "../../api/syntax/canary-share.ts";
 import { accessLogLabel } from "../../api/syntax/routes/access-log.ts";
+import { type Labels, serviceLabels } from "../../api/syntax/service-labels.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { invalid, parseChoice, parseDuration } from "./values.ts";
 
-/**
- * Flags for features that Docker's API has no fields for. They are stored as labels of the service, so any client can
- * set them.
- */
-export interface SkepFlags {
-  readonly autoscale?: string;
-  readonly schedule?: string;
-  readonly scheduleTimezone?: string;
-  readonly scheduleOverlap?: string;
-  readonly rebalance?: string;
-  readonly stopDelay?: string;
-  readonly stopDrainPeriod?: string;
-  readonly updateCanary?: string;
-  readonly updateProbe?: string;
-  readonly jobTimeout?: string;
-  readonly accessLog?: string;
-}
+/** The flags that are stored as labels of the service. */
+export type SkepFlags = { readonly [flag in keyof typeof names]?: string };
 
 /** The help texts of these flags. */
 export const skepFlags: readonly (readonly [flags: string, help: string])[] = [
@@ -62,33 +48,21 @@ export const skepFlags: readonly (readonly [flags: string, help: string])[] = [
 ];
 
 const names = {
+  ...serviceLabels,
   autoscale: autoscaleLabel,
-  schedule: "skep.schedule",
-  scheduleTimezone: "skep.schedule.timezone",
-  scheduleOverlap: "skep.schedule.overlap",
-  rebalance: "skep.rebalance",
-  stopDelay: "skep.stop-delay",
-  stopDrainPeriod: "skep.stop-drain-period",
   updateCanary: canaryLabel,
-  updateProbe: "skep.update-probe",
-  jobTimeout: "skep.job-timeout",
   accessLog: accessLogLabel,
 } as const;
 
 /** Pure: the labels with the values of the flags. An empty value removes a label. */
-export function withSkepLabels(
-  labels: Readonly<Record<string, string>>,
-  flags: SkepFlags,
-): Record<string, string> {
+export function withSkepLabels(labels: Labels, flags: SkepFlags): Labels {
   const changed = { ...labels };
-  const rebalance =
-    flags.rebalance === undefined
-      ? undefined
-      : parseChoice("--rebalance", flags.rebalance, ["auto", "manual"]);
-  const overlap =
-    flags.scheduleOverlap === undefined
-      ? undefined
-      : parseChoice("--schedule-overlap", flags.scheduleOverlap, ["skip", "queue", "replace"]);
+  const rebalance = choiceOf("--rebalance", flags.rebalance, ["auto", "manual"]);
+  const overlap = choiceOf("--schedule-overlap", flags.scheduleOverlap, [
+    "skip",
+    "queue",
+    "replace",
+  ]);
   const { stopDelay, stopDrainPeriod } = flags;
   if (stopDelay) parseDuration("--stop-delay", stopDelay);
   if (stopDrainPeriod !== undefined) parseDuration("--stop-drain-period", stopDrainPeriod);
@@ -98,12 +72,10 @@ export function withSkepLabels(
   if (updateCanary && readCanaryShare(updateCanary) === undefined) {
     throw invalid("--update-canary", updateCanary, `${canaryShareShape}, or off`);
   }
-  const accessLog =
-    flags.accessLog === undefined
-      ? undefined
-      : parseChoice("--access-log", flags.accessLog, ["on", "off"]);
+  const accessLog = choiceOf("--access-log", flags.accessLog, ["on", "off"]);
+  const probe = choiceOf("--update-probe", flags.updateProbe, ["on", "off"]);
   const values = {
-    updateProbe: updateProbeOf(flags),
+    updateProbe: probe && (probe === "off" ? "false" : ""),
     jobTimeout: jobTimeoutOf(flags),
     accessLog: accessLog && (accessLog === "on" ? "true" : ""),
     updateCanary,
@@ -123,9 +95,8 @@ export function withSkepLabels(
   return changed;
 }
 
-function updateProbeOf({ updateProbe }: SkepFlags): string | undefined {
-  if (updateProbe === undefined) return undefined;
-  return parseChoice("--update-probe", updateProbe, ["on", "off"]) === "off" ? "false" : "";
+function choiceOf(flag: string, text: string | undefined, words: string[]): string | undefined {
+  return text === undefined ? undefined : parseChoice(flag, text, words);
 }
 
 function jobTimeoutOf({ jobTimeout }: SkepFlags): string | undefined {
@@ -154,6 +125,6 @@ export function checkNewSchedule({ schedule, scheduleTimezone }: SkepFlags): voi
 }
 
 /** Whether the service runs on a schedule, so that a command has no tasks to wait for. */
-export function isScheduled(labels: Readonly<Record<string, string>>): boolean {
-  return labels[names.schedule] !== undefined;
+export function isScheduled(labels: Labels): boolean {
+  return serviceLabels.schedule in labels;
 }

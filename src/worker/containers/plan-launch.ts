@@ -1,3 +1,4 @@
+import type { Labels } from "../../api/syntax/service-labels.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ContainerConfig, ContainerLimits } from "../../model/containers/container-config.ts";
 import type { ContainerResources, ContainerSpec, MountSpec } from "../../runtime/container-spec.ts";
@@ -9,6 +10,7 @@ import type { StandaloneRecord } from "./standalone-record.ts";
  * with it.
  */
 export const standaloneLabel = "io.skep.hand-made";
+export const isStandalone = (labels: Labels) => labels[standaloneLabel] !== undefined;
 
 /** The network of a container for one run. */
 export interface LaunchNetwork {

@@ -3,7 +3,7 @@ import type { Logger } from "../../base/log.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { definitionOf } from "./create-container.ts";
-import { standaloneLabel } from "./plan-launch.ts";
+import { isStandalone } from "./plan-launch.ts";
 import type { StandaloneContainer } from "./standalone-container.ts";
 
 interface TakeOverDeps {
@@ -20,7 +20,7 @@ export async function takeOver(
   const known = new Set(containers.map(({ record }) => record.id));
   for (const { id, labels } of runtime.list()) {
     // Without a record, its creation or removal was interrupted.
-    if (labels[standaloneLabel] === undefined || known.has(id)) continue;
+    if (!isStandalone(labels) || known.has(id)) continue;
     await runtime.remove(id, { force: true });
   }
   for (const container of containers) {

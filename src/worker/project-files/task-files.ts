@@ -1,12 +1,10 @@
 import { join, posix } from "node:path";
 import type { Owner } from "../../api/syntax/project-files/archive.ts";
 import {
-  accessLabel,
   accessOf,
   type FilesTarget,
-  fileLabel,
   filesTargetOf,
-  folderLabel,
+  marksIn,
 } from "../../api/syntax/project-files/marks.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -109,15 +107,12 @@ export class TaskFiles {
     root: string,
     signal: AbortSignal,
   ): Promise<void> {
-    if (mount.labels[folderLabel] === undefined) return;
+    const marks = marksIn(mount.labels);
+    if (marks.folder === undefined) return;
     const at = placeOf(mount, root, mount.readOnly ? rootUser : user);
     await this.#lay(referenceAt(task, mount), at, signal);
-    const access = accessOf(mount.labels[accessLabel]);
-    await ensurePlace(
-      { ...at, user: access?.owner ?? at.user },
-      mount.labels[fileLabel] !== undefined,
-      access?.mode,
-    );
+    const access = accessOf(marks.access);
+    await ensurePlace({ ...at, user: access?.owner ?? at.user }, marks.isFile, access?.mode);
   }
 
   /** A task of another release may have laid its files since this one was prepared. */
@@ -230,7 +225,7 @@ function referenceAt(task: Task, { target }: PlannedVolume): Reference | undefin
 
 function laidMounts(task: Task): PlannedVolume[] {
   const mounts = (task.spec?.container?.mounts ?? []).filter(
-    ({ volume }) => volume?.labels[folderLabel],
+    ({ volume }) => marksIn(volume?.labels).folder,
   );
   return planMounts({ containerId: "", mounts, imageVolumes: [] }).flatMap((mount) =>
     mount.kind === "volume" && referenceAt(task, mount)?.use === "lay" ? mount : [],

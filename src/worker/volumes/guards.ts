@@ -1,6 +1,7 @@
+import { policyLabel } from "../../api/syntax/volume-labels.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { checkBackupLabels } from "../../model/backups/backup-labels.ts";
-import { checkPolicy, policyLabel, policyOf } from "../../model/volumes/volume-policy.ts";
+import { checkPolicy, policyOf } from "../../model/volumes/volume-policy.ts";
 import type { Volume } from "./volume.ts";
 
 /** What keeps a volume from being removed. */
@@ -58,7 +59,7 @@ export function checkNewPolicy(
 ): void {
   checkPolicy(name, labels);
   checkBackupLabels(name, labels);
-  if (existing === undefined || labels[policyLabel] === undefined) return;
+  if (existing === undefined || !(policyLabel in labels)) return;
   if (policyOf(existing.labels) === policyOf(labels)) return;
   throw new ClusterError(
     "ALREADY_EXISTS",

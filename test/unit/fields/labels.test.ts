@@ -8,7 +8,7 @@ describe("labels that look like Skep's", () => {
     this.timeout(60_000);
     const src = new URL("../../../../src/", import.meta.url);
     const named = readdirSync(src, { recursive: true, encoding: "utf8" })
-      .filter((path) => path.endsWith(".ts") && !/^(gen|fields)\//.test(path))
+      .filter((path) => path.endsWith(".ts") && !/^(gen|api\/fields)\//.test(path))
       .flatMap(
         (path) =>
           readFileSync(new URL(path, src), "utf8").match(/(?<=")skep\.[a-z.-]+(?=")/g) ?? [],

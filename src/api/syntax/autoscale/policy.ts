@@ -1,10 +1,12 @@
 import { readDurationNanos } from "../../../base/duration.ts";
 import { readBytes } from "../../../base/size.ts";
+import type { Labels } from "../service-labels.ts";
 import { invalidPolicy, PolicyFields, type ValueType } from "./policy-fields.ts";
 import { localTimeFormat, readTimeWindow, type TimeWindow } from "./time-window.ts";
 
-/** The label of a service that holds its policy. It is a label so that any Docker client can set it. */
+/** The label of a service that holds its policy. */
 export const autoscaleLabel = "skep.autoscale";
+export const autoscaleIn = (labels?: Labels) => labels?.[autoscaleLabel];
 
 /** The label of the swarm that holds the URL of the Prometheus server for all queries. */
 export const prometheusLabel = "skep.autoscale.prometheus";

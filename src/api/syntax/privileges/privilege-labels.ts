@@ -1,3 +1,5 @@
+import type { Labels } from "../service-labels.ts";
+
 /**
  * The container labels of a service that hold what Docker's API has no fields for, by their compose keys. Docker's
  * clients keep labels when they update a service, and no deployer could ever set one that begins with "io.skep.".
@@ -14,6 +16,7 @@ export const privilegeLabels = {
 export type PrivilegeKey = keyof typeof privilegeLabels;
 
 export const privilegeKeys = Object.keys(privilegeLabels) as readonly PrivilegeKey[];
+export const privilegeIn = (key: PrivilegeKey, labels?: Labels) => labels?.[privilegeLabels[key]];
 
 /** The name of Skep's own AppArmor profile. */
 export const defaultApparmorProfile = "skep-default";

@@ -1,3 +1,5 @@
+import type { Labels } from "../service-labels.ts";
+
 // How a service's spec says what became of a project's files and folders. It uses only targets of secrets and labels,
 // because Docker's clients keep those when they update a service.
 
@@ -28,6 +30,15 @@ export const fileLabel = "skep.folder.file";
 export const accessLabel = "skep.folder.access";
 /** On a secret that has only a key: the id of the image with the encrypted archive. */
 export const archiveLabel = "skep.folder.image";
+
+/** The marks on a secret or a mount. All are unset unless it stands for a path of a project. */
+export const marksIn = (labels: Labels = {}) => ({
+  folder: labels[folderLabel],
+  source: labels[sourceLabel],
+  kind: labels[kindLabel],
+  isFile: labels[fileLabel] !== undefined,
+  access: labels[accessLabel],
+});
 
 export interface Access {
   readonly mode: number;

@@ -2,10 +2,12 @@ import { readBytes } from "../../../base/size.ts";
 import { readSubnet, refusal } from "./route-text.ts";
 
 /** Labels of the swarm. */
-export const proxyNodesLabel = "skep.routes.nodes";
-export const proxyProtocolLabel = "skep.routes.proxy-protocol";
-export const trustedProxiesLabel = "skep.routes.trusted-proxies";
-export const headerSizeLabel = "skep.routes.max-header-size";
+export const proxyLabels = {
+  nodes: "skep.routes.nodes",
+  protocol: "skep.routes.proxy-protocol",
+  trusted: "skep.routes.trusted-proxies",
+  headerSize: "skep.routes.max-header-size",
+} as const;
 
 /** They must fit on a line of HAProxy's configuration. */
 const balancersMax = 50;

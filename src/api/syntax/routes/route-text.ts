@@ -1,8 +1,6 @@
 import { familyOf, formatCidr, parseCidr } from "../../../base/cidr.ts";
 import { ClusterError } from "../../../base/errors.ts";
-
-/** The label is the only place of a service's routes, because Docker's clients drop fields that they do not know. */
-export const routesLabel = "skep.routes";
+import { routesLabel } from "../service-labels.ts";
 
 const routesMax = 1000;
 const subnetsMax = 100;

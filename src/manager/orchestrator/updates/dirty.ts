@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { routesLabel } from "../../../api/syntax/routes/route-text.ts";
+import { routesIn } from "../../../api/syntax/service-labels.ts";
 import type { EndpointSpec } from "../../../gen/skep/EndpointSpec.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
@@ -73,7 +73,7 @@ export function sameTaskSpec(a: Task, b: Task): boolean {
 // A task opens to the proxy only the ports that had routes when it was created.
 function lacksRoutedPort({ spec }: Service, { serviceAnnotations }: Task): boolean {
   const [wanted, own] = [spec?.annotations?.labels, serviceAnnotations?.labels];
-  if (wanted?.[routesLabel] === own?.[routesLabel]) return false;
+  if (routesIn(wanted) === routesIn(own)) return false;
   const open = routedPorts(own);
   return routedPorts(wanted).some((port) => !open.includes(port));
 }

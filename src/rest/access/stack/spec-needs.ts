@@ -1,7 +1,7 @@
 import type { Table } from "../../../api/fields/field.ts";
 import { serviceFields } from "../../../api/fields/service-fields.ts";
 import { setFields } from "../../../api/fields/set-fields.ts";
-import { autoscaleLabel } from "../../../api/syntax/autoscale/policy.ts";
+import { autoscaleIn, autoscaleLabel } from "../../../api/syntax/autoscale/policy.ts";
 import { privilegeLabels } from "../../../api/syntax/privileges/privilege-labels.ts";
 import { capabilityName } from "../../../base/kernel/capability-names.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
@@ -44,9 +44,9 @@ export function* fieldNeeds(table: Table, json: unknown): Iterable<Need> {
 // The conditions under which rows of the table open their fields.
 function* valueNeeds(spec: ServiceSpec, names: StackNames): Iterable<Need> {
   const { task } = spec;
-  for (const [key, value] of Object.entries(spec.annotations?.labels ?? {})) {
+  for (const key of Object.keys(spec.annotations?.labels ?? {})) {
     if (key.startsWith("skep.") && !harmlessSetting.test(key)) yield admin(`set the label ${key}`);
-    if (key === autoscaleLabel && value.includes("query")) {
+    if (key === autoscaleLabel && autoscaleIn(spec.annotations?.labels)?.includes("query")) {
       yield { right: "read", action: "autoscale by a query, which can read all of Prometheus" };
     }
   }

@@ -1,4 +1,4 @@
-import { routesLabel } from "../../../api/syntax/routes/route-text.ts";
+import { routesLabel } from "../../../api/syntax/service-labels.ts";
 import type {
   ServiceModeJson,
   ServiceSpecJson,

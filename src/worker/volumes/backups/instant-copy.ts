@@ -1,10 +1,10 @@
 import { constants, copyFile, mkdir, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { backupLabels } from "../../../api/syntax/volume-labels.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { tryCommand } from "../../../base/command.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
 import { formatBytes } from "../../../base/size.ts";
-import { backupLabels } from "../../../model/backups/backup-labels.ts";
 import { dataEntry } from "../../../model/backups/backup-series.ts";
 import type { VolumeFreezer } from "../../../runtime/freezer/volume-freezer.ts";
 import type { Copy } from "../copies/copy.ts";

@@ -1,6 +1,6 @@
+import { policyLabel } from "../../../api/syntax/volume-labels.ts";
 import type { VolumeCopy, VolumeCopyInput } from "../../../gen/skep/VolumeCopy.ts";
 import { toTimestamp } from "../../../model/time.ts";
-import { policyLabel } from "../../../model/volumes/volume-policy.ts";
 import { messageCodec } from "../../../rpc/load-proto.ts";
 import type { Copy } from "../copies/copy.ts";
 

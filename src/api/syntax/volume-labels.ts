@@ -1,0 +1,20 @@
+import type { Labels } from "./service-labels.ts";
+
+/** The label of a volume or mount that chooses its policy. */
+export const policyLabel = "skep.volume";
+
+/** The labels of a volume or mount that control its backups. */
+export const backupLabels = {
+  schedule: "skep.backup",
+  timezone: "skep.backup.timezone",
+  keep: "skep.backup.keep",
+  maxPause: "skep.backup.max-pause",
+} as const;
+
+/** The settings of a volume as they are written. */
+export const volumeSettingsIn = (labels: Labels) => ({
+  policy: labels[policyLabel],
+  schedule: labels[backupLabels.schedule],
+  timezone: labels[backupLabels.timezone],
+  keep: labels[backupLabels.keep],
+});
