@@ -203,7 +203,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
   };
   readonly containers = {
     list: this.at("/containers/json").get<ContainerSummaryJson[], Filtered & Flags<"all">>,
-    inspect: this.at("/containers/{id}/json").get<{ Config: { Tty: boolean } }>,
+    inspect: this.at("/containers/{id}/json").get<{ Name: string; Config: { Tty: boolean } }>,
     logs: this.at("/containers/{id}/logs").getStream<Stream, LogQuery>,
     exec: this.at("/containers/{id}/exec").send<Created, body.ExecJson>,
   };

@@ -15,7 +15,8 @@ export function brokenReferences(page: string, repository: Repository): string[]
   const text = repository.pages.get(page) ?? "";
   const code = matches(text, fence).concat(matches(text.replace(fence, ""), /`([^`]+)`/g));
   const prose = text.replace(fence, "").replace(/`[^`]+`/g, "");
-  const words = code.flatMap((span) => span.split(/[\s,;()]+/));
+  // The pages call a clone of the repository "skep".
+  const words = code.flatMap((span) => span.replaceAll("node skep/", "node ").split(/[\s,;()]+/));
   const decisions = matches(prose, /\bdecisions?\s+(\d{4})\b/gi);
   const commands = code.flatMap((span) =>
     matches(span, /^(make [a-z][\w-]*|npm run [a-z][\w:-]*)/gm),
