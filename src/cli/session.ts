@@ -53,12 +53,19 @@ export function filterQuery(
   );
 }
 
+/** The flags of the commands that list objects. */
+export interface ListingFlags {
+  readonly filter?: readonly string[];
+  readonly quiet?: boolean;
+  readonly format?: string;
+}
+
 /** Prints rows in the format of `--format`, or only their IDs with `--quiet`. */
 export function printList(
   session: Session,
   columns: readonly Column[],
   rows: readonly (readonly string[])[],
-  options: { readonly quiet?: boolean; readonly format?: string },
+  options: ListingFlags,
 ): void {
   const text =
     options.quiet === true

@@ -9,6 +9,7 @@ import { showLogs } from "../service/logs.ts";
 import {
   collect,
   filterQuery,
+  type ListingFlags,
   labelsText,
   type OpenSession,
   printList,
@@ -16,12 +17,9 @@ import {
 } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
 
-interface ListOptions {
+interface ListOptions extends ListingFlags {
   all?: boolean;
-  filter?: string[];
   trunc: boolean;
-  quiet?: boolean;
-  format?: string;
 }
 
 const columns = [

@@ -14,6 +14,7 @@ import {
   collect,
   filterQuery,
   forEachName,
+  type ListingFlags,
   type OpenSession,
   printList,
   type Session,
@@ -22,12 +23,9 @@ import { formatHelp } from "../text/list.ts";
 import { addHistory } from "./image-history.ts";
 import { addCommit, addImport, addPush } from "./image-writes.ts";
 
-interface ListOptions {
+interface ListOptions extends ListingFlags {
   all?: boolean;
-  filter?: string[];
-  quiet?: boolean;
   trunc: boolean;
-  format?: string;
 }
 
 interface LoadOptions {

@@ -10,6 +10,7 @@ import {
   collect,
   filterQuery,
   forEachName,
+  type ListingFlags,
   labelsText,
   type OpenSession,
   printList,
@@ -32,11 +33,8 @@ interface CreateOptions extends SubnetFlags {
   opt?: string[];
 }
 
-interface ListOptions {
-  filter?: string[];
-  quiet?: boolean;
+interface ListOptions extends ListingFlags {
   trunc: boolean;
-  format?: string;
 }
 
 const columns = [

@@ -7,11 +7,12 @@ import { addHostCommands } from "../hosts/host-commands.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { addInspect } from "../output/inspect.ts";
 import { prettyNode } from "../output/pretty-node.ts";
-import { printTasks, type TaskListOptions } from "../output/tasks.ts";
+import { capital, printTasks, type TaskListOptions } from "../output/tasks.ts";
 import {
   collect,
   filterQuery,
   forEachName,
+  type ListingFlags,
   type OpenSession,
   printList,
   type Session,
@@ -25,12 +26,6 @@ interface UpdateOptions {
   role?: NodeSpecJson["Role"];
   labelAdd?: string[];
   labelRm?: string[];
-}
-
-interface ListOptions {
-  filter?: string[];
-  quiet?: boolean;
-  format?: string;
 }
 
 const columns = [
@@ -56,7 +51,7 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
     .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
     .option("--format <format>", formatHelp)
     .option("-q, --quiet", "print only IDs")
-    .action(async (options: ListOptions) => list(open(), options));
+    .action(async (options: ListingFlags) => list(open(), options));
   addInspect(node, open, {
     description: "Show details of nodes; self is this node",
     argument: "<node...>",
@@ -72,7 +67,7 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
     .option("--no-resolve", "show IDs instead of names")
     .option("--no-trunc", "do not shorten IDs and errors")
     .option("-q, --quiet", "print only IDs")
-    .action(async (names: string[], options: TaskListOptions & { filter?: string[] }) => {
+    .action(async (names: string[], options: TaskListOptions) => {
       const session = open();
       const tasks: TaskJson[] = [];
       for (const name of names.length > 0 ? names : ["self"]) {
@@ -137,7 +132,7 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
     });
 }
 
-async function list(session: Session, options: ListOptions): Promise<void> {
+async function list(session: Session, options: ListingFlags): Promise<void> {
   const nodes = await session.client.nodes.list({
     filters: filterQuery(options.filter),
     onWarning: session.warn,
@@ -212,8 +207,4 @@ function checkUpdate({ role, availability, labelAdd, labelRm }: UpdateOptions): 
   if (availability !== undefined) {
     parseChoice("--availability", availability, ["active", "pause", "drain"]);
   }
-}
-
-function capital(word: string): string {
-  return word.charAt(0).toUpperCase() + word.slice(1);
 }

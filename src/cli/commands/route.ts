@@ -1,15 +1,16 @@
 import type { Command } from "commander";
 import type { RouteCertificateJson } from "../../api/wire/route.ts";
-import { collect, filterQuery, type OpenSession, printList, type Session } from "../session.ts";
+import {
+  collect,
+  filterQuery,
+  type ListingFlags,
+  type OpenSession,
+  printList,
+  type Session,
+} from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 import { addRouteLogs } from "./route-logs.ts";
 import { addRouteMaintenance } from "./route-maintenance.ts";
-
-interface ListOptions {
-  readonly filter?: string[];
-  readonly quiet?: boolean;
-  readonly format?: string;
-}
 
 const columns = [
   ["ROUTE", "Route"],
@@ -32,12 +33,12 @@ export function addRouteCommands(program: Command, open: OpenSession): void {
     .option("-f, --filter <filter>", "name=PREFIX, service=NAME or stack=NAME", collect)
     .option("-q, --quiet", "print only the routes")
     .option("--format <format>", formatHelp)
-    .action((options: ListOptions) => list(open(), options));
+    .action((options: ListingFlags) => list(open(), options));
   addRouteLogs(route, open);
   addRouteMaintenance(route, open);
 }
 
-async function list(session: Session, options: ListOptions): Promise<void> {
+async function list(session: Session, options: ListingFlags): Promise<void> {
   checkFormat(options.format);
   const { Routes, Proxies, Warnings } = await session.client.routes.list({
     filters: filterQuery(options.filter),

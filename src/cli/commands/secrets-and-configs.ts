@@ -13,6 +13,7 @@ import {
   collect,
   filterQuery,
   forEachName,
+  type ListingFlags,
   labelsText,
   type OpenSession,
   printList,
@@ -34,12 +35,6 @@ interface CreateOptions {
   label?: string[];
   templateDriver?: string;
   driver?: string;
-}
-
-interface ListOptions {
-  filter?: string[];
-  quiet?: boolean;
-  format?: string;
 }
 
 const columns = [
@@ -124,7 +119,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
     .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
     .option("--format <format>", formatHelp)
     .option("-q, --quiet", "print only IDs")
-    .action(async (options: ListOptions) => {
+    .action(async (options: ListingFlags) => {
       const session = open();
       const filters = filterQuery(options.filter);
       const found = await session.client[`${noun}s`].list({ filters });

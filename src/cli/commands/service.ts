@@ -24,6 +24,7 @@ import {
   collect,
   filterQuery,
   forEachName,
+  type ListingFlags,
   type OpenSession,
   printList,
   type Session,
@@ -35,11 +36,8 @@ import { addServiceRebalance } from "./service-rebalance.ts";
 import { addServiceRun } from "./service-run.ts";
 
 /** The flags of `service ls` and `stack services`. */
-export interface ServiceListOptions {
-  filter?: string[];
-  quiet?: boolean;
+export interface ServiceListOptions extends ListingFlags {
   trunc?: boolean;
-  format?: string;
 }
 
 const columns = [
@@ -125,7 +123,7 @@ function addQueries(service: Command, open: OpenSession): void {
     .option("--no-resolve", "show IDs instead of names")
     .option("--no-trunc", "do not shorten IDs and errors")
     .option("-q, --quiet", "print only IDs")
-    .action(async (names: string[], options: TaskListOptions & { filter?: string[] }) => {
+    .action(async (names: string[], options: TaskListOptions) => {
       const session = open();
       const services: ServiceJson[] = [];
       for (const name of names) services.push(await getService(session, name));

@@ -5,15 +5,15 @@ import { invalid, splitPair } from "../../project/values/values.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { ofProject } from "../project/stack-and-services.ts";
-import { collect, filterQuery, type OpenSession, printList } from "../session.ts";
+import {
+  collect,
+  filterQuery,
+  type ListingFlags,
+  type OpenSession,
+  printList,
+} from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 import { printServices, type ServiceListOptions } from "./service.ts";
-
-interface StackListOptions {
-  filter?: string[];
-  quiet?: boolean;
-  format?: string;
-}
 
 const columns = [
   ["NAME", "Name"],
@@ -34,7 +34,7 @@ export function addStackLists(stack: Command, open: OpenSession): void {
     )
     .option("--format <format>", formatHelp)
     .option("-q, --quiet", "print only names")
-    .action(async (options: StackListOptions) => {
+    .action(async (options: ListingFlags) => {
       const session = open();
       const parts = nameParts(options.filter);
       const filters = filterQuery([], { label: [stackLabel] });
@@ -76,10 +76,7 @@ export function addStackLists(stack: Command, open: OpenSession): void {
     .option("--no-trunc", "do not shorten IDs and errors")
     .option("-q, --quiet", "print only IDs")
     .action(
-      async (
-        given: string | undefined,
-        options: TaskListOptions & StackListOptions & ProjectFlags,
-      ) => {
+      async (given: string | undefined, options: TaskListOptions & ListingFlags & ProjectFlags) => {
         const name = await chosenStack(given, options);
         checkFormat(options.format);
         const session = open();

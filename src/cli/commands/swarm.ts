@@ -8,7 +8,7 @@ import { collect, type OpenSession, type Session } from "../session.ts";
 import { addAcmeCommands } from "../swarm/swarm-acme.ts";
 import { addAddressCommands } from "../swarm/swarm-address.ts";
 import { addBackupCommand } from "../swarm/swarm-backup.ts";
-import { addCaCommand, type CaFlags, readCaFlags } from "../swarm/swarm-ca.ts";
+import { addCaCommand, type CaFlags, externalCaHelp, readCaFlags } from "../swarm/swarm-ca.ts";
 import {
   checkEncrypted,
   encryptedHelp,
@@ -19,7 +19,7 @@ import {
   sendersHelp,
 } from "../swarm/swarm-networks.ts";
 import { addRepositoryCommands } from "../swarm/swarm-repository.ts";
-import { addRestoreCommand } from "../swarm/swarm-restore.ts";
+import { addRestoreCommand, advertiseHelp, dataPathHelp } from "../swarm/swarm-restore.ts";
 import { type ProxyFlags, withProxySettings } from "../swarm/swarm-routes.ts";
 import { updateSwarm } from "../swarm/swarm-settings.ts";
 import { addUnlockCommands, parseAutolock, printUnlockKey } from "../swarm/swarm-unlock.ts";
@@ -67,18 +67,12 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
   swarm
     .command("init")
     .description("Create a swarm with this node as its first manager")
-    .option(
-      "--advertise-addr <address>",
-      "address at which other nodes reach this one: ip|interface[:port]",
-    )
+    .option("--advertise-addr <address>", advertiseHelp)
     .option(
       "--listen-addr <address>",
       "address to listen on: ip|interface[:port] (default: 0.0.0.0:2377, or the present one of a forced swarm)",
     )
-    .option(
-      "--data-path-addr <address>",
-      "address for the traffic between containers: ip|interface",
-    )
+    .option("--data-path-addr <address>", dataPathHelp)
     .option("--data-path-port <port>", "UDP port for the traffic between containers (default 4789)")
     .option("--data-path-from <senders>", `${sendersHelp} (default nodes)`)
     .option("--encrypted [true|false]", encryptedHelp)
@@ -87,11 +81,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
     .option("--availability <word>", "availability of the node: active, pause or drain", "active")
     .option("--ca-cert <file>", "PEM file with the root certificate (default: create one)")
     .option("--ca-key <file>", "PEM file with the key of the root certificate")
-    .option(
-      "--external-ca <spec>",
-      "external CA that signs certificates: protocol=cfssl,url=https://…[,cacert=FILE]",
-      collect,
-    )
+    .option("--external-ca <spec>", externalCaHelp, collect)
     .option(
       "--force-new-cluster",
       "create a new swarm with this manager alone, from its current state",
@@ -114,15 +104,9 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
     .description("Join a swarm as a worker or manager, depending on the token")
     .argument("<host:port>", "address of a manager")
     .requiredOption("--token <token>", "join token, as printed by `skep swarm join-token`")
-    .option(
-      "--advertise-addr <address>",
-      "address at which other nodes reach this one: ip|interface[:port]",
-    )
+    .option("--advertise-addr <address>", advertiseHelp)
     .option("--listen-addr <address>", "address to listen on: ip|interface[:port]", "0.0.0.0:2377")
-    .option(
-      "--data-path-addr <address>",
-      "address for the traffic between containers: ip|interface",
-    )
+    .option("--data-path-addr <address>", dataPathHelp)
     .option("--availability <word>", "availability of the node: active, pause or drain", "active")
     .action(async (remote: string, options: JoinOptions) => join(open(), remote, options));
   swarm
@@ -162,11 +146,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
       "size that the headers of a routed request or answer may have: 16k to 256k, or default",
     )
     .option("--autolock [true|false]", "lock managers after a restart until they are given a key")
-    .option(
-      "--external-ca <spec>",
-      "external CA that signs certificates: protocol=cfssl,url=https://…[,cacert=FILE]",
-      collect,
-    )
+    .option("--external-ca <spec>", externalCaHelp, collect)
     .action(async (options: UpdateOptions, command: Command) => {
       if (Object.keys(options).length === 0) command.help();
       await update(open(), options);

@@ -45,7 +45,5 @@ function rollbackJson({ Release, Unchanged, Warnings }: ReleaseCreatedJson): Rol
 }
 
 function stackOf({ body }: JsonCall): string {
-  const stack = textField(body, "stack");
-  checkStackName(stack);
-  return stack;
+  return checkStackName(textField(body, "stack"));
 }

@@ -4,16 +4,14 @@ import { hasSlots } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
 import { formatPort } from "../../project/values/ports.ts";
-import { printList, type Session } from "../session.ts";
+import { type ListingFlags, printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { parseTime, shortId } from "./units.ts";
 
-export interface TaskListOptions {
+export interface TaskListOptions extends ListingFlags {
   readonly trunc: boolean;
   /** False for `--no-resolve`: IDs are shown instead of names. */
   readonly resolve?: boolean;
-  readonly quiet?: boolean;
-  readonly format?: string;
 }
 
 /** Has room for an exit code with its cause. Longer errors stand in full below the table. */
@@ -176,6 +174,6 @@ function taskRow(
   ];
 }
 
-function capital(word: string): string {
+export function capital(word: string): string {
   return word.charAt(0).toUpperCase() + word.slice(1);
 }

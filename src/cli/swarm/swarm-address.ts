@@ -5,17 +5,12 @@ import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
-import { type OpenSession, printList, type Session } from "../session.ts";
+import { type ListingFlags, type OpenSession, printList, type Session } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 
 interface AddOptions {
   readonly hook?: string;
   readonly hookTimeout?: string;
-}
-
-interface ListOptions {
-  readonly quiet?: boolean;
-  readonly format?: string;
 }
 
 const explain = explainOldDaemon("skep swarm address");
@@ -48,7 +43,7 @@ export function addAddressCommands(swarm: Command, open: OpenSession): void {
     .description("List the floating addresses and their nodes")
     .option("-q, --quiet", "print only the addresses")
     .option("--format <format>", formatHelp)
-    .action((options: ListOptions) => list(open(), options));
+    .action((options: ListingFlags) => list(open(), options));
   address
     .command("rm")
     .alias("remove")
@@ -94,7 +89,7 @@ async function add(session: Session, ip: string, { hook, hookTimeout }: AddOptio
   if (added.Standbys.length === 0) session.warn(`no other node could take ${Address} over`);
 }
 
-async function list(session: Session, options: ListOptions): Promise<void> {
+async function list(session: Session, options: ListingFlags): Promise<void> {
   checkFormat(options.format);
   const all = await session.client.addresses.list().catch(explain);
   const rows = all.map((one) => [

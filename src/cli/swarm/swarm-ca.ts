@@ -9,6 +9,9 @@ import { pause } from "../pause.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { updateSwarm } from "./swarm-settings.ts";
 
+export const externalCaHelp =
+  "external CA that signs certificates: protocol=cfssl,url=https://…[,cacert=FILE]";
+
 /** Flags that choose who signs the certificates of nodes. */
 export interface CaFlags {
   caCert?: string;
@@ -34,11 +37,7 @@ export function addCaCommand(swarm: Command, open: OpenSession): void {
     .option("--ca-cert <file>", "PEM file with the new root certificate")
     .option("--ca-key <file>", "PEM file with the key of the root certificate")
     .option("--cert-expiry <duration>", "validity period of node certificates")
-    .option(
-      "--external-ca <spec>",
-      "external CA that signs certificates: protocol=cfssl,url=https://…[,cacert=FILE]",
-      collect,
-    )
+    .option("--external-ca <spec>", externalCaHelp, collect)
     .option("-d, --detach", "do not wait until every node has a new certificate")
     .option("-q, --quiet", "do not show progress")
     .action(async (options: CaOptions) => ca(open(), options));

@@ -14,6 +14,9 @@ import { type OpenSession, printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { addServerFlags, type ServerOptions, serverFields } from "./swarm-repository.ts";
 
+export const dataPathHelp = "address for the traffic between containers: ip|interface";
+export const advertiseHelp = "address at which other nodes reach this one: ip|interface[:port]";
+
 interface RestoreOptions extends ServerOptions {
   keyFile?: string;
   advertiseAddr?: string;
@@ -39,15 +42,9 @@ export function addRestoreCommand(swarm: Command, open: OpenSession): void {
     .description("Restore a swarm from a backup, with this node as its only manager")
     .argument("[file]", 'file of "skep swarm backup"')
     .option("--key-file <file>", "file with the key of the backup (default: ask for the key)")
-    .option(
-      "--advertise-addr <address>",
-      "address at which other nodes reach this one: ip|interface[:port]",
-    )
+    .option("--advertise-addr <address>", advertiseHelp)
     .option("--listen-addr <address>", "address to listen on: ip|interface[:port]", "0.0.0.0:2377")
-    .option(
-      "--data-path-addr <address>",
-      "address for the traffic between containers: ip|interface",
-    )
+    .option("--data-path-addr <address>", dataPathHelp)
     .option("--remove-old-nodes", "remove all nodes of the backup, because their hosts are gone")
     .option("--repository <location>", "restore from this restic repository instead of a file")
     .option("--list", "only list the backups of swarms in the repository")

@@ -1,7 +1,7 @@
 import { formatBytes } from "../../base/size.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { formatAge, parseTime } from "../output/units.ts";
-import { printList, type Session } from "../session.ts";
+import { type ListingFlags, printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
 import { timeText } from "./back-up-volume.ts";
@@ -9,10 +9,8 @@ import { verifyNotes } from "./verify-volume.ts";
 import { knowingVolumes } from "./volume-calls.ts";
 import { runningText } from "./volume-texts.ts";
 
-export interface ListBackupsOptions {
+export interface ListBackupsOptions extends ListingFlags {
   readonly all?: boolean;
-  readonly quiet?: boolean;
-  readonly format?: string;
 }
 
 const columns = [
