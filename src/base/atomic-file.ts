@@ -1,4 +1,4 @@
-import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, open, readdir, rename, rm, writeFile, type FileHandle } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { errnoCode } from "./errors.ts";
 
@@ -16,12 +16,20 @@ export async function writeFileAtomic(
   sequence += 1;
   const draft = `${path}.tmp${process.pid}-${sequence}`;
   try {
-    await writeFile(draft, data, { mode });
+    // A draft that is there already may have another mode, or be a link.
+    await rm(draft, { force: true });
+    await writeFile(draft, data, { mode, flag: "wx" });
     await publish(draft, path);
   } catch (error) {
     await rm(draft, { force: true }).catch(() => {});
     throw error;
   }
+}
+
+/** Replaces a file that means nothing after a boot. It waits for no disk, and so is safe only from a crash of the daemon. */
+export async function replaceUntilBoot(path: string, text: string): Promise<void> {
+  await writeFile(`${path}.tmp`, text, { mode: 0o600 });
+  await rename(`${path}.tmp`, path);
 }
 
 /** Gives a finished file or tree its name. Nobody else may be able to change the draft. */
@@ -59,21 +67,18 @@ export async function makeFolderDurably(path: string, mode = 0o777): Promise<voi
 
 /** Makes renames and creations in a folder durable. */
 export async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, "r");
+  const folder = await openIfAllowed(path);
   try {
-    await folder.sync();
+    await folder?.sync();
   } catch (error) {
     if (errnoCode(error) !== "EINVAL") throw error; // Some file servers cannot sync a folder.
   } finally {
-    await folder.close();
+    await folder?.close();
   }
 }
 
 async function syncTree(path: string): Promise<void> {
-  // A user without root cannot open what has the mode 000.
-  const file = await open(path, "r").catch((error: unknown) => {
-    if (errnoCode(error) !== "EACCES") throw error;
-  });
+  const file = await openIfAllowed(path);
   if (!file) return;
   try {
     if ((await file.stat()).isFile()) return await file.sync();
@@ -83,4 +88,12 @@ async function syncTree(path: string): Promise<void> {
   for (const entry of await readdir(path, { withFileTypes: true }))
     if (entry.isFile() || entry.isDirectory()) await syncTree(join(path, entry.name));
   await syncFolder(path);
+}
+
+// Users without root may be able to write where they cannot read, and so cannot sync.
+async function openIfAllowed(path: string): Promise<FileHandle | undefined> {
+  return await open(path, "r").catch((error: unknown) => {
+    if (errnoCode(error) === "EACCES") return undefined;
+    throw error;
+  });
 }

@@ -1,6 +1,6 @@
-import { mkdir, readdir, readFile, rename, rm } from "node:fs/promises";
+import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { writeFileAtomic } from "../base/atomic-file.ts";
+import { writeFileAtomic, removeDurably, renameDurably, makeFolderDurably } from "../base/atomic-file.ts";
 import { errorMessage } from "../base/errors.ts";
 import type { Logger } from "../base/log.ts";
 import type { LocalNetwork, LocalSandbox } from "./local-state.ts";
@@ -33,7 +33,7 @@ export class LocalStore {
   }
 
   removeNetwork(id: string): Promise<void> {
-    return rm(join(this.#networks, `${id}.json`), { force: true });
+    return removeDurably(join(this.#networks, `${id}.json`));
   }
 
   saveSandbox(sandbox: LocalSandbox): Promise<void> {
@@ -45,7 +45,7 @@ export class LocalStore {
   }
 
   async #loadFolder<T>(folder: string): Promise<T[]> {
-    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await makeFolderDurably(folder, 0o700);
     const found: T[] = [];
     for (const name of (await readdir(folder)).sort()) {
       const path = join(folder, name);
@@ -56,7 +56,7 @@ export class LocalStore {
       } catch (error) {
         // Renamed instead of removed, so that an administrator can examine it.
         this.#log.error({ path, err: errorMessage(error) }, "a local network's file is damaged");
-        await rename(path, `${path}.damaged`);
+        await renameDurably(path, `${path}.damaged`);
       }
     }
     return found;

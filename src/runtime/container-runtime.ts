@@ -1,3 +1,4 @@
+import { runAll } from "../base/async/run-all.ts";
 import { constants } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
@@ -20,7 +21,7 @@ import { openAttachInput } from "./container/attach-input.ts";
 import { Container } from "./container/container.ts";
 import { validateContainerId } from "./container/container-paths.ts";
 import { type StoredSpec, withoutSecrets } from "./container/container-record.ts";
-import { destroyContainer } from "./container/destroy-container.ts";
+import { destroyContainer, endRun } from "./container/destroy-container.ts";
 import { ExitWatcher } from "./container/exit-watcher.ts";
 import { hasUserPaths, type MakerDeps, makeContainer } from "./container/make-container.ts";
 import type { ProcessIdentity } from "./container/process-identity.ts";
@@ -48,7 +49,7 @@ import { ReusableContainers } from "./reusable-containers.ts";
 import { StepRunner } from "./step-runner.ts";
 import type { UserRemap } from "./userns/user-remap.ts";
 
-export interface ContainerRuntimeOptions extends RuntimeHostOptions {
+export interface ContainerRuntimeOptions extends RuntimeHostOptions, Pick<StopDeps, "disk"> {
   /** The log settings of containers that have none of their own. */
   readonly logDefaults?: LogConfig;
   readonly log: Logger;
@@ -77,7 +78,7 @@ export class ContainerRuntime {
   readonly apparmor: MakerDeps["apparmor"];
   readonly cdi: MakerDeps["cdi"];
 
-  private constructor(deps: MakerDeps, { log, random, logDefaults }: ContainerRuntimeOptions) {
+  private constructor(deps: MakerDeps, { log, random, logDefaults, disk }: ContainerRuntimeOptions) {
     this.#deps = deps;
     this.apparmor = deps.apparmor;
     this.cdi = deps.cdi;
@@ -86,7 +87,7 @@ export class ContainerRuntime {
     this.#random = random;
     this.containerLogs = new ContainerLogs(deps.clock, log, logDefaults);
     this.freezer = openFreezer(this.#containers, deps);
-    this.#stopDeps = { freezer: this.freezer, clock: deps.clock, log };
+    this.#stopDeps = { freezer: this.freezer, clock: deps.clock, log, disk };
     this.reusable = new ReusableContainers({
       ...deps,
       freezer: this.freezer,
@@ -343,9 +344,7 @@ export class ContainerRuntime {
         tryCommand(runcPath, ["--root", layout.runcRoot, "kill", "--all", one, "KILL"]),
     };
     const containers = id === undefined ? this.#containers.values() : [this.#containers.get(id)];
-    for (const container of [...containers]) {
-      if (container !== undefined) await recordExit(container, deps);
-    }
+    await runAll([...containers].map((container) => () => container && recordExit(container, deps)));
   }
 
   /** Removes a container in any state, including an incomplete one. */
@@ -356,7 +355,12 @@ export class ContainerRuntime {
   }
 
   async #adopt(): Promise<void> {
-    const { containers, incomplete } = await readContainers(this.#deps.layout);
+    const { containers, incomplete, damaged } = await readContainers(this.#deps.layout);
+    for (const id of damaged) {
+      const folder = this.#deps.layout.container(id).data;
+      this.#log.warn({ folder }, "a record of a container cannot be read; its files are kept");
+      await endRun(id, false, { ...this.#deps, limiter: this.#limiter });
+    }
     for (const id of incomplete) {
       this.#log.info({ containerId: id }, "removing an incomplete container");
       await this.#destroy(id);

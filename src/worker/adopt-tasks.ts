@@ -32,17 +32,20 @@ export async function adoptTasks(
     const stored = statuses.get(task.id) ?? task.status;
     if (stored !== null) executor.assign(task, planResumption(stored, container));
   }
-  await removeUnknown(new Set([...set.task.keys()].map(containerIdOf)), deps);
+  await removeUnknown(new Set([...set.task.keys()].map(containerIdOf)), statuses, deps);
 }
 
 // Removes the containers and sandboxes of tasks that were withdrawn just before the daemon died.
 async function removeUnknown(
   containerIds: ReadonlySet<string>,
+  statuses: ReadonlyMap<string, TaskStatus>,
   { runtime, overlay, volumes, networking }: AdoptionDeps,
 ): Promise<void> {
   for (const { id, labels } of runtime.list()) {
-    if (containerIds.has(id) || labels["com.docker.swarm.task.id"] === undefined) continue;
-    await volumes.abandon(id);
+    const taskId = labels["com.docker.swarm.task.id"];
+    if (containerIds.has(id) || taskId === undefined) continue;
+    // A withdrawn task still has its status. Without one, the store has lost the task, and nobody has given up its data.
+    if (statuses.has(taskId)) await volumes.abandon(id);
     await runtime.remove(id, { force: true });
     await volumes.release(id);
     await networking.detach(id);

@@ -1,4 +1,4 @@
-import { open } from "node:fs/promises";
+import { open, stat, type FileHandle } from "node:fs/promises";
 import koffi from "koffi";
 import { ClusterError } from "../errors.ts";
 
@@ -22,5 +22,24 @@ export async function syncFileSystemOf(path: string): Promise<void> {
     await syncFileSystem(folder.fd);
   } finally {
     await folder.close();
+  }
+}
+
+/** The file systems that a copy has written to, for one sync of each at its end. */
+export class WrittenFileSystems {
+  readonly #byDevice = new Map<number, FileHandle>();
+
+  /** Call it before a write to the folder, so that `sync` learns of its failure. */
+  async add(folder: string): Promise<void> {
+    const { dev } = await stat(folder);
+    if (!this.#byDevice.has(dev)) this.#byDevice.set(dev, await open(folder, "r"));
+  }
+
+  async sync(): Promise<void> {
+    for (const { fd } of this.#byDevice.values()) await syncFileSystem(fd);
+  }
+
+  async close(): Promise<void> {
+    for (const folder of this.#byDevice.values()) await folder.close();
   }
 }

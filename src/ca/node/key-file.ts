@@ -1,8 +1,8 @@
 import { createPrivateKey, type KeyObject, sign, verify, type X509Certificate } from "node:crypto";
-import { mkdir, readFile, rename, rm } from "node:fs/promises";
+import { mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../base/assert.ts";
-import { syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
+import { writeFileAtomic, renameDurably } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { parsePeerSubject } from "../../rpc/roles.ts";
@@ -182,8 +182,7 @@ export class KeyFile {
   }
 
   async #promoteNextKey(): Promise<void> {
-    await rename(this.#path(nextKeyName), this.#path(keyName));
-    await syncFolder(this.#folder);
+    await renameDurably(this.#path(nextKeyName), this.#path(keyName));
   }
 
   async #read(name: string): Promise<string | undefined> {

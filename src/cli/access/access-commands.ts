@@ -26,13 +26,13 @@ export function addAccessCommands(program: Command, open: OpenSession): void {
     .description(
       "Make the daemon's certificate for these names and addresses, and a CA if there is none",
     )
-    .action((hosts: string[], flags: CertificateFlags) => {
+    .action(async (hosts: string[], flags: CertificateFlags) => {
       const [session, folder, days] = [open(), resolve(flags.dir), parseDays(flags.days)];
       const wrong = hosts.find((host) => !isIP(host) && !/^(\*\.)?\w[\w.-]{0,252}$/.test(host));
       if (wrong !== undefined) throw invalid("<hosts>", wrong, "a host name or an IP address");
-      if (ensureCa(folder))
+      if (await ensureCa(folder))
         session.print(`Created a CA. Whoever has ${folder}/ca-key.pem can act as any user.`);
-      issueServer(folder, hosts, days);
+      await issueServer(folder, hosts, days);
       session.print(
         "Created the certificate. Add these settings to /etc/skep/daemon.json, and restart skepd:",
       );
@@ -41,9 +41,9 @@ export function addAccessCommands(program: Command, open: OpenSession): void {
   issuing("client-cert <user>")
     .description("Make a folder with the certificate and key of a user")
     .option("--out <folder>", "folder to create (default: the user's name)")
-    .action((user: string, { dir, days, out = user }: CertificateFlags) => {
+    .action(async (user: string, { dir, days, out = user }: CertificateFlags) => {
       const session = open();
-      issueClient(resolve(dir), resolve(out), checkUserName("<user>", user), parseDays(days));
+      await issueClient(resolve(dir), resolve(out), checkUserName("<user>", user), parseDays(days));
       session.print(`Created ca.pem, cert.pem and key.pem in ${resolve(out)}.`);
       session.print(`Add a line such as "${user}: read" to the daemon's --access-file.`);
       session.print("A daemon without that option gives all rights to every certificate.");

@@ -1,6 +1,7 @@
+import { writeFileAtomic, publish, makeFolderDurably } from "../../base/atomic-file.ts";
 import { spawnSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
@@ -19,23 +20,23 @@ export const caDays = 7300;
 const caFiles = { cert: "ca.pem", key: "ca-key.pem" };
 
 /** Creates the API's CA in `folder`, unless it has one. Returns whether it did. */
-export function ensureCa(folder: string): boolean {
+export async function ensureCa(folder: string): Promise<boolean> {
   if (Object.values(caFiles).some((file) => existsSync(join(folder, file)))) return false;
   const extensions = ["basicConstraints=critical,CA:TRUE", "keyUsage=critical,keyCertSign"];
-  issue({ folder, files: caFiles, name: "Skep API CA", days: caDays, extensions }, []);
+  await issue({ folder, files: caFiles, name: "Skep API CA", days: caDays, extensions }, []);
   return true;
 }
 
 /** Writes server.pem and server-key.pem beside the CA, and replaces earlier ones. */
-export function issueServer(folder: string, hosts: readonly string[], days: number): void {
+export async function issueServer(folder: string, hosts: readonly string[], days: number): Promise<void> {
   const names = hosts.map((host) => `${isIP(host) ? "IP" : "DNS"}:${host}`);
   const extensions = ["extendedKeyUsage=serverAuth", `subjectAltName=${names.join(",")}`];
   const files = { cert: "server.pem", key: "server-key.pem" };
-  issueBy(folder, { folder, files, name: "skepd", days, extensions });
+  await issueBy(folder, { folder, files, name: "skepd", days, extensions });
 }
 
 /** Writes ca.pem, cert.pem and key.pem into `folder`, as DOCKER_CERT_PATH expects them. */
-export function issueClient(caFolder: string, folder: string, name: string, days: number): void {
+export async function issueClient(caFolder: string, folder: string, name: string, days: number): Promise<void> {
   const files = { cert: "cert.pem", key: "key.pem" };
   const present = [...Object.values(files), caFiles.cert].find((file) =>
     existsSync(join(folder, file)),
@@ -46,18 +47,18 @@ export function issueClient(caFolder: string, folder: string, name: string, days
       `${join(folder, present)} already exists; name another folder with --out`,
     );
   }
-  const ca = issueBy(caFolder, {
+  const ca = await issueBy(caFolder, {
     folder,
     files,
     name,
     days,
     extensions: ["extendedKeyUsage=clientAuth"],
   });
-  writeFileSync(join(folder, caFiles.cert), ca);
+  await writeFileAtomic(join(folder, caFiles.cert), ca);
 }
 
 // Returns the CA's certificate.
-function issueBy(caFolder: string, order: Order): string {
+async function issueBy(caFolder: string, order: Order): Promise<string> {
   const [certPath, keyPath] = [join(caFolder, caFiles.cert), join(caFolder, caFiles.key)];
   if (!existsSync(certPath)) {
     throw new ClusterError(
@@ -79,25 +80,23 @@ function issueBy(caFolder: string, order: Order): string {
     "keyUsage=critical,digitalSignature",
     "authorityKeyIdentifier=keyid",
   ];
-  issue({ ...order, extensions }, ["-CA", certPath, "-CAkey", keyPath]);
+  await issue({ ...order, extensions }, ["-CA", certPath, "-CAkey", keyPath]);
   return cert;
 }
 
 // Works in a temporary folder, so that a failure leaves earlier files as they are.
-function issue({ folder, files, name, days, extensions }: Order, signer: readonly string[]): void {
-  mkdirSync(folder, { recursive: true });
+async function issue({ folder, files, name, days, extensions }: Order, signer: readonly string[]): Promise<void> {
+  await makeFolderDurably(folder);
   const work = mkdtempSync(join(folder, ".new-"));
   try {
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-    writeFileSync(join(work, files.key), privateKey.export({ type: "pkcs8", format: "pem" }), {
-      mode: 0o600,
-    });
+    await writeFileAtomic(join(work, files.key), privateKey.export({ type: "pkcs8", format: "pem" }), 0o600);
     openssl([
       ...["req", "-x509", "-config", "/dev/null", "-utf8", "-subj", `/CN=${name}`, ...signer],
       ...["-days", String(days), "-key", join(work, files.key), "-out", join(work, files.cert)],
       ...["subjectKeyIdentifier=hash", ...extensions].flatMap((text) => ["-addext", text]),
     ]);
-    for (const file of Object.values(files)) renameSync(join(work, file), join(folder, file));
+    for (const file of Object.values(files)) await publish(join(work, file), join(folder, file));
   } finally {
     rmSync(work, { recursive: true, force: true });
   }

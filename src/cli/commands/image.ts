@@ -1,5 +1,5 @@
-import { createReadStream, createWriteStream } from "node:fs";
-import { pipeline } from "node:stream/promises";
+import { writeOutputFile } from "../output/output-file.ts";
+import { createReadStream } from "node:fs";
 import type { Command } from "commander";
 import type { ImageDeleteJson, ImageSummaryJson } from "../../api/wire/image.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -165,7 +165,7 @@ function addSave(parent: Command, open: OpenSession): void {
     .action(async (names: string[], options: { output: string }) => {
       await checkFlagFile("--output", options.output, "written");
       const body = await open().client.images.save({ names });
-      await pipeline(body, createWriteStream(options.output));
+      await writeOutputFile(options.output, body);
     });
 }
 

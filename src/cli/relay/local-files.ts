@@ -1,3 +1,4 @@
+import { syncFolder } from "../../base/atomic-file.ts";
 import { randomUUID } from "node:crypto";
 import { createReadStream, createWriteStream, type Stats } from "node:fs";
 import * as fs from "node:fs/promises";
@@ -75,7 +76,7 @@ export async function unpackTo(
       await replace(path, async (next) => {
         await pipeline(
           progress.counted(entry as AsyncIterable<Buffer>),
-          createWriteStream(next, { flags: "wx", mode: 0o600 }),
+          createWriteStream(next, { flags: "wx", mode: 0o600, flush: true }),
         );
         await fs.chmod(next, mode & 0o777);
         await fs.utimes(next, mtime, mtime);
@@ -86,6 +87,7 @@ export async function unpackTo(
     entry.resume();
   }
   await read;
+  for (const folder of [...folders, dirname(top)]) await syncFolder(folder);
 }
 
 // An interrupted copy leaves the former file as it was.

@@ -1,6 +1,5 @@
-import { access, chmod, open as openFile, rename, unlink } from "node:fs/promises";
-import { Writable } from "node:stream";
-import { pipeline } from "node:stream/promises";
+import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { access, unlink, stat } from "node:fs/promises";
 import type { Command } from "commander";
 import { backupKeyHeader } from "../../api/wire/swarm-backup.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
@@ -35,29 +34,14 @@ export async function backup(
   const answer = await session.client.swarm.backUp(query);
   const key = String(answer.headers[backupKeyHeader.toLowerCase()] ?? "");
   // The key is written first, because the backup is useless without it.
-  if (options.keyFile !== undefined) await writePrivate(options.keyFile, `${key}\n`);
-  const partial = `${file}.partial`;
-  const target = await openFile(partial, "w", 0o600);
-  let sizeBytes = 0;
+  if (options.keyFile !== undefined) await writeFileAtomic(options.keyFile, `${key}\n`, 0o600);
   try {
-    await chmod(partial, 0o600); // An existing file keeps its mode when it is opened.
-    const sink = new Writable({
-      write(chunk: Buffer, _encoding, done) {
-        sizeBytes += chunk.length;
-        target.writeFile(chunk).then(() => done(), done);
-      },
-    });
-    await pipeline(answer, sink);
-    await target.sync();
+    await writeFileAtomic(file, answer, 0o600);
   } catch (error) {
-    await unlink(partial);
     if (options.keyFile !== undefined) await unlink(options.keyFile);
     throw error;
-  } finally {
-    await target.close();
   }
-  await rename(partial, file);
-  session.print(`Wrote ${file} (${sizeBytes} bytes).`);
+  session.print(`Wrote ${file} (${(await stat(file)).size} bytes).`);
   if (options.keyFile !== undefined) {
     session.print(`The key is in ${options.keyFile}. Store it apart from the backup.`);
     return;
@@ -66,16 +50,6 @@ export async function backup(
     "\nRestoring the backup requires this key, which is stored nowhere else. Keep it apart from",
   );
   session.print(`the backup file:\n\n    ${key}\n`);
-}
-
-async function writePrivate(path: string, text: string): Promise<void> {
-  const file = await openFile(path, "wx", 0o600);
-  try {
-    await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
 }
 
 async function mustNotExist(flag: string, path: string): Promise<void> {

@@ -1,6 +1,7 @@
+import { publish } from "../../base/atomic-file.ts";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { lstat, mkdir, mkdtemp, rename, rm, stat, writeFile } from "node:fs/promises";
+import { lstat, mkdir, mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
 import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
@@ -74,7 +75,7 @@ async function save(
       await mkdir(draft, { mode: Mode | 0o700 });
       await unpack(content, draft, depth);
     } else await writeFile(draft, content, { mode: Mode | 0o400 });
-    await rename(draft, target);
+    await publish(draft, target);
   } finally {
     await rm(work, { recursive: true, force: true });
   }

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
-import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { writeFileAtomic, makeFolderDurably, setMarker } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import {
   damagedMember,
@@ -74,7 +74,7 @@ export class StateDir {
   async prepare(): Promise<void> {
     if (existsSync(this.#leaving) && !foreignSwarm(this.root)) await this.#clear();
     for (const folder of [this.root, this.swarm, this.certificates, this.worker]) {
-      await mkdir(folder, { recursive: true, mode: 0o700 });
+      await makeFolderDurably(folder, 0o700);
     }
   }
 
@@ -110,8 +110,8 @@ export class StateDir {
     this.checkOwnSwarm();
     await this.#mutex.run("", async () => {
       await mkdir(this.swarm, { recursive: true, mode: 0o700 }); // an operator may have deleted it
-      // Deleting must also work on a full disk, where this file cannot be written.
-      await writeFileAtomic(this.#leaving, "", 0o600).catch(() => {});
+      // Deleting must also work on a full disk, where this file may not be written.
+      await setMarker(this.#leaving, true).catch(() => {});
       await this.#clear();
       await this.prepare();
     });
@@ -139,7 +139,7 @@ export class StateDir {
       if (path !== this.#leaving) await remove(path);
     }
     await remove(this.reserve);
-    await rm(this.#leaving, { force: true });
+    await setMarker(this.#leaving, false);
   }
 
   /** The id of this daemon, which `create` makes at its first start. */

@@ -13,6 +13,7 @@ export async function writeFileEntry(
   target: string,
   header: TarHeader,
   content: AsyncIterable<Uint8Array>,
+  { isSynced } = { isSynced: false },
 ): Promise<void> {
   const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
   const file: FileHandle = await open(target, O_CREAT | O_EXCL | O_NOFOLLOW | O_WRONLY, 0o600);
@@ -23,6 +24,7 @@ export async function writeFileEntry(
     // Set after chown, which clears the setuid and setgid bits.
     await file.chmod(header.mode & 0o7777);
     await file.utimes(timeOf(header), timeOf(header));
+    if (isSynced) await file.sync();
   } finally {
     await file.close();
   }

@@ -1,4 +1,5 @@
-import { access, readdir } from "node:fs/promises";
+import { errnoCode } from "../../base/errors.ts";
+import { access, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Container } from "./container.ts";
 import type { ContainerPaths, FolderLayout } from "./container-paths.ts";
@@ -10,6 +11,8 @@ export interface FoundContainers {
   readonly containers: readonly Container[];
   /** Ids of containers whose creation or removal was interrupted. They must be removed. */
   readonly incomplete: readonly string[];
+  /** Ids of containers with an unreadable record. Their processes must end, and their files stay. */
+  readonly damaged: readonly string[];
 }
 
 /** Reads the containers from disk. Exits since then have yet to be recorded with `recordExit`. */
@@ -19,17 +22,36 @@ export async function readContainers(layout: FolderLayout): Promise<FoundContain
   );
   const containers: Container[] = [];
   const incomplete: string[] = [];
+  const damaged: string[] = [];
   for (const id of new Set([...(data ?? []), ...(bundles ?? []), ...(runcStates ?? [])])) {
     const folders = layout.container(id);
-    const stored = await readStored(folders);
-    if (stored === undefined || stored.spec.id !== id) {
-      incomplete.push(id);
+    const { spec, record } = await readStored(folders);
+    if (spec?.id !== id) {
+      ((await mayHaveData(folders)) ? damaged : incomplete).push(id);
       continue;
     }
-    const record = await currentRecord(folders, stored.record);
-    containers.push(new Container(stored.spec, folders, record));
+    if (record === undefined) damaged.push(id);
+    const current = await (record ? currentRecord(folders, record) : lostRecord(folders));
+    containers.push(new Container(spec, folders, current));
   }
-  return { containers, incomplete };
+  return { containers, incomplete, damaged };
+}
+
+// The records are written before a program runs, and are the first files that a removal deletes.
+async function mayHaveData({ spec, state, upper }: ContainerPaths): Promise<boolean> {
+  const mayExist = (path: string) =>
+    access(path).then(
+      () => true,
+      (error: unknown) => !["ENOENT", "ENOTDIR"].includes(errnoCode(error) ?? ""),
+    );
+  return (await mayExist(upper)) && ((await mayExist(spec)) || (await mayExist(state)));
+}
+
+// It names no process, so the container gets an unknown exit code.
+async function lostRecord(folders: ContainerPaths): Promise<ContainerRecord> {
+  const createdAtMs = Math.round((await stat(folders.spec)).mtimeMs);
+  const process = { pid: 0, startTicks: "" };
+  return { createdAtMs, process, conmon: undefined, startedAtMs: 0, exit: undefined };
 }
 
 async function currentRecord(

@@ -1,4 +1,6 @@
-import { readFile, realpath, rename, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import { writeFileAtomic, syncFolder, replaceUntilBoot } from "../../base/atomic-file.ts";
+import { readFile, realpath } from "node:fs/promises";
 import type { ContainerSpec, ExitStatus } from "../container-spec.ts";
 import type { IdMaps } from "../userns/id-map.ts";
 import type { ContainerPaths } from "./container-paths.ts";
@@ -28,29 +30,30 @@ export interface ContainerRecord {
   readonly apparmorProfile?: string;
 }
 
-// Records are written without fsync: after a power loss no container runs, and one with a damaged record is removed.
-
 /** Writes the spec without the contents of secrets. */
 export async function writeSpec(folders: ContainerPaths, spec: ContainerSpec): Promise<void> {
-  await replaceFile(folders.spec, JSON.stringify(withoutSecrets(spec)));
+  await writeFileAtomic(folders.spec, JSON.stringify(withoutSecrets(spec)), 0o600);
+  await syncFolder(dirname(folders.data));
 }
 
+/** No process outlasts a power cut, so a start does not wait for the disk. The owner of a container stores its result. */
 export async function writeRecord(folders: ContainerPaths, record: ContainerRecord): Promise<void> {
-  await replaceFile(folders.state, JSON.stringify(record));
+  await replaceUntilBoot(folders.state, JSON.stringify(record));
 }
 
-/** Reads what a previous daemon process stored. Undefined for an incomplete container. */
+/** Reads what a previous daemon process stored. Each part is undefined if it is missing or unreadable. */
 export async function readStored(
   folders: ContainerPaths,
-): Promise<{ spec: StoredSpec; record: ContainerRecord } | undefined> {
-  try {
-    const spec: unknown = JSON.parse(await readFile(folders.spec, "utf8"));
-    const record: unknown = JSON.parse(await readFile(folders.state, "utf8"));
-    if (!isStoredSpec(spec) || !isRecord(record)) return undefined;
-    return { spec: { ...spec, layerPaths: await realPaths(spec.layerPaths) }, record };
-  } catch {
-    return undefined;
-  }
+): Promise<{ spec: StoredSpec | undefined; record: ContainerRecord | undefined }> {
+  const [spec, record] = [await readJson(folders.spec), await readJson(folders.state)];
+  return {
+    spec: isStoredSpec(spec) ? { ...spec, layerPaths: await realPaths(spec.layerPaths) } : undefined,
+    record: isRecord(record) ? record : undefined,
+  };
+}
+
+async function readJson(path: string): Promise<unknown> {
+  return await readFile(path, "utf8").then(JSON.parse).catch(() => undefined);
 }
 
 // The image store compares these paths to find the layers in use. They may have been stored with a symbolic link in
@@ -60,17 +63,11 @@ async function realPaths(paths: readonly string[]): Promise<string[]> {
 }
 
 function isStoredSpec(value: unknown): value is StoredSpec {
-  return typeof value === "object" && value !== null && "id" in value && "labels" in value;
+  return typeof value === "object" && value !== null && "id" in value && "labels" in value && "layerPaths" in value && Array.isArray(value.layerPaths);
 }
 
 function isRecord(value: unknown): value is ContainerRecord {
   return (
     typeof value === "object" && value !== null && "process" in value && "startedAtMs" in value
   );
-}
-
-async function replaceFile(path: string, text: string): Promise<void> {
-  const temporary = `${path}.tmp`;
-  await writeFile(temporary, text, { mode: 0o600 });
-  await rename(temporary, path);
 }

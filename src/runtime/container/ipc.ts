@@ -31,7 +31,7 @@ async function ipcOf(id: string, layout: FolderLayout): Promise<SharedIpc> {
     new ClusterError("FAILED_PRECONDITION", `can't join IPC of container ${id}: ${reason}`);
   const folders = layout.container(id);
   const owner = await readStored(folders);
-  if (owner === undefined || !(await isAlive(owner.record.process)))
+  if (!owner.spec || !owner.record || !(await isAlive(owner.record.process)))
     throw refusal("it is not running");
   const namespacePath = `/proc/${owner.record.process.pid}/ns/ipc`;
   if (owner.spec.hostNamespaces?.includes("ipc")) return { namespacePath, shmPath: "/dev/shm" };

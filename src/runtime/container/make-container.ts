@@ -160,13 +160,6 @@ export async function removeRunFolders(folders: ContainerPaths): Promise<void> {
   );
 }
 
-/** Removes all folders and mounts of a container, as far as they exist. */
-export async function removeFolders(folders: ContainerPaths): Promise<void> {
-  await removeRunFolders(folders);
-  // The data folder is last, because a restarted daemon finds by it what to clean up.
-  await rm(folders.data, { recursive: true, force: true });
-}
-
 /** Looks up a user in the container's /etc/passwd and /etc/group. */
 export function resolveUser(rootfs: string, user: string, groups: readonly string[]): ProcessUser {
   const passwd = readTextInRoot(rootfs, "/etc/passwd", userFileBytesMax);

@@ -1,3 +1,4 @@
+import { unknownExit } from "./record-exit.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
@@ -15,6 +16,7 @@ export interface StopDeps {
   readonly freezer: VolumeFreezer;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly disk?: { readonly isStalled: boolean } | undefined;
 }
 
 /** Sends a signal to the container's first process. Throws FAILED_PRECONDITION when it has exited. */
@@ -54,6 +56,11 @@ export async function stopContainer(
     if (exit !== undefined) return exit;
   }
   await trySignal(container, "SIGKILL", deps);
+  // The program or its conmon may wait for the disk, where no signal reaches them. The program will never go on.
+  if (deps.disk?.isStalled) {
+    const reason = "the container was killed while the disk did not answer";
+    container.setExit({ ...unknownExit(deps.clock.now()), reason });
+  }
   return await withDeadline(deps.clock, killTimeoutMs, `killing container ${id}`, container.exited);
 }
 

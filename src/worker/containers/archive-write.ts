@@ -1,3 +1,4 @@
+import { WrittenFileSystems } from "../../base/kernel/sync-file-system.ts";
 import { randomUUID } from "node:crypto";
 import { closeSync, fstatSync, type Stats } from "node:fs";
 import { lchown, link, lstat, mkdir, rename, rm, stat, symlink } from "node:fs/promises";
@@ -24,7 +25,7 @@ export interface WriteArchiveOptions {
   readonly owner?: Owner | undefined;
   /** Whether an entry gets the owner of what it replaces, or else of its folder. Existing folders keep their modes. */
   readonly inheritsOwners?: boolean;
-  /** Whether a file replaces another only when it is complete. That is impossible where the file is a mount point. */
+  /** Whether a new file gets its name only when it is complete and on the disk. One that replaces a file always does. */
   readonly isAtomic?: boolean;
 }
 
@@ -32,7 +33,7 @@ export interface WriteArchiveOptions {
  * Unpacks a tar archive, which may be compressed, into a folder of a container. The parent folder of each entry is
  * resolved inside the container's root, so that symbolic links of a running program cannot lead to the host. Throws
  * NOT_FOUND when the folder does not exist, INVALID_ARGUMENT for a damaged archive, and PERMISSION_DENIED when the
- * container is read-only.
+ * container is read-only. When it resolves, all entries are on the disk.
  */
 export async function writeArchive(
   { root, path, isReadOnly, users }: RootedPath,
@@ -44,6 +45,7 @@ export async function writeArchive(
     throw new ClusterError("PERMISSION_DENIED", "container rootfs is marked read-only");
   }
   await withFolder(root, path, async () => {});
+  const written = new WrittenFileSystems();
   try {
     for await (const { header, content } of readTar(decompress(source))) {
       const name = posix.resolve("/", header.name).slice(1);
@@ -59,15 +61,19 @@ export async function writeArchive(
       if (users !== undefined) Object.assign(header, hostOwner(users, header));
       await withFolder(root, parent, async (folder) => {
         const target = `${folder}/${posix.basename(name)}`;
+        await written.add(folder);
         await writeEntry(root, path, target, header, content, options);
       });
     }
+    await written.sync();
   } catch (error) {
     if (error instanceof ClusterError || (error instanceof Error && "syscall" in error))
       throw error;
     throw new ClusterError("INVALID_ARGUMENT", "the archive is damaged or not a tar file", {
       cause: error,
     });
+  } finally {
+    await written.close();
   }
 }
 
@@ -93,10 +99,10 @@ async function writeEntry(
     const { uid, gid } = before ?? (await stat(posix.dirname(target)));
     Object.assign(header, { uid, gid });
   }
-  if (isAtomic && header.type === "file") {
+  if ((isAtomic || before?.isFile()) && header.type === "file") {
     const next = `${posix.dirname(target)}/.skep-${randomUUID()}`;
     try {
-      await writeFileEntry(next, header, content);
+      await writeFileEntry(next, header, content, { isSynced: true });
       return await rename(next, target);
     } catch (error) {
       await rm(next, { force: true });

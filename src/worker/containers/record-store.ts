@@ -1,6 +1,6 @@
-import { mkdir, readdir, readFile, rm } from "node:fs/promises";
+import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { writeFileAtomic, makeFolderDurably } from "../../base/atomic-file.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { StandaloneRecord } from "./standalone-record.ts";
@@ -17,7 +17,7 @@ export class RecordStore {
 
   /** Reads all records. Damaged ones are logged and left in place. */
   async load(): Promise<StandaloneRecord[]> {
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    await makeFolderDurably(this.#folder, 0o700);
     const names = await readdir(this.#folder);
     // Left by a daemon that was killed during a write.
     const incomplete = names.filter((name) => name.includes(".json.tmp"));
@@ -26,6 +26,11 @@ export class RecordStore {
       names.sort().map((name) => (name.endsWith(".json") ? this.#read(name) : undefined)),
     );
     return records.filter((record) => record !== undefined);
+  }
+
+  /** Whether the container has a record, even an unreadable one. */
+  async has(id: string): Promise<boolean> {
+    return (await readdir(this.#folder)).includes(`${id}.json`);
   }
 
   async save(record: StandaloneRecord): Promise<void> {

@@ -71,7 +71,7 @@ export class StandaloneContainers {
     for (const record of await all.#records.load()) {
       all.#containers.set(record.id, new StandaloneContainer(record, all.#containerDeps()));
     }
-    await takeOver(all.list(), deps);
+    await takeOver(all.list(), { ...deps, records: all.#records });
     return all;
   }
 

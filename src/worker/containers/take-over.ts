@@ -4,24 +4,26 @@ import type { ImageStore } from "../../image/image-store.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { definitionOf } from "./create-container.ts";
 import { isStandalone } from "./plan-launch.ts";
+import type { RecordStore } from "./record-store.ts";
 import type { StandaloneContainer } from "./standalone-container.ts";
 
 interface TakeOverDeps {
   readonly runtime: ContainerRuntime;
   readonly images: ImageStore;
+  readonly records: RecordStore;
   readonly log: Logger;
 }
 
 /** After a restart of the daemon: brings the runtime in line with the stored containers. */
 export async function takeOver(
   containers: readonly StandaloneContainer[],
-  { runtime, images, log }: TakeOverDeps,
+  { runtime, images, records, log }: TakeOverDeps,
 ): Promise<void> {
   const known = new Set(containers.map(({ record }) => record.id));
   for (const { id, labels } of runtime.list()) {
     // Without a record, its creation or removal was interrupted.
     if (!isStandalone(labels) || known.has(id)) continue;
-    await runtime.remove(id, { force: true });
+    if (!(await records.has(id))) await runtime.remove(id, { force: true });
   }
   for (const container of containers) {
     const { record } = container;
@@ -31,7 +33,7 @@ export async function takeOver(
         const layers = image === undefined ? [] : images.layerPaths(image);
         log.warn(
           { containerId: record.id },
-          "the files of a container were lost; it continues with an empty writable layer",
+          "the spec of a container was lost; it continues with the files that are left",
         );
         await runtime.reusable.define(definitionOf(record, layers, []));
       }

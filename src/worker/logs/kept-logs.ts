@@ -1,4 +1,6 @@
-import { copyFile, link, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { copyFile, link, mkdir, readdir, readFile, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
@@ -41,8 +43,11 @@ export class KeptLogs {
   start(): void {
     void this.#inTurn(async () => {
       for (const name of await readdir(this.#folder).catch(() => [])) {
-        const kept = await readRecord(join(this.#folder, name, recordFile));
+        const path = join(this.#folder, name, recordFile);
+        const kept = await readRecord(path);
         if (kept) this.#logs.set(kept.taskId, kept);
+        else if (existsSync(path))
+          this.#deps.log.warn({ path }, "keeping a log whose record cannot be read");
         else await rm(join(this.#folder, name), { recursive: true, force: true });
       }
     });
@@ -82,7 +87,7 @@ export class KeptLogs {
           bytes += file.bytes;
         }
         const kept = { ...owner, bytes, keptAtMs: this.#deps.clock.now() };
-        await writeFile(join(folder, recordFile), JSON.stringify(kept));
+        await writeFileAtomic(join(folder, recordFile), JSON.stringify(kept));
         this.#logs.set(owner.taskId, kept);
       } catch (error) {
         await rm(folder, { recursive: true, force: true });

@@ -1,7 +1,7 @@
-import { rename, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { isEntryPath, type Owner } from "../../api/syntax/project-files/archive.ts";
-import { syncFolder } from "../../base/atomic-file.ts";
+import { renameDurably } from "../../base/atomic-file.ts";
 import { field } from "../../base/json-field.ts";
 import { syncFileSystemOf } from "../../base/kernel/sync-file-system.ts";
 import { createEntry, readFlags, statOf, withOpen } from "./entry-files.ts";
@@ -50,6 +50,5 @@ export async function writeLedger(
   await rm(`${path}.new`, { force: true });
   await createEntry(`${path}.new`, { type: "file", mode: 0o600, content: "" }, [data], owner);
   await syncFileSystemOf(root);
-  await rename(`${path}.new`, path);
-  await syncFolder(root);
+  await renameDurably(`${path}.new`, path);
 }

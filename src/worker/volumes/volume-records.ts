@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, readlink, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
+import { syncFolder, writeFileAtomic, makeFolderDurably } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode, isClusterError } from "../../base/errors.ts";
 import { ifPresent } from "./copies/files.ts";
 import type { Trash } from "./copies/trash.ts";
@@ -79,7 +79,7 @@ export class VolumeRecords {
     const folder = join(this.#root, volume.name);
     if (needsMount(volume)) {
       await checkNotDockers(folder);
-      await mkdir(folder, { recursive: true, mode: 0o755 });
+      await makeFolderDurably(folder, 0o755);
       // With `recursive`, Node would look at what is mounted there, which may never answer.
       await mkdir(volume.mountpoint, { mode: 0o755 }).catch((error: unknown) => {
         if (errnoCode(error) !== "EEXIST") throw error;

@@ -1,4 +1,5 @@
-import { rename, statfs } from "node:fs/promises";
+import { renameDurably } from "../../../base/atomic-file.ts";
+import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { anySignal } from "../../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../../base/clock.ts";
@@ -56,7 +57,7 @@ export async function restoreSnapshot(
     .finally(() => ended.abort());
   const restored = join(workFolder, dataEntry);
   if (hasHoles) await digHoles(restored);
-  await rename(restored, folder);
+  await renameDurably(restored, folder);
   return backup;
 }
 
