@@ -1,9 +1,11 @@
+import { DamageMarks } from "./damage-marks.ts";
+import { renameDurably } from "../base/atomic-file.ts";
 import { createHash } from "node:crypto";
-import { access, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { access, mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { ClusterError, errnoCode } from "../base/errors.ts";
+import { ClusterError, errnoCode, isClusterError } from "../base/errors.ts";
 import { streamChunkBytes } from "../base/young-garbage.ts";
 import { LayerThread } from "./layers/layer-thread.ts";
 import { Outlines } from "./layers/outlines.ts";
@@ -19,6 +21,8 @@ export interface ExpectedBlob {
 /** Stores blobs by their sha256 digest. That of an uncompressed layer is usually only an outline, which readers do not see. */
 export class ContentStore {
   readonly thread = new LayerThread();
+  /** What is damaged counts as missing, so that the next load, pull or build replaces it (decision 0145). */
+  readonly damaged: { readonly blobs: DamageMarks; readonly layers: DamageMarks };
   readonly #outlines: Outlines;
   readonly #blobs: string;
   readonly #temporary: string;
@@ -26,6 +30,7 @@ export class ContentStore {
 
   constructor(root: string) {
     this.#outlines = new Outlines(root, this.thread);
+    this.damaged = { blobs: new DamageMarks(root, "blob"), layers: new DamageMarks(root, "layer") };
     this.#blobs = join(root, "blobs");
     this.#temporary = join(root, "tmp");
   }
@@ -36,6 +41,7 @@ export class ContentStore {
     await mkdir(this.#blobs, { recursive: true, mode: 0o700 });
     await mkdir(this.#temporary, { recursive: true, mode: 0o700 });
     await this.#outlines.open();
+    for (const marks of Object.values(this.damaged)) await marks.open();
   }
 
   /** The size of each blob that is stored as an outline, by its digest. */
@@ -54,6 +60,7 @@ export class ContentStore {
   }
 
   async has(digest: string): Promise<boolean> {
+    if (this.damaged.blobs.has(digest)) return false;
     return access(this.path(digest)).then(
       () => true,
       () => false,
@@ -100,7 +107,7 @@ export class ContentStore {
             `content ${expected.digest} is damaged: its digest is ${digest}`,
           );
         }
-        if (this.outlined.has(digest)) return { digest, size };
+        if (this.outlined.has(digest) && !this.damaged.blobs.has(digest)) return { digest, size };
         await file.datasync();
         await this.adopt(path, digest);
         return { digest, size };
@@ -114,13 +121,15 @@ export class ContentStore {
 
   /** Takes over a file that is verified and synced to the disk. */
   async adopt(file: string, digest: string): Promise<void> {
-    await rename(file, this.#wholePath(digest));
+    await renameDurably(file, this.#wholePath(digest));
+    await this.damaged.blobs.clear(digest);
   }
 
   /** Stores a blob as the outline in `file`, in place of its bytes. Its layer must exist. */
   async useOutline(file: string, digest: string, size: number): Promise<void> {
     await this.#outlines.adopt(file, digest, size);
     await rm(this.#wholePath(digest), { force: true });
+    await this.damaged.blobs.clear(digest);
   }
 
   async writeBytes(bytes: Uint8Array, expected: ExpectedBlob = {}): Promise<string> {
@@ -143,7 +152,7 @@ export class ContentStore {
     return await buffer(this.stream(digest));
   }
 
-  /** Reads a blob from byte `start` on. */
+  /** Reads a blob from byte `start` on. Throws DATA_LOSS if it turns out damaged, and marks it. */
   stream(digest: string, start = 0): Readable {
     return Readable.from(this.#read(digest, start), { objectMode: false });
   }
@@ -151,6 +160,7 @@ export class ContentStore {
   async remove(digest: string): Promise<void> {
     await this.#outlines.remove(digest);
     await rm(this.#wholePath(digest), { force: true });
+    await this.damaged.blobs.clear(digest);
   }
 
   // The file is tried first, because an outline may replace it at any time.
@@ -158,13 +168,40 @@ export class ContentStore {
     const file = await open(this.#wholePath(digest)).catch((error: unknown) => {
       if (errnoCode(error) !== "ENOENT" || !this.outlined.has(digest)) throw error;
     });
-    yield* file?.createReadStream({ start, highWaterMark: streamChunkBytes }) ??
-      this.#outlines.read(digest, start);
+    try {
+      const whole = file?.createReadStream({ start, highWaterMark: streamChunkBytes });
+      if (whole === undefined) yield* this.#outlines.read(digest, start);
+      else yield* start === 0 ? verified(whole, digest) : whole;
+    } catch (error) {
+      // Content that was removed during the read is not damaged.
+      const isBad = isClusterError(error, "DATA_LOSS") || errnoCode(error) === "EIO";
+      if (isBad && (await this.has(digest))) {
+        if (file === undefined) await this.damaged.layers.add(digest);
+        await this.damaged.blobs.add(digest);
+      }
+      throw error;
+    }
   }
 
   #wholePath(digest: string): string {
     return join(this.#blobs, digest.replace("sha256:", ""));
   }
+}
+
+// The last chunk is held back, because a reader that knows the size may not ask for more.
+async function* verified(chunks: AsyncIterable<Buffer>, digest: string): AsyncGenerator<Buffer> {
+  const hash = createHash("sha256");
+  let last: Buffer | undefined;
+  for await (const chunk of chunks) {
+    if (last !== undefined) yield last;
+    hash.update(chunk);
+    last = chunk;
+  }
+  if (`sha256:${hash.digest("hex")}` !== digest) {
+    const message = `content ${digest} is damaged on this node's disk; load, pull or build its image again`;
+    throw new ClusterError("DATA_LOSS", message);
+  }
+  if (last !== undefined) yield last;
 }
 
 async function* toIterable(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, void> {

@@ -65,14 +65,14 @@ export class GarbageCollector {
     return held;
   }
 
-  /** Collects immediately, or at the end of the last lease. */
-  async collect(): Promise<void> {
+  /** Collects immediately, or at the end of the last lease. An immediate collection keeps the content of `spared`. */
+  async collect(spared: readonly StoredImage[] = []): Promise<void> {
     this.#hasGarbage = true;
     // A collection that is running may have missed what has become unused since it began.
     while (this.#collecting !== undefined) await this.#collecting;
     if (this.#leases > 0 || !this.#hasGarbage) return;
     this.#hasGarbage = false;
-    const collected = this.#removeUnused();
+    const collected = this.#removeUnused(spared);
     // Only the caller that started the collection gets its error.
     const done = (): void => {
       this.#collecting = undefined;
@@ -82,15 +82,15 @@ export class GarbageCollector {
   }
 
   /** Like `collect`, but only logs an error. */
-  async tryCollect(): Promise<void> {
-    await this.collect().catch((err: unknown) =>
+  async tryCollect(spared: readonly StoredImage[] = []): Promise<void> {
+    await this.collect(spared).catch((err: unknown) =>
       this.#deps.log.warn({ err }, "could not remove unused image content"),
     );
   }
 
-  async #removeUnused(): Promise<void> {
+  async #removeUnused(spared: readonly StoredImage[]): Promise<void> {
     const { content, layers, images, usedLayerPaths } = this.#deps;
-    const kept = [...images(), ...this.#held];
+    const kept = [...images(), ...this.#held, ...spared];
     const cached = this.#deps.cachedLayers();
     const blobs = new Set([...blobsOf(kept), ...cached.map(({ blob }) => blob)]);
     for (const digest of await content.digests()) {

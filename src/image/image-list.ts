@@ -36,7 +36,7 @@ export class ImageList {
   }
 
   /** Reads the file, and drops images whose content is missing. Throws DATA_LOSS when the file is damaged. */
-  async read(): Promise<{ hasDropped: boolean }> {
+  async read(): Promise<{ dropped: StoredImage[] }> {
     const intact: StoredImage[] = [];
     const images = new Map<string, Image>();
     const listed = await readIndex(this.#path);
@@ -52,7 +52,7 @@ export class ImageList {
     }
     this.#stored = intact;
     this.#images = images;
-    return { hasDropped: intact.length < listed.length };
+    return { dropped: listed.filter(({ id }) => !images.has(id)) };
   }
 
   /** `next` runs under a lock and gets the current images, because they may have changed since the caller looked. */

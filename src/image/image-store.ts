@@ -104,9 +104,9 @@ export class ImageStore {
     await store.#content.open();
     await store.#layers.open();
     await store.steps.open();
-    const { hasDropped } = await store.#list.read();
-    // A killed daemon leaves unused content. That of a dropped image stays, because the next start may succeed.
-    if (!hasDropped) await store.#garbage.tryCollect();
+    const { dropped } = await store.#list.read();
+    // What no file names may be half written, and must go. A dropped image keeps its content for the next start.
+    await store.#garbage.tryCollect(dropped);
     return store;
   }
 
@@ -144,6 +144,12 @@ export class ImageStore {
   find(reference: string): Image | undefined {
     const stored = findStored(this.#list.stored, reference);
     return stored === undefined ? undefined : this.#list.images.get(stored.id);
+  }
+
+  /** Whether a read has found one of the image's layers damaged. */
+  isDamaged(reference: string): boolean {
+    const layers = findStored(this.#list.stored, reference)?.layers ?? [];
+    return layers.some((layer) => this.#layers.isDamaged(layer));
   }
 
   /** The folders of an image's unpacked layers, topmost first. Asking for them counts as a use of the image. */

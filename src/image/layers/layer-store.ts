@@ -1,10 +1,14 @@
-import { createHash } from "node:crypto";
+import { finished } from "node:stream/promises";
+import { existsSync, renameSync } from "node:fs";
+import { syncFileSystemOf } from "../../base/kernel/sync-file-system.ts";
+import { syncFolder } from "../../base/atomic-file.ts";
+import { createHash, randomUUID } from "node:crypto";
 import { access, mkdir, readdir, rename, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { join, dirname } from "node:path";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { defined } from "../../base/defined.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { ContentStore } from "../content-store.ts";
 import { removeFolder } from "../folders.ts";
 import type { StoredLayer } from "../image-index.ts";
@@ -52,7 +56,14 @@ export class LayerStore {
     return layerPath(this.#root, diffId);
   }
 
+  /** Whether a read has found the layer or its blob damaged. */
+  isDamaged({ diffId, blob }: Pick<StoredLayer, "diffId" | "blob">): boolean {
+    return this.#content.damaged.layers.has(diffId) || this.#content.damaged.blobs.has(blob);
+  }
+
+  /** A damaged layer counts as missing. */
   async has(diffId: string): Promise<boolean> {
+    if (this.#content.damaged.layers.has(diffId)) return false;
     return access(this.path(diffId)).then(
       () => true,
       () => false,
@@ -88,8 +99,11 @@ export class LayerStore {
   async adopt(files: string, outline: string, scanned: ScannedLayer): Promise<StoredLayer> {
     const { digest, size, fileBytes } = scanned;
     await this.#mutex.run("rename", async () => {
-      if (!(await this.has(digest))) await rename(files, this.path(digest));
-      if (!(await this.#content.has(digest))) await this.#content.useOutline(outline, digest, size);
+      // Images name a damaged layer already, so its replacement cannot wait for `flush`.
+      const isRepair = this.isDamaged({ diffId: digest, blob: digest });
+      if (isRepair) await syncFileSystemOf(files);
+      if (!(await this.has(digest))) await this.#install(files, digest);
+      if (isRepair || !(await this.#content.has(digest))) await this.#content.useOutline(outline, digest, size);
       this.#adopted.count += 1;
     });
     this.#fileBytes.set(digest, fileBytes);
@@ -118,6 +132,11 @@ export class LayerStore {
         for await (const chunk of expand(file, size)) hash.update(chunk);
         checkDiffId(diffId, `sha256:${hash.digest("hex")}`);
         this.#diffIds.set(blob, diffId);
+      } catch (error) {
+        // Only a read to its end shows whether the stored blob is to blame, and marks it.
+        if (isClusterError(error, "DATA_LOSS"))
+          await finished(this.#content.stream(blob).resume()).catch(() => {});
+        throw error;
       } finally {
         // An open file would keep its space after the blob is removed.
         file.destroy();
@@ -129,6 +148,8 @@ export class LayerStore {
   async restore({ diffId, blob, fileBytes }: StoredLayer): Promise<void> {
     this.#diffIds.set(blob, diffId);
     if (fileBytes !== undefined) this.#fileBytes.set(diffId, fileBytes);
+    // The image stays, because most of its files may be sound, and no other node may have it.
+    if (this.isDamaged({ diffId, blob }) && existsSync(this.path(diffId))) return;
     await this.ensure(diffId, blob);
   }
 
@@ -149,11 +170,27 @@ export class LayerStore {
     for (const name of await readdir(this.#folder)) {
       const path = join(this.#folder, name);
       if (keptPaths.has(path) || name.startsWith("tmp")) continue;
+      if (usedPaths.has(path.replace(/\.replaced-[\w-]+$/, ""))) continue;
       // A partly deleted layer must never be used.
       const removed = this.#temporaryPath();
       await rename(path, removed);
       await removeFolder(removed);
     }
+    const marks = this.#content.damaged.layers;
+    for (const diffId of marks.all()) if (!keptPaths.has(this.path(diffId))) await marks.clear(diffId);
+  }
+
+  // Running containers have the folder of a damaged layer mounted, so it stays under another name.
+  async #install(files: string, diffId: string): Promise<void> {
+    const path = this.path(diffId);
+    const { damaged, outlined } = this.#content;
+    if (!damaged.layers.has(diffId)) return await rename(files, path);
+    // No container may be mounted between the two steps.
+    if (existsSync(path)) renameSync(path, `${path}.replaced-${randomUUID()}`);
+    renameSync(files, path);
+    await syncFolder(this.#folder);
+    await damaged.layers.clear(diffId);
+    if (outlined.has(diffId)) await damaged.blobs.clear(diffId);
   }
 
   /** The layer gets its name only when it is verified and on the disk, and the outline only after the layer. */
@@ -185,13 +222,15 @@ export class LayerStore {
       await sync.finish();
       await this.#mutex.run("rename", async () => {
         if (await this.has(digest)) return;
-        await rename(temporary, this.path(digest));
+        await this.#install(temporary, digest);
         isRenamed = true;
       });
       this.#fileBytes.set(digest, fileBytes);
       if (outline !== undefined && (isRenamed || !(await this.#content.has(digest)))) {
         await this.#content.useOutline(outline, digest, size);
+        await syncFolder(dirname(this.#content.path(digest)));
       }
+      await syncFolder(this.#folder);
       return { digest, size };
     } finally {
       await sync?.close();

@@ -56,7 +56,7 @@ export class Outlines {
     const changed = (detail: string) =>
       new ClusterError(
         "DATA_LOSS",
-        `the files of layer ${digest} in ${paths.root} have been changed (${detail}); remove the images that have it, and load or build them again`,
+        `the files of layer ${digest} in ${paths.root} have been changed (${detail}); load, pull or build its image again`,
       );
     const hash = createHash("sha256");
     try {

@@ -165,7 +165,7 @@ export class TaskImages {
           log,
           locate: async (failedNodeIds) =>
             (await catalog.locateImage({ reference, digest, failedNodeIds })).sources,
-          knownLayers: () => images.storedImages().flatMap(({ layers }) => layers),
+          knownLayers: () => images.storedImages().flatMap(({ layers }) => layers).filter((layer) => !images.layers.isDamaged(layer)),
         });
         const fields = { image: reference, bytes: incoming.receivedBytes };
         log.info(fields, "fetched an image from other nodes");
