@@ -1,6 +1,9 @@
 #!/usr/bin/env node
 require("./check-node.cjs");
 
+// Each write to a stalled disk keeps a thread of Node's pool. With the default of four, none would be left for reads.
+process.env.UV_THREADPOOL_SIZE ??= "16";
+
 const { existsSync, statSync } = require("node:fs");
 const { join } = require("node:path");
 const { pathToFileURL } = require("node:url");

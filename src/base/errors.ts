@@ -73,3 +73,9 @@ export function isShortage(error: unknown): boolean {
   const isOne = shortages.includes(errnoCode(error) ?? "") || shortageText.test(error.message);
   return isOne || isShortage(error.cause);
 }
+
+/** Whether a call of this process, or one that caused the error, has met a read-only or broken disk. */
+export function isDiskFailure(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return ["EROFS", "EIO"].includes(errnoCode(error) ?? "") || isDiskFailure(error.cause);
+}

@@ -19,6 +19,7 @@ import { makeBackend } from "./api/backend.ts";
 import { LocalEvents } from "./api/local-events.ts";
 import { awaitRenewal, renewMountedSockets } from "./api/mounted-sockets.ts";
 import { ClusterMembership } from "./cluster/cluster-membership.ts";
+import { exitAfterRaftFailure } from "./cluster/raft-failure.ts";
 import { spendStartReserve } from "./cluster/start-reserve.ts";
 import { SwarmView } from "./cluster/swarm-view.ts";
 import type { DaemonConfig } from "./config/config.ts";
@@ -95,10 +96,7 @@ export class Daemon {
       host,
       events,
       view,
-      onRaftFailed: (error) => {
-        log.error({ err: error }, "the raft log cannot be written; exiting to recover from disk");
-        process.exit(1);
-      },
+      onRaftFailed: (error) => void exitAfterRaftFailure(error, host.disk, log),
       carryOutDiskOrder: (order) => backend.node.carryOutDiskOrder(order),
       serveBuild: (build, pipes) => backend.node.buildSessions.serveSent(build, pipes),
       meter: metrics ?? noMeter,
@@ -126,7 +124,11 @@ export class Daemon {
       random,
       log,
     });
-    const access = openAccess(config.access, { clock, log: log.child({ module: "access" }) });
+    const access = openAccess(config.access, {
+      clock,
+      disk: host.disk,
+      log: log.child({ module: "access" }),
+    });
     const rest = new RestServer({
       app: new RestApp({
         ...access,

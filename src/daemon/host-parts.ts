@@ -1,6 +1,7 @@
 import { chmod, mkdir } from "node:fs/promises";
 import { isIPv4, isIPv6 } from "node:net";
 import { join } from "node:path";
+import { makeFolderDurably } from "../base/atomic-file.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
@@ -15,7 +16,9 @@ import { SystemReserve } from "../runtime/cgroups/system-reserve.ts";
 import { copyKeptSocket } from "../runtime/container/kept-socket.ts";
 import { ContainerRuntime } from "../runtime/container-runtime.ts";
 import { readHostFile } from "../worker/executor/name-files.ts";
+import { DiskHealth } from "../worker/pressure/disk-health.ts";
 import { PressureWatch } from "../worker/pressure/pressure-watch.ts";
+import { disksOf } from "../worker/pressure/probe-disk.ts";
 import { readResources } from "../worker/pressure/read-resources.ts";
 import type { ProxyHost } from "../worker/proxy/proxy-deps.ts";
 import { pluginFolders } from "../worker/volumes/plugins/plugin-files.ts";
@@ -41,6 +44,7 @@ export interface HostParts {
   readonly localNetworks: NodeNetworks;
   readonly dns: DnsServer;
   readonly volumes: Volumes;
+  readonly disk: DiskHealth;
   readonly pressure: PressureWatch;
   readonly otherPorts: OtherPortsDefault;
   readonly proxyHost: ProxyHost;
@@ -64,11 +68,12 @@ export async function openHostParts(
   { clock, random, log }: { clock: Clock; random: Random; log: Logger },
 ): Promise<HostParts> {
   await mkdir(config.execRoot, { recursive: true, mode: 0o700 });
-  await mkdir(state.volumes, { recursive: true });
+  await makeFolderDurably(state.volumes);
   // A remapped root can store setuid programs of the real root in a volume. No user of the host may reach them.
   if (config.usernsRemap !== "") await chmod(state.volumes, 0o700);
   const routers = new RouterNamespaces(join(config.execRoot, "routers"));
   const isRouter = (path: string) => routers.has(path);
+  const disk = new DiskHealth({ clock, log: log.child({ module: "pressure" }) });
   const runtime: ContainerRuntime = await ContainerRuntime.open({
     dataRoot: state.containers,
     execRoot: join(config.execRoot, "r"),
@@ -81,6 +86,7 @@ export async function openHostParts(
         await Promise.all([overlay.guardSources(), local?.guardSources()]);
       }
     },
+    disk,
     logDefaults: config.logDefaults,
     defaults: config.containerDefaults,
     clock,
@@ -180,6 +186,7 @@ export async function openHostParts(
       apiSocket: socketPathsOf(config)[0],
     },
     {
+      disk,
       users: () => volumeUsers(runtime),
       onVolume: (action, name, attributes) => events.emit("volume", action, name, attributes),
       clock,
@@ -198,7 +205,9 @@ export async function openHostParts(
     log: log.child({ module: "runtime" }),
   });
   await reserve.start();
+  disk.start(await disksOf([state.root, state.images, state.containers, state.volumes]));
   const pressure = new PressureWatch({
+    disk,
     read: () =>
       readResources({
         folders: [state.root, state.images, state.containers, config.execRoot],
@@ -217,6 +226,7 @@ export async function openHostParts(
     localNetworks,
     dns,
     volumes,
+    disk,
     pressure,
     otherPorts,
     proxyHost: {
@@ -232,6 +242,7 @@ export async function openHostParts(
       firewall,
     },
     async close() {
+      disk.stop();
       pressure.stop();
       await reserve.stop();
       await dns.stop();

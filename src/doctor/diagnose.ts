@@ -1,3 +1,4 @@
+import { diskFaults } from "../api/syntax/disk-faults.ts";
 import type { Shortage } from "../gen/skep/Shortage.ts";
 import { workerImagePort } from "../model/defaults.ts";
 import { encryptionRemedy } from "../model/networks/clear-traffic.ts";
@@ -104,9 +105,12 @@ const controllersNeeded: Readonly<Record<string, string>> = {
 };
 const diskRemedy =
   'find what fills the disk with "skep system df -v" and remove it, or run "skep system prune"';
+const sickDiskRemedy =
+  'drain the node with "skep node drain --wait NODE" while skepd still runs; then read "dmesg", and repair or replace the disk';
 const shortageRemedies: Readonly<Record<string, string>> = {
   disk: diskRemedy,
   inodes: diskRemedy,
+  ...Object.fromEntries(diskFaults.map((fault) => [fault, sickDiskRemedy])),
   memory: 'find the service with "skep top", then: skep service update --limit-memory SIZE SERVICE',
   pids: 'find the container with "docker stats", then: skep service update --limit-pids N SERVICE',
 };
@@ -158,7 +162,7 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
         : "skep swarm init --data-path-port 4790",
     })),
   ],
-  disk: ({ shortages }) => shortageProblems(shortages, "disk", "inodes"),
+  disk: ({ shortages }) => shortageProblems(shortages, "disk", "inodes", ...diskFaults),
   memory: ({ shortages }) => shortageProblems(shortages, "memory"),
   pids: ({ shortages }) => shortageProblems(shortages, "pids"),
   clock: ({ certificate, nowMs }) =>

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Clock } from "../base/clock.ts";
 import { newId } from "../base/ids.ts";
 import type { Random } from "../base/random.ts";
+import { diskFaultIn } from "../model/pressure.ts";
 import type { HostProblem } from "../network/firewall/describe-refusal.ts";
 import { readForwarding } from "../network/firewall/forwarding.ts";
 import type { HostFirewall } from "../network/firewall/host-firewall.ts";
@@ -49,11 +50,15 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
   const { host, dataRoot, execRoot, certificateFile, swarm, clock, random } = deps;
   const name = `doctor-${newId(random)}`;
   await host.firewall.check();
+  const shortages = await host.pressure.check();
   return diagnose({
-    kernelFaults: await tryKernel({
-      namespace: join(execRoot, name),
-      layers: join(dataRoot, name),
-    }),
+    // The trials write to the data root.
+    kernelFaults: diskFaultIn(shortages)
+      ? []
+      : await tryKernel({
+          namespace: join(execRoot, name),
+          layers: join(dataRoot, name),
+        }),
     programs: await Promise.all(neededPrograms.map(({ name }) => programFact(name))),
     isForwarding: readForwarding() !== "off",
     refusals: host.firewall.problems(),
@@ -64,7 +69,7 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
     heldPorts: swarm.state === "inactive" ? await heldPorts() : [],
     imagePort: deps.imagePort,
     unappliedOptions: deps.unappliedOptions,
-    shortages: await host.pressure.check(),
+    shortages,
     nowMs: clock.now(),
     certificate: await certificateDates(certificateFile),
     lackingControllers: host.runtime.host.lackingControllers,

@@ -1,12 +1,12 @@
-import { DamageMarks } from "./damage-marks.ts";
-import { renameDurably } from "../base/atomic-file.ts";
 import { createHash } from "node:crypto";
 import { access, mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { renameDurably } from "../base/atomic-file.ts";
 import { ClusterError, errnoCode, isClusterError } from "../base/errors.ts";
 import { streamChunkBytes } from "../base/young-garbage.ts";
+import { DamageMarks } from "./damage-marks.ts";
 import { LayerThread } from "./layers/layer-thread.ts";
 import { Outlines } from "./layers/outlines.ts";
 

@@ -33,6 +33,7 @@ export class DamageMarks {
   }
 
   async clear(digest: string): Promise<void> {
-    if (this.#digests.delete(digest)) await setMarker(join(this.#root, this.#prefix + digest), false);
+    if (this.#digests.delete(digest))
+      await setMarker(join(this.#root, this.#prefix + digest), false);
   }
 }

@@ -86,7 +86,8 @@ export class StepCache {
   /** Finds a result, whose layer then stays until `ended`. From now on it is also found by `alias`. */
   use(key: string, ended: AbortSignal, alias = key): StepResult | undefined {
     const step = this.#byKey.get(key);
-    if (step === undefined || (step.layer && this.#deps.layers.isDamaged(step.layer))) return undefined;
+    if (step === undefined || (step.layer && this.#deps.layers.isDamaged(step.layer)))
+      return undefined;
     this.#hold(step, ended);
     if (this.#byKey.has(alias)) return step;
     // The first key is that of the content.

@@ -1,6 +1,11 @@
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { writeFileAtomic, removeDurably, renameDurably, makeFolderDurably } from "../base/atomic-file.ts";
+import {
+  makeFolderDurably,
+  removeDurably,
+  renameDurably,
+  writeFileAtomic,
+} from "../base/atomic-file.ts";
 import { errorMessage } from "../base/errors.ts";
 import type { Logger } from "../base/log.ts";
 import type { LocalNetwork, LocalSandbox } from "./local-state.ts";

@@ -1,3 +1,4 @@
+import { isDiskFault } from "../api/syntax/disk-faults.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { Shortage } from "../gen/skep/Shortage.ts";
 import type { Task } from "../gen/skep/Task.ts";
@@ -16,4 +17,9 @@ const none: readonly Shortage[] = [];
 /** What the node has last reported to be short of. */
 export function shortagesOf({ description }: Pick<Node, "description">): readonly Shortage[] {
   return description?.pressure?.shortages ?? none;
+}
+
+/** The shortage that says that a disk takes no writes, if there is one. */
+export function diskFaultIn(shortages: readonly Shortage[]): Shortage | undefined {
+  return shortages.find(({ resource }) => isDiskFault(resource));
 }

@@ -1,10 +1,10 @@
-import { runAll } from "../base/async/run-all.ts";
 import { constants } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import type { Writable } from "node:stream";
 import { untilAborted } from "../base/async/deadline.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
+import { runAll } from "../base/async/run-all.ts";
 import { tryCommand } from "../base/command.ts";
 import { ClusterError, isShortage } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
@@ -78,7 +78,10 @@ export class ContainerRuntime {
   readonly apparmor: MakerDeps["apparmor"];
   readonly cdi: MakerDeps["cdi"];
 
-  private constructor(deps: MakerDeps, { log, random, logDefaults, disk }: ContainerRuntimeOptions) {
+  private constructor(
+    deps: MakerDeps,
+    { log, random, logDefaults, disk }: ContainerRuntimeOptions,
+  ) {
     this.#deps = deps;
     this.apparmor = deps.apparmor;
     this.cdi = deps.cdi;
@@ -344,7 +347,9 @@ export class ContainerRuntime {
         tryCommand(runcPath, ["--root", layout.runcRoot, "kill", "--all", one, "KILL"]),
     };
     const containers = id === undefined ? this.#containers.values() : [this.#containers.get(id)];
-    await runAll([...containers].map((container) => () => container && recordExit(container, deps)));
+    await runAll(
+      [...containers].map((container) => () => container && recordExit(container, deps)),
+    );
   }
 
   /** Removes a container in any state, including an incomplete one. */

@@ -1,4 +1,4 @@
-import { shortagesOf } from "../model/pressure.ts";
+import { diskFaultIn, shortagesOf } from "../model/pressure.ts";
 import type { NodeInfo, NodeLoad } from "./node-info.ts";
 import type { Spread } from "./spread.ts";
 
@@ -6,11 +6,12 @@ const faultWindowMs = 5 * 60_000;
 
 /**
  * How strongly a group of tasks avoids the node: 0 not at all, 1 if it is low on a resource, 2 if it has lately rejected
- * one of them for a fault of its own, and 3 if a resource is used up.
+ * one of them for a fault of its own, 3 if a resource is used up, and 4 if its disk is sick.
  */
 export function avoidanceOf(info: NodeInfo, groupKey: string, nowMs: number): number {
   const shortages = shortagesOf(info.node);
   if (shortages.length === 0 && info.faultTimes.size === 0) return 0;
+  if (diskFaultIn(shortages) !== undefined) return 4;
   if (shortages.some(({ isUsedUp }) => isUsedUp)) return 3;
   const rejectedAtMs = info.faultTimes.get(groupKey);
   if (rejectedAtMs !== undefined && nowMs - rejectedAtMs < faultWindowMs) return 2;

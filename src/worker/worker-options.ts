@@ -17,6 +17,7 @@ import type { ExecRunnerDeps } from "./agent/exec-runner.ts";
 import type { SwarmAttachments } from "./executor/attachment-tasks.ts";
 import type { OnContainer } from "./executor/container-task.ts";
 import type { ImageSharingDeps } from "./images/image-sharing.ts";
+import type { DiskHealth } from "./pressure/disk-health.ts";
 import type { PressureWatch } from "./pressure/pressure-watch.ts";
 import type { ProxyHost } from "./proxy/proxy-deps.ts";
 import type { Volumes } from "./volumes/volumes.ts";
@@ -49,6 +50,7 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   readonly dns: DnsServer;
   readonly volumes: Volumes;
   readonly docker: DockerPlace;
+  readonly disk: DiskHealth;
   readonly pressure: Pick<PressureWatch, "explain" | "shortages">;
   readonly swarmAttachments: SwarmAttachments;
   readonly taskLinks: TaskLinks;

@@ -143,7 +143,7 @@ export class Worker implements SessionListener {
     this.#orders = new NodeOrders(deps, this.#adoption);
     this.#reporter = new Reporter({ clock, log: deps.log.child({ module: "reporter" }) });
     this.#executor = new Executor({
-      controller: new Controllers(this.#controller, this.attachments),
+      controller: new Controllers(this.#controller, this.attachments, deps.disk),
       clock,
       log: deps.log.child({ module: "executor" }),
       explainFault: (error) => deps.pressure.explain(error),

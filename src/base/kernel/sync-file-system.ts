@@ -1,4 +1,4 @@
-import { open, stat, type FileHandle } from "node:fs/promises";
+import { type FileHandle, open, stat } from "node:fs/promises";
 import koffi from "koffi";
 import { ClusterError } from "../errors.ts";
 

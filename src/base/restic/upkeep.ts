@@ -1,6 +1,6 @@
-import { renameDurably } from "../atomic-file.ts";
 import { mkdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { renameDurably } from "../atomic-file.ts";
 import { parseLocation, type ResticAccess } from "./access.ts";
 import { failedFor } from "./failure.ts";
 import { type Findings, withLine } from "./findings.ts";
@@ -91,7 +91,8 @@ export class Upkeep {
     if (rest.length === 0 || parseLocation(access.location).kind !== "folder") return rest;
     const aside = join(access.location, "damaged");
     await mkdir(aside, { recursive: true, mode: 0o700 });
-    for (const path of rest) await renameDurably(join(access.location, path), join(aside, basename(path)));
+    for (const path of rest)
+      await renameDurably(join(access.location, path), join(aside, basename(path)));
     await this.rebuildIndex(access, call);
     return [];
   }

@@ -2,7 +2,7 @@ import { createPrivateKey, type KeyObject, sign, verify, type X509Certificate } 
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../base/assert.ts";
-import { writeFileAtomic, renameDurably } from "../../base/atomic-file.ts";
+import { renameDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { parsePeerSubject } from "../../rpc/roles.ts";

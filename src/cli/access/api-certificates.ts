@@ -1,9 +1,9 @@
-import { writeFileAtomic, publish, makeFolderDurably } from "../../base/atomic-file.ts";
 import { spawnSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
+import { makeFolderDurably, publish, writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { readKeyPair, validityProblem } from "../../base/tls-files.ts";
 
@@ -28,7 +28,11 @@ export async function ensureCa(folder: string): Promise<boolean> {
 }
 
 /** Writes server.pem and server-key.pem beside the CA, and replaces earlier ones. */
-export async function issueServer(folder: string, hosts: readonly string[], days: number): Promise<void> {
+export async function issueServer(
+  folder: string,
+  hosts: readonly string[],
+  days: number,
+): Promise<void> {
   const names = hosts.map((host) => `${isIP(host) ? "IP" : "DNS"}:${host}`);
   const extensions = ["extendedKeyUsage=serverAuth", `subjectAltName=${names.join(",")}`];
   const files = { cert: "server.pem", key: "server-key.pem" };
@@ -36,7 +40,12 @@ export async function issueServer(folder: string, hosts: readonly string[], days
 }
 
 /** Writes ca.pem, cert.pem and key.pem into `folder`, as DOCKER_CERT_PATH expects them. */
-export async function issueClient(caFolder: string, folder: string, name: string, days: number): Promise<void> {
+export async function issueClient(
+  caFolder: string,
+  folder: string,
+  name: string,
+  days: number,
+): Promise<void> {
   const files = { cert: "cert.pem", key: "key.pem" };
   const present = [...Object.values(files), caFiles.cert].find((file) =>
     existsSync(join(folder, file)),
@@ -85,12 +94,19 @@ async function issueBy(caFolder: string, order: Order): Promise<string> {
 }
 
 // Works in a temporary folder, so that a failure leaves earlier files as they are.
-async function issue({ folder, files, name, days, extensions }: Order, signer: readonly string[]): Promise<void> {
+async function issue(
+  { folder, files, name, days, extensions }: Order,
+  signer: readonly string[],
+): Promise<void> {
   await makeFolderDurably(folder);
   const work = mkdtempSync(join(folder, ".new-"));
   try {
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-    await writeFileAtomic(join(work, files.key), privateKey.export({ type: "pkcs8", format: "pem" }), 0o600);
+    await writeFileAtomic(
+      join(work, files.key),
+      privateKey.export({ type: "pkcs8", format: "pem" }),
+      0o600,
+    );
     openssl([
       ...["req", "-x509", "-config", "/dev/null", "-utf8", "-subj", `/CN=${name}`, ...signer],
       ...["-days", String(days), "-key", join(work, files.key), "-out", join(work, files.cert)],

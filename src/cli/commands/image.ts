@@ -1,4 +1,3 @@
-import { writeOutputFile } from "../output/output-file.ts";
 import { createReadStream } from "node:fs";
 import type { Command } from "commander";
 import type { ImageDeleteJson, ImageSummaryJson } from "../../api/wire/image.ts";
@@ -9,6 +8,7 @@ import { checkPlatformFlag, splitReference } from "../../project/values/image-na
 import { checkFlagFile } from "../input/flag-file.ts";
 import { followProgress, tarHeaders } from "../output/image-progress.ts";
 import { addInspect } from "../output/inspect.ts";
+import { writeOutputFile } from "../output/output-file.ts";
 import { formatAge, shortId } from "../output/units.ts";
 import {
   collect,

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { isDiskFault } from "../../api/syntax/disk-faults.ts";
 import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { defined } from "../../base/defined.ts";
@@ -169,7 +170,11 @@ async function list(session: Session, options: ListingFlags): Promise<void> {
 /** Such as "out of disk, low memory". */
 function pressureOf({ Description }: NodeJson): string {
   const shortages = Description.Pressure ?? [];
-  return shortages.map((one) => `${one.UsedUp ? "out of" : "low"} ${one.Resource}`).join(", ");
+  return shortages
+    .map((one) =>
+      isDiskFault(one.Resource) ? one.Resource : `${one.UsedUp ? "out of" : "low"} ${one.Resource}`,
+    )
+    .join(", ");
 }
 
 async function getNode(session: Session, name: string): Promise<NodeJson> {

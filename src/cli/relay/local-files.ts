@@ -1,10 +1,10 @@
-import { syncFolder } from "../../base/atomic-file.ts";
 import { randomUUID } from "node:crypto";
 import { createReadStream, createWriteStream, type Stats } from "node:fs";
 import * as fs from "node:fs/promises";
 import { dirname, join, posix, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import tar from "tar-stream";
+import { syncFolder } from "../../base/atomic-file.ts";
 import type { CopyProgress } from "./copy-progress.ts";
 
 type Progress = Pick<CopyProgress, "counted" | "skipped">;

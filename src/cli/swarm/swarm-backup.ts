@@ -1,7 +1,7 @@
-import { writeFileAtomic } from "../../base/atomic-file.ts";
-import { access, unlink, stat } from "node:fs/promises";
+import { access, stat, unlink } from "node:fs/promises";
 import type { Command } from "commander";
 import { backupKeyHeader } from "../../api/wire/swarm-backup.ts";
+import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
 import type { OpenSession, Session } from "../session.ts";

@@ -1,4 +1,3 @@
-import { publish } from "../../base/atomic-file.ts";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { lstat, mkdir, mkdtemp, rm, stat, writeFile } from "node:fs/promises";
@@ -7,6 +6,7 @@ import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { type FetchedJson, fetchedHeader } from "../../api/wire/volume-backup.ts";
+import { publish } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
 import type { Session } from "../session.ts";

@@ -1,12 +1,11 @@
 import { lstatSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
-import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
-import { type Logger, silentLogger } from "../../base/log.ts";
+import { silentLogger } from "../../base/log.ts";
 import type { AppDeps } from "../../rest/app.ts";
 import { badOption } from "../config/option-checks.ts";
 import { followAccessFile } from "./access-file.ts";
-import { auditLog } from "./audit-log.ts";
+import { type AuditLogDeps, auditLog } from "./audit-log.ts";
 
 /** The paths of the access file and the audit log. Each feature is off without its path. */
 export interface AccessOptions {
@@ -45,7 +44,7 @@ export function accessWarnings({ accessFile }: AccessOptions, validateOnly: bool
 /** Creates the parts that the options turn on. */
 export function openAccess(
   options: AccessOptions,
-  deps: { clock: Clock; log: Logger },
+  deps: AuditLogDeps,
 ): Pick<AppDeps, "readPolicy" | "audit"> {
   return {
     readPolicy: options.accessFile ? followAccessFile(options.accessFile, deps.log) : undefined,

@@ -4,6 +4,7 @@ import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Audit } from "../../rest/access/audit.ts";
+import type { DiskHealth } from "../../worker/pressure/disk-health.ts";
 
 const fileBytesMax = 10 * 1024 * 1024;
 /** The oldest file is deleted when there would be more. */
@@ -11,16 +12,23 @@ const filesMax = 5;
 /** Longer texts are cut. The action is not, because each of its parts has been cut already. */
 const textLengthMax = 500;
 
+export interface AuditLogDeps {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly disk?: Pick<DiskHealth, "isStalled">;
+}
+
 /**
  * Appends JSON lines to a file, which is opened for each line so that it may be moved away. A line that cannot be
  * written goes to the daemon's log: a full disk must not prevent the commands that free it.
  */
-export function auditLog(path: string, { clock, log }: { clock: Clock; log: Logger }): Audit {
+export function auditLog(path: string, { clock, log, disk }: AuditLogDeps): Audit {
   return (entry) => {
     const line = JSON.stringify({ time: new Date(clock.now()), ...entry }, (key, value: unknown) =>
       typeof value === "string" && key !== "action" ? value.slice(0, textLengthMax) : value,
     );
     try {
+      if (disk?.isStalled) throw new Error("the disk has stalled");
       const stats = lstatSync(path, { throwIfNoEntry: false });
       if (stats === undefined) mkdirSync(dirname(path), { recursive: true });
       else if (stats.size + Buffer.byteLength(line) >= fileBytesMax) rotate(path);

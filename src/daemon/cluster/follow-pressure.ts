@@ -27,7 +27,7 @@ export function followPressure(
   };
   const unsubscribe = host.pressure.onChange(() => {
     node.worker()?.describeAgain();
-    keepReserve();
+    if (!host.disk.isSick) keepReserve();
   });
   stopping.addEventListener("abort", unsubscribe);
   keepReserve();

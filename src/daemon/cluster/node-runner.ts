@@ -304,6 +304,7 @@ export class NodeRunner {
         dns: host.dns,
         volumes: host.volumes,
         docker: { ...this.#deps.config.docker, ownSockets: socketPathsOf(this.#deps.config) },
+        disk: host.disk,
         pressure: host.pressure,
         swarmAttachments: host.localNetworks.swarm,
         taskLinks: host.localNetworks.taskLinks,

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
-import { writeFileAtomic, makeFolderDurably, setMarker } from "../../base/atomic-file.ts";
+import { makeFolderDurably, setMarker, writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import {
   damagedMember,

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import type { Readable } from "node:stream";
-import { ClusterError, isClusterError, isShortage } from "../../base/errors.ts";
+import { ClusterError, isClusterError, isDiskFailure, isShortage } from "../../base/errors.ts";
 import type { ContentStore } from "../content-store.ts";
 import { decompress, peek } from "../layers/decompress.ts";
 import type { LayerStore } from "../layers/layer-store.ts";
@@ -88,7 +88,8 @@ async function storeFile(
   try {
     return (await layers.add(watched())).digest;
   } catch (error) {
-    if (hasSourceFailed || isShortage(error) || !(error instanceof Error)) throw error;
+    if (hasSourceFailed || isShortage(error) || isDiskFailure(error) || !(error instanceof Error))
+      throw error;
     return error;
   }
 }

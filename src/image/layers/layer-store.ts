@@ -1,14 +1,14 @@
-import { finished } from "node:stream/promises";
-import { existsSync, renameSync } from "node:fs";
-import { syncFileSystemOf } from "../../base/kernel/sync-file-system.ts";
-import { syncFolder } from "../../base/atomic-file.ts";
 import { createHash, randomUUID } from "node:crypto";
+import { existsSync, renameSync } from "node:fs";
 import { access, mkdir, readdir, rename, rm } from "node:fs/promises";
-import { join, dirname } from "node:path";
+import { dirname, join } from "node:path";
+import { finished } from "node:stream/promises";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
+import { syncFolder } from "../../base/atomic-file.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { syncFileSystemOf } from "../../base/kernel/sync-file-system.ts";
 import type { ContentStore } from "../content-store.ts";
 import { removeFolder } from "../folders.ts";
 import type { StoredLayer } from "../image-index.ts";
@@ -103,7 +103,8 @@ export class LayerStore {
       const isRepair = this.isDamaged({ diffId: digest, blob: digest });
       if (isRepair) await syncFileSystemOf(files);
       if (!(await this.has(digest))) await this.#install(files, digest);
-      if (isRepair || !(await this.#content.has(digest))) await this.#content.useOutline(outline, digest, size);
+      if (isRepair || !(await this.#content.has(digest)))
+        await this.#content.useOutline(outline, digest, size);
       this.#adopted.count += 1;
     });
     this.#fileBytes.set(digest, fileBytes);
@@ -177,7 +178,8 @@ export class LayerStore {
       await removeFolder(removed);
     }
     const marks = this.#content.damaged.layers;
-    for (const diffId of marks.all()) if (!keptPaths.has(this.path(diffId))) await marks.clear(diffId);
+    for (const diffId of marks.all())
+      if (!keptPaths.has(this.path(diffId))) await marks.clear(diffId);
   }
 
   // Running containers have the folder of a damaged layer mounted, so it stays under another name.

@@ -1,5 +1,5 @@
 import { EventEmitter, once } from "node:events";
-import { ClusterError, isShortage } from "../../base/errors.ts";
+import { ClusterError, isDiskFailure, isShortage } from "../../base/errors.ts";
 import { type Download, type FetchStores, LayerFetch } from "../arrivals/layer-fetch.ts";
 import type { ContentStore } from "../content-store.ts";
 import type { OnProgress } from "../image.ts";
@@ -47,7 +47,7 @@ export class IncomingImage {
     const download: Download = async ({ blob }, append, index) => {
       const read = sources[index % sources.length] ?? first;
       await append((offset) => read(blob, offset)).catch((error: unknown) => {
-        if (read === first || isShortage(error)) throw error;
+        if (read === first || isShortage(error) || isDiskFailure(error)) throw error;
         return append((offset) => first(blob, offset));
       });
     };

@@ -1,12 +1,12 @@
 import { elapsedInWords } from "../../base/elapsed.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
-import { shortagesOf } from "../../model/pressure.ts";
+import { diskFaultIn, shortagesOf } from "../../model/pressure.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 
-/** Pure: that the node is down, or short of something. A drained node may be switched off on purpose. */
+/** Pure: that the node is down, has a sick disk, or is short of something. A drained node may be switched off on purpose. */
 export function nodeProblems(node: Node): Problem[] {
   const name = hostnameOf(node);
   const subject = { object: "node", objectId: node.id, name, stack: "" };
@@ -14,6 +14,11 @@ export function nodeProblems(node: Node): Problem[] {
     if (node.spec?.availability === "DRAIN") return [];
     const text = [`node ${name} is down`, node.status.message].filter(Boolean).join(": ");
     return [problemOf(subject, "node-down", text)];
+  }
+  const fault = diskFaultIn(shortagesOf(node));
+  if (fault !== undefined) {
+    const text = `node ${name} cannot write: ${fault.message}; before you restart it, move its tasks and volumes with "skep node drain --wait ${name}"`;
+    return [problemOf(subject, "node-disk", text)];
   }
   const shortages = shortagesOf(node).map(({ message }) => message);
   if (shortages.length === 0) return [];

@@ -7,6 +7,7 @@ export type ProblemKind =
   | "no-leader"
   | "quorum"
   | "node-down"
+  | "node-disk"
   | "node-pressure"
   | "node-clock"
   | "encryption"

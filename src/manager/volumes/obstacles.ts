@@ -4,6 +4,7 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { excludes, pathLimitOf } from "../../model/host-paths/path-limit.ts";
+import { diskFaultIn, shortagesOf } from "../../model/pressure.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { activeCopyOn, hostnameOf, inventoryOf } from "../../model/volumes/copies.ts";
 import { homeStateOf } from "../../model/volumes/home-state.ts";
@@ -55,6 +56,8 @@ export function sourceObstacle(view: StoreView, volume: Volume): string {
 export function targetObstacle(view: StoreView, volumes: readonly Volume[], node: Node): string {
   const host = hostnameOf(node);
   if (!isUp(node)) return `node ${host} is not connected`;
+  const fault = diskFaultIn(shortagesOf(node));
+  if (fault !== undefined) return `node ${host} has a ${fault.resource}`;
   const lack = lackOf(node);
   if (lack !== "") return lack;
   for (const volume of volumes) {

@@ -1,5 +1,6 @@
-import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { replaceUntilBoot } from "../../base/atomic-file.ts";
 
 /** Keeps one JSON file per container, from which a restarted daemon restores its sandboxes. */
 export class SandboxStore<R extends { readonly containerId: string }> {
@@ -15,16 +16,18 @@ export class SandboxStore<R extends { readonly containerId: string }> {
     for (const name of (await readdir(this.#folder)).sort()) {
       if (!name.endsWith(".json")) continue;
       const text = await readFile(join(this.#folder, name), "utf8");
-      records.push(JSON.parse(text) as R);
+      try {
+        records.push(JSON.parse(text) as R);
+      } catch {
+        // An exec root on a disk has outlasted a power cut, which the sandbox has not.
+        await rm(join(this.#folder, name));
+      }
     }
     return records;
   }
 
   async save(record: R): Promise<void> {
-    const path = this.#path(record.containerId);
-    // No fsync: after a power failure the namespaces are gone too.
-    await writeFile(`${path}.new`, JSON.stringify(record), { mode: 0o600 });
-    await rename(`${path}.new`, path);
+    await replaceUntilBoot(this.#path(record.containerId), JSON.stringify(record));
   }
 
   async remove(containerId: string): Promise<void> {

@@ -385,7 +385,7 @@ export class RaftNode {
   // After a failed write or a failed state machine, the node's state is unknown, so it must not take part any more.
   #fail(error: unknown): void {
     if (this.#stopReason !== undefined) return;
-    const text = `raft has stopped on this manager: ${errorMessage(error)}; restart the daemon`;
+    const text = `raft has stopped on this manager: ${errorMessage(error)}; restart the daemon once its disk takes writes`;
     // A restart does not help against lost data.
     const isLost = isClusterError(error, "DATA_LOSS");
     const reason = isLost ? error : new ClusterError("UNAVAILABLE", text, { cause: error });

@@ -1,6 +1,6 @@
-import { dirname } from "node:path";
-import { writeFileAtomic, syncFolder, replaceUntilBoot } from "../../base/atomic-file.ts";
 import { readFile, realpath } from "node:fs/promises";
+import { dirname } from "node:path";
+import { replaceUntilBoot, syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
 import type { ContainerSpec, ExitStatus } from "../container-spec.ts";
 import type { IdMaps } from "../userns/id-map.ts";
 import type { ContainerPaths } from "./container-paths.ts";
@@ -47,13 +47,17 @@ export async function readStored(
 ): Promise<{ spec: StoredSpec | undefined; record: ContainerRecord | undefined }> {
   const [spec, record] = [await readJson(folders.spec), await readJson(folders.state)];
   return {
-    spec: isStoredSpec(spec) ? { ...spec, layerPaths: await realPaths(spec.layerPaths) } : undefined,
+    spec: isStoredSpec(spec)
+      ? { ...spec, layerPaths: await realPaths(spec.layerPaths) }
+      : undefined,
     record: isRecord(record) ? record : undefined,
   };
 }
 
 async function readJson(path: string): Promise<unknown> {
-  return await readFile(path, "utf8").then(JSON.parse).catch(() => undefined);
+  return await readFile(path, "utf8")
+    .then(JSON.parse)
+    .catch(() => undefined);
 }
 
 // The image store compares these paths to find the layers in use. They may have been stored with a symbolic link in
@@ -63,7 +67,14 @@ async function realPaths(paths: readonly string[]): Promise<string[]> {
 }
 
 function isStoredSpec(value: unknown): value is StoredSpec {
-  return typeof value === "object" && value !== null && "id" in value && "labels" in value && "layerPaths" in value && Array.isArray(value.layerPaths);
+  return (
+    typeof value === "object" &&
+    value !== null &&
+    "id" in value &&
+    "labels" in value &&
+    "layerPaths" in value &&
+    Array.isArray(value.layerPaths)
+  );
 }
 
 function isRecord(value: unknown): value is ContainerRecord {

@@ -8,7 +8,11 @@ import { type MakerDeps, removeRunFolders } from "./make-container.ts";
 type DestroyDeps = MakerDeps & { readonly limiter: Limiter };
 
 /** Removes the processes, cgroups and files of a container in any state, including an incomplete one. */
-export async function destroyContainer(id: string, hasExited: boolean, deps: DestroyDeps): Promise<void> {
+export async function destroyContainer(
+  id: string,
+  hasExited: boolean,
+  deps: DestroyDeps,
+): Promise<void> {
   await endRun(id, hasExited, deps);
   const { state, spec, data } = deps.layout.container(id);
   // A restarted daemon removes a folder without records.

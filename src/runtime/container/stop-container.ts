@@ -1,4 +1,3 @@
-import { unknownExit } from "./record-exit.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
@@ -8,6 +7,7 @@ import type { ExitStatus } from "../container-spec.ts";
 import type { VolumeFreezer } from "../freezer/volume-freezer.ts";
 import type { Container } from "./container.ts";
 import { isAlive } from "./process-identity.ts";
+import { unknownExit } from "./record-exit.ts";
 
 const killTimeoutMs = 10_000;
 const exitFileTimeoutMs = 2000;

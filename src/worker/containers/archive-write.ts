@@ -1,4 +1,3 @@
-import { WrittenFileSystems } from "../../base/kernel/sync-file-system.ts";
 import { randomUUID } from "node:crypto";
 import { closeSync, fstatSync, type Stats } from "node:fs";
 import { lchown, link, lstat, mkdir, rename, rm, stat, symlink } from "node:fs/promises";
@@ -6,6 +5,7 @@ import { posix } from "node:path";
 import type { Readable } from "node:stream";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
+import { WrittenFileSystems } from "../../base/kernel/sync-file-system.ts";
 import { decompress } from "../../image/layers/decompress.ts";
 import {
   applyMetadata,

@@ -1,6 +1,6 @@
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { writeFileAtomic, makeFolderDurably } from "../../base/atomic-file.ts";
+import { makeFolderDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { StandaloneRecord } from "./standalone-record.ts";

@@ -1,5 +1,6 @@
 import { EventEmitter, once } from "node:events";
 import { isDeepStrictEqual } from "node:util";
+import { isDiskFault } from "../../api/syntax/disk-faults.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
@@ -74,7 +75,9 @@ export class ImageSharing {
     this.tasks = new TaskImages({ images, catalog, openPeers, onTransfers, clock, log });
     this.#notes = new PullNotes({ ...deps.executor, transfers: () => this.tasks.transfers, clock });
     const hasRoom = () =>
-      !deps.pressure.shortages.some(({ resource }) => resource === "disk" || resource === "inodes");
+      !deps.pressure.shortages.some(
+        ({ resource }) => resource === "disk" || resource === "inodes" || isDiskFault(resource),
+      );
     this.#early = new EarlyFetches({ tasks: this.tasks, hasRoom, clock, log });
     this.#ordered = new OrderedImages(this.tasks, clock);
     this.source = { images, catalog, incoming: (reference) => this.tasks.incoming(reference) };

@@ -1,7 +1,13 @@
 import { anySignal } from "../../base/async/any-signal.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
-import { ClusterError, errorMessage, isClusterError, isShortage } from "../../base/errors.ts";
+import {
+  ClusterError,
+  errorMessage,
+  isClusterError,
+  isDiskFailure,
+  isShortage,
+} from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { DescribeImageRequest } from "../../gen/skep/DescribeImageRequest.ts";
 import type { DescribeImageResponse } from "../../gen/skep/DescribeImageResponse.ts";
@@ -40,7 +46,7 @@ type PeerLink = Pick<PeerFetchDeps, "peers" | "clock" | "signal">;
 
 /**
  * Fetches an image from other nodes, and continues with the next source when one fails. Throws NOT_FOUND when none
- * delivers it, and the system's error when the disk is full.
+ * delivers it, and the system's error when the disk is full or sick.
  */
 export async function fetchFromPeers(
   reference: string,
@@ -63,7 +69,12 @@ export async function fetchFromPeers(
         return await attempt({ reference, digest }, [source, ...others], answerMs, deps);
       } catch (error) {
         signal.throwIfAborted();
-        if (isShortage(error) || isClusterError(error, "FAILED_PRECONDITION")) throw error;
+        if (
+          isShortage(error) ||
+          isDiskFailure(error) ||
+          isClusterError(error, "FAILED_PRECONDITION")
+        )
+          throw error;
         reason = errorMessage(error);
         log.debug({ reference, ...source, err: reason }, "a source of an image failed");
         failedNodeIds.push(source.nodeId);

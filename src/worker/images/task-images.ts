@@ -1,6 +1,12 @@
 import type { Transfer } from "../../api/syntax/pull-note.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errorMessage, isClusterError, isShortage } from "../../base/errors.ts";
+import {
+  ClusterError,
+  errorMessage,
+  isClusterError,
+  isDiskFailure,
+  isShortage,
+} from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { ImageCatalogClient } from "../../gen/skep/ImageCatalog.ts";
 import type { LocateImageRequestInput } from "../../gen/skep/LocateImageRequest.ts";
@@ -65,7 +71,7 @@ export class TaskImages {
     return ((await this.#locate({ reference, isInquiry: true }))?.holders.length ?? 0) > 0;
   }
 
-  /** Throws ABORTED when the task should try again. Any other error says "No such image", as in Docker. */
+  /** Throws ABORTED when the task should try again. Any error but the disk's says "No such image", as in Docker. */
   async obtain(reference: string, registryAuth: string, signal: AbortSignal): Promise<Image> {
     const { images, log } = this.#deps;
     const { tag, digest } = imageKey(reference);
@@ -85,7 +91,7 @@ export class TaskImages {
         }),
       );
     } catch (error) {
-      if (signal.aborted || isClusterError(error, "ABORTED")) throw error;
+      if (signal.aborted || isClusterError(error, "ABORTED") || isDiskFailure(error)) throw error;
       const reason = errorMessage(error);
       log.warn({ image: reference, err: reason }, "could not pull an image");
       const code = isClusterError(error) && error.code !== "UNAVAILABLE" ? error.code : "NOT_FOUND";
@@ -125,7 +131,8 @@ export class TaskImages {
     } catch (error) {
       // If this call fails, the leader sends some nodes here in vain.
       catalog.abandonFetch({ digest }).catch(() => {});
-      if (signal.aborted || located.isClusterOnly || isShortage(error)) throw error;
+      if (signal.aborted || located.isClusterOnly || isShortage(error) || isDiskFailure(error))
+        throw error;
       const fields = { image: reference, err: errorMessage(error) };
       log.warn(fields, "no node delivered an image; pulling it from its registry");
     }
@@ -165,7 +172,11 @@ export class TaskImages {
           log,
           locate: async (failedNodeIds) =>
             (await catalog.locateImage({ reference, digest, failedNodeIds })).sources,
-          knownLayers: () => images.storedImages().flatMap(({ layers }) => layers).filter((layer) => !images.layers.isDamaged(layer)),
+          knownLayers: () =>
+            images
+              .storedImages()
+              .flatMap(({ layers }) => layers)
+              .filter((layer) => !images.layers.isDamaged(layer)),
         });
         const fields = { image: reference, bytes: incoming.receivedBytes };
         log.info(fields, "fetched an image from other nodes");

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
-import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { copyFile, link, mkdir, readdir, readFile, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
+import { writeFileAtomic } from "../../base/atomic-file.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { diskRoomAt } from "../../base/disk-room.ts";
 import { errnoCode, errorMessage } from "../../base/errors.ts";

@@ -25,7 +25,7 @@ export function explainNodeFault(
     (usedUp !== undefined && isObscure);
   if (!isFault) return undefined;
   const causes = usedUp === undefined ? shortages : shortages.filter(({ isUsedUp }) => isUsedUp);
-  return [...causes.map(({ message }) => message), errorMessage(error)].join("; ");
+  return [...new Set([...causes.map(({ message }) => message), errorMessage(error)])].join("; ");
 }
 
 function errnosOf(error: unknown): string[] {

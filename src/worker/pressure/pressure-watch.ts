@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Shortage } from "../../gen/skep/Shortage.ts";
+import type { DiskHealth } from "./disk-health.ts";
 import { judgePressure, type Reading } from "./judge-pressure.ts";
 import { explainNodeFault } from "./node-fault.ts";
 
@@ -10,6 +11,7 @@ const checkEveryMs = 5_000;
 export interface PressureWatchDeps {
   /** Never rejects. */
   readonly read: () => Promise<readonly Reading[]>;
+  readonly disk: DiskHealth;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -24,15 +26,16 @@ export class PressureWatch {
 
   constructor(deps: PressureWatchDeps) {
     this.#deps = deps;
+    deps.disk.onChange(() => this.#notify());
   }
 
   get shortages(): readonly Shortage[] {
-    return this.#shortages;
+    return [...this.#deps.disk.faults, ...this.#shortages];
   }
 
   /** Checks now, and then regularly. */
   async start(): Promise<void> {
-    await this.check();
+    await this.#read();
     if (this.#isStopped) return;
     this.#timer = this.#deps.clock.setTimer(checkEveryMs, () => void this.start());
   }
@@ -50,18 +53,27 @@ export class PressureWatch {
 
   /** Reads the resources now. */
   async check(): Promise<readonly Shortage[]> {
-    const { read, log } = this.#deps;
-    const shortages = judgePressure(await read(), this.#shortages);
-    if (isDeepStrictEqual(shortages, this.#shortages)) return shortages;
-    this.#shortages = shortages;
-    if (shortages.length === 0) log.info({}, "the node is no longer under pressure");
-    else log.warn({ shortages }, "the node is under pressure");
-    for (const listener of this.#listeners) listener();
-    return shortages;
+    await this.#deps.disk.check();
+    if (!this.#deps.disk.isStalled) await this.#read();
+    return this.shortages;
   }
 
   /** See `explainNodeFault`. */
   async explain(error: unknown): Promise<string | undefined> {
     return explainNodeFault(error, await this.check());
+  }
+
+  async #read(): Promise<void> {
+    const { read, log } = this.#deps;
+    const shortages = judgePressure(await read(), this.#shortages);
+    if (isDeepStrictEqual(shortages, this.#shortages)) return;
+    this.#shortages = shortages;
+    if (shortages.length === 0) log.info({}, "the node is no longer under pressure");
+    else log.warn({ shortages }, "the node is under pressure");
+    this.#notify();
+  }
+
+  #notify(): void {
+    for (const listener of this.#listeners) listener();
   }
 }

@@ -21,6 +21,7 @@ export async function serveVolumeFiles(
   { input, output, signal }: Pipes,
 ): Promise<void> {
   const { copies } = volumes;
+  if (isWriting(action)) copies.disk.throwIfSick();
   const [copy, release] = await copies.change(name, async () => {
     const found = copies.underName(name);
     if (found?.id === copyId && isWriting(action)) await claimAdopted(found);

@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, readlink, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { syncFolder, writeFileAtomic, makeFolderDurably } from "../../base/atomic-file.ts";
+import { makeFolderDurably, syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode, isClusterError } from "../../base/errors.ts";
 import { ifPresent } from "./copies/files.ts";
 import type { Trash } from "./copies/trash.ts";

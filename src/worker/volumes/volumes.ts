@@ -6,6 +6,7 @@ import { ClusterError, errorMessage, isShortage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import { hasOtherOptions } from "../../model/volumes/other-options.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
+import { DiskHealth } from "../pressure/disk-health.ts";
 import { Copies } from "./copies/copies.ts";
 import { Trash } from "./copies/trash.ts";
 import { folderSize } from "./folder-size.ts";
@@ -41,6 +42,8 @@ export interface VolumesOptions {
 export interface VolumesDeps {
   /** The runtime's containers with their volumes. */
   readonly users: () => Iterable<VolumeUser>;
+  /** Without it, the disk counts as sound. */
+  readonly disk?: DiskHealth;
   readonly onVolume: OnVolume;
   readonly clock: Clock;
   readonly log: Logger;
@@ -63,7 +66,13 @@ export class Volumes {
   constructor(options: VolumesOptions, deps: VolumesDeps) {
     this.#trash = new Trash(options.root, deps.log);
     this.#records = new VolumeRecords(options.root, this.#trash);
-    this.copies = new Copies(options.root, { ...deps, trash: this.#trash, users: this.users });
+    const { disk = new DiskHealth(deps) } = deps;
+    this.copies = new Copies(options.root, {
+      ...deps,
+      disk,
+      trash: this.#trash,
+      users: this.users,
+    });
     this.homes = new KnownHomes(options.root, deps.log);
     const plugins = new VolumePlugins(options.pluginFolders ?? [], deps);
     this.#drivers = new VolumeDrivers(this.#records, plugins, deps.clock);

@@ -95,6 +95,8 @@ export const mainAbilities = [
 export const slowFiles = [
   "backups/volume-backups",
   "volumes/volume-faults",
+  "hosts/power-cuts",
+  "hosts/sick-disks",
   "hosts/package-npm",
   "hosts/node-add",
   "consensus/recovery",

@@ -1,7 +1,7 @@
-import { renameDurably } from "../../../base/atomic-file.ts";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { anySignal } from "../../../base/async/any-signal.ts";
+import { renameDurably } from "../../../base/atomic-file.ts";
 import { type Clock, sleep } from "../../../base/clock.ts";
 import { tryCommand } from "../../../base/command.ts";
 import { ClusterError } from "../../../base/errors.ts";

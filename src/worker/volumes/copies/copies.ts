@@ -3,6 +3,7 @@ import { KeyedMutex } from "../../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
+import type { DiskHealth } from "../../pressure/disk-health.ts";
 import { isVolumeName } from "../volume.ts";
 import type { VolumeUsers } from "../volume-users.ts";
 import { type Copy, isCopyId, isUnderName, type NewCopy } from "./copy.ts";
@@ -12,6 +13,7 @@ import type { Trash } from "./trash.ts";
 const looksMax = 16;
 
 export interface CopiesDeps {
+  readonly disk: DiskHealth;
   readonly trash: Trash;
   readonly users: VolumeUsers;
   readonly clock: Clock;
@@ -24,6 +26,7 @@ export class Copies {
   readonly root: string;
   /** May only be used inside `change`. */
   readonly folders: CopyFolders;
+  readonly disk: DiskHealth;
   readonly #deps: CopiesDeps;
   readonly #mutex = new KeyedMutex();
   readonly #changing = new Set<string>();
@@ -35,7 +38,8 @@ export class Copies {
 
   constructor(root: string, deps: CopiesDeps) {
     this.root = root;
-    this.folders = new CopyFolders(root, deps.trash);
+    this.folders = new CopyFolders(root, deps.trash, deps.disk);
+    this.disk = deps.disk;
     this.#deps = deps;
   }
 

@@ -2,9 +2,11 @@ import { createHash } from "node:crypto";
 import { mkdir, readdir, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { setMarker, syncFolder } from "../../../base/atomic-file.ts";
+import { isDiskFailure } from "../../../base/errors.ts";
 import { bytesToBase36 } from "../../../base/ids.ts";
 import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
 import { optionsDigestOf } from "../../../model/volumes/other-options.ts";
+import type { DiskHealth } from "../../pressure/disk-health.ts";
 import { isAnonymous, isVolumeName, needsMount, type Volume } from "../volume.ts";
 import { checkNotDockers, readRecord, writeRecord } from "../volume-records.ts";
 import { readAdoptionMark } from "./adoption-mark.ts";
@@ -24,8 +26,12 @@ export class CopyFolders {
   readonly #root: string;
   readonly #others: string;
   readonly #trash: Trash;
+  readonly #disk: DiskHealth;
+  /** The ids of sealed copies whose disk has not taken the marker. It takes nothing from containers either. */
+  readonly #sealedInMemory = new Set<string>();
 
-  constructor(root: string, trash: Trash) {
+  constructor(root: string, trash: Trash, disk: DiskHealth) {
+    this.#disk = disk;
     this.#root = root;
     this.#others = join(root, ".copies");
     this.#trash = trash;
@@ -76,7 +82,7 @@ export class CopyFolders {
     }
     const isEmpty = await ifPresent(isEmptyFolder(dataPath));
     if (isEmpty === undefined) return undefined;
-    const isSealed = await exists(join(folder, "sealed"));
+    const isSealed = this.#sealedInMemory.has(id) || (await exists(join(folder, "sealed")));
     const generation = await readGeneration(folder);
     const adoption = await readAdoptionMark(dataPath);
     // Tasks must wait for an unfinished copy also before its first file has arrived.
@@ -125,7 +131,13 @@ export class CopyFolders {
   }
 
   async setSealed(copy: Copy, isSealed: boolean): Promise<void> {
-    await setMarker(join(this.#folderOf(copy), "sealed"), isSealed);
+    this.#sealedInMemory.delete(copy.id);
+    try {
+      await this.#disk.unlessSick(() => setMarker(join(this.#folderOf(copy), "sealed"), isSealed));
+    } catch (error) {
+      if (!isSealed || !isDiskFailure(error)) throw error;
+      this.#sealedInMemory.add(copy.id);
+    }
   }
 
   async setAside(copy: Copy, nowMs: number): Promise<void> {

@@ -62,7 +62,7 @@ export class Generations {
     const { copies, ordersOf, fingerprintOf, clock } = this.#deps;
     const nowMs = clock.monotonic();
     const lateMs = nowMs - this.#roundAtMs - this.#pauseMs;
-    if (lateMs < 0) return;
+    if (lateMs < 0 || copies.disk.isSick) return;
     const isAnyway = nowMs >= this.#anywayAtMs;
     if (isAnyway) this.#anywayAtMs = nowMs + anywayMs;
     const hasChanged = ({ id, fingerprint }: Copy) =>
@@ -88,10 +88,12 @@ export class Generations {
       const copy = copies.find(id);
       if (copy === undefined || !mayAdvance(ordersOf(name), copy)) return;
       const generation = (copy.generation ?? 0) + 1;
-      await writeGeneration(dirname(copy.dataPath), {
-        generation,
-        fingerprint: fingerprintOf(id) ?? "",
-      });
+      await copies.disk.unlessSick(() =>
+        writeGeneration(dirname(copy.dataPath), {
+          generation,
+          fingerprint: fingerprintOf(id) ?? "",
+        }),
+      );
     });
   }
 

@@ -74,6 +74,7 @@ export class OrderFollower {
     const { copies, clock, log } = this.#deps;
     const { folders } = copies;
     copies.checkReadable(copy.name);
+    if (kind !== "seal" && kind !== "unseal") copies.disk.throwIfSick();
     if (kind === "activate") await folders.activate(copy);
     else if (kind === "set aside") await folders.setAside(copy, clock.now());
     else if (kind === "discard") await folders.discard(copy);

@@ -131,7 +131,7 @@ export class VolumeAgent {
     }
   }
 
-  /** Whether nothing can write to the copy: its seal is on disk, no container runs with it, and no upload. */
+  /** Whether nothing can write to the copy: it is sealed, no container runs with it, and no upload. */
   isQuiet(copyId: string): boolean {
     const isSealed = this.copies.find(copyId)?.isSealed === true;
     return (
@@ -158,7 +158,7 @@ export class VolumeAgent {
     this.hostPaths.lookIfDue();
     await this.copies.look(names);
     await this.#generations.advance();
-    await this.#deps.volumes.homes.saved();
+    await this.copies.disk.unlessSick(() => this.#deps.volumes.homes.saved()).catch(() => {});
     const space = await statfs(this.copies.root).catch(() => undefined);
     if (space) this.#freeBytes = nextFreeBytes(this.#freeBytes, Math.max(0, roomOf(space)));
     this.#sizes.measureDue(this.copies.all(), ({ name }) => this.#ordersByName.has(name));

@@ -20,12 +20,12 @@ export const changesFile = "changes";
  *
  * A record counts for later passes only if every later write will change it. That excludes a file that was changed just
  * now, because its times are coarse. A write through mmap changes the times only if the page was clean, which `sync`
- * ensures, and never in a file system in memory.
+ * ensures, and never in a file system in memory. On a disk that cannot be synced any more, no record counts.
  */
 export const listScript = `
 recent=$(($(date +%s) - 2))
 case $(stat -f -c %T .) in tmpfs | ramfs) recent=0 ;; esac
-[ "$1" != live ] || sync -f .
+[ "$1" != live ] || sync -f . 2> /dev/null || recent=0
 find . \\( -type f -printf %s+%b -o -true \\) \\
   \\( -newerct "@$recent" -printf ':%i:recent %p\\0' -o -printf ':%i:%C@=' ${printLook} \\) || [ "$1" = live ]
 `;

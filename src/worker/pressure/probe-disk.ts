@@ -1,0 +1,50 @@
+import { constants, readFileSync } from "node:fs";
+import { open, stat } from "node:fs/promises";
+import { join } from "node:path";
+
+/** A file system on which the node keeps data. */
+export interface ProbedDisk {
+  readonly folder: string;
+  /** Opens a file for writing. With `isThorough`, it also brings a byte to the disk. */
+  probe(isThorough: boolean): Promise<void>;
+  /** How many writes its device has completed; undefined without a single device, as with Btrfs and ZFS. */
+  completedWrites(): number | undefined;
+}
+
+/** The distinct file systems of these folders. */
+export async function disksOf(folders: readonly string[]): Promise<ProbedDisk[]> {
+  const disks = new Map<number, ProbedDisk>();
+  for (const folder of folders) {
+    const { dev } = await stat(folder);
+    if (disks.has(dev)) continue;
+    disks.set(dev, {
+      folder,
+      probe: (isThorough) => probe(join(folder, ".probe"), isThorough),
+      completedWrites: () => completedWrites(dev),
+    });
+  }
+  return [...disks.values()];
+}
+
+// The byte is overwritten in place, which needs neither room nor a commit of the journal.
+async function probe(path: string, isThorough: boolean): Promise<void> {
+  const file = await open(path, constants.O_WRONLY | constants.O_CREAT, 0o600);
+  try {
+    if (!isThorough) return;
+    await file.write("\n", 0);
+    await file.datasync();
+  } finally {
+    await file.close();
+  }
+}
+
+// It reads synchronously, because all threads of Node's pool may be waiting for the disk.
+function completedWrites(dev: number): number | undefined {
+  const [major, minor] = [(dev >>> 8) & 0xfff, (dev & 0xff) | ((dev >>> 12) & 0xfff00)];
+  try {
+    const fields = readFileSync(`/sys/dev/block/${major}:${minor}/stat`, "utf8").trim().split(/ +/);
+    return Number(fields[4]) || undefined; // It stays 0 where the statistics are switched off.
+  } catch {
+    return undefined;
+  }
+}
