@@ -129,7 +129,10 @@ export const writingCommands: Readonly<Record<string, Prepare>> = {
       volumes: ["./data:/data"],
       deploy: { restart_policy: { delay: "100ms" }, update_config: { monitor: "1s" } },
     };
-    const file = bench.localFile(`${name}/compose.yaml`, JSON.stringify({ services: { app } }));
+    const file = bench.localFile(
+      `${name}/compose.yaml`,
+      JSON.stringify({ services: { app }, "x-skep-mounts": { "./data": "volume-with-files" } }),
+    );
     return {
       run: () => bench.skep(`deploy -f ${file}`),
       async holds() {

@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { projectRoot } from "../support/cluster/test-daemon.ts";
+
+/** The files of src/ that write or rename without base/atomic-file.ts, by the reason why a power cut does no harm. */
+const exceptions: Readonly<Record<string, string>> = {
+  "it is that module": "base/atomic-file",
+  "they write to the kernel, a pipe or a device": `
+    base/kernel/linux base/kernel/oom-protection base/kernel/pinned-namespace cli/output/output-file
+    network/kernel/commands network/kernel/conntrack overlay/tunnel/prerequisites runtime/cgroups/system-reserve
+    runtime/container-runtime runtime/freezer/freeze-cgroup`,
+  "the files end with the boot, or are written again for each run": `
+    daemon/api/api-sockets daemon/api/commit-pauses runtime/container/make-container runtime/exec/exec
+    runtime/freezer/thaw-guard runtime/reusable-containers runtime/step-runner runtime/userns/idmapped-mounts
+    worker/project-files/memory-mounts worker/proxy/driver worker/proxy/haproxy/folder worker/proxy/haproxy/master
+    worker/volumes/subpath builder/context/kept-folder builder/files/known-digests`,
+  "the files are temporary, or their content does not matter": `
+    base/restic/runner builder/files/download builder/files/outside-sources builder/run/mount-points
+    cli/dashboard/open-browser cli/logs/sort-lines daemon/cluster/start-reserve
+    daemon/saved-images/image-archive image/image-index runtime/rootfs/standard-files worker/pressure/probe-disk
+    worker/volumes/backups/instant-copy`,
+  "they write drafts or trees, which are synced before they count": `
+    builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/relay/local-files
+    cli/volumes/fetch-path image/arrivals/partial-blob image/content-store image/layers/blocking-files
+    image/layers/entry-files image/layers/layer-store image/layers/outline-file image/layers/outlines
+    worker/containers/archive-write worker/project-files/entry-files worker/project-files/lay-files
+    worker/volumes/fill-volume`,
+  "logs may lose their last lines": `
+    daemon/access/audit-log runtime/logs/forward/log-cursor runtime/logs/log-rotator worker/logs/kept-logs
+    worker/traffic/access-log-files`,
+  "Raft orders its own syncs, and has checksums": `
+    raft/storage/file-snapshot-store raft/storage/frozen-copy raft/storage/high-water raft/storage/segment-files`,
+};
+
+const calls = "(writeFile|appendFile|createWriteStream|copyFile|cp|rename)(Sync)?";
+const rawWrites = [
+  new RegExp(`import \\{[^}]*\\b${calls}\\b[^}]*\\} from "node:fs`),
+  new RegExp(`\\bfs\\.${calls}\\(`),
+  /[oO]pen\w*\([^;]*"([wa]x?\+?|r\+)"/,
+  /\bO_CREAT\b/,
+];
+
+describe("durable writes", () => {
+  const source = join(projectRoot, "src");
+  const listed = Object.values(exceptions).flatMap((names) => names.trim().split(/\s+/));
+  const found = readdirSync(source, { recursive: true, encoding: "utf8" })
+    .filter((path) => path.endsWith(".ts") && !path.startsWith("gen/"))
+    .filter((path) => writesRaw(readFileSync(join(source, path), "utf8")))
+    .map((path) => path.slice(0, -".ts".length));
+
+  it("go through base/atomic-file.ts, unless a file has a reason", () => {
+    assert.deepEqual(
+      found.filter((name) => !listed.includes(name)),
+      [],
+    );
+  });
+
+  it("have no exception that is not needed", () => {
+    assert.deepEqual(
+      listed.filter((name) => !found.includes(name)),
+      [],
+    );
+  });
+});
+
+function writesRaw(code: string): boolean {
+  return rawWrites.some((pattern) => pattern.test(code));
+}
