@@ -137,7 +137,8 @@ for (const version of readdirSync(releasedFolder)) {
     }
 
     async function openAll(hosts: readonly TestHost[], archives: readonly string[]) {
-      const daemons = hosts.map((host) => new TestDaemon(host));
+      // The stored build cache would be collected for its age.
+      const daemons = hosts.map((host) => new TestDaemon(host, "skepd", ["--gc-age=0"]));
       for (const [index, { host }] of daemons.entries()) {
         const data = join(host.stateDir, "d");
         mkdirSync(data, { recursive: true });
