@@ -9,15 +9,22 @@ import { readTar } from "../../image/layers/read-tar.ts";
 import type { ImageOffer } from "../../image/peers/image-offer.ts";
 import { isDigest } from "../../image/reference.ts";
 import type { OpenImage } from "../../worker/images/image-source.ts";
+import { convertFiles, gapBytes, isConvertible } from "./plain-files.ts";
 
 /** Beside the files of `docker save`, an archive has the layers as a node offers them. */
 const layersFile = "layers.json";
+/** The layer that follows this file has the plain files of a project, and is made again with this key. */
+const keyFile = "files.key";
 const documentBytesMax = 8 * 1024 * 1024;
 
-/** The archive of an image. It fails with DATA_LOSS if the source sends other bytes than it has offered. */
+/**
+ * The archive of an image. It fails with DATA_LOSS if the source sends other bytes than it has offered. `filesKey` is
+ * given if the image has the files of a project.
+ */
 export async function* packImage(
   id: string,
   { offer, read }: OpenImage,
+  filesKey?: Uint8Array,
 ): AsyncGenerator<Uint8Array> {
   const pack = tar.pack();
   // With a fixed time, restic finds the same chunks in the next version of the image.
@@ -32,6 +39,18 @@ export async function* packImage(
       layers,
       documents: [config = Buffer.alloc(0)],
     } = offer;
+    if (filesKey !== undefined && isConvertible(layers)) {
+      await add(pathOf(id), config.length, checked(id, config.length, [config]));
+      await addJson(layersFile, layers);
+      await add(keyFile, filesKey.length, [Buffer.from(filesKey)]);
+      for (const { blob, size } of layers)
+        await add(
+          pathOf(blob),
+          size + gapBytes,
+          convertFiles("plain", filesKey, checked(blob, size, read(blob, 0))),
+        );
+      return pack.finalize();
+    }
     for (const [blob, size] of new Map(layers.map((layer) => [layer.blob, layer.size]))) {
       await add(pathOf(blob), size, checked(blob, size, read(blob, 0)));
     }
@@ -60,6 +79,7 @@ export async function unpackImage(
 ): Promise<ImageOffer> {
   const blobs = new Set<string>();
   let config: Buffer | undefined;
+  let key: Buffer | undefined;
   let layers: ImageOffer["layers"] | undefined;
   for await (const {
     header: { name, size },
@@ -68,15 +88,27 @@ export async function unpackImage(
     const blob = name.replace("blobs/sha256/", "sha256:");
     const isSmall = size <= documentBytesMax;
     if (name === layersFile && isSmall) layers = JSON.parse(String(await buffer(content)));
+    else if (name === keyFile && isSmall) key = await buffer(content);
     else if (blob === id && isSmall) config = await buffer(checked(id, size, content));
     else if (isDigest(blob)) {
-      await writeFile(join(folder, blob), checked(blob, size, content));
+      await writeFile(join(folder, blob), checkedLayer(blob, size, content, key));
       blobs.add(blob);
     }
   }
   if (config && layers?.every(({ blob }) => blobs.has(blob)))
     return { documents: [config], layers };
   throw new ClusterError("DATA_LOSS", "its archive is incomplete");
+}
+
+function checkedLayer(
+  blob: string,
+  size: number,
+  content: AsyncIterable<Buffer>,
+  key: Buffer | undefined,
+): AsyncGenerator<Buffer> {
+  return key
+    ? checked(blob, size - gapBytes, convertFiles("layer", key, content))
+    : checked(blob, size, content);
 }
 
 async function* checked(

@@ -18,6 +18,8 @@ import {
   savedImagesOf,
   snapshotsOfImage,
 } from "../../manager/repository/image-snapshots.ts";
+import { isFeatureAvailable } from "../../model/features/availability.ts";
+import { archiveImageOf } from "../../model/project-files.ts";
 import { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../rpc/credentials.ts";
 import type { Store } from "../../store/store.ts";
@@ -183,7 +185,11 @@ export class ImageSaver {
     const signal = anySignal(this.#stop.signal, ended.signal);
     try {
       const address = node.description?.images?.address ?? "";
-      yield* packImage(id, await openAtPeer(address, id, { peers, clock, signal }));
+      yield* packImage(
+        id,
+        await openAtPeer(address, id, { peers, clock, signal }),
+        this.#filesKeyOf(id),
+      );
     } catch (cause) {
       throw new Error(`node ${hostnameOf(node)} did not deliver it: ${errorMessage(cause)}`, {
         cause,
@@ -192,6 +198,12 @@ export class ImageSaver {
       ended.abort();
       peers.stop();
     }
+  }
+
+  #filesKeyOf(id: string): Uint8Array | undefined {
+    const view = this.#deps.store.view();
+    if (!isFeatureAvailable(view, "saved-file-changes")) return undefined;
+    return [...view.all("secret")].find((secret) => archiveImageOf(secret) === id)?.spec?.data;
   }
 
   #failed(reason: string): Partial<SavedImage> {

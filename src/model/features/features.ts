@@ -149,6 +149,7 @@ const rows = {
     service: (spec) => jobTimeoutMs(spec) !== undefined,
   },
   relays: { title: "service forward and volume cp", since: "0.4.0" },
+  "saved-file-changes": { title: "backups of only the changes of mounted folders", since: "0.5.0" },
   "build-nodes": { title: "builds on other nodes", since: "0.4.0" },
   "stopped-services": { title: "stack stop", since: "0.4.0" },
   submounts: {
