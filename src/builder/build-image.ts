@@ -1,11 +1,22 @@
 import { must } from "../base/assert.ts";
 import { ClusterError } from "../base/errors.ts";
 import { familiarTag, parseReference } from "../image/reference.ts";
-import { platformOf, resolveImage } from "./bases/base-images.ts";
-import { configDocument, type Tree, treeOfImage } from "./cache/tree.ts";
-import { buildKeyOf, markReleaseTags, takeKnownImage } from "./deploys/deploy-builds.ts";
-import type { BuildPlan } from "./dockerfile/plan.ts";
+import { isFormerBuildKey } from "../model/images/build-request.ts";
+import { type Base, BaseImages, platformOf } from "./bases/base-images.ts";
+import { configDocument, treeOfImage } from "./cache/tree.ts";
+import {
+  checkNoneGoesBack,
+  currentImageOf,
+  deployKeyOf,
+  findEqual,
+  findUnchanged,
+  isInDoubt,
+  markReleaseTags,
+  type PreparedBuild,
+  takeKnownImage,
+} from "./deploys/deploy-builds.ts";
 import { planBuild } from "./dockerfile/plan-build.ts";
+import { contextReads, patternsOf } from "./dockerfile/reads.ts";
 import type { BuildDeps } from "./run/build-deps.ts";
 import { checkSteps } from "./run/limited-builds.ts";
 import { runStages } from "./run/run-stages.ts";
@@ -15,40 +26,40 @@ import { runStages } from "./run/run-stages.ts";
  * wrong request or Dockerfile, and the errors of a pull. Later it throws ABORTED when a step fails.
  */
 export async function buildImage(deps: BuildDeps): Promise<string> {
-  const { request, inputs, images, signal } = deps;
+  const { request, inputs, images } = deps;
+  const { deploy, pull } = request;
   const tags = [...new Set(request.tags.map(checkedTag))];
-  const { plan, bases } = await planWithBases(deps);
-  const isLimited = request.limitedTo !== undefined;
-  checkSteps(plan, { isLimited, isRemapped: deps.runtime.remap !== undefined });
-  for (const [name, paths] of plan.contextPaths) await inputs.folder(name, paths);
-
-  const { deploy } = request;
-  const key = deploy ? await buildKeyOf(request, plan, inputs) : "";
-  if (deploy) {
-    const knownId = await takeKnownImage(deploy, request.noCache ? "" : key, tags, images);
-    if (knownId !== "" || deploy.isDryRun) return knownId;
-    await markReleaseTags(deploy, images);
-  }
-
-  for (const warning of plan.warnings) await deps.onOutput(`[Warning] ${warning}\n`);
-  const tree = await runStages(plan, bases, deps);
-  deps.onStepsDone();
-  const target = must(plan.stages.at(-1), "the target stage");
-  deploy?.onResult({ key, architecture: target.platform.architecture });
-  return await images.withContent(async ({ content }) => {
-    const unchangedId = Object.keys(request.labels).length === 0 ? tree.imageId : undefined;
-    const id = unchangedId ?? (await content.writeBytes(Buffer.from(configDocument(target, tree))));
-    signal.throwIfAborted();
-    return (await images.add({ id, layers: tree.layers, tags, digests: [] })).id;
+  const baseImages = new BaseImages({
+    ...deps,
+    pull,
+    login: inputs.login,
+    isInDoubt: (base) => isInDoubt(base, request),
   });
+
+  let build = await prepare(baseImages, deps);
+  let known = await findUnchanged(build, deps);
+  if (
+    known === undefined &&
+    !deploy?.isDryRun &&
+    build.bases.some(({ mayBeStale }) => mayBeStale)
+  ) {
+    await baseImages.refresh();
+    // A newer base may have other variables and triggers.
+    build = await prepare(baseImages, deps);
+    known = await findUnchanged(build, deps);
+    if (known === undefined) checkNoneGoesBack(build, request);
+  }
+  known ??= findEqual(build, request);
+  if (known !== undefined) return await takeKnownImage(known, deps);
+  if (deploy?.isDryRun) return "";
+  if (deploy) await markReleaseTags(deploy, images);
+  return await runAndStore(build, tags, deps);
 }
 
-async function planWithBases(
-  deps: BuildDeps,
-): Promise<{ plan: BuildPlan; bases: Map<string, Tree> }> {
-  const { request, inputs, images, ended } = deps;
-  const hold = (id: string) => images.hold(id, ended);
-  const bases = new Map<string, Tree>();
+/** Plans the build with its base images, and fetches the files that it reads. */
+async function prepare(baseImages: BaseImages, deps: BuildDeps): Promise<PreparedBuild> {
+  const { request, inputs } = deps;
+  const bases: Base[] = [];
   const plan = await planBuild(inputs.dockerfile, {
     target: request.target,
     buildArgs: request.buildArgs,
@@ -57,17 +68,40 @@ async function planWithBases(
     targetPlatform: request.platform === "" ? undefined : platformOf(request.platform),
     contexts: new Map(Object.entries(request.contexts)),
     async resolveImage(name, platform) {
-      const baseDeps = { ...deps, hold, login: inputs.login };
-      const { image, layers } = await resolveImage(
-        name,
-        { platform, pull: request.pull },
-        baseDeps,
-      );
-      bases.set(image.id, treeOfImage(image, layers));
-      return image;
+      const base = await baseImages.find(name, platform);
+      bases.push(base);
+      return base.image;
     },
   });
-  return { plan, bases };
+  const isLimited = request.limitedTo !== undefined;
+  checkSteps(plan, { isLimited, isRemapped: deps.runtime.remap !== undefined });
+  const withRest = isFormerBuildKey(currentImageOf(request)?.key ?? "");
+  for (const [name, reads] of contextReads(plan.stages))
+    await inputs.folder(name, plan.contextPaths.get(name), {
+      sources: reads.flatMap(patternsOf),
+      withRest,
+    });
+  return { plan, bases, key: request.deploy ? await deployKeyOf(plan, bases, deps) : "" };
+}
+
+async function runAndStore(
+  { plan, bases, key }: PreparedBuild,
+  tags: readonly string[],
+  deps: BuildDeps,
+): Promise<string> {
+  const { request, images, signal } = deps;
+  for (const warning of plan.warnings) await deps.onOutput(`[Warning] ${warning}\n`);
+  const trees = new Map(bases.map(({ image, layers }) => [image.id, treeOfImage(image, layers)]));
+  const tree = await runStages(plan, trees, deps);
+  deps.onStepsDone();
+  const target = must(plan.stages.at(-1), "the target stage");
+  request.deploy?.onResult({ key, architecture: target.platform.architecture });
+  return await images.withContent(async ({ content }) => {
+    const unchangedId = Object.keys(request.labels).length === 0 ? tree.imageId : undefined;
+    const id = unchangedId ?? (await content.writeBytes(Buffer.from(configDocument(target, tree))));
+    signal.throwIfAborted();
+    return (await images.add({ id, layers: tree.layers, tags, digests: [] })).id;
+  });
 }
 
 function checkedTag(text: string): string {

@@ -17,12 +17,14 @@ import type {
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
 import { Limiter } from "../runtime/limiter.ts";
 import type { ContainerNetworks } from "../worker/containers/container-networks.ts";
+import { PulledBases } from "./bases/pulled-bases.ts";
 import { type Member, swarmBases } from "./bases/swarm-bases.ts";
 import { buildImage } from "./build-image.ts";
 import { BuildCache } from "./cache/build-cache.ts";
 import { BuildInputs } from "./context/build-inputs.ts";
 import { BuildFiles } from "./files/build-files.ts";
 import { buildNetworkOpener } from "./run/build-network.ts";
+import { StepTurns } from "./run/step-turns.ts";
 import { Workspace } from "./run/workspace.ts";
 
 /** The maximum number of concurrent builds. Additional builds wait. */
@@ -48,6 +50,8 @@ export class NodeBuilder implements Builder {
   readonly #deps: NodeBuilderDeps;
   readonly #cache: BuildCache;
   readonly #files: BuildFiles;
+  readonly #turns: StepTurns;
+  readonly #pulledBases: PulledBases;
   readonly #limiter = new Limiter(buildsMax);
   /** The builds that the previous daemon has left. New ones begin only when these are known. */
   readonly #interrupted: Promise<string[]>;
@@ -57,6 +61,8 @@ export class NodeBuilder implements Builder {
     this.#deps = deps;
     this.#cache = new BuildCache(config.dataRoot, config.buildCacheBytes, { ...deps, ...host });
     this.#files = new BuildFiles(host.images.registryDeps);
+    this.#turns = new StepTurns(() => host.runtime.freeMemory());
+    this.#pulledBases = new PulledBases(join(config.dataRoot, "build/bases.json"), host.images);
     this.#interrupted = Workspace.list(config.dataRoot);
   }
 
@@ -118,6 +124,7 @@ export class NodeBuilder implements Builder {
       closed ??= opened?.then(() => this.#cleanUp(() => localNetworks.close(id)));
       await closed;
     };
+    const renewal = { buildId: id, hashes: new Set<string>() };
     let inputs: BuildInputs | undefined;
     try {
       void this.#keepThread(ended.signal);
@@ -140,7 +147,11 @@ export class NodeBuilder implements Builder {
         files,
         images,
         signal,
+        renewal,
         cache: this.#cache,
+        turns: this.#turns,
+        pulledBases: this.#pulledBases,
+        clock: this.#deps.clock,
         runtime: host.runtime,
         findInSwarm: swarmBases(() => swarm.member(), images, request.isSent),
         ended: ended.signal,
@@ -156,6 +167,7 @@ export class NodeBuilder implements Builder {
       ended.abort();
       await Promise.all([inputs?.close(), closeNetwork()]);
       await this.#cleanUp(() => workspace.remove());
+      await this.#cleanUp(() => this.#cache.mounts.replaceBy(renewal, caller.signal));
     }
   }
 

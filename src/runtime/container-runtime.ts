@@ -15,6 +15,7 @@ import type { LogConfig } from "../model/containers/log-config.ts";
 import { cgroupFolders, removeCgroups } from "./cgroups/cgroup-paths.ts";
 import { type CounterReader, counterReader } from "./cgroups/counters.ts";
 import { type ContainerStats, cgroupReader, readStats } from "./cgroups/stats.ts";
+import { readSupplies } from "./cgroups/supply.ts";
 import { listProcesses, type ProcessRow } from "./cgroups/top.ts";
 import { readContainers } from "./container/adopt-containers.ts";
 import { openAttachInput } from "./container/attach-input.ts";
@@ -116,6 +117,12 @@ export class ContainerRuntime {
 
   get host(): HostFacts {
     return this.#deps.host;
+  }
+
+  /** The bytes that containers can still take before the kernel has to swap or kill. */
+  async freeMemory(): Promise<number> {
+    const supplies = await readSupplies("memory", this.host.cgroupVersion, this.#deps.cgroupParent);
+    return Math.min(...supplies.map(({ free }) => free));
   }
 
   /** Undefined without `--userns-remap`. */

@@ -4,6 +4,7 @@ import { sleep } from "../base/clock.ts";
 import { ClusterError } from "../base/errors.ts";
 import { posixSpawn } from "../base/kernel/posix-spawn.ts";
 import { cgroupFolders, removeCgroups } from "./cgroups/cgroup-paths.ts";
+import { readOomKills } from "./cgroups/counters.ts";
 import { type MakerDeps, resolveUser } from "./container/make-container.ts";
 import type { ContainerSpec } from "./container-spec.ts";
 import { ociJson } from "./oci/limits.ts";
@@ -20,6 +21,7 @@ const contained = [
   ...["--pdeathsig", "KILL", "ionice", "--ignore", "--class", "2", "--classdata", "7"],
   ...["unshare", "--pid", "--kill-child", "--mount-proc", "--propagation", "slave"],
 ];
+const oomPollMs = 500;
 const cgroupPollMs = 20;
 const cgroupPollsMax = 500;
 
@@ -43,8 +45,12 @@ export class StepRunner {
     this.#deps = deps;
   }
 
-  /** Returns the exit code, when no process of the step is left. Throws ABORTED if runc cannot start the program. */
-  async run(spec: ContainerSpec, place: StepPlace): Promise<number> {
+  /**
+   * Returns the exit code, when no process of the step is left. A step ends as "out of memory" if the kernel kills any of
+   * its processes, since the others may hang or report success. Throws ABORTED if runc cannot start the program.
+   */
+  async run(spec: ContainerSpec, place: StepPlace): Promise<number | "out of memory"> {
+    const { host, cgroupParent, clock } = this.#deps;
     const { bundle, signal, onOutput } = place;
     writeFileSync(join(bundle, "config.json"), ociJson(await this.#config(spec, place)), {
       mode: 0o600,
@@ -52,7 +58,8 @@ export class StepRunner {
     const log = join(bundle, "runc.log");
     writeFileSync(log, "");
     const runc = [this.#deps.runcPath, "--root", join(bundle, "runc"), "--log", log];
-    const command = [...runc, "--log-format", "json", "run", "--bundle", bundle, spec.id];
+    // The cgroup is kept, because it counts the kills.
+    const command = [...runc, "--log-format", "json", "run", "--keep", "--bundle", bundle, spec.id];
     signal.throwIfAborted();
     const child = posixSpawn("setpriv", [...contained, ...command], {
       input: "",
@@ -60,6 +67,12 @@ export class StepRunner {
     });
     const kill = (): void => void process.kill(child.pid, "SIGKILL");
     signal.addEventListener("abort", kill);
+    const hasKills = () => readOomKills(host.cgroupVersion, `${cgroupParent}/${spec.id}`) > 0;
+    const watch = (): void => {
+      if (hasKills()) kill();
+      else timer = clock.setTimer(oomPollMs, watch);
+    };
+    let timer = clock.setTimer(oomPollMs, watch);
     const outputs = [child.stdout, child.stderr].map((stream) =>
       onOutput(stream.setEncoding("utf8")).catch((error: unknown) => {
         kill();
@@ -67,11 +80,14 @@ export class StepRunner {
       }),
     );
     await Promise.allSettled(outputs);
+    timer.cancel();
     signal.removeEventListener("abort", kill);
     const exitCode = await child.reap();
-    if (exitCode !== 0) await this.removeLeftovers(spec.id);
+    const isOutOfMemory = hasKills();
+    await this.removeLeftovers(spec.id);
     signal.throwIfAborted();
     await Promise.all(outputs);
+    if (isOutOfMemory) return "out of memory";
     const problem = exitCode === 0 ? undefined : lastError(readFileSync(log, "utf8"));
     if (problem !== undefined) throw new ClusterError("ABORTED", problem);
     return exitCode;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { chmodSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildKeyOf } from "../../src/builder/deploys/deploy-builds.ts";
+import { formerKeyOf } from "../../src/builder/deploys/former-key.ts";
 import { planBuild } from "../../src/builder/dockerfile/plan-build.ts";
 import { parsePlatformText } from "../../src/model/images/image-platform.ts";
 import { ContextBench } from "../support/builds/context-bench.ts";
@@ -47,7 +47,7 @@ describe("the key of a deploy's build", function () {
           };
         },
       });
-      key = await buildKeyOf(request, plan, inputs);
+      key = await formerKeyOf(request, plan, inputs);
     };
     const call = {
       dockerfile: Buffer.from(dockerfile),

@@ -37,7 +37,7 @@ export const upKeys = table({
   device_cgroup_rules: applied("it needs `admin`, and counts on nodes with `--allow-devices`"),
   blkio_config: blockIoKeys,
   volumes_from: applied("the mounts that the file gives the other service"),
-  platform: applied("tasks run on the nodes of that architecture"),
+  platform: applied("the image is built for it, and tasks run on the nodes of that architecture"),
   pull_policy: applied("`missing` and `never` keep the digest that the service has"),
   runtime: applied("`runc`, or `nvidia`, which stands for `gpus: all`"),
   post_start: hookKeys,

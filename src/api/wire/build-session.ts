@@ -7,7 +7,10 @@ export const buildSessionPath = "/build/session";
 export const sessionCalls = {
   /** The response is an `OfferJson`. */
   offer: "/offer",
-  /** Each line of the response is an array of `EntryJson`. Parents come before their entries. */
+  /**
+   * The request has `WantedFiles` as JSON, or is empty for all files. Each line of the response is an array of
+   * `EntryJson`. Parents come before their entries.
+   */
   list: "/list",
   /** The request has positions in the list, as JSON. The response has the contents, each of exactly its listed size. */
   files: "/files",

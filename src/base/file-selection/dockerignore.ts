@@ -1,41 +1,35 @@
 import { posix } from "node:path";
-import { ClusterError } from "../errors.ts";
+import { ClusterError, errorMessage } from "../errors.ts";
+import { PathFilter } from "./glob.ts";
 
-interface Rule {
-  /** Whether the line begins with "!", and so includes files again. */
-  readonly isException: boolean;
-  readonly pattern: RegExp;
-  /** The part of the line before its first wildcard. */
-  readonly fixed: string;
-}
-
-const wildcards: Readonly<Record<string, string>> = {
-  "**/": "(?:.*/)?",
-  "**": ".*",
-  "*": "[^/]*",
-  "?": "[^/]",
-};
+/** A larger ignore file is refused, by whoever reads it. */
+export const ignoreFileBytesMax = 1024 * 1024;
 
 /** The rules of a .dockerignore file. Paths are relative to the context. */
 export class Dockerignore {
-  readonly #rules: readonly Rule[];
+  readonly #filter: PathFilter;
 
   /** Throws INVALID_ARGUMENT for a malformed pattern. */
   constructor(text: string) {
-    this.#rules = ignorePatterns(text).map(parseRule);
+    // A last backslash, as people write it on Windows, stands for itself.
+    const patterns = ignorePatterns(text).map((line) => line.replace(/(?<!\\)\\$/, "\\\\"));
+    try {
+      this.#filter = new PathFilter(patterns);
+    } catch (cause) {
+      throw new ClusterError("INVALID_ARGUMENT", `.dockerignore: ${errorMessage(cause)}`, {
+        cause,
+      });
+    }
   }
 
   /** The last rule that matches the path or one of its parents decides. */
   ignores(path: string): boolean {
-    return this.#rules.findLast(({ pattern }) => pattern.test(path))?.isException === false;
+    return !this.#filter.keeps(path);
   }
 
   /** Whether an exception may include something below an ignored directory. */
   mayIncludeBelow(path: string): boolean {
-    return this.#rules.some(
-      ({ isException, fixed }) =>
-        isException && (fixed.startsWith(`${path}/`) || `${path}/`.startsWith(fixed)),
-    );
+    return this.#filter.mayKeepBelow(path);
   }
 }
 
@@ -48,20 +42,4 @@ export function ignorePatterns(text: string): string[] {
       const [, mark = "", glob = ""] = /^(!?)\s*(.*)$/s.exec(line.trim()) ?? [];
       return mark + (posix.normalize(glob).replace(/^\/|\/$/g, "") || "/");
     });
-}
-
-function parseRule(line: string): Rule {
-  const isException = line.startsWith("!");
-  const glob = line.slice(isException ? 1 : 0);
-  const source = glob.replace(/\*\*\/?|\[[^\]]+\]|\\.|[^\w[]/g, (token) => {
-    if (token.startsWith("[")) return token;
-    return wildcards[token] ?? token.slice(-1).replace(/\W/, "\\$&");
-  });
-  try {
-    const pattern = new RegExp(`^${source}(?:/|$)`, "s");
-    return { isException, pattern, fixed: glob.replace(/[*?[\\].*/, "") };
-  } catch (cause) {
-    const message = `.dockerignore: "${line}" is not a valid pattern`;
-    throw new ClusterError("INVALID_ARGUMENT", message, { cause });
-  }
 }

@@ -8,6 +8,9 @@ interface Token {
   readonly isOptionalPair?: boolean;
 }
 
+const special = /\*\*\/?|\[\^?(?:\\.|[^\\\]]){1,1000}\]|\\.|[*?]/su;
+const anyToken = new RegExp(`${special.source}|.`, "gsu");
+
 const isInName = (character: string): boolean => character !== "/";
 
 /** Pure: whether a path has "*", "?" or "[" without a backslash before it. */
@@ -20,21 +23,30 @@ export function hasWildcard(path: string): boolean {
  * once. A regular expression tries one after the other, and could hold a thread for years.
  */
 export class Glob {
-  readonly #tokens: Token[] = [];
+  readonly #pattern: string;
+  /** Every match has this text. Looking for it rules out most paths, at a hundredth of the cost. */
+  readonly #literal: string = "";
+  #parsed: Token[] | undefined;
 
   /** Throws INVALID_ARGUMENT. */
   constructor(pattern: string) {
-    for (const [text] of pattern.matchAll(/\*\*\/?|\[\^?(?:\\.|[^\\\]])+\]|\\.|./gsu)) {
-      if (text === "[" || text === "\\") {
+    this.#pattern = pattern;
+    for (const literal of pattern.split(special)) {
+      if (/[[\\]/.test(literal)) {
         const message = `"${pattern}" is not a valid pattern; write [[] for a bracket in a name`;
         throw new ClusterError("INVALID_ARGUMENT", message);
       }
-      this.#tokens.push(...tokensOf(text));
+      if (literal.length > this.#literal.length) this.#literal = literal;
     }
   }
 
   matches(path: string): boolean {
-    return this.#statesAfter(path).has(this.#tokens.length);
+    return path.includes(this.#literal) && this.#statesAfter(path).has(this.#tokens.length);
+  }
+
+  /** Whether the path or one of its parents matches. */
+  covers(path: string): boolean {
+    return path.includes(this.#literal) && this.#statesAfter(path, true).has(this.#tokens.length);
   }
 
   /** Whether something below this folder could match. */
@@ -42,12 +54,18 @@ export class Glob {
     return this.#statesAfter(`${folder}/`).size > 0;
   }
 
+  get #tokens(): Token[] {
+    this.#parsed ??= (this.#pattern.match(anyToken) ?? []).flatMap(tokensOf);
+    return this.#parsed;
+  }
+
   // A state is the index of the token that is to be matched next.
-  #statesAfter(text: string): Set<number> {
+  #statesAfter(text: string, endsAtParent = false): Set<number> {
     let states = new Set<number>();
     this.#enter(states, 0);
     for (const character of text) {
       if (states.size === 0) break;
+      if (endsAtParent && character === "/" && states.has(this.#tokens.length)) break;
       const next = new Set<number>();
       const repeated: number[] = [];
       for (const state of states) {
@@ -90,25 +108,20 @@ export class PathFilter {
   }
 
   keeps(path: string): boolean {
-    if (this.#only !== undefined && !covers(this.#only, path)) return false;
-    return this.#rules.findLast(({ glob }) => covers(glob, path))?.keeps ?? true;
+    if (this.#only !== undefined && !this.#only.covers(path)) return false;
+    return this.#rules.findLast(({ glob }) => glob.covers(path))?.keeps ?? true;
   }
 
   /** Whether a folder that is not kept could hold something that is. */
   mayKeepBelow(folder: string): boolean {
-    if (this.#only !== undefined && !covers(this.#only, folder)) {
+    if (this.#only !== undefined && !this.#only.covers(folder)) {
       return this.#only.mayMatchBelow(folder);
     }
-    return this.#rules.some(({ glob, keeps }) => keeps && glob.mayMatchBelow(folder));
+    const last = this.#rules.findLast(({ glob, keeps }) =>
+      keeps ? glob.mayMatchBelow(folder) : glob.covers(folder),
+    );
+    return last?.keeps === true;
   }
-}
-
-/** Whether the path or one of its parents matches. */
-function covers(glob: Glob, path: string): boolean {
-  for (let end = path.length; end > 0; end = path.lastIndexOf("/", end - 1)) {
-    if (glob.matches(path.slice(0, end))) return true;
-  }
-  return false;
 }
 
 function tokensOf(text: string): Token[] {

@@ -1,80 +1,208 @@
-import { ClusterError } from "../../base/errors.ts";
+import { anySignal } from "../../base/async/any-signal.ts";
+import { withDeadline } from "../../base/async/deadline.ts";
+import type { Clock } from "../../base/clock.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Image, OnProgress } from "../../image/image.ts";
-import type { StoredImage, StoredLayer } from "../../image/image-index.ts";
+import type { StoredLayer, TagOrigin } from "../../image/image-index.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { goArchitecture } from "../../image/parse-image-config.ts";
-import { isDigest, parseReference } from "../../image/reference.ts";
-import type { BuildRequest, BuildSource, OnBuildOutput } from "../../model/images/build-request.ts";
+import { originOf } from "../../image/peers/tag-origin.ts";
+import { familiarDigest, isDigest, parseReference } from "../../image/reference.ts";
+import type { BuildSource, OnBuildOutput } from "../../model/images/build-request.ts";
+import { imageKey } from "../../model/images/image-key.ts";
 import {
   type Platform,
   parsePlatformText,
+  platformDistance,
   platformText,
 } from "../../model/images/image-platform.ts";
+import type { PulledBases } from "./pulled-bases.ts";
+
+/** A build waits so long for a registry to name a tag's digest. Then it goes on with the image that it has. */
+const lookTimeoutMs = 10_000;
 
 /** Says that the image which this node has under a name must not be used. */
 export const mustPull = Symbol("must pull");
 
 /**
  * If a name was made in the swarm, returns the id of its image, which is on this node by then. Returns undefined
- * when this node or the registry decides what the name means.
+ * when this node or the registry decides what the name means. With `wantsNewest`, this node's own tag may be passed over.
  */
 export type FindInSwarm = (
   name: string,
-  pull: boolean,
+  wantsNewest: boolean,
   signal: AbortSignal,
 ) => Promise<string | typeof mustPull | undefined>;
 
-export interface BaseImage {
+/** An image that a Dockerfile names. */
+export interface Base {
+  readonly name: string;
+  readonly platform: Platform;
   readonly image: Image;
   readonly layers: readonly StoredLayer[];
+  /** Whether it has come from a registry. Otherwise somebody has made it, and means builds to use it. */
+  readonly isPulled: boolean;
+  /** Whether a registry may have another image under the name by now. */
+  readonly mayBeStale: boolean;
 }
+
+type Wanted = Pick<Base, "name" | "platform">;
 
 export interface BaseImageDeps {
-  readonly images: Pick<ImageStore, "find" | "pull">;
+  readonly images: Pick<ImageStore, "find" | "pull" | "hold" | "resolveDigest" | "storedImages">;
   readonly findInSwarm: FindInSwarm;
-  /** Keeps the content of an image until the build ends, even if the image is removed. */
-  readonly hold: (id: string) => StoredImage;
+  readonly pulledBases: PulledBases;
+  /** Whether the stack was last built on another image of this name, which another node may have made. */
+  readonly isInDoubt: (base: Base) => boolean;
+  /** `--pull` */
+  readonly pull: boolean;
   readonly login: BuildSource["login"];
   readonly onOutput: OnBuildOutput;
+  readonly clock: Clock;
   readonly signal: AbortSignal;
+  /** The content of the images is kept until then, even if they are removed. */
+  readonly ended: AbortSignal;
 }
 
-/** Finds or pulls an image that a Dockerfile names. `platform` is undefined if any one will do. */
-export async function resolveImage(
-  name: string,
-  wanted: { readonly platform: Platform | undefined; readonly pull: boolean },
-  deps: BaseImageDeps,
-): Promise<BaseImage> {
-  const inSwarm = await deps.findInSwarm(name, wanted.pull, deps.signal);
-  const platform = wanted.platform === undefined ? "" : platformText(wanted.platform);
-  const image =
-    inSwarm === mustPull
-      ? await findOrPull(name, { platform, pull: true }, deps)
-      : await findOrPull(inSwarm ?? name, { platform, pull: wanted.pull }, deps);
-  return { image, layers: deps.hold(image.id).layers };
-}
+/** Finds the base images of one build (decision 0135). */
+export class BaseImages {
+  readonly #deps: BaseImageDeps;
+  readonly #found = new Map<string, Base>();
 
-async function findOrPull(
-  name: string,
-  { platform, pull }: Pick<BuildRequest, "platform" | "pull">,
-  { images, login, onOutput, signal }: BaseImageDeps,
-): Promise<Image> {
-  const local = images.find(name);
-  const fits = platform === "" || local?.architecture === platformOf(platform).architecture;
-  if (local !== undefined && fits && (!pull || isDigest(name))) return local;
-  if (local !== undefined && isDigest(name)) {
-    const message = `image ${local.repoTags[0] ?? name} is for ${local.architecture}, not for ${platform}`;
-    throw new ClusterError("FAILED_PRECONDITION", message);
+  constructor(deps: BaseImageDeps) {
+    this.#deps = deps;
   }
-  const auth = await login(parseReference(name).registry);
-  await onOutput(`Pulling ${name}\n`);
-  const onProgress: OnProgress = ({ status }) => {
-    if (status.startsWith("Retrying in")) void onOutput(`${status}\n`);
-  };
-  return await images.pull(name, { auth, platform: platform || undefined, onProgress, signal });
+
+  /** Takes the image that the node or the swarm has, or else pulls it. `named` is undefined for this node's platform. */
+  async find(name: string, named: Platform | undefined): Promise<Base> {
+    const key = `${name} ${platformText(named)}`;
+    const base =
+      this.#found.get(key) ??
+      (await this.#find({ name, platform: named ?? platformOf("") }, named !== undefined));
+    this.#found.set(key, base);
+    return base;
+  }
+
+  /** Asks the registries about the tags that were found, so that `find` gives their present images. A failure is a warning. */
+  async refresh(): Promise<void> {
+    const { onOutput, signal } = this.#deps;
+    for (const [key, base] of this.#found) {
+      try {
+        if (base.mayBeStale) this.#found.set(key, await this.#present(base));
+      } catch (error) {
+        signal.throwIfAborted();
+        await onOutput(
+          `[Warning] cannot look for a newer ${base.name} than this node has: ${errorMessage(error)}\n`,
+        );
+      }
+    }
+  }
+
+  async #find(wanted: Wanted, hasPlatform: boolean): Promise<Base> {
+    const { findInSwarm, isInDoubt, pull, onOutput, signal } = this.#deps;
+    const own = await this.#onNode(wanted);
+    const wantsNewest = pull || (own !== undefined && isInDoubt(own));
+    const inSwarm = await findInSwarm(wanted.name, wantsNewest, signal);
+    if (inSwarm === mustPull) return await this.#pull(wanted, true);
+    const name = inSwarm ?? wanted.name;
+    const base = inSwarm === undefined ? own : await this.#onNode({ ...wanted, name });
+    if (base === undefined || (pull && !isDigest(name))) return await this.#pull(wanted, true);
+    const found = { ...base, ...wanted };
+    if (fits(base.image, wanted.platform)) return found;
+    const misfit = `image ${base.image.repoTags[0] ?? name} is for ${base.image.architecture}, not for ${platformText(wanted.platform)}`;
+    if (hasPlatform && isDigest(name)) throw new ClusterError("FAILED_PRECONDITION", misfit);
+    if (hasPlatform || (base.isPulled && (await this.#isOffered(wanted))))
+      return await this.#pull(wanted, false);
+    await onOutput(`[Warning] ${misfit}\n`);
+    return { ...found, mayBeStale: false };
+  }
+
+  // What the node's own name means, unless a build has pulled it since, or for a better platform.
+  async #onNode(wanted: Wanted): Promise<Base | undefined> {
+    const { images, pulledBases } = this.#deps;
+    const pulled = await pulledBases.get(baseKeyOf(wanted));
+    const named = images.find(wanted.name);
+    const origin = this.#originOf(wanted.name);
+    const isNamedBetter =
+      named && fits(named, wanted.platform) && (origin?.atMs ?? 0) > (pulled?.atMs ?? 0);
+    const newer = pulled && !isNamedBetter ? images.find(pulled.id) : undefined;
+    const image = newer ?? named;
+    if (image === undefined) return undefined;
+    const { digest } = imageKey(wanted.name);
+    const isPulled =
+      newer !== undefined || origin?.kind === "pulled" || (digest !== "" && digest !== image.id);
+    const mayBeStale = digest === "" && (isPulled || origin?.isPushed === true);
+    return this.#held({ ...wanted, image, isPulled, mayBeStale });
+  }
+
+  #originOf(name: string): TagOrigin | undefined {
+    const { tag, digest } = imageKey(name);
+    const stored = this.#deps.images.storedImages().find(({ tags }) => tags.includes(tag));
+    return stored && digest === "" ? originOf(stored, tag) : undefined;
+  }
+
+  async #present(base: Base): Promise<Base> {
+    const { digest } = await this.#look(base.name);
+    const isSame = base.image.repoDigests.some((name) => name.endsWith(`@${digest}`));
+    return isSame ? { ...base, mayBeStale: false } : await this.#pull(base, false);
+  }
+
+  // An image that exists only for another platform may still have files to copy, or run in an emulator.
+  async #isOffered({ name, platform }: Wanted): Promise<boolean> {
+    return (await this.#look(name)).platforms.some((one) => fits(one, platform));
+  }
+
+  async #look(name: string): ReturnType<ImageStore["resolveDigest"]> {
+    const { images, login, clock, signal } = this.#deps;
+    const auth = await login(parseReference(name).registry);
+    const over = new AbortController();
+    const asked = images.resolveDigest(name, auth, anySignal(signal, over.signal));
+    return await withDeadline(clock, lookTimeoutMs, "the registry", asked).finally(() =>
+      over.abort(),
+    );
+  }
+
+  async #pull({ name, platform }: Wanted, mayTag: boolean): Promise<Base> {
+    const { images, pulledBases, login, onOutput, clock, signal } = this.#deps;
+    const reference = parseReference(name);
+    const auth = await login(reference.registry);
+    await onOutput(`Pulling ${name}\n`);
+    const onProgress: OnProgress = ({ status }) => {
+      if (status.startsWith("Retrying in")) void onOutput(`${status}\n`);
+    };
+    const getsTag = mayTag && fits(platform, platformOf(""));
+    const source = getsTag
+      ? name
+      : familiarDigest(reference, (await images.resolveDigest(name, auth, signal)).digest);
+    const image = await images.pull(source, {
+      auth,
+      platform: platformText(platform),
+      onProgress,
+      signal,
+    });
+    const base = this.#held({ name, platform, image, isPulled: true, mayBeStale: false });
+    await pulledBases.set(baseKeyOf(base), { id: image.id, atMs: clock.now() });
+    return base;
+  }
+
+  #held(base: Omit<Base, "layers">): Base {
+    return { ...base, layers: this.#deps.images.hold(base.image.id, this.#deps.ended).layers };
+  }
+}
+
+/** Pure: the same text for all spellings of a base's name, with its platform. */
+export function baseKeyOf({ name, platform }: Wanted): string {
+  const { tag, digest } = imageKey(name);
+  return `${tag}@${digest} ${platformText(platform)}`;
 }
 
 /** "" is the platform of this node. Throws INVALID_ARGUMENT. */
 export function platformOf(text: string): Platform {
   return parsePlatformText(text, goArchitecture(process.arch));
+}
+
+function fits(image: Platform, wanted: Platform): boolean {
+  return (
+    image.architecture === "" || platformDistance({ ...image, os: wanted.os }, wanted) !== undefined
+  );
 }

@@ -28,7 +28,7 @@ export function swarmBases(
   images: ImageStore,
   isSent = false,
 ): FindInSwarm {
-  return async (name, pull, signal) => {
+  return async (name, wantsNewest, signal) => {
     const node = member();
     if (node === undefined) return undefined;
     const key = imageKey(name);
@@ -37,11 +37,11 @@ export function swarmBases(
     // As for tasks, only a tag that was copied from another node can be outdated.
     const isCopy =
       key.digest === "" && tagged !== undefined && originOf(tagged, key.tag).kind === "copied";
-    if (local !== undefined && !isCopy && !pull) return undefined;
+    if (local !== undefined && !isCopy && !wantsNewest) return undefined;
     const [worker, manager] = [node.worker(), node.manager()];
     const isBase = manager !== undefined || isSent;
     const made = await askLeader(worker, name, isBase).catch((error: unknown) => {
-      if (local === undefined || pull) throw error;
+      if (local === undefined || wantsNewest) throw error;
       const view = manager?.store.view();
       // Without a leader, a manager's own state says whose tag it has copied.
       const known = view && resolveTag({ view, holdings: new Holdings(), nowMs: 0 }, name, true);

@@ -12,10 +12,19 @@ import { digestOf } from "./tree.ts";
 /** A cache that a step wants. */
 export interface WantedCache {
   readonly mount: CacheMount;
-  /** The deployer's stack, and the files with which the cache begins. Caches that differ in it are apart. */
+  /** The stack, and the files with which the cache begins. Caches that differ in it are apart. */
   readonly scope: string;
   /** Fills the empty folder of a new cache. */
   readonly seed?: ((folder: string) => Promise<void>) | undefined;
+  readonly renewal?: Renewal;
+  /** Whether the step is built without the cache, and so must see nothing of earlier builds. */
+  readonly isRenewed?: boolean;
+}
+
+/** The caches that one build has begun anew. They are its own until it ends, so that no other build loses its files midway. */
+export interface Renewal {
+  readonly buildId: string;
+  readonly hashes: Set<string>;
 }
 
 /**
@@ -55,6 +64,25 @@ export class CacheMounts {
     });
   }
 
+  /** Puts the caches that a build has begun anew in the place of the former ones, once no step has those. */
+  async replaceBy({ buildId, hashes }: Renewal, signal: AbortSignal): Promise<void> {
+    for (const hash of hashes) {
+      const [fresh, first] = [`${digestOf(hash, buildId)}-0`, `${hash}-0`];
+      const copies = (await readdir(this.#folder)).filter((name) => name.startsWith(hash));
+      const claims = [fresh, first, ...copies].map((name) => ({ name, isShared: false }));
+      await this.#claims.with(
+        () => claims,
+        { signal },
+        async () => {
+          for (const name of new Set([first, ...copies])) await this.#delete(name);
+          // A prune may have taken it.
+          if (existsSync(join(this.#folder, fresh)))
+            await rename(join(this.#folder, fresh), join(this.#folder, first));
+        },
+      );
+    }
+  }
+
   async entries(): Promise<CacheEntry[]> {
     const entries: CacheEntry[] = [];
     for (const name of await readdir(this.#folder).catch(() => [])) {
@@ -73,8 +101,15 @@ export class CacheMounts {
     return entries;
   }
 
-  #claimOf({ mount: { id, uid, gid, mode, sharing }, scope }: WantedCache): Claim {
-    const hash = digestOf(scope, id, uid, gid, mode);
+  #claimOf({
+    mount: { id, uid, gid, mode, sharing },
+    scope,
+    renewal,
+    isRenewed,
+  }: WantedCache): Claim {
+    const usual = digestOf(scope, id, uid, gid, mode);
+    if (isRenewed) renewal?.hashes.add(usual);
+    const hash = renewal?.hashes.has(usual) ? digestOf(usual, renewal.buildId) : usual;
     for (let copy = 0; ; copy += 1) {
       const claim = { name: `${hash}-${copy}`, isShared: sharing === "shared" };
       if (sharing !== "private" || this.#claims.isFree(claim)) return claim;
@@ -97,16 +132,18 @@ export class CacheMounts {
   async #remove(name: string): Promise<void> {
     const claim = { name, isShared: false };
     if (!this.#claims.isFree(claim)) return;
-    const path = join(this.#folder, name);
     const never = { signal: new AbortController().signal };
     await this.#claims.with(
       () => [claim],
       never,
-      async () => {
-        this.#bytes.delete(name);
-        if (existsSync(join(path, "files"))) await rename(join(path, "files"), join(path, "draft"));
-        await removeFolder(path);
-      },
+      () => this.#delete(name),
     );
+  }
+
+  async #delete(name: string): Promise<void> {
+    const path = join(this.#folder, name);
+    this.#bytes.delete(name);
+    if (existsSync(join(path, "files"))) await rename(join(path, "files"), join(path, "draft"));
+    await removeFolder(path);
   }
 }

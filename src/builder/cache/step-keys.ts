@@ -1,25 +1,16 @@
 import type { BuildRequest } from "../../model/images/build-request.ts";
-import type { CopyAction, MkdirAction, Root, RunAction } from "../dockerfile/plan.ts";
+import type { CopyAction, MkdirAction, RunAction } from "../dockerfile/plan.ts";
 import { digestOf } from "./tree.ts";
 
 /** An action that may change files. */
 export type FileAction = RunAction | CopyAction | MkdirAction;
 
-/** Files outside its own stage that a step reads. `path` is undefined for the sources of COPY and ADD. */
-export interface Read {
-  readonly from: Root;
-  readonly path?: string;
-}
+type Caller = Pick<BuildRequest, "limitedTo" | "deploy"> & Partial<Pick<BuildRequest, "labels">>;
 
-/** Pure: what an action reads, in a fixed order. */
-export function readsOf(action: FileAction): Read[] {
-  if (action.kind === "mkdir") return [];
-  if (action.kind === "copy")
-    return action.sources.some(({ kind }) => kind === "path") ? [{ from: action.from }] : [];
-  return action.mounts.flatMap((mount) => {
-    const read = mount.type === "bind" ? mount : mount.type === "cache" ? mount.seed : undefined;
-    return read === undefined ? [] : [{ from: read.from, path: read.source }];
-  });
+/** Pure: whose cache mounts a build has: those of its stack, of its project of Compose, or of all other builds. */
+export function scopeOf({ limitedTo = "", deploy, labels }: Caller): string {
+  const project = deploy ? "" : (labels?.["com.docker.compose.project"] ?? "");
+  return JSON.stringify({ limitedTo, stack: deploy?.stack ?? "", project });
 }
 
 /**
@@ -38,12 +29,23 @@ export function stepKey(
   action: FileAction,
   parentId: string,
   inputs: readonly string[],
-  request: Pick<BuildRequest, "limitedTo" | "networkMode" | "extraHosts">,
+  request: Caller & Pick<BuildRequest, "networkMode" | "extraHosts">,
 ): string {
   const text = JSON.stringify(action, (key, value: unknown) =>
     key === "from" || key === "proxyEnv" ? undefined : value,
   );
   const mode = request.networkMode === "default" ? "" : request.networkMode;
   const network = action.kind === "run" ? [mode, request.extraHosts] : [];
-  return digestOf(request.limitedTo ?? "", isLinked(action) ? "" : parentId, text, inputs, network);
+  // No input says what such mounts hold. Results of 0.4.0 have no scope, so nobody gets those that had any.
+  const isScoped =
+    action.kind === "run" && action.mounts.some(({ type }) => type !== "bind" && type !== "tmpfs");
+  const scope = isScoped ? [scopeOf(request)] : [];
+  return digestOf(
+    request.limitedTo ?? "",
+    isLinked(action) ? "" : parentId,
+    text,
+    inputs,
+    network,
+    ...scope,
+  );
 }

@@ -84,7 +84,7 @@ export class BuildContext {
   async #rules(path: string): Promise<Dockerignore | undefined> {
     const bytes = await this.#bytes(path);
     const lines = bytes && decodeLeniently(bytes).split("\n");
-    return lines && inTime(() => new Dockerignore(lines.filter(isReadable).join("\n")));
+    return lines && new Dockerignore(lines.filter(isReadable).join("\n"));
   }
 
   /** The content of a regular file; undefined when there is none. Throws INVALID_ARGUMENT above 1 MiB. */

@@ -2,6 +2,7 @@ import { realpath, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
+import type { WantedFiles } from "../../base/file-selection/match-source.ts";
 import type { LayerThread } from "../../image/layers/layer-thread.ts";
 import type { BuildRequest, BuildSource } from "../../model/images/build-request.ts";
 import type { Ownership } from "../dockerfile/plan.ts";
@@ -38,6 +39,7 @@ export class BuildInputs {
   readonly #source: BuildSource;
   readonly #deps: BuildInputsDeps;
   readonly #folders = new Map<string, Promise<ContextFolder>>();
+  readonly #wanted = new Map<string, WantedFiles>();
   readonly #secrets = new Map<string, Promise<Uint8Array | undefined>>();
   readonly #sockets = new Map<string, Promise<string | undefined>>();
   readonly #transfers = new Set<{ close(): void }>();
@@ -73,9 +75,18 @@ export class BuildInputs {
     return this.#dockerfile;
   }
 
-  /** The build's own context ("") or a named one, with at least the paths that the first call for it names. */
-  async folder(name: string, paths: readonly string[] = []): Promise<ContextFolder> {
-    return await this.#once(this.#folders, name, (number) => this.#fetch(name, paths, number));
+  /** The build's own context ("") or a named one, with at least the files that were last `wanted` of it. */
+  async folder(
+    name: string,
+    paths: readonly string[] = [],
+    wanted?: WantedFiles,
+  ): Promise<ContextFolder> {
+    // An archive has all files, and comes only once.
+    if (wanted && !(name === "" && this.#source.archive)) this.#wanted.set(name, wanted);
+    const key = JSON.stringify([name, this.#wanted.get(name)]);
+    return await this.#once(this.#folders, key, (number) =>
+      this.#fetch(name, number, paths, wanted),
+    );
   }
 
   /** Undefined if the client has no secret of this id. */
@@ -121,7 +132,12 @@ export class BuildInputs {
     if (this.#isClosed) throw new ClusterError("CANCELLED", "the build has ended");
   }
 
-  async #fetch(name: string, paths: readonly string[], number: number): Promise<ContextFolder> {
+  async #fetch(
+    name: string,
+    number: number,
+    paths: readonly string[],
+    wanted: WantedFiles | undefined,
+  ): Promise<ContextFolder> {
     const { cwd, thread, kept } = this.#deps;
     const path = join(await realpath(cwd), `context-${number}`);
     const archive = name === "" ? this.#source.archive?.() : undefined;
@@ -130,7 +146,7 @@ export class BuildInputs {
       await unpackContext(archive, path, thread);
       return { path };
     }
-    const folder = await this.#source.folder(name, paths);
+    const folder = await this.#source.folder(name, paths, wanted);
     try {
       this.#checkOpen();
       this.#transfers.add(folder);

@@ -1,57 +1,135 @@
+import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { ImageStore } from "../../image/image-store.ts";
-import { goArchitecture } from "../../image/parse-image-config.ts";
 import { originOf } from "../../image/peers/tag-origin.ts";
 import { withReleaseTag } from "../../image/spare-images.ts";
-import type { BuildRequest, DeployBuild } from "../../model/images/build-request.ts";
+import {
+  type BuildRequest,
+  type DeployBuild,
+  isFormerBuildKey,
+  type KeyedImage,
+} from "../../model/images/build-request.ts";
 import { imageKey } from "../../model/images/image-key.ts";
-import { parsePlatformText, platformText } from "../../model/images/image-platform.ts";
-import { BuildContext } from "../context/build-context.ts";
+import { platformText } from "../../model/images/image-platform.ts";
+import { type Base, type FindInSwarm, platformOf } from "../bases/base-images.ts";
 import type { BuildInputs } from "../context/build-inputs.ts";
-import type { BuildPlan, Step } from "../dockerfile/plan.ts";
+import type { BuildPlan } from "../dockerfile/plan.ts";
+import { contextReads } from "../dockerfile/reads.ts";
+import { digestRead, type FileOperations } from "../files/file-operations.ts";
+import { buildKeyOf, compareBase, isSameButForPulls } from "./build-key.ts";
+import { downloads, formerKeyOf } from "./former-key.ts";
 
-export type DeployImages = Pick<ImageStore, "storedImages" | "tag" | "update">;
+type DeployImages = Pick<ImageStore, "storedImages" | "find" | "tag" | "update">;
 
-/**
- * A digest of all that decides an image: its settings, the Dockerfile, the base images and the files that its steps
- * read. It is "" if a step downloads something. If the key of the same inputs changed, an upgrade would rebuild and
- * restart every service.
- */
-export async function buildKeyOf(
-  request: BuildRequest,
-  { stages, keyInputs, contextPaths }: BuildPlan,
-  inputs: Pick<BuildInputs, "dockerfile" | "folder">,
-): Promise<string> {
-  if (stages.some(({ steps }) => steps.some(downloads))) return "";
-  const digest = async (name: string, paths: readonly string[], salt: string) => {
-    const { path } = await inputs.folder(name, contextPaths.get(name) ?? []);
-    return await new BuildContext(path).digest(paths, salt);
-  };
-  const { target, buildArgs, labels, networkMode, extraHosts } = request;
-  const sources: unknown[] = [inputs.dockerfile, keyInputs.imageIds, platforms(request.platform)];
-  for (const name of Object.keys(request.contexts).sort((a, b) => (a < b ? -1 : 1))) {
-    const paths = contextPaths.get(name);
-    sources.push([name, paths === undefined ? "" : await digest(name, paths, "")]);
-  }
-  const maps = [buildArgs, labels].map((map) => Object.entries(map).sort());
-  const salt = JSON.stringify([sources, target, maps, networkMode, extraHosts]);
-  return await digest("", keyInputs.paths, salt);
+export interface DeployDeps {
+  readonly request: BuildRequest;
+  readonly inputs: BuildInputs;
+  readonly files: FileOperations;
+  readonly images: DeployImages;
+  readonly findInSwarm: FindInSwarm;
+  readonly signal: AbortSignal;
 }
 
-/** Returns the id of a release's image with this key, or "". If this node has the image, it gets the tags. */
-export async function takeKnownImage(
-  deploy: DeployBuild,
-  key: string,
-  tags: readonly string[],
-  images: DeployImages,
+/** A build whose contexts are on the node. */
+export interface PreparedBuild {
+  readonly plan: BuildPlan;
+  readonly bases: readonly Base[];
+  /** "" unless it is for a deploy, and all its inputs can be known. */
+  readonly key: string;
+}
+
+/** The key of all that decides an image: its settings, the Dockerfile, the base images and the files that its steps read. */
+export async function deployKeyOf(
+  { stages }: BuildPlan,
+  bases: readonly Base[],
+  { request, inputs, files }: Pick<DeployDeps, "request" | "inputs" | "files">,
 ): Promise<string> {
-  const known = deploy.known.find((one) => key !== "" && one.key === key);
-  if (known === undefined) return "";
-  const id = imageKey(known.reference).digest;
-  const local = images.storedImages().find((image) => image.id === id);
-  if (local !== undefined && !deploy.isDryRun) {
-    for (const tag of tags) if (!local.tags.includes(tag)) await images.tag(id, tag);
+  if (stages.some(({ steps }) => steps.some(downloads))) return "";
+  const digests: string[] = [];
+  for (const [name, reads] of contextReads(stages)) {
+    const { path: folder, digestsFile } = await inputs.folder(name);
+    try {
+      for (const read of reads)
+        digests.push(await digestRead(files, read, { folder, digestsFile, isContext: true }));
+    } catch (error) {
+      // The step will fail in the same way, and name its line.
+      if (isClusterError(error, "NOT_FOUND", "INVALID_ARGUMENT")) return "";
+      throw error;
+    }
   }
-  deploy.onResult(known);
+  const { target, buildArgs, labels, networkMode, extraHosts } = request;
+  const maps = [buildArgs, labels].map((map) => Object.entries(map).sort());
+  const settings = [
+    target,
+    platformText(platformOf(request.platform)),
+    maps,
+    networkMode,
+    extraHosts,
+  ];
+  return buildKeyOf([inputs.dockerfile, settings, bases.map(({ name }) => name), digests], bases);
+}
+
+/** Pure: the image that the stack has now under the first of the build's tags that it knows. */
+export function currentImageOf({ deploy, tags }: BuildRequest): KeyedImage | undefined {
+  return tags.flatMap((tag) => deploy?.known.find(hasTag(tag)) ?? [])[0];
+}
+
+/** The stack's current image, if the user has changed nothing of it. A tag that has moved counts only with `--pull`. */
+export async function findUnchanged(
+  build: PreparedBuild,
+  deps: DeployDeps,
+): Promise<KeyedImage | undefined> {
+  const { key, bases } = build;
+  const { request } = deps;
+  const current = currentImageOf(request);
+  if (current === undefined || key === "" || request.noCache) return undefined;
+  if (isFormerBuildKey(current.key)) return await withPresentKey(current, build, deps);
+  return isSameButForPulls(current.key, key, request.pull ? [] : bases) ? current : undefined;
+}
+
+/** Pure: an image of any kept release that has exactly these inputs and bases. */
+export function findEqual(
+  { key }: PreparedBuild,
+  { deploy, noCache }: BuildRequest,
+): KeyedImage | undefined {
+  return key === "" || noCache ? undefined : deploy?.known.find((one) => one.key === key);
+}
+
+/** Pure: see `BaseImageDeps`. The tags that the stack builds itself are kept up to date by `takeKnownImage`. */
+export function isInDoubt(base: Base, { deploy }: BuildRequest): boolean {
+  const { known = [] } = deploy ?? {};
+  const latest = known.map(({ key }) => compareBase(base, [key])).find(Boolean) ?? "same";
+  return latest !== "same" && !known.some(hasTag(base.name));
+}
+
+/** Pure: throws FAILED_PRECONDITION if a base, which its registry has not confirmed, would take the image back. */
+export function checkNoneGoesBack({ bases }: PreparedBuild, request: BuildRequest): void {
+  // With a new tag for each deploy, nothing says which of the stack's images this one follows.
+  const current = currentImageOf(request);
+  const keys = (current ? [current] : (request.deploy?.known ?? [])).map(({ key }) => key);
+  const old = bases.find((base) => base.mayBeStale && compareBase(base, keys) === "not newer");
+  if (old === undefined) return;
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `the stack was built on a later ${old.name} than this node has, and the registry has not delivered it; try again, or deploy through the manager that built last`,
+  );
+}
+
+/** Makes a release's image the result of a build, and returns its id. If this node has the image, it gets the tags. */
+export async function takeKnownImage(
+  known: KeyedImage,
+  { request, images, findInSwarm, signal }: DeployDeps,
+): Promise<string> {
+  const { deploy, tags } = request;
+  const id = imageKey(known.reference).digest;
+  for (const tag of deploy?.isDryRun ? [] : tags) {
+    const tagged = images.find(tag);
+    if (tagged?.id === id) continue;
+    // Another service may be built on this tag, which must not stay with an earlier image.
+    if (tagged !== undefined && known.architecture === platformOf("").architecture)
+      await findInSwarm(known.reference, false, signal);
+    if (images.find(id) !== undefined) await images.tag(id, tag);
+  }
+  deploy?.onResult(known);
   return id;
 }
 
@@ -69,19 +147,35 @@ export async function markReleaseTags({ known }: DeployBuild, images: DeployImag
   }
 }
 
-function downloads({ action }: Step): boolean {
-  return action.kind === "copy" && action.sources.some(({ kind }) => ["url", "git"].includes(kind));
+// Version 0.4.0 built on the node's own tags, and without the platform of the service.
+async function withPresentKey(
+  current: KeyedImage,
+  { plan, bases }: PreparedBuild,
+  { request, inputs, files, images }: DeployDeps,
+): Promise<KeyedImage | undefined> {
+  const { imageIds: found, paths } = plan.keyInputs;
+  const pulled = bases.filter(({ isPulled }) => isPulled && !request.pull);
+  const ofTags = new Map(pulled.map(({ name, image }) => [image.id, images.find(name)?.id]));
+  const tagged = found.map((id) => ofTags.get(id) ?? id);
+  const isForPlatform = current.architecture === platformOf(request.platform).architecture;
+  for (const platform of new Set([request.platform, ...(isForPlatform ? [""] : [])])) {
+    for (const imageIds of String(tagged) === String(found) ? [found] : [found, tagged]) {
+      const former = await formerKeyOf(
+        { ...request, platform },
+        { ...plan, keyInputs: { imageIds, paths } },
+        inputs,
+      );
+      if (former !== current.key) continue;
+      const builtOn = bases.map((base) => ({
+        ...base,
+        image: images.find(imageIds[found.indexOf(base.image.id)] ?? "") ?? base.image,
+      }));
+      return { ...current, key: await deployKeyOf(plan, builtOn, { request, inputs, files }) };
+    }
+  }
+  return undefined;
 }
 
-function platforms(target: string): Record<string, string> {
-  const factsOf = (prefix: string, text: string): Record<string, string> => {
-    const platform = parsePlatformText(text, goArchitecture(process.arch));
-    return {
-      [`${prefix}PLATFORM`]: platformText(platform),
-      [`${prefix}OS`]: platform.os,
-      [`${prefix}ARCH`]: platform.architecture,
-      [`${prefix}VARIANT`]: platform.variant ?? "",
-    };
-  };
-  return { ...factsOf("BUILD", ""), ...factsOf("TARGET", target) };
+function hasTag(name: string): (image: KeyedImage) => boolean {
+  return ({ reference }) => imageKey(reference.split("@")[0] ?? "").tag === imageKey(name).tag;
 }

@@ -10,7 +10,7 @@ export interface BuildPlan {
    * and may have wildcards; ["."] is everything. A context that no step reads is left out.
    */
   readonly contextPaths: ReadonlyMap<string, readonly string[]>;
-  /** What the key of a deploy's build is made of (decision 0083). Releases store such keys, so this must not change. */
+  /** What the key of a deploy's build was made of up to 0.4.0. Releases store such keys, so this must not change. */
   readonly keyInputs: {
     /** The id of an image for each instruction that names it, in the order of the file. */
     readonly imageIds: readonly string[];
@@ -163,7 +163,7 @@ export interface CacheMount extends Ownership {
 export interface TmpfsMount {
   readonly type: "tmpfs";
   readonly target: string;
-  /** 0 = the kernel's default. */
+  /** 0 = half of the free memory. */
   readonly sizeBytes: number;
   readonly isReadOnly: boolean;
   /** From Podman's option `tmpfs-mode`. */

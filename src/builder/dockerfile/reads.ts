@@ -1,32 +1,67 @@
 import { posix } from "node:path";
+import type { SourcePattern } from "../../base/file-selection/match-source.ts";
 import type { Instruction } from "./instructions.ts";
-import type { Action, Root, Stage } from "./plan.ts";
+import type { Action, CopyAction, Root, Stage } from "./plan.ts";
 import { jsonWords, splitWords } from "./words.ts";
 
 /** With more paths, the whole context is fetched. */
 const pathsMax = 1000;
 
-/** Pure: for each context, paths below which everything lies that the stages read of it. */
-export function contextPaths(stages: readonly Stage[]): Map<string, string[]> {
-  const paths = new Map<string, string[]>();
-  for (const { base, steps } of stages) {
-    for (const [root, path] of [
-      [base, "."] as const,
-      ...steps.flatMap(({ action }) => readsOf(action)),
-    ]) {
-      if (root.kind !== "context") continue;
-      const list = paths.get(root.name) ?? [];
-      list.push(path);
-      paths.set(root.name, list);
-    }
-  }
-  return new Map([...paths].map(([name, list]) => [name, coveringPaths(list)]));
+/** Files outside its own stage that a step reads: the sources of COPY or ADD, or a path that is mounted. */
+export type Read = { readonly from: Root } & (
+  | { readonly copy: CopyAction; readonly path?: undefined }
+  | { readonly copy?: undefined; readonly path: string }
+);
+
+/** Pure: what an action reads, in a fixed order. What is sent, cached and skipped all follows from this. */
+export function readsOf(action: Action): Read[] {
+  if (action.kind === "copy")
+    return action.sources.some(({ kind }) => kind === "path")
+      ? [{ from: action.from, copy: action }]
+      : [];
+  return (action.kind === "run" ? action.mounts : []).flatMap((mount) => {
+    const read = mount.type === "bind" ? mount : mount.type === "cache" ? mount.seed : undefined;
+    return read === undefined ? [] : [{ from: read.from, path: read.source }];
+  });
 }
 
-/** Pure: the paths of the build's own context in a step, with the sources of COPY and ADD as they are written. */
+/** Pure: what the stages read of each context. The name of the build's own is "". */
+export function contextReads(stages: readonly Stage[]): Map<string, Read[]> {
+  const reads = new Map<string, Read[]>();
+  for (const { base, steps } of stages) {
+    for (const read of [
+      { from: base, path: "/" },
+      ...steps.flatMap(({ action }) => readsOf(action)),
+    ]) {
+      if (read.from.kind !== "context") continue;
+      const list = reads.get(read.from.name) ?? [];
+      list.push(read);
+      reads.set(read.from.name, list);
+    }
+  }
+  return reads;
+}
+
+/** Pure: the patterns by which a read selects its files. */
+export function patternsOf({ copy, path }: Read): SourcePattern[] {
+  if (copy === undefined) return [{ path, isLiteral: true, parents: false, exclude: [] }];
+  const { sources, parents, exclude } = copy;
+  return sources.flatMap((one) =>
+    one.kind === "path" ? { path: one.path, parents, exclude } : [],
+  );
+}
+
+/** Pure: for each context, paths below which all its reads lie. BuildKit's clients know no exact patterns. */
+export function contextPaths(stages: readonly Stage[]): Map<string, string[]> {
+  return new Map(
+    [...contextReads(stages)].map(([name, reads]) => [name, coveringPaths(pathsOf(reads))]),
+  );
+}
+
+/** Pure: the paths of the build's own context in a step, with the sources of COPY and ADD as they are written, for former keys. */
 export function writtenPaths({ operands }: Instruction, action: Action): string[] {
-  const read = readsOf(action).filter(([root]) => root.kind === "context" && root.name === "");
-  if (action.kind !== "copy" || read.length === 0) return read.map(([, path]) => path);
+  const read = readsOf(action).filter(({ from }) => from.kind === "context" && from.name === "");
+  if (action.kind !== "copy" || read.length === 0) return pathsOf(read);
   const words = jsonWords(operands) ?? splitWords(operands);
   return words.slice(0, -1).filter((word) => !/^(<<|https?:\/\/|git@|git:\/\/)/.test(word));
 }
@@ -37,16 +72,8 @@ export function coveringPaths(written: readonly string[]): string[] {
   return paths.has(".") || paths.size > pathsMax ? ["."] : [...paths];
 }
 
-function readsOf(action: Action): (readonly [Root, string])[] {
-  if (action.kind === "copy") {
-    return action.sources.flatMap((one) =>
-      one.kind === "path" ? [[action.from, one.path] as const] : [],
-    );
-  }
-  return (action.kind === "run" ? action.mounts : []).flatMap((mount) => {
-    const read = mount.type === "bind" ? mount : mount.type === "cache" ? mount.seed : undefined;
-    return read === undefined ? [] : [[read.from, read.source] as const];
-  });
+function pathsOf(reads: readonly Read[]): string[] {
+  return reads.flatMap(patternsOf).map(({ path }) => path);
 }
 
 // A path is cut before its first part that a client could read in another way than Skep.

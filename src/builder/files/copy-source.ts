@@ -20,6 +20,7 @@ import {
 import { posix } from "node:path";
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
+import { type BytePath, textOf } from "../../base/file-selection/match-source.ts";
 import { makeNode, setXattr } from "../../image/layers/linux-files.ts";
 import { changeMode } from "./change-mode.ts";
 import {
@@ -31,7 +32,7 @@ import {
   withHostPath,
 } from "./open-folders.ts";
 import type { Owner } from "./owners.ts";
-import { type BytePath, resolveBytePath, textOf } from "./resolve-path.ts";
+import { resolveBytePath } from "./resolve-path.ts";
 import type { Selected } from "./select-sources.ts";
 import {
   type Entry,

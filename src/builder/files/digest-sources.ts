@@ -12,7 +12,7 @@ export interface DigestOptions {
   readonly check: () => void;
 }
 
-/** A digest of all that a copy of these sources would have, except for times. */
+/** A digest of all that a copy of these sources would have, except for times. Releases store it, so it must not change. */
 export function digestSources(sources: readonly Selected[], options: DigestOptions): string {
   const { isMounted, known, nowMs, check } = options;
   const hash = createHash("sha256");

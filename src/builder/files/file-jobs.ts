@@ -1,5 +1,5 @@
 import { ClusterError } from "../../base/errors.ts";
-import { PathFilter } from "../../base/file-selection/glob.ts";
+import { toBytePath } from "../../base/file-selection/match-source.ts";
 import { readTextInRoot } from "../../base/kernel/open-in-root.ts";
 import type { CopyAction, MkdirAction } from "../dockerfile/plan.ts";
 import { copySource, type Destination } from "./copy-source.ts";
@@ -8,8 +8,7 @@ import type { SourceRoot } from "./file-operations.ts";
 import { KnownDigests } from "./known-digests.ts";
 import { fileError, makeFolders } from "./open-folders.ts";
 import { lookupOwner } from "./owners.ts";
-import { toBytePath } from "./resolve-path.ts";
-import { type Selected, selectPath, selectSources } from "./select-sources.ts";
+import { type Selected, selectSources } from "./select-sources.ts";
 import { unpackArchive } from "./unpack-archive.ts";
 
 const accountsBytesMax = 4 * 2 ** 20;
@@ -100,9 +99,10 @@ function select(
   job: Job & Sources,
   warn: (text: string) => void,
 ): Selected[] {
-  if (name === undefined) return selectSources(root, path, { ...job, check: checkOf(job), warn });
-  const filter = job.exclude.length > 0 ? new PathFilter(job.exclude) : undefined;
-  return [{ ...selectPath(root, toBytePath(path)), name: toBytePath(name), filter }];
+  const isLiteral = name !== undefined;
+  const source = { path, isLiteral, parents: job.parents && !isLiteral, exclude: job.exclude };
+  const selected = selectSources(root, source, { check: checkOf(job), warn });
+  return isLiteral ? selected.map((one) => ({ ...one, name: toBytePath(name) })) : selected;
 }
 
 function ownerIn(root: string, text: string): { owner: Destination["owner"]; warnings: string[] } {

@@ -1,4 +1,5 @@
 import type { CopyAction, MkdirAction } from "../dockerfile/plan.ts";
+import type { Read } from "../dockerfile/reads.ts";
 
 /** A folder from which a step reads. Nothing may change it meanwhile. */
 export interface SourceRoot {
@@ -46,4 +47,13 @@ export interface FileOperations {
   copy(action: CopyAction, roots: CopyRoots): Promise<string[]>;
   /** Carries out WORKDIR, and returns warnings. */
   makeFolder(action: MkdirAction, root: string): Promise<string[]>;
+}
+
+/** A digest of the files of a read, for the keys of steps and of deploys alike. Throws NOT_FOUND. */
+export function digestRead(
+  files: FileOperations,
+  { copy, path }: Read,
+  root: SourceRoot,
+): Promise<string> {
+  return copy === undefined ? files.digestPath(path, root) : files.digestCopy(copy, root);
 }

@@ -1,5 +1,5 @@
 import { readFileSync, type Stats, writeFileSync } from "node:fs";
-import type { BytePath } from "./resolve-path.ts";
+import type { BytePath } from "../../base/file-selection/match-source.ts";
 
 /** Beyond this, the oldest are forgotten, and their files are read again. */
 const entriesMax = 200_000;

@@ -10,9 +10,10 @@ import {
 import { posix } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { ClusterError, errnoCode, errorMessage, isShortage } from "../../base/errors.ts";
+import { type BytePath, bytesOf, textOf } from "../../base/file-selection/match-source.ts";
 import { closeOpened, openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import type { Owner } from "./owners.ts";
-import { type BytePath, bytesOf, resolveBytePath, statInRoot, textOf } from "./resolve-path.ts";
+import { resolveBytePath, statInRoot } from "./resolve-path.ts";
 
 // Files are reached only by one name in an open folder. The kernel has found that folder inside its root, or by one
 // name in another such folder, so no symbolic link can lead to the host.

@@ -1,16 +1,15 @@
 import { constants, fstatSync, readlinkSync, type Stats } from "node:fs";
 import { ClusterError } from "../../base/errors.ts";
+import {
+  type BytePath,
+  bytesOf,
+  type FileTree,
+  followLinks,
+  textOf,
+  toBytePath,
+  typeOfStats,
+} from "../../base/file-selection/match-source.ts";
 import { closeOpened, openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
-
-/** The limit that Linux has for the symbolic links in one path. */
-const linksMax = 40;
-
-/** A path with one character for each byte, since the names of files need not be UTF-8. */
-export type BytePath = string;
-
-export const toBytePath = (text: string): BytePath => Buffer.from(text).toString("latin1");
-export const bytesOf = (path: BytePath): Buffer => Buffer.from(path, "latin1");
-export const textOf = (path: BytePath): string => bytesOf(path).toString();
 
 export interface Resolved {
   /** Absolute within the root, and free of symbolic links and "..". */
@@ -33,29 +32,16 @@ export function resolveInRoot(root: string, path: string): Resolved {
 
 /** The same for a `BytePath`. */
 export function resolveBytePath(root: string, path: BytePath): Resolved {
-  const pending = path.split("/");
-  let parts: BytePath[] = [];
-  let links = 0;
-  for (let part = pending.shift(); part !== undefined; part = pending.shift()) {
-    if (part === "..") parts.pop();
-    if (part === "" || part === "." || part === "..") continue;
-    const isLink = statInRoot(root, [...parts, part].join("/"))?.isSymbolicLink() === true;
-    if (!isLink) {
-      parts.push(part);
-      continue;
-    }
-    links += 1;
-    if (links > linksMax) {
-      const message = `${textOf(path)} leads through more than ${linksMax} symbolic links`;
-      throw new ClusterError("INVALID_ARGUMENT", message);
-    }
-    const link = Buffer.concat([Buffer.from(root), bytesOf(["", ...parts, part].join("/"))]);
-    const target = readlinkSync(link, "latin1");
-    if (target.startsWith("/")) parts = [];
-    pending.unshift(...target.split("/"));
-  }
-  const resolved = `/${parts.join("/")}`;
+  const resolved = followLinks(linksIn(root), path);
   return { path: resolved, stats: statInRoot(root, resolved) };
+}
+
+/** The types and links of the files inside a root. */
+export function linksIn(root: string): Omit<FileTree, "namesIn"> {
+  return {
+    typeOf: (path) => typeOfStats(statInRoot(root, path)),
+    targetOf: (link) => readlinkSync(Buffer.concat([Buffer.from(root), bytesOf(link)]), "latin1"),
+  };
 }
 
 /** The metadata of a file inside a root. A symbolic link at the end of the path is not followed. */

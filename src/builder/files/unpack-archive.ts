@@ -10,6 +10,7 @@ import {
 } from "node:fs";
 import { posix } from "node:path";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { type BytePath, textOf, toBytePath } from "../../base/file-selection/match-source.ts";
 import { createFile, setMetadata } from "../../image/layers/blocking-files.ts";
 import { decompress, peek } from "../../image/layers/decompress.ts";
 import { linkTarget, makeNodeEntry, timeOf } from "../../image/layers/entry-files.ts";
@@ -18,7 +19,7 @@ import { decodeSparse, type FileContent } from "../../image/layers/sparse-file.t
 import { blockBytes, isTarHeader, type TarHeader } from "../../image/layers/tar-header.ts";
 import type { Destination } from "./copy-source.ts";
 import { fileError, makeFolders, openFolder, withHostPath } from "./open-folders.ts";
-import { type BytePath, statInRoot, textOf, toBytePath } from "./resolve-path.ts";
+import { statInRoot } from "./resolve-path.ts";
 import type { Selected } from "./select-sources.ts";
 import { openEntry } from "./walk-source.ts";
 

@@ -9,9 +9,9 @@ import {
 } from "node:fs";
 import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
+import { type BytePath, textOf } from "../../base/file-selection/match-source.ts";
 import { readXattrs } from "../../image/layers/linux-files.ts";
 import { fileError, type HostPath, inFolder, openChild, withHostPath } from "./open-folders.ts";
-import { type BytePath, textOf } from "./resolve-path.ts";
 import type { Selected } from "./select-sources.ts";
 
 /** A layer cannot hold deeper folders either. */

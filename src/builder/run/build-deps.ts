@@ -3,20 +3,26 @@ import type { BuildCaller, BuildRequest } from "../../model/images/build-request
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { BaseImageDeps } from "../bases/base-images.ts";
 import type { BuildCache } from "../cache/build-cache.ts";
+import type { Renewal } from "../cache/cache-mounts.ts";
 import type { BuildInputs } from "../context/build-inputs.ts";
 import type { FileOperations } from "../files/file-operations.ts";
 import type { buildNetworkOpener } from "./build-network.ts";
+import type { StepTurns } from "./step-turns.ts";
 import type { Workspace } from "./workspace.ts";
 
 /** What one build works with. */
-export interface BuildDeps extends BuildCaller, Pick<BaseImageDeps, "findInSwarm"> {
+export interface BuildDeps
+  extends BuildCaller,
+    Pick<BaseImageDeps, "findInSwarm" | "pulledBases" | "clock"> {
   readonly request: BuildRequest;
   readonly workspace: Workspace;
   readonly inputs: BuildInputs;
   readonly files: FileOperations;
   readonly images: ImageStore;
   readonly cache: BuildCache;
-  readonly runtime: Pick<ContainerRuntime, "steps" | "remap">;
+  readonly runtime: Pick<ContainerRuntime, "steps" | "remap" | "freeMemory">;
+  readonly turns: StepTurns;
+  readonly renewal: Renewal;
   /** Aborts when the build no longer needs its images and layers. */
   readonly ended: AbortSignal;
   readonly network: ReturnType<typeof buildNetworkOpener>;

@@ -2,11 +2,12 @@ import { chmod, mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { removeFolder } from "../../image/folders.ts";
 import type { StepResult } from "../../image/step-cache.ts";
-import { type FileAction, isLinked, readsOf, stepKey } from "../cache/step-keys.ts";
+import { type FileAction, isLinked, stepKey } from "../cache/step-keys.ts";
 import type { CopyAction, MkdirAction } from "../dockerfile/plan.ts";
-import type { SourceRoot } from "../files/file-operations.ts";
+import { readsOf } from "../dockerfile/reads.ts";
+import { digestRead, type SourceRoot } from "../files/file-operations.ts";
 import type { BuildDeps } from "./build-deps.ts";
-import { runWithVolumes } from "./missing-volumes.ts";
+import { runWithAttempts } from "./run-attempts.ts";
 import type { StepFolder } from "./step-folder.ts";
 import type { Source, StepPlace } from "./step-place.ts";
 
@@ -16,22 +17,20 @@ import type { Source, StepPlace } from "./step-place.ts";
  */
 export async function makeStep(
   action: FileAction,
-  place: StepPlace & { readonly usesCache: boolean; readonly onMiss: () => void },
+  place: StepPlace & { readonly onMiss: () => void },
   deps: BuildDeps,
 ): Promise<StepResult> {
   const { request, images, files, ended, signal } = deps;
   const { folder, section, parent, usesCache } = place;
   const remote = action.kind === "copy" ? await files.digestRemote(action) : "";
+  const secrets = await secretsInKey(action, deps);
   const keyOf = (inputs: string[]) =>
-    stepKey(action, parent.id ?? "", [remote, ...inputs], request);
-  const reads = readsOf(action).map(({ from, path }) => ({ source: place.sourceOf(from), path }));
-  const digest = async ({ source, path }: (typeof reads)[number]): Promise<string> => {
+    stepKey(action, parent.id ?? "", [remote, ...inputs, ...secrets], request);
+  const reads = readsOf(action).map((read) => ({ source: place.sourceOf(read.from), read }));
+  const digest = async ({ source, read }: (typeof reads)[number]): Promise<string> => {
     // Reading all files of a stage would take longer than most steps do.
-    if (path === "/" && source.id !== undefined) return source.id;
-    const root = await rootOf(source, folder);
-    return await (action.kind === "copy"
-      ? files.digestCopy(action, root)
-      : files.digestPath(path ?? "/", root));
+    if (read.path === "/" && source.id !== undefined) return source.id;
+    return await digestRead(files, read, await rootOf(source, folder));
   };
   const cached = async (key: string, alias?: string): Promise<StepResult | undefined> => {
     const result = usesCache ? images.steps.use(key, ended, alias) : undefined;
@@ -62,6 +61,17 @@ export async function makeStep(
   );
 }
 
+// A deploy's stack keeps its secrets apart, so a token may change with each build. Other builds differ only in the values.
+async function secretsInKey(action: FileAction, { request, inputs }: BuildDeps): Promise<string[]> {
+  const values: string[] = [];
+  for (const mount of action.kind === "run" && !request.deploy ? action.mounts : []) {
+    if (mount.type !== "secret") continue;
+    const value = await inputs.secret(mount.id);
+    values.push(value === undefined ? "-" : Buffer.from(value).toString("base64"));
+  }
+  return values;
+}
+
 async function carryOut(
   action: FileAction,
   keys: readonly string[],
@@ -74,7 +84,7 @@ async function carryOut(
   try {
     await mkdir(paths.root);
     await chmod(paths.root, 0o755);
-    if (action.kind === "run") await runWithVolumes(action, draft, place, deps);
+    if (action.kind === "run") await runWithAttempts(action, draft, place, deps);
     else await changeFiles(action, draft, place, deps);
     await place.folder.close();
     const scanned = await images.content.thread.scan(paths, deps.signal);

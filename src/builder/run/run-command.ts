@@ -2,14 +2,18 @@ import { join } from "node:path";
 import { runCommand } from "../../base/command.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { unmount } from "../../base/kernel/linux.ts";
+import { formatMemory } from "../../base/size.ts";
+import { builderLabel } from "../../model/images/build-nodes.ts";
 import { withIdmappedMounts } from "../../runtime/userns/idmapped-mounts.ts";
 import type { WantedCache } from "../cache/cache-mounts.ts";
+import { scopeOf } from "../cache/step-keys.ts";
 import type { CacheMount, RunAction } from "../dockerfile/plan.ts";
 import type { BuildDeps } from "./build-deps.ts";
 import { makeMountPoints } from "./mount-points.ts";
 import { type MountPlace, prepareMounts } from "./run-mounts.ts";
 import { runSpec } from "./run-spec.ts";
 import type { StepPlace } from "./step-place.ts";
+import type { Turn } from "./step-turns.ts";
 import { writeLines } from "./transcript.ts";
 
 const seedTimeoutMs = 3_600_000;
@@ -19,45 +23,76 @@ const standardPoints = [
   ...["/etc/hosts", "/etc/resolv.conf"].map((target) => ({ target, isFolder: false })),
 ];
 
+/** `isAlone` keeps all other steps of the node waiting. */
+export type RunPlace = StepPlace & Pick<Turn, "isAlone">;
+
 /**
  * Carries out RUN, and leaves its changes in the folder "upper" of `draft`. Throws ABORTED with the detail `exitCode`
- * when the command fails.
+ * when the command fails, and RESOURCE_EXHAUSTED with the detail `mayFitAlone` when it runs out of memory.
  */
 export async function runInContainer(
   action: RunAction,
   draft: string,
-  place: StepPlace,
+  place: RunPlace,
+  deps: BuildDeps,
+): Promise<void> {
+  const { section, isAlone } = place;
+  const wanted: WantedCache[] = [];
+  for (const mount of action.mounts)
+    if (mount.type === "cache") wanted.push(await wantedCache(mount, place, deps));
+  const waitingFor = (what: string) => ({
+    signal: deps.signal,
+    onWait: () => section.write(`Waiting for ${what}\n`),
+  });
+  // The turn comes last, so that a step which has one waits for nothing.
+  await deps.cache.mounts.with(
+    wanted,
+    waitingFor("a cache mount that another step has locked"),
+    (caches) =>
+      deps.turns.with(
+        { isAlone, ...waitingFor("other steps to end, because memory is short") },
+        (turn) => runInTurn(action, draft, { ...place, caches, turn }, deps),
+      ),
+  );
+}
+
+async function runInTurn(
+  action: RunAction,
+  draft: string,
+  place: Omit<MountPlace, "map"> & { readonly turn: Readonly<Turn> },
   deps: BuildDeps,
 ): Promise<void> {
   const { request, runtime, signal } = deps;
   const { folder, section } = place;
-  const wanted: WantedCache[] = [];
-  for (const mount of action.mounts)
-    if (mount.type === "cache") wanted.push(await wantedCache(mount, place, deps));
-  const onWait = () => section.write("Waiting for a cache mount that another step has locked\n");
-  await deps.cache.mounts.with(wanted, { signal, onWait }, async (caches) => {
-    const { remap } = runtime;
-    const mountAll = (map: MountPlace["map"]) =>
-      mountRoot(action, draft, { ...place, caches, map }, deps);
-    const { rootfs, mounts, removeMountPoints } = await (remap === undefined
-      ? mountAll(undefined)
-      : withIdmappedMounts(join(folder.path, "idmapped"), remap.mountMapPath, mountAll));
-    const network = await deps.network(action.network);
-    const spec = runSpec(folder.name, action, mounts, network, request.limits);
-    const onOutput = (output: AsyncIterable<string>) => writeLines(output, section);
-    const exitCode = await runtime.steps.run(spec, {
-      bundle: folder.path,
-      rootfs,
-      onOutput,
-      signal,
-    });
-    if (exitCode !== 0) {
-      const message = `The command '${action.argv.join(" ")}' returned a non-zero code: ${exitCode}`;
-      throw new ClusterError("ABORTED", message, { details: { exitCode: String(exitCode) } });
-    }
-    await folder.close();
-    await removeMountPoints();
-  });
+  const { remap } = runtime;
+  const mountAll = (map: MountPlace["map"]) => mountRoot(action, draft, { ...place, map }, deps);
+  const { rootfs, mounts, removeMountPoints } = await (remap === undefined
+    ? mountAll(undefined)
+    : withIdmappedMounts(join(folder.path, "idmapped"), remap.mountMapPath, mountAll));
+  const network = await deps.network(action.network);
+  const spec = runSpec(folder.name, action, mounts, network, request.limits);
+  const onOutput = (output: AsyncIterable<string>) => writeLines(output, section);
+  const exitCode = await runtime.steps.run(spec, { bundle: folder.path, rootfs, onOutput, signal });
+  if (exitCode === "out of memory") throw await outOfMemory(place.turn, deps);
+  if (exitCode !== 0) {
+    const message = `The command '${action.argv.join(" ")}' returned a non-zero code: ${exitCode}`;
+    throw new ClusterError("ABORTED", message, { details: { exitCode: String(exitCode) } });
+  }
+  await folder.close();
+  await removeMountPoints();
+}
+
+async function outOfMemory(
+  { hadCompany }: Turn,
+  { request, runtime }: BuildDeps,
+): Promise<ClusterError> {
+  const [limit, free] = [request.limits.memoryBytes, await runtime.freeMemory()];
+  const isOwnLimit = limit > 0 && limit < free;
+  const why = isOwnLimit
+    ? `the build is limited to ${formatMemory(limit)}; raise --memory`
+    : `this node has ${formatMemory(free)} to spare beside its containers; let the step use less, as with fewer workers, or give the label ${builderLabel}=true to a larger node`;
+  const details = { mayFitAlone: String(hadCompany && !isOwnLimit) };
+  return new ClusterError("RESOURCE_EXHAUSTED", `out of memory: ${why}`, { details });
 }
 
 async function mountRoot(action: RunAction, draft: string, place: MountPlace, deps: BuildDeps) {
@@ -75,11 +110,11 @@ async function mountRoot(action: RunAction, draft: string, place: MountPlace, de
 
 async function wantedCache(
   mount: CacheMount,
-  { folder, sourceOf }: StepPlace,
-  { request, files, signal }: BuildDeps,
+  { folder, sourceOf, usesCache }: StepPlace,
+  { request, files, renewal, signal }: BuildDeps,
 ): Promise<WantedCache> {
-  const stack = request.limitedTo ?? "";
-  if (mount.seed === undefined) return { mount, scope: stack };
+  const cache = { mount, scope: scopeOf(request), renewal, isRenewed: !usesCache };
+  if (mount.seed === undefined) return cache;
   const { folders, id } = sourceOf(mount.seed.from);
   const root = await folder.overlay(folders);
   const path = mount.seed.source;
@@ -92,5 +127,5 @@ async function wantedCache(
       signal,
     });
   };
-  return { mount, scope: JSON.stringify([stack, digest, path]), seed };
+  return { ...cache, scope: JSON.stringify([cache.scope, digest, path]), seed };
 }

@@ -64,9 +64,11 @@ async function addMount(
     }
     case "tmpfs": {
       const { target, sizeBytes, mode, isReadOnly: readOnly } = mount;
+      // Killing a process frees nothing of a tmpfs, and the kernel's default is half of all memory.
+      const size = sizeBytes || Math.ceil(((await runtime.freeMemory()) + 1) / 2);
       const options = [
         "exec",
-        ...(sizeBytes > 0 ? [`size=${sizeBytes}`] : []),
+        `size=${size}`,
         ...(mode === undefined ? [] : [`mode=${mode.toString(8)}`]),
       ];
       all.mounts.push({ type: "tmpfs", source: "", target, readOnly, options });

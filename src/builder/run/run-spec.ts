@@ -1,4 +1,5 @@
 import { defined } from "../../base/defined.ts";
+import { oomScoreRange } from "../../base/kernel/oom-score.ts";
 import type { BuildLimits } from "../../model/images/build-request.ts";
 import type { ContainerSpec, UlimitSpec } from "../../runtime/container-spec.ts";
 import type { RunAction } from "../dockerfile/plan.ts";
@@ -45,6 +46,8 @@ export function runSpec(
       cpusetCpus: limits.cpusetCpus,
       cpusetMems: limits.cpusetMems,
     },
+    // Otherwise the kernel would kill the largest process, which is a database rather than one of many workers.
+    oomScoreAdj: oomScoreRange.max,
     capabilities: { add: [], drop: [] },
     sysctls: {},
     ulimits: limits.ulimits.map(ulimitOf),

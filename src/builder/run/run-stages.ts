@@ -1,10 +1,13 @@
 import { must } from "../../base/assert.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { StepResult } from "../../image/step-cache.ts";
+import { builderLabel } from "../../model/images/build-nodes.ts";
 import { Limiter } from "../../runtime/limiter.ts";
-import { type FileAction, isLinked, readsOf } from "../cache/step-keys.ts";
+import { platformOf } from "../bases/base-images.ts";
+import { type FileAction, isLinked } from "../cache/step-keys.ts";
 import { scratch, type Tree, withStep } from "../cache/tree.ts";
 import type { BuildPlan, Root, Stage, Step } from "../dockerfile/plan.ts";
+import { readsOf } from "../dockerfile/reads.ts";
 import type { BuildDeps } from "./build-deps.ts";
 import { makeLinkedCopy } from "./linked-copy.ts";
 import { makeStep } from "./make-step.ts";
@@ -56,9 +59,8 @@ class StageRun {
     if (first.length === 0) await endStep(await this.#open(stage, stage), tree);
     for (const step of [...first, ...stage.steps]) {
       const { action } = step;
-      const reads = action.kind === "config" ? [] : readsOf(action);
       const sources = new Map<Root, Source>();
-      for (const { from } of reads) sources.set(from, await this.#sourceOf(from));
+      for (const { from } of readsOf(action)) sources.set(from, await this.#sourceOf(from));
       this.#deps.signal.throwIfAborted();
       const section = await this.#open(stage, first.includes(step) ? stage : step);
       try {
@@ -67,7 +69,7 @@ class StageRun {
         tree = withStep(tree, step, result);
       } catch (cause) {
         if (this.#deps.signal.aborted) throw cause;
-        const error = stepError(step, cause);
+        const error = stepError(stage, step, cause);
         const shown = section.fail();
         this.#deps.cancel(error);
         await shown;
@@ -152,10 +154,19 @@ function contextStep({ line, title, base }: Stage): Step {
   return { line, title, isTrigger: false, history: { created_by: title }, action };
 }
 
-function stepError({ line, title }: Step, cause: unknown): ClusterError {
+function stepError(
+  { platform: { architecture } }: Stage,
+  { line, title }: Step,
+  cause: unknown,
+): ClusterError {
   const exitCode = isClusterError(cause) ? cause.details["exitCode"] : undefined;
   const what = exitCode === undefined ? `${title.split(" ", 1)[0]} failed: ` : "";
-  const message = `Dockerfile line ${line}: ${what}${errorMessage(cause)}`;
+  const own = platformOf("").architecture;
+  const hint =
+    exitCode === undefined || architecture === own
+      ? ""
+      : `; the stage is for ${architecture} and this node is ${own}, so give the label ${builderLabel}=true to a node that fits`;
+  const message = `Dockerfile line ${line}: ${what}${errorMessage(cause)}${hint}`;
   return new ClusterError("ABORTED", message, {
     cause,
     ...(exitCode && { details: { exitCode } }),

@@ -17,6 +17,8 @@ export interface StepPlace {
   readonly section: Pick<Section, "write">;
   /** The stage before the step. */
   readonly parent: Source;
+  /** False with `--no-cache`. */
+  readonly usesCache: boolean;
   /** Knows the roots that the step's action names. */
   readonly sourceOf: (root: Root) => Source;
 }

@@ -1,10 +1,12 @@
-import { lstatSync, readdirSync, readlinkSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { createReadStream, lstatSync, readdirSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import type { EntryJson } from "../../api/wire/build-session.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
-import { Dockerignore } from "../../base/file-selection/dockerignore.ts";
+import { Dockerignore, ignoreFileBytesMax } from "../../base/file-selection/dockerignore.ts";
+import type { WantedFiles } from "../../base/file-selection/match-source.ts";
+import { type IsWanted, wantedIn } from "./wanted-files.ts";
 
 /** A folder with the text of its ignore file. */
 export interface LocalContext {
@@ -23,16 +25,29 @@ export async function openContext(
   return { directory, rules, ignore: new Dockerignore(rules) };
 }
 
-/** All that is not ignored, parents first. The calls block, which makes them several times as fast. */
-export function* contextEntries(context: LocalContext, below = ""): Generator<EntryJson> {
+/** All that is wanted and not ignored, parents first. The calls block, which makes them several times as fast. */
+export function contextEntries(context: LocalContext, wanted?: WantedFiles): Generator<EntryJson> {
+  return entriesBelow(
+    "",
+    context,
+    wanted ? wantedIn(context.directory, context.ignore, wanted) : () => true,
+  );
+}
+
+function* entriesBelow(
+  below: string,
+  context: LocalContext,
+  isWanted: IsWanted,
+): Generator<EntryJson> {
   const { directory, ignore } = context;
   for (const child of readdirSync(join(directory, below), { withFileTypes: true })) {
     const name = join(below, child.name);
+    if (!isWanted(name, child.isDirectory())) continue;
     if (!ignore.ignores(name)) {
       yield* entryOf(join(directory, name), name);
-      if (child.isDirectory()) yield* contextEntries(context, name);
+      if (child.isDirectory()) yield* entriesBelow(name, context, isWanted);
     } else if (child.isDirectory() && ignore.mayIncludeBelow(name)) {
-      const included = contextEntries(context, name);
+      const included = entriesBelow(name, context, isWanted);
       const first = included.next();
       if (first.done === true) continue;
       // The keys of earlier deploys have this mode for an ignored parent.
@@ -65,11 +80,19 @@ function timeOf({ mtimeMs }: { mtimeMs: number }): number {
   return Math.max(0, Math.floor(mtimeMs));
 }
 
-function readRules(path: string): Promise<string | undefined> {
-  return readFile(path).then(decodeLeniently, (cause: unknown) => {
-    if (errnoCode(cause) === "ENOENT") return undefined;
-    throw new ClusterError("INVALID_ARGUMENT", `cannot read ${path}: ${errorMessage(cause)}`, {
-      cause,
-    });
-  });
+async function readRules(path: string): Promise<string | undefined> {
+  const bytes = await buffer(createReadStream(path, { end: ignoreFileBytesMax })).catch(
+    (cause: unknown) => {
+      if (errnoCode(cause) === "ENOENT") return undefined;
+      throw new ClusterError("INVALID_ARGUMENT", `cannot read ${path}: ${errorMessage(cause)}`, {
+        cause,
+      });
+    },
+  );
+  if (bytes !== undefined && bytes.length > ignoreFileBytesMax)
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
+      `${path} is larger than ${ignoreFileBytesMax} bytes`,
+    );
+  return bytes && decodeLeniently(bytes);
 }

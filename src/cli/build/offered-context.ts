@@ -3,6 +3,7 @@ import { closeSync, constants, openSync, readSync } from "node:fs";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import type { EntryJson } from "../../api/wire/build-session.ts";
+import type { WantedFiles } from "../../base/file-selection/match-source.ts";
 import { streamChunkBytes } from "../../base/young-garbage.ts";
 import { contextEntries, type LocalContext } from "./context-files.ts";
 
@@ -23,9 +24,10 @@ export class OfferedContext {
     return { key: digest(`${hostname()}:${resolve(directory)}`), selection: digest(rules) };
   }
 
-  *listLines(): Generator<string> {
+  *listLines(wanted: WantedFiles | undefined): Generator<string> {
+    this.#listed.length = 0;
     let line: EntryJson[] = [];
-    for (const entry of contextEntries(this.#context)) {
+    for (const entry of contextEntries(this.#context, wanted)) {
       this.#listed.push([entry[0], entry[3]]);
       if (line.push(entry) < entriesPerLine) continue;
       yield `${JSON.stringify(line)}\n`;

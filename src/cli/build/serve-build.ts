@@ -1,9 +1,10 @@
 import { createServer, type ServerHttp2Stream } from "node:http2";
 import { connect } from "node:net";
 import { type Duplex, PassThrough, pipeline, Readable } from "node:stream";
-import { json } from "node:stream/consumers";
+import { json, text } from "node:stream/consumers";
 import { type OfferJson, sessionCalls } from "../../api/wire/build-session.ts";
 import { ClusterError } from "../../base/errors.ts";
+import type { WantedFiles } from "../../base/file-selection/match-source.ts";
 import { collectingBehind } from "../../base/young-garbage.ts";
 import { type LocalContext, unreadableContext } from "./context-files.ts";
 import { OfferedContext } from "./offered-context.ts";
@@ -55,8 +56,10 @@ export function serveBuild(socket: Duplex, offer: Offer, signal: AbortSignal): R
     call.respond();
     if (pathname === sessionCalls.offer)
       call.end(`${JSON.stringify(offerJson(offer, contexts))}\n`);
-    else if (pathname === sessionCalls.list && context) send(orFail(context.listLines()));
-    else if (pathname === sessionCalls.files && context) {
+    else if (pathname === sessionCalls.list && context) {
+      const body = await text(call.iterator({ destroyOnReturn: false }));
+      send(orFail(context.listLines(body ? (JSON.parse(body) as WantedFiles) : undefined)));
+    } else if (pathname === sessionCalls.files && context) {
       const positions = (await json(call.iterator({ destroyOnReturn: false }))) as number[];
       send(collectingBehind(orFail(context.contents(positions))));
     } else if (pathname === sessionCalls.agent && agent)

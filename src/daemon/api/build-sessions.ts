@@ -3,6 +3,7 @@ import { pipeline } from "node:stream/promises";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { goArchitecture } from "../../image/parse-image-config.ts";
 import { architectureOf } from "../../manager/images/holdings.ts";
+import { isTrustedNode } from "../../manager/images/tag-rights.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import { builderLabel, chooseBuildNode } from "../../model/images/build-nodes.ts";
 import type { Builder } from "../../model/images/build-request.ts";
@@ -34,6 +35,9 @@ export function buildSessions(builder: Builder, deps: Deps): BuildSessions {
         ownId: swarm.state().nodeId,
         affinity: query.get("stack") ?? request.limitedTo ?? "",
         fits: (one) => architectureOf(one) === architecture,
+        // The user of `skep build` expects the image here. A node that builds sees secrets and logins, so it needs trust.
+        mayStandIn: (one) =>
+          request.deploy !== undefined && request.platform !== "" && isTrustedNode(one),
       });
       if (manager === undefined || node === undefined) {
         const build = { request, isQuiet: queryFlag(query, "q") };
@@ -56,10 +60,11 @@ export function buildSessions(builder: Builder, deps: Deps): BuildSessions {
     },
     async serveSent({ query: text, user, limitedTo, known }, { input, output, signal }) {
       const query = new URLSearchParams(text);
-      const deploy = { known, isDryRun: queryFlag(query, "dryRun"), onResult() {} };
+      const stack = query.get("stack") ?? "";
+      const deploy = { stack, known, isDryRun: queryFlag(query, "dryRun"), onResult() {} };
       const request = {
         ...readSessionRequest({ query }),
-        ...(query.get("stack") && { deploy }),
+        ...(stack && { deploy }),
         ...(limitedTo && { limitedTo }),
         user,
         isSent: true,

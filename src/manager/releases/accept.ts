@@ -5,6 +5,7 @@ import type { CreateReleaseResponse } from "../../gen/skep/CreateReleaseResponse
 import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import { isFeatureAvailable, requireFeature } from "../../model/features/availability.ts";
+import { isFormerBuildKey } from "../../model/images/build-request.ts";
 import { hasSucceeded, isUnderWay, releaseId, releasesOf } from "../../model/releases.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
 import { objectCodecs } from "../../store/object-codecs.ts";
@@ -117,8 +118,10 @@ export function acceptRelease(
     ...formerFilesWarnings(tx, release),
     ...outsiderWarnings(tx, release, context),
   );
-  if (newest !== undefined && changesNothing(release, newest)) {
-    return { release: newest, isUnchanged: true, warnings, basis };
+  const present = newest && withRenewedKeys(newest, release);
+  if (present !== undefined && changesNothing(release, present)) {
+    if (present !== newest) tx.update("release", present);
+    return { release: present, isUnchanged: true, warnings, basis };
   }
   const stored =
     requestId && warnings.length > 0 ? { ...release, warnings: { texts: [...warnings] } } : release;
@@ -203,6 +206,16 @@ function outsiderWarnings(tx: Transaction, release: Release, { writes }: MoveCon
           `service ${spec?.annotations?.name} also uses the ${table} ${name}, and ${fate}`,
       );
   });
+}
+
+// The first deploy after an upgrade brings the same images with keys of the present form, which is no change.
+function withRenewedKeys(stored: Release, wanted: Release): Release {
+  const steps = stored.steps.map((step) => {
+    if (!isFormerBuildKey(step.buildKey)) return step;
+    const { buildKey } = wanted.steps.find(({ name }) => name === step.name) ?? step;
+    return isFormerBuildKey(buildKey) ? step : { ...step, buildKey };
+  });
+  return steps.every((step, at) => step === stored.steps[at]) ? stored : { ...stored, steps };
 }
 
 // A stack that was changed by other means gets a release, so that a later rollback returns to what really ran.

@@ -17,13 +17,21 @@ export interface BuildWish {
   readonly affinity: string;
   /** Whether the node has the architecture of the image. Others are chosen only if no such node has the label. */
   fits(node: Node): boolean;
+  /** Whether a node without the label may build, if neither this manager nor a node with the label fits. */
+  mayStandIn?(node: Node): boolean;
 }
 
 /** Pure: the node that builds; undefined for the manager itself. Throws UNAVAILABLE if no node with the label can. */
 export function chooseBuildNode(nodes: readonly Node[], wish: BuildWish): Node | undefined {
   const labelled = nodes.filter(isBuildNode);
-  if (labelled.length === 0) return undefined;
-  const candidates = labelled.some(wish.fits) ? labelled.filter(wish.fits) : labelled;
+  const usual = labelled.length > 0 ? labelled : nodes.filter(({ id }) => id === wish.ownId);
+  const standIns = usual.some(wish.fits)
+    ? []
+    : nodes.filter((node) => wish.fits(node) && wish.mayStandIn?.(node) && !obstacleOf(node));
+  const candidates = [labelled.filter(wish.fits), standIns, labelled].find(
+    (some) => some.length > 0,
+  );
+  if (candidates === undefined) return undefined;
   const rank = ({ id }: Node) =>
     createHash("sha256").update(`${wish.affinity} ${id}`).digest("hex");
   const [chosen] = candidates

@@ -1,4 +1,6 @@
 import type { Duplex, Readable } from "node:stream";
+import { ignoreFileBytesMax } from "../../base/file-selection/dockerignore.ts";
+import type { WantedFiles } from "../../base/file-selection/match-source.ts";
 import type { OfferedFolder } from "./offered-folder.ts";
 import type { RegistryAuth } from "./registry-auth.ts";
 
@@ -47,8 +49,15 @@ export interface KeyedImage {
   readonly architecture: string;
 }
 
+/** Pure: whether a key was made by a version up to 0.4.0. That of a deployer has a mark in front. */
+export function isFormerBuildKey(key: string): boolean {
+  return /[0-9a-f]{64}$/.test(key);
+}
+
 /** A build for a stack, which is skipped if one of its releases has an image of the same inputs (decision 0083). */
 export interface DeployBuild {
+  readonly stack: string;
+  /** Those of the release that serves come first. */
   readonly known: readonly KeyedImage[];
   /** Builds nothing. The result is "" unless the image is known. */
   readonly isDryRun: boolean;
@@ -77,7 +86,7 @@ export interface BuildLimits {
 export type OnBuildOutput = (text: string, step?: number) => Promise<void>;
 
 /** The limit for a Dockerfile and a .dockerignore file. */
-export const buildTextBytesMax = 1024 * 1024;
+export const buildTextBytesMax = ignoreFileBytesMax;
 
 /** What a build fetches from its client. */
 export interface BuildSource {
@@ -85,8 +94,11 @@ export interface BuildSource {
   readonly dockerfile: string | undefined;
   /** The build's own context, if the client sends it whole as a tar archive. It is called once. */
   readonly archive?: () => Readable;
-  /** A context that has at least these paths, which may have wildcards. The name of the build's own is "". */
-  folder(name: string, paths: readonly string[]): Promise<OfferedFolder>;
+  /**
+   * A context that has at least the `wanted` files, or, for a client that cannot select so exactly, these paths with
+   * their wildcards. The name of the build's own is "".
+   */
+  folder(name: string, paths: readonly string[], wanted?: WantedFiles): Promise<OfferedFolder>;
   /** The content for `RUN --mount=type=secret`. */
   secret(id: string): Promise<Uint8Array | undefined>;
   /** The credentials for the registry of a base image, such as "docker.io". */

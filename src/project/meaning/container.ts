@@ -185,7 +185,9 @@ function setHooks(draft: Draft, variables: Variables): void {
 }
 
 function setPlatform(draft: Draft, { nodes }: UpContext): void {
-  const [written] = draft.up.platform?.replace(/^linux(\/|$)/, "").split("/") ?? [];
+  const { platform = "" } = draft.up;
+  const partsOf = (text: string) => text.replace(/^linux(\/|$)/, "").split("/");
+  const [written, variant] = partsOf(platform);
   if (!written) return;
   const inGo = (name: string) =>
     Object.hasOwn(goArchitectures, name) ? goArchitectures[name] : name;
@@ -200,6 +202,14 @@ function setPlatform(draft: Draft, { nodes }: UpContext): void {
     const placement = draft.fields.deploy?.placement;
     const constraints = [...(placement?.constraints ?? []), `node.platform.arch==${inGo(written)}`];
     draft.setDeploy({ placement: { ...placement, constraints } });
+    const { build } = draft.fields;
+    const [built] = build?.platforms ?? [];
+    // Where all nodes fit, the build stays the same as that of a service without the key, and they share it.
+    const goesWithoutSaying = nodes.length > 0 && fitting.length === nodes.length && !variant;
+    if (built !== undefined && inGo(partsOf(built)[0] || written) !== inGo(written))
+      draft.error("platform", `it differs from build.platforms, which has ${built}; remove one`);
+    else if (build && built === undefined && !goesWithoutSaying)
+      draft.fields.build = { ...build, platforms: [platform] };
   }
 }
 

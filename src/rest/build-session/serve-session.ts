@@ -79,10 +79,10 @@ async function sourceOf(client: ClientCalls): Promise<BuildSource> {
   return {
     ...readCredentials(Object.fromEntries(headers)),
     dockerfile,
-    async folder(name) {
+    async folder(name, _paths, wanted) {
       const offered = folders.find((one) => one.name === name);
       if (offered === undefined) throw malformed(`no folder for the context "${name}"`);
-      return new SessionFolder(client, offered);
+      return new SessionFolder(client, offered, wanted);
     },
     sshAgent: async (id) =>
       agents.includes(id) ? () => client.open(sessionCalls.agent, id) : undefined,

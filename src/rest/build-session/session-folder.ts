@@ -1,5 +1,6 @@
 import type { ClientHttp2Stream } from "node:http2";
 import { type OfferJson, sessionCalls } from "../../api/wire/build-session.ts";
+import type { WantedFiles } from "../../base/file-selection/match-source.ts";
 import { collectingBehind } from "../../base/young-garbage.ts";
 import {
   boundedList,
@@ -13,24 +14,30 @@ import { type ClientCalls, malformed } from "./client-calls.ts";
 const wholeBytesMax = 256 * 1024;
 const stampLengthMax = 100;
 
-/** A folder that `skep` offers. It always lists all files that are not ignored. */
+/** A folder that `skep` offers. Up to 0.4.0 it lists all files that are not ignored, whatever is wanted. */
 export class SessionFolder implements OfferedFolder {
   readonly key: string;
   readonly selection: string;
   readonly #name: string;
+  readonly #wanted: string;
   readonly #client: ClientCalls;
   #call: ClientHttp2Stream | undefined;
   #isClosed = false;
 
-  constructor(client: ClientCalls, { name, key, selection }: OfferJson["folders"][number]) {
+  constructor(
+    client: ClientCalls,
+    { name, key, selection }: OfferJson["folders"][number],
+    wanted: WantedFiles | undefined,
+  ) {
+    this.#wanted = wanted === undefined ? "" : JSON.stringify(wanted);
     this.key = `skep ${key}`;
-    this.selection = selection;
+    this.selection = selection + this.#wanted;
     this.#name = name;
     this.#client = client;
   }
 
   async list(): Promise<OfferedEntry[]> {
-    const lines = this.#client.values(this.#open(sessionCalls.list, ""));
+    const lines = this.#client.values(this.#open(sessionCalls.list, this.#wanted));
     async function* batches(): AsyncGenerator<OfferedEntry[]> {
       let index = 0;
       for await (const line of lines) {

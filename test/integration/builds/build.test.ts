@@ -232,7 +232,7 @@ describe("builds", function () {
     }
   });
 
-  it("pulls a base image that is missing, and one that is present only on request", async () => {
+  it("pulls a base image that is missing, and one that was made here only on request", async () => {
     const storage = { filesystem: { rootdirectory: join(daemon.host.stateDir, "pushed") } };
     const config = JSON.stringify({ version: "0.1", storage, http: { addr: "127.0.0.1:5000" } });
     const args = ["serve", join(project("registry", { config }), "config")];

@@ -32,7 +32,15 @@ describe("a prune of the build cache", () => {
 });
 
 describe("the key of a step", () => {
-  const usual = { parentId: "p", inputs: ["i"], limitedTo: "", networkMode: "", buildArgs: {} };
+  const deploy = { stack: "blog", known: [], isDryRun: false, onResult() {} };
+  const usual = {
+    deploy,
+    parentId: "p",
+    inputs: ["i"],
+    limitedTo: "",
+    networkMode: "",
+    buildArgs: {},
+  };
   async function keyOf(line: string, given: Partial<typeof usual> = {}): Promise<string> {
     const { parentId, inputs, buildArgs, ...request } = { ...usual, ...given };
     const { stages } = await planDockerfile(`FROM base\nARG A\n${line}`, { buildArgs });
@@ -40,7 +48,12 @@ describe("the key of a step", () => {
     assert.ok(action.kind !== "config");
     return stepKey(action, parentId, inputs, { ...request, extraHosts: [] });
   }
+  const ofShop = { deploy: { ...usual.deploy, stack: "shop" } };
   for (const [line, change, isSame] of [
+    ["RUN --mount=target=/b true", ofShop, true],
+    ["RUN --mount=type=cache,target=/c true", ofShop, false],
+    ["RUN --mount=type=secret,id=s true", ofShop, false],
+    ["RUN --mount=type=ssh true", ofShop, false],
     ["RUN true", { parentId: "q" }, false],
     ["RUN true", { limitedTo: "shop" }, false],
     ["RUN true", { networkMode: "host" }, false],

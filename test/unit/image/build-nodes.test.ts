@@ -26,6 +26,16 @@ describe("the node of a build", () => {
     it(name, () => assert.equal(chooseBuildNode(nodes, wish)?.id, want));
   }
 
+  it("needs no label if only a stand-in has the architecture of the image", () => {
+    const nodes = ["arm", "b"].map((id) => builder(id, { spec: {} }));
+    const choose = (ownId: string, may: boolean) =>
+      chooseBuildNode(nodes, { ...wish, ownId, mayStandIn: () => may })?.id;
+    assert.deepEqual(
+      [choose("arm", true), choose("arm", false), choose("b", true)],
+      ["b", undefined, undefined],
+    );
+  });
+
   it("stays the same for a stack while others come and go, and differs between stacks", () => {
     const nodes = [..."abcd"].map((id) => builder(id));
     const chosen = chooseBuildNode(nodes, wish);

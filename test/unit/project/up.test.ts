@@ -47,6 +47,17 @@ function read(services: Services, given: Partial<UpContext> = {}, purpose: Purpo
 }
 
 describe("the meaning of docker compose up", () => {
+  it("builds a service for its platform", () => {
+    const mixed = { nodes: [...nodes, { hostname: "pi", architecture: "aarch64" }] };
+    const { model } = read({ a: "build: ., platform: linux/arm64" }, mixed);
+    assert.deepEqual(model.services[0]?.build?.platforms, ["linux/arm64"]);
+    const { errors } = read(
+      { a: "build: {platforms: [linux/amd64]}, platform: linux/arm64" },
+      mixed,
+    );
+    assert.match(errors, /differs from build.platforms/);
+  });
+
   it("starts no service with a name like x-ray in a running stack unasked", () => {
     const [both, present] = [{ a: "", "x-ray": "" }, read({ a: "" }).specs];
     assert.equal(read(both, { present }).specs.length, 1);

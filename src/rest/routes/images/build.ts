@@ -98,7 +98,7 @@ async function readDeploy(
     if (isClusterError(error, "UNIMPLEMENTED")) return { images: [] };
     throw fromCluster(error);
   });
-  return { known, isDryRun, onResult() {} };
+  return { stack, known, isDryRun, onResult() {} };
 }
 
 // Nothing in the cache has labels.

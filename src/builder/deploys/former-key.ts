@@ -1,0 +1,49 @@
+import { goArchitecture } from "../../image/parse-image-config.ts";
+import type { BuildRequest } from "../../model/images/build-request.ts";
+import { parsePlatformText, platformText } from "../../model/images/image-platform.ts";
+import { BuildContext } from "../context/build-context.ts";
+import type { BuildInputs } from "../context/build-inputs.ts";
+import type { BuildPlan, Step } from "../dockerfile/plan.ts";
+
+/**
+ * The key that versions up to 0.4.0 gave a build; "" if a step downloads something. It covers the whole context as soon
+ * as a source has a wildcard. If it changed, an upgrade would rebuild and restart every service.
+ */
+export async function formerKeyOf(
+  request: BuildRequest,
+  { stages, keyInputs, contextPaths }: BuildPlan,
+  inputs: Pick<BuildInputs, "dockerfile" | "folder">,
+): Promise<string> {
+  if (stages.some(({ steps }) => steps.some(downloads))) return "";
+  const digest = async (name: string, paths: readonly string[], salt: string) => {
+    const path = paths.length === 0 ? "" : (await inputs.folder(name, contextPaths.get(name))).path;
+    return await new BuildContext(path).digest(paths, salt);
+  };
+  const { target, buildArgs, labels, networkMode, extraHosts } = request;
+  const sources: unknown[] = [inputs.dockerfile, keyInputs.imageIds, platforms(request.platform)];
+  for (const name of Object.keys(request.contexts).sort((a, b) => (a < b ? -1 : 1))) {
+    const paths = contextPaths.get(name);
+    sources.push([name, paths === undefined ? "" : await digest(name, paths, "")]);
+  }
+  const maps = [buildArgs, labels].map((map) => Object.entries(map).sort());
+  const salt = JSON.stringify([sources, target, maps, networkMode, extraHosts]);
+  return await digest("", keyInputs.paths, salt);
+}
+
+/** Pure: whether a step fetches something of which no key can tell. */
+export function downloads({ action }: Step): boolean {
+  return action.kind === "copy" && action.sources.some(({ kind }) => ["url", "git"].includes(kind));
+}
+
+function platforms(target: string): Record<string, string> {
+  const factsOf = (prefix: string, text: string): Record<string, string> => {
+    const platform = parsePlatformText(text, goArchitecture(process.arch));
+    return {
+      [`${prefix}PLATFORM`]: platformText(platform),
+      [`${prefix}OS`]: platform.os,
+      [`${prefix}ARCH`]: platform.architecture,
+      [`${prefix}VARIANT`]: platform.variant ?? "",
+    };
+  };
+  return { ...factsOf("BUILD", ""), ...factsOf("TARGET", target) };
+}
