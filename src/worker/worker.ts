@@ -126,6 +126,7 @@ export class Worker implements SessionListener {
       }),
       files: new TaskFiles({
         ...deps,
+        stateDir: options.stateDir,
         taskImages: this.sharing.tasks,
         assignments: () => this.#set,
         tasks: () => this.#executor.states(),

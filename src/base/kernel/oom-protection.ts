@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 /** With -1000 the kernel could not even end a daemon that has itself taken all memory. */
 const protectedScore = -999;
 
-/** A line of a shell script after which its programs no longer share the daemon's protection. */
-export const dropOomProtectionLine = "{ echo 0 > /proc/self/oom_score_adj; } 2> /dev/null || true";
+/** A line of a shell script after which its programs are the first that the OOM killer chooses. */
+export const giveWayLine = "{ echo 1000 > /proc/self/oom_score_adj; } 2> /dev/null || true";
 
 /**
  * Makes this process, and those that it starts, the last that the OOM killer chooses. Returns false if the process

@@ -115,7 +115,10 @@ export function explainExit(
   const answer = lines.map((line) => retried.exec(line)?.[1]).findLast(Boolean);
   if (answer && otherwise === "unreachable") return resticError("unknown", location, answer);
   const said = lines.find((line) => line.includes("Fatal:")) ?? lines[0];
-  const ended = exit.code === null ? "it was killed" : `exit code ${exit.code}`;
+  const ended =
+    exit.code === null
+      ? "it was killed, most likely because the node is out of memory"
+      : `exit code ${exit.code}`;
   return resticError(otherwise, location, otherwise === "unknown" ? (said ?? ended) : "");
 }
 

@@ -6,7 +6,7 @@ import { type Readable, Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { type Clock, sleep } from "../clock.ts";
 import type { Proxies } from "../http/choose-proxy.ts";
-import { dropOomProtectionLine } from "../kernel/oom-protection.ts";
+import { giveWayLine } from "../kernel/oom-protection.ts";
 import { keyText, parseLocation, type ResticAccess } from "./access.ts";
 
 /** One command of restic. */
@@ -55,7 +55,7 @@ const inherited = /^(PATH|SSL_CERT_(FILE|DIR)|(https?|no)_proxy)$/i;
 const privateFiles = ["password", "new_password", "key", "known_hosts", "ca"] as const;
 const script = [
   "set -e; umask 077",
-  dropOomProtectionLine,
+  giveWayLine,
   'echo "$0" > /proc/sys/kernel/hostname',
   "mount -n -t tmpfs -o mode=700 tmpfs /dev/shm",
   ...privateFiles.map((name, at) => `cat <&${at + 3} > /dev/shm/${name}; exec ${at + 3}<&-`),

@@ -1,4 +1,5 @@
 import { posix, relative } from "node:path";
+import { memoryBytesMax, memoryBytesOf } from "../../api/syntax/project-files/archive.ts";
 import {
   accessLabel,
   type FilesTarget,
@@ -58,11 +59,16 @@ function fateOf({ source, kind, volume, nodePath, entries, isMissing }: Placemen
     : "as before";
   if (isMissing) return "an empty folder, because the project has none";
   if (volume === undefined)
-    return `travels with the release (${amount})${source.isWritten ? "; what a task writes there ends with it" : ""}`;
+    return `travels with the release (${amount})${diskNote(entries)}${source.isWritten ? "; what a task writes there ends with it" : ""}`;
   const place = `${volume.subpath ? `${volume.subpath} in ` : ""}the volume ${volume.name}`;
   if (kind === "volume-with-files")
     return `${place}, which gets the project's changed files (${amount})`;
   return files ? `${place}, which begins with a copy of it (${amount})` : place;
+}
+
+function diskNote(entries: Placement["entries"] = []): string {
+  const isLarge = entries.reduce((sum, entry) => sum + memoryBytesOf(entry), 0) > memoryBytesMax;
+  return isLarge ? "; it is too large for memory, so nodes unpack it onto their disks" : "";
 }
 
 function placedService(

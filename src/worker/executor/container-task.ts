@@ -303,6 +303,7 @@ export class ContainerTasks implements TaskController {
       this.#deps.onContainer("destroy", id, attributes);
     }
     await volumes.release(id);
+    this.#deps.files.sweep();
     await networking.detach(id);
   }
 
@@ -331,6 +332,7 @@ export class ContainerTasks implements TaskController {
     const id = containerIdOf(task.id);
     this.#stopHealth(id);
     await this.#deps.volumes.release(id);
+    this.#deps.files.sweep();
     await this.#deps.networking.detach(id);
     await this.#deps.files.handBack(task);
   }

@@ -24,9 +24,10 @@ import type { PrepareMounts } from "../volumes/mount-preparer.ts";
 import { type PlannedVolume, planMounts } from "../volumes/plan-mounts.ts";
 import type { NeighbourTask } from "../volumes/task-volumes.ts";
 import type { Volumes } from "../volumes/volumes.ts";
+import { DiskFolders } from "./disk-folders.ts";
+import { FileMounts } from "./file-mounts.ts";
 import { ensurePlace, type Files, importFiles, layFiles, type VolumePlace } from "./lay-files.ts";
 import { readLedger } from "./ledger.ts";
-import { MemoryMounts } from "./memory-mounts.ts";
 import { type OpenFilesDeps, openFiles } from "./open-files.ts";
 
 const rootUser: Owner = { uid: 0, gid: 0 };
@@ -37,8 +38,10 @@ const conflictsLoggedMax = 20;
 type Reference = SecretReference & FilesTarget;
 
 export interface TaskFilesDeps extends OpenFilesDeps {
+  /** Large files are unpacked below it. */
+  readonly stateDir: string;
   readonly volumes: Volumes;
-  readonly runtime: Pick<ContainerRuntime, "remap" | "find">;
+  readonly runtime: Pick<ContainerRuntime, "remap" | "find" | "freeMemory">;
   readonly assignments: () => AssignmentSet;
   readonly tasks: () => readonly NeighbourTask[];
   readonly log: Logger;
@@ -47,10 +50,24 @@ export interface TaskFilesDeps extends OpenFilesDeps {
 /** Gives tasks the files and folders of their projects. */
 export class TaskFiles {
   readonly #deps: TaskFilesDeps;
-  readonly #memory = new MemoryMounts();
+  readonly #disk: DiskFolders;
+  readonly #unpacked: FileMounts;
 
   constructor(deps: TaskFilesDeps) {
     this.#deps = deps;
+    this.#disk = new DiskFolders(
+      join(deps.stateDir, "project-files"),
+      deps.volumes.mountFolderOf(""),
+    );
+    this.#unpacked = new FileMounts(this.#disk, () => deps.runtime.freeMemory());
+    this.sweep();
+  }
+
+  /** Removes in the background the large files of containers whose volumes have been released. */
+  sweep(): void {
+    this.#disk.sweep().catch((error: unknown) => {
+      this.#deps.log.warn({ err: errorMessage(error) }, "could not remove the files of a task");
+    });
   }
 
   /** Lets `prepare` make the mounts of a container that runs as `userName`, and adds the project's files to them. */
@@ -92,7 +109,7 @@ export class TaskFiles {
     for (const reference of referencesOf(task).filter((one) => !isForVolume(one))) {
       const readOnly = reference.use === "files";
       const source = await this.#with(reference, signal, (files) =>
-        this.#memory.mount(this.#folderOf(task), files, ownerOf, readOnly),
+        this.#unpacked.mount(this.#folderOf(task), files, ownerOf, readOnly),
       );
       mounts.push({ type: "bind", source, target: reference.path, readOnly, options: [] });
     }

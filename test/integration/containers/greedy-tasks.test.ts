@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { cpus, totalmem } from "node:os";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { cgroupFolder } from "../../../src/runtime/cgroups/cgroup-paths.ts";
 import { readHostFacts } from "../../../src/runtime/host-facts.ts";
+import { limitMachine } from "../../support/cluster/small-machine.ts";
 import { getJson, nodesOf } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
-import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
+import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import {
   call,
   createService,
@@ -116,26 +117,3 @@ describe("tasks without limits on a small machine", function () {
     assert.doesNotMatch(killed?.Status.Err ?? "", /out of memory/);
   });
 });
-
-/** Limits the host's cgroup. Returns a command that runs another in it. */
-function limitMachine(
-  { cgroup }: TestHost,
-  limits: { pids: number; memoryBytes: number },
-): string[] {
-  const [memory = "", pids = ""] = (["memory", "pids"] as const).map((name) => {
-    const folder = cgroupFolder(cgroupVersion, name, cgroup);
-    mkdirSync(join(folder, "system"), { recursive: true });
-    return folder;
-  });
-  if (isV2) writeFileSync(join(memory, "cgroup.subtree_control"), "+memory +pids");
-  writeFileSync(join(pids, "pids.max"), String(limits.pids));
-  writeFileSync(
-    join(memory, isV2 ? "memory.max" : "memory.limit_in_bytes"),
-    String(limits.memoryBytes),
-  );
-  // With swap, a leak would end only after minutes.
-  writeFileSync(join(memory, isV2 ? "memory.swap.max" : "memory.swappiness"), "0");
-  const enter =
-    'echo $$ > "$0/system/cgroup.procs" && echo $$ > "$1/system/cgroup.procs" && shift && exec "$@"';
-  return ["sh", "-c", enter, memory, pids];
-}

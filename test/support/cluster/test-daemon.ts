@@ -29,6 +29,8 @@ export class TestDaemon {
   readonly kind: DaemonKind;
   /** The folder with the build of Skep that `start` and `skep` use. */
   build = projectRoot;
+  /** What `start` puts before the daemon's command by default. */
+  prefix: readonly string[] = [];
   readonly #extraArgs: readonly string[];
   #process: ChildProcess | undefined;
 
@@ -52,7 +54,7 @@ export class TestDaemon {
   }
 
   /** Starts the daemon and waits until its API answers. `prefix` is a command that runs the daemon's. */
-  async start(prefix: readonly string[] = []): Promise<void> {
+  async start(prefix = this.prefix): Promise<void> {
     mkdirSync(this.host.stateDir, { recursive: true });
     const log = openSync(this.logFile, "a");
     const { file, args } = this.kind === "skepd" ? this.#skepd() : this.#dockerd();

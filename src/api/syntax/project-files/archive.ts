@@ -5,9 +5,13 @@ import { field } from "../../../base/json-field.ts";
 // An archive has a line of JSON for each entry, followed by the content of a file. Unlike tar, it has no times, so equal
 // files give equal bytes on every machine. A hash precedes each content, so that a reader can skip what it has.
 
-/** The limits of one mount. Nodes keep the files in memory. */
+/** The limits of one mount. */
 export const entriesMax = 50_000;
 export const bytesMax = 512 * 2 ** 20;
+/** Nodes keep a mount in memory up to this sum of `memoryBytesOf`, and a larger one on their disk. */
+export const memoryBytesMax = 32 * 2 ** 20;
+const pageBytes = 4096;
+const inodeBytes = 1024;
 const lineBytesMax = 16 * 1024;
 
 export interface Entry {
@@ -37,6 +41,11 @@ export interface ReadEntry {
 
 export function entryLine({ path, type, mode, size, content, owner, isLocal }: Entry): Buffer {
   return Buffer.from(`${JSON.stringify({ path, type, mode, size, content, owner, isLocal })}\n`);
+}
+
+/** About what an entry takes in a tmpfs. */
+export function memoryBytesOf({ size }: Entry): number {
+  return inodeBytes + Math.ceil(size / pageBytes) * pageBytes;
 }
 
 /** Whether a path stays below its folder. */

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { readdir, readFile } from "node:fs/promises";
 import type { Readable, Writable } from "node:stream";
+import { giveWayLine } from "../../../../base/kernel/oom-protection.ts";
 import { withoutInheritedFiles } from "../../../../base/without-inherited-files.ts";
 
 /** The rest of a longer line of messages is dropped. */
@@ -16,6 +17,7 @@ const namespaces = [
 // The new root is built over /sys, which exists everywhere. `nodev` keeps a device file in the volume from opening a
 // disk of the host. The C library needs /proc/self to change modes without following links.
 const enterJail = `
+${giveWayLine}
 rsync=$(command -v rsync) || { echo 'rsync is not installed; run "apt install rsync"' >&2; exit 127; }
 mount -n -t tmpfs -o size=64k,mode=700 jail /sys
 cd /sys
