@@ -2,6 +2,7 @@ import { canaryLabel, canaryShareShape, readCanaryShare } from "../api/syntax/ca
 import type { Service } from "../gen/skep/Service.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import { writesToMounts } from "./defaults.ts";
+import { mustStopFirst } from "./kept/update-order.ts";
 import { isRouted } from "./routes/service-routes.ts";
 import { desiredReplicas, isReplicated } from "./service-mode.ts";
 import { invalid } from "./validate/common-checks.ts";
@@ -19,7 +20,9 @@ export function canaryPercentOf({ spec, updateStatus }: Service): number | undef
 
 /** Whether a canary is on trial, and the task that it is to replace runs on meanwhile. */
 export function hasCanaryBesideOld(service: Service): boolean {
-  return canaryPercentOf(service) !== undefined && mayOverlap(service.spec);
+  return (
+    canaryPercentOf(service) !== undefined && mayOverlap(service.spec) && !mustStopFirst(service)
+  );
 }
 
 /** Throws INVALID_ARGUMENT for a malformed label. */

@@ -2,9 +2,11 @@ import type { Cluster } from "../gen/skep/Cluster.ts";
 import type { ContainerSpec } from "../gen/skep/ContainerSpec.ts";
 import type { FailureAction } from "../gen/skep/FailureAction.ts";
 import type { RestartCondition } from "../gen/skep/RestartCondition.ts";
+import type { Service } from "../gen/skep/Service.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import type { UpdateConfig } from "../gen/skep/UpdateConfig.ts";
 import type { UpdateOrder } from "../gen/skep/UpdateOrder.ts";
+import { mustStopFirst } from "./kept/update-order.ts";
 import { isRouted } from "./routes/service-routes.ts";
 import { desiredReplicas, type HasServiceSpec } from "./service-mode.ts";
 import { durationMs } from "./time.ts";
@@ -69,8 +71,10 @@ export interface UpdateConfigValues {
  * The update configuration of a service. If it names no order, and stop-first would leave its routes without a task, it
  * is start-first, provided that two tasks can run side by side.
  */
-export function updateConfigOf({ spec }: HasServiceSpec): UpdateConfigValues {
+export function updateConfigOf(service: Pick<Service, "spec" | "kept">): UpdateConfigValues {
+  const { spec } = service;
   const values = updateValues(spec?.update);
+  if (mustStopFirst(service)) return { ...values, order: "STOP_FIRST" };
   const hasOrder = spec?.update && !spec.update.hasNoOrder;
   if (hasOrder || !isRouted(spec) || !replacesAllAtOnce({ spec }, values.parallelism))
     return values;

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { fittedKey } from "../api/syntax/fitted-key.ts";
 import { ClusterError } from "../base/errors.ts";
 
 /** The label that holds the name of an object's stack. Docker uses the same one, so both see each other's stacks. */
@@ -10,17 +10,6 @@ export const imageLabel = "com.docker.stack.image";
 /** The name of a stack's object: "shop_web" for "web" in the stack "shop". */
 export function scopedName(stack: string, name: string): string {
   return `${stack}_${name}`;
-}
-
-/**
- * What follows the stack's prefix in the name of a service or network. That is the key itself, unless the name would
- * be no DNS label: Compose also takes dots, and any length. A hash keeps shortened keys apart.
- */
-export function fittedKey(stack: string, key: string): string {
-  const room = 63 - scopedName(stack, "").length;
-  if (key.length <= room && /^[\w-]*[a-zA-Z0-9]$/.test(key)) return key;
-  const hash = createHash("sha256").update(key).digest("hex").slice(0, 6);
-  return `${key.replaceAll(".", "-").slice(0, Math.max(0, room - 7))}-${hash}`;
 }
 
 /** The name of the service that has this key in the compose file. */

@@ -21,7 +21,7 @@ import { readContainers } from "./container/adopt-containers.ts";
 import { openAttachInput } from "./container/attach-input.ts";
 import { Container } from "./container/container.ts";
 import { validateContainerId } from "./container/container-paths.ts";
-import { type StoredSpec, withoutSecrets } from "./container/container-record.ts";
+import { type StoredSpec, withoutSecrets, writeSpec } from "./container/container-record.ts";
 import { destroyContainer, endRun } from "./container/destroy-container.ts";
 import { ExitWatcher } from "./container/exit-watcher.ts";
 import { hasUserPaths, type MakerDeps, makeContainer } from "./container/make-container.ts";
@@ -313,6 +313,13 @@ export class ContainerRuntime {
   /** The spec that the container was created from, without its secrets. */
   spec(id: string): StoredSpec {
     return this.#get(id).spec;
+  }
+
+  /** Records that the sources of a container's mounts were renamed. */
+  async recordMounts(id: string, mounts: StoredSpec["mounts"]): Promise<void> {
+    const container = this.#get(id);
+    container.spec = { ...container.spec, mounts };
+    await writeSpec(container.folders, { ...container.spec, files: [] });
   }
 
   /** The image layers that containers use. The image store must not remove them. */

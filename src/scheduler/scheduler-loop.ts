@@ -361,6 +361,7 @@ function makesRoom(event: StoreEvent): boolean {
     return hasNamedVolumes(spec) || hasBinds(spec);
   }
   if (event.table !== "task") return false;
+  if (event.object.kept !== event.previous?.kept) return true;
   if (event.previous !== undefined && hasClaim(event.previous) && !hasClaim(event.object)) {
     return true;
   }

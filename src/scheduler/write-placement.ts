@@ -3,6 +3,7 @@ import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { claimMessage, hasClaim } from "../model/claim.ts";
 import { hasBinds } from "../model/host-paths/binds.ts";
+import { inheritedHostname } from "../model/kept/hostnames.ts";
 import { withReason } from "../model/reasons.ts";
 import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
 import { isWithItsVolume } from "../model/volumes/tracking.ts";
@@ -37,7 +38,9 @@ export function writeAssignment(
   if (handoverWaitOf(tx, task) !== undefined) return task;
   const hasData = hasNamedVolumes(task.spec) || hasBinds(task.spec);
   if (hasData && !writeHomes(tx, task, nodeId)) return task;
-  tx.update("task", assigned(task, nodeId, generic, now));
+  const placed = assigned(task, nodeId, generic, now);
+  const hostname = inheritedHostname(tx, placed);
+  tx.update("task", hostname === undefined ? placed : { ...placed, hostname });
   return undefined;
 }
 
@@ -98,6 +101,7 @@ function assigned(
     jobIteration: task.jobIteration,
     moving: task.moving,
   };
+  if (task.kept) placed.kept = task.kept;
   return task.appliedVolumes ? { ...placed, appliedVolumes: task.appliedVolumes } : placed;
 }
 

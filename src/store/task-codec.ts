@@ -4,6 +4,7 @@ import type { ContainerStatus } from "../gen/skep/ContainerStatus.ts";
 import type { Driver, DriverInput } from "../gen/skep/Driver.ts";
 import type { Endpoint, EndpointInput } from "../gen/skep/Endpoint.ts";
 import type { GenericResource, GenericResourceInput } from "../gen/skep/GenericResource.ts";
+import type { Kept, KeptInput } from "../gen/skep/Kept.ts";
 import type { Meta } from "../gen/skep/Meta.ts";
 import type { NetworkAttachment, NetworkAttachmentInput } from "../gen/skep/NetworkAttachment.ts";
 import type { PortStatus, PortStatusInput } from "../gen/skep/PortStatus.ts";
@@ -30,6 +31,7 @@ const driverCodec = messageCodec<DriverInput, Driver>("Driver");
 const genericCodec = messageCodec<GenericResourceInput, GenericResource>("GenericResource");
 const trialCodec = messageCodec<TrialInput, Trial>("Trial");
 const appliedCodec = messageCodec<AppliedVolumesInput, AppliedVolumes>("AppliedVolumes");
+const keptCodec = messageCodec<KeptInput, Kept>("Kept");
 const failureCodec = messageCodec<TrafficFailureInput, TrafficFailure>("TrafficFailure");
 const reasonCodec = messageCodec<TaskReasonInput, TaskReason>("TaskReason");
 const portsCodec = messageCodec<PortStatusInput, PortStatus>("PortStatus");
@@ -60,6 +62,8 @@ export function writeTask(writer: FieldWriter, task: Task, spec: Uint8Array | un
   if (task.trial) writer.bytes(30, trialCodec.encode(task.trial));
   if (task.appliedVolumes) writer.bytes(31, appliedCodec.encode(task.appliedVolumes));
   if (task.trafficFailure) writer.bytes(33, failureCodec.encode(task.trafficFailure));
+  if (task.kept) writer.bytes(125, keptCodec.encode(task.kept));
+  if (task.hostname !== undefined) writer.bytes(126, Buffer.from(task.hostname));
 }
 
 function writeMeta(writer: FieldWriter, field: number, meta: Meta): void {
@@ -129,6 +133,8 @@ export function readTask(
   let status: TaskStatus | null = null;
   let endpoint: Endpoint | null = null;
   let logDriver: Driver | null = null;
+  let kept: Kept | undefined;
+  let hostname: string | undefined;
   let trial: Trial | undefined;
   let appliedVolumes: AppliedVolumes | undefined;
   let trafficFailure: TrafficFailure | undefined;
@@ -156,6 +162,8 @@ export function readTask(
     else if (field === 30) trial = trialCodec.decode(reader.content());
     else if (field === 31) appliedVolumes = appliedCodec.decode(reader.content());
     else if (field === 33) trafficFailure = failureCodec.decode(reader.content());
+    else if (field === 125) kept = keptCodec.decode(reader.content());
+    else if (field === 126) hostname = reader.text();
   }
   // This must be one object literal. An object that grows field by field takes twice the memory, and four times when it
   // is frozen.
@@ -182,6 +190,8 @@ export function readTask(
   if (trial) whole = { ...whole, trial, _trial: "trial" };
   if (appliedVolumes) whole = { ...whole, appliedVolumes, _appliedVolumes: "appliedVolumes" };
   if (trafficFailure) whole = { ...whole, trafficFailure, _trafficFailure: "trafficFailure" };
+  if (kept) whole = { ...whole, kept, _kept: "kept" };
+  if (hostname !== undefined) whole = { ...whole, hostname, _hostname: "hostname" };
   return whole;
 }
 

@@ -4,9 +4,10 @@ import type { AssignmentSet } from "./agent/assignment-set.ts";
 import type { Executor } from "./executor/executor.ts";
 import { planResumption } from "./executor/resume-task.ts";
 import type { TaskNetworking } from "./executor/task-networking.ts";
+import { adoptKeptFolders } from "./kept/kept-folders.ts";
 import type { WorkerDeps } from "./worker-options.ts";
 
-export interface AdoptionDeps extends Pick<WorkerDeps, "runtime" | "overlay" | "volumes"> {
+export interface AdoptionDeps extends Pick<WorkerDeps, "runtime" | "overlay" | "volumes" | "log"> {
   readonly networking: TaskNetworking;
   readonly executor: Pick<Executor, "assign">;
 }
@@ -18,6 +19,7 @@ export async function adoptTasks(
   deps: AdoptionDeps,
 ): Promise<void> {
   const { runtime, overlay, networking, executor } = deps;
+  await adoptKeptFolders(set.task.values(), deps);
   networking.restore(set);
   const sandboxes = new Map(overlay.sandboxes().map(({ id, path }) => [id, path]));
   for (const task of set.task.values()) {

@@ -33,12 +33,11 @@ import { NodeAddresses } from "./floating/node-addresses.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
 import { KeptLogs } from "./logs/kept-logs.ts";
 import { LogPublisher } from "./logs/log-publisher.ts";
-import { TaskFiles } from "./project-files/task-files.ts";
 import { NodeProxy } from "./proxy/node-proxy.ts";
+import { createTaskStorage } from "./task-storage.ts";
 import { NodeTraffic } from "./traffic/node-traffic.ts";
 import { createVolumeParts } from "./volume-parts.ts";
 import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
-import { TaskVolumes } from "./volumes/task-volumes.ts";
 import { VolumeSource } from "./volumes/transfer/volume-source.ts";
 import type { WorkerDeps, WorkerOptions } from "./worker-options.ts";
 
@@ -119,13 +118,9 @@ export class Worker implements SessionListener {
       nodeId: options.nodeId,
       taskImages: this.sharing.tasks,
       networking: this.#networking,
-      volumes: new TaskVolumes({
+      ...createTaskStorage({
         ...deps,
         agent: this.#volumes,
-        tasks: () => this.#executor.states(),
-      }),
-      files: new TaskFiles({
-        ...deps,
         stateDir: options.stateDir,
         taskImages: this.sharing.tasks,
         assignments: () => this.#set,

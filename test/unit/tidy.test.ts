@@ -102,7 +102,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
       "network-check",
       "orchestrator",
     ],
-    ["metrics", "recovery"],
+    ["kept", "metrics", "recovery"],
     ["autoscaler", "repository"],
     ["file-versions", "volumes"],
     ["backups", "exec", "routes", "images"],

@@ -37,6 +37,8 @@ export const labelRows: readonly LabelRow[] = [
   ["skep.image-tags", ["node"], "whether the cluster trusts its tags"],
   ["skep.job-timeout", ["service"], "the time limit of each run of a job"],
   ["skep.keep-source", ["service"], "keeps the addresses of clients"],
+  ["skep.kept", ["volume"], "set by Skep: the path in the container that it keeps"],
+  ["skep.kept.backup", ["service"], "set by Skep: x-skep-backup for the volumes that it keeps"],
   ["skep.rebalance", ["service"], "whether tasks move to even out the nodes"],
   ["skep.routes", ["service"], "its routes"],
   ["skep.routes.max-header-size", ["swarm"], "the largest headers of a routed request"],

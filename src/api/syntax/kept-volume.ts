@@ -16,3 +16,14 @@ export function keptVolumeKey(service: string, target: string): string {
 export function keptVolumeName(stack: string, service: string, target: string, slot = 1): string {
   return `${stack}_${keptVolumeKey(service, target)}${slot > 1 ? `-${slot}` : ""}`;
 }
+
+/** On such a volume, unless the compose file has `- /data` for it: the path in the container. */
+export const keptLabel = "skep.kept";
+
+/** On a service: the labels of `x-skep-backup` for such volumes, written like the query of a URL. */
+export const keptBackupLabel = "skep.kept.backup";
+
+/** The path that a volume with these labels keeps. */
+export function keptPathIn(labels: Readonly<Record<string, string>>): string | undefined {
+  return labels[keptLabel];
+}

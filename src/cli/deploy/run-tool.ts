@@ -1,8 +1,9 @@
 import { randomBytes } from "node:crypto";
+import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import { must } from "../../base/assert.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { toolModel } from "../../project/meaning/tool-model.ts";
-import { fittedKey, scopedName } from "../../project/names.ts";
+import { scopedName } from "../../project/names.ts";
 import { withImageNames } from "../../project/plan/plan-builds.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
 import { makePlan } from "../plan/make-plan.ts";

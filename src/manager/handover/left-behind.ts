@@ -13,6 +13,7 @@ export function leftBehindWarnings(view: StoreView, edit: Edit): string[] {
     const isAtTarget = ({ mount }: Use) => targetOf(mount) === targetOf(old.mount);
     const next = after.find((use) => use.spec === spec && isAtTarget(use));
     if (next !== undefined) return next.path === old.path ? [] : replaced(view, old.path, next);
+    if (spec && isHeirAt(view, old)) return [];
     if (overlapsAny(old.path, has) || isRead(edit.after, old)) return [];
     // The service may have got another name, or the mount another path, in the same edit.
     const successor = fresh.find((use) =>
@@ -37,6 +38,14 @@ function ofFormerLife(view: StoreView, use: Use, mounted: readonly string[]): st
     .filter((one) => one.home !== null && !overlapsAny(one.name, mounted))
     .filter(({ users }) => users.some((one) => one.hasUsed && one.service === nameOf(use.spec)))
     .map((one) => replaced(view, one.name, use));
+}
+
+// A volume that has taken over the data of a VOLUME stays at that path without its mount.
+function isHeirAt(view: StoreView, { mount }: Use): boolean {
+  const inherited = view.get("volume", mount.source)?.kept?.volumes ?? [];
+  return inherited.some(
+    ({ name, path }) => path === targetOf(mount) && !view.get("volume", name)?.home,
+  );
 }
 
 function isNew({ before }: Edit, { spec }: Use): boolean {

@@ -4,12 +4,15 @@ import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { imageKey } from "../../model/images/image-key.ts";
+import { canKeep } from "../../model/kept/kept-volumes.ts";
+import { keeperOf, keptFoldersOf } from "../../model/kept/paths.ts";
 import { projectPathsOf } from "../../model/project-files.ts";
 import { withReason } from "../../model/reasons.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { timestampMs } from "../../model/time.ts";
+import { type TaskOfSlot, taskOfSlot } from "../../model/volumes/task-volumes.ts";
+import { listOf } from "../../model/volumes/volume-notes.ts";
 import { policyOf } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import type { Holdings } from "./holdings.ts";
@@ -25,7 +28,7 @@ export function unmountedVolumeWarnings(
 ): string[] {
   const { spec, previousSpec } = service;
   if (isJob(service) || isDeepStrictEqual(spec?.task, previousSpec?.task)) return [];
-  return warningsOf(spec?.task ?? null, view.all("node"), holdings);
+  return warningsOf(taskOfSlot(service, 1), [...view.all("node")], holdings);
 }
 
 /**
@@ -40,7 +43,7 @@ export function withUnmountedVolumeNote(
   const { status } = task;
   if (status?.state !== "RUNNING" || status.err !== "" || task.jobIteration !== null) return task;
   const node = view.get("node", task.nodeId);
-  const warnings = node === undefined ? [] : warningsOf(task.spec, [node], holdings);
+  const warnings = node === undefined ? [] : warningsOf(task, [node], holdings);
   if (warnings.length === 0) return task;
   const message = `warning: ${warnings.join("; ")}`;
   const isNew = status.timestamp !== null && nowMs - timestampMs(status.timestamp) < asErrorMs;
@@ -71,12 +74,20 @@ export function lossWarning(imageVolume: string, mounts: readonly Mount[]): stri
   return `${lost}, because the image has a VOLUME there, which covers the mount at ${target}: ${ways}`;
 }
 
-function warningsOf(spec: TaskSpec | null, nodes: Iterable<Node>, holdings: Holdings): string[] {
+function warningsOf(task: TaskOfSlot, nodes: readonly Node[], holdings: Holdings): string[] {
+  const { spec } = task;
   const { image = "", mounts = [] } = spec?.container ?? {};
   const { tag, digest } = imageKey(image);
   const paths = holdings.find(nodes, digest || tag).flatMap((holding) => holding.image.volumes);
   // The path of a mount with a template is known only on the node.
   if (mounts.some(({ target }) => target.includes("{{"))) return [];
+  if (keeperOf(task) !== undefined) {
+    const older = nodes.filter((node) => node.description && !canKeep(node));
+    return (older.length === 0 ? [] : keptFoldersOf(spec, paths)).map(
+      (path) =>
+        `data in ${path} is lost with each task on ${listOf(older)}: upgrade Skep there, which keeps what the task has`,
+    );
+  }
   const covered = projectPathsOf(spec);
   return [...new Set(paths)]
     .filter((path) => !covered.includes(posix.resolve("/", path)))

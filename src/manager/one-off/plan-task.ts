@@ -42,7 +42,13 @@ export function planOneOff(
     throw new ClusterError("ABORTED", `service ${name} has just changed; run the command again`);
   }
   const slot = slotOf(service, request.slot);
-  const { task: like } = createTask(service, { slot, nodeId: "" }, "RUNNING", context);
+  // As with `docker compose run`, the command gets none of what the service's own containers keep.
+  const { kept: _kept, ...like } = createTask(
+    service,
+    { slot, nodeId: "" },
+    "RUNNING",
+    context,
+  ).task;
   const running = view.tasksOfService(service.id).filter(isServing);
   const nodeId = nodeFor(view, like, running);
   const shared = dataVolumesOf(view, service, like).filter(
@@ -92,12 +98,12 @@ export function waitsForVolumes(
 ): boolean {
   const request = must(oneOff, "the request for a task");
   const service = resolve(view, "service", request.serviceId);
-  const { task } = createTask(
+  const { kept: _kept, ...task } = createTask(
     service,
     { slot: slotOf(service, request.slot), nodeId: "" },
     "RUNNING",
     context,
-  );
+  ).task;
   return dataAnchorOf(view, task).kind === "wait";
 }
 

@@ -35,7 +35,7 @@ export function idleSchedulesOf(view: StoreView, service: Planned): string[] {
 }
 
 function schedulesOf(view: StoreView, service: Planned): { start: string; isKept: boolean }[] {
-  const task = taskOfSlot(service, 1);
+  const task = taskOfSlot({ id: service.id, spec: service.spec }, 1);
   const mounts = task.spec?.container?.mounts ?? [];
   return mounts.flatMap((mount) => {
     const spec = task.spec?.container && {

@@ -62,7 +62,7 @@ export function servicesByVolume(view: StoreView): ServicesByVolume {
     const slots = isPerSlot ? Math.max(1, desiredReplicas(service)) : 1;
     const planned = Array.from({ length: slots }, (_, at) => taskOfSlot(service, at + 1));
     const tasks = [...planned, ...view.tasksOfService(service.id).filter(isLive)];
-    for (const { name } of tasks.flatMap(namedVolumesOf)) {
+    for (const { name } of [...tasks.flatMap(namedVolumesOf), ...(service.kept?.volumes ?? [])]) {
       found.set(name, (found.get(name) ?? new Set()).add(service.spec?.annotations?.name ?? ""));
     }
   }

@@ -2,7 +2,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
-import { hasNamedVolumes } from "../../model/volumes/task-volumes.ts";
+import { hasNamedVolumes, namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import { currentUsersOf, volumesOfTask } from "../../model/volumes/tracking.ts";
 import type { PinnedTask } from "../../scheduler/filters/pin.ts";
 import type { NodeInfo } from "../../scheduler/node-info.ts";
@@ -18,8 +18,8 @@ import { volumeReconciler } from "./volume-reconciler.ts";
 
 // The part of a dry run that concerns volumes. `scratch` is a transaction that is never committed.
 
-/** Recording users, finding the home and planning a move each take a round of the reconciler. */
-const rounds = 4;
+/** Finding kept data, recording users, finding the home and planning a move each take a round of the reconciler. */
+const rounds = 6;
 
 /** Adds a service as it would be, with its new tasks, and lets the volume loop react. */
 export function previewService(
@@ -51,10 +51,14 @@ export function pinForPreview(
   const pass = new SchedulingPass(nowMs);
   for (const _ of pass.addNodes(nodes.toSorted((a, b) => (a.node.id < b.node.id ? -1 : 1))));
   const unplaced: Unplaced[] = [];
-  const pinned = tasks.flatMap((task): PinnedTask[] => {
+  const pinned = tasks.flatMap((given): PinnedTask[] => {
+    const kept = scratch.get("task", given.id)?.kept;
+    const task = kept ? { ...given, kept } : given;
     if (task.nodeId !== "" || !hasNamedVolumes(task.spec)) return [task];
     const volumes = volumesOfTask(scratch, task);
     const anchor = anchorOf(scratch, task);
+    // Without volumes, the task is placed together with all others.
+    if (anchor.kind === "free" && namedVolumesOf(task).length === 0) return [task];
     const isBrief = anchor.kind === "wait" && anchor.explanation === "";
     const known =
       volumes.find(({ transfer }) => transfer !== null)?.transfer?.toNodeId ??

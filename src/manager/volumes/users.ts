@@ -171,7 +171,10 @@ function needsOf(view: StoreView, service: Service): Map<string, Need> {
     .flatMap(({ users }) => users.filter((user) => user.service === name))
     .map(({ slot }) => slot)
     .filter((slot) => slot > 0 && (replicas === 0 || slot <= replicas));
-  const planned = [...new Set([1, ...knownSlots])].map((slot) => taskOfSlot(service, slot));
+  const keptSlots = service.kept?.volumes.map(({ slot }) => slot) ?? [];
+  const planned = [...new Set([1, ...knownSlots, ...keptSlots])].map((slot) =>
+    taskOfSlot(service, slot),
+  );
   const tasks = view.tasksOfService(service.id).filter(isLive);
   const nodeIds = new Map<TaskOfSlot, string>(
     tasks.filter((task) => !isUnassigned(task)).map((task) => [task, task.nodeId]),

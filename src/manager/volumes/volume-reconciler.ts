@@ -1,11 +1,16 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { isFeatureAvailable } from "../../model/features/availability.ts";
+import { isOfCompose } from "../../model/kept/paths.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import { hasNamedVolumes, namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Decision, Reconciler } from "../../store/reconcile-loop.ts";
 import { batchActionsMax } from "../../store/store.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { recordFeature } from "../features/record-features.ts";
+import { planKept } from "../kept/plan-kept.ts";
+import { planRecords } from "../kept/plan-records.ts";
 import { advanceTransfer } from "./advance-transfer.ts";
 import { assertVolumeChange } from "./invariants.ts";
 import { withOwner } from "./owner.ts";
@@ -31,8 +36,7 @@ export const volumeReconciler: Reconciler = {
     if (!isFeatureAvailable(view, "volumes")) return { changes: [] };
     const id = key.slice(key.indexOf("/") + 1);
     if (key.startsWith("volume/")) return reconcileVolume(view, id, context);
-    const volumes = planUsers(view, id).map((volume) => withOwner(view, volume));
-    return { changes: volumes.map((volume) => (tx) => write(tx, [volume], [])) };
+    return { changes: reconcileService(view, id) };
   },
 };
 
@@ -40,6 +44,28 @@ export const volumeReconciler: Reconciler = {
 export function putVolume(tx: Transaction, volume: Volume): void {
   if (tx.get("volume", volume.id) === undefined) tx.create("volume", volume);
   else tx.update("volume", volume);
+}
+
+function reconcileService(view: StoreView, name: string): Decision["changes"] {
+  const service = view.byName("service", name);
+  const { services, tasks } = planKept(view, service);
+  // These writes cause events, after which the users are planned with the right volumes.
+  if (services.length + tasks.length > 0) {
+    return [
+      ...services.map((one) => (tx: Transaction) => tx.update("service", one)),
+      ...tasks.map((one) => (tx: Transaction) => tx.update("task", one)),
+    ];
+  }
+  const volumes = planUsers(view, name).map((volume) => withOwner(view, volume));
+  const changes = volumes.map((volume) => (tx: Transaction) => write(tx, [volume], []));
+  if (!service?.kept || volumes.length + planRecords(view, service).length === 0) return changes;
+  // A new volume is marked as an heir together with its creation, for which its first task waits.
+  const remember = (tx: Transaction): void => {
+    const records = planRecords(tx, service).slice(0, batchActionsMax);
+    if (records.some(({ kept }) => kept?.volumes.length)) recordFeature(tx, "kept-state");
+    write(tx, records, []);
+  };
+  return [...changes, remember];
 }
 
 function reconcileVolume(view: StoreView, id: string, context: TransferContext): Decision {
@@ -104,23 +130,35 @@ function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
       // A service that is being removed has another name.
       const names = specs.flatMap((spec) => spec?.annotations?.name ?? []);
       for (const name of names) yield `service/${name}`;
+      // The backups of kept volumes follow those of their stack.
+      yield* keepersOf(view, `${stackOfSpec(event.object.spec)}_`);
       for (const { id, users } of view.all("volume")) {
         if (users.some(({ service }) => names.includes(service))) yield `volume/${id}`;
       }
       return;
     }
     case "task":
+      if (isOfCompose(event.object.spec)) yield `service/${event.object.serviceAnnotations?.name}`;
       for (const { name } of namedVolumesOf(event.object)) {
         yield `service/${event.object.serviceAnnotations?.name ?? ""}`;
         for (const { id } of view.volumesNamed(name)) yield `volume/${id}`;
       }
       return;
     case "volume":
+      yield* keepersOf(view, event.object.name);
       for (const { service } of event.object.users) yield `service/${service}`;
       for (const { id } of view.volumesNamed(event.object.name)) yield `volume/${id}`;
       return;
     default:
       return;
+  }
+}
+
+// The services with Compose's meaning in the stacks with which the name begins.
+function* keepersOf(view: StoreView, name: string): Iterable<string> {
+  for (const { spec } of view.all("service")) {
+    if (isOfCompose(spec?.task) && name.startsWith(`${stackOfSpec(spec)}_`))
+      yield `service/${spec?.annotations?.name}`;
   }
 }
 

@@ -39,10 +39,17 @@ export function needsOfNetwork(spec: NetworkSpec | null): { needs?: FeatureList 
 }
 
 /** The features that a node must have to run the task, including those of the networks that it was allocated on. */
-export function needsOfTask({ spec, serviceAnnotations, networks, endpoint }: Task): string[] {
+export function needsOfTask({
+  spec,
+  serviceAnnotations,
+  networks,
+  endpoint,
+  kept,
+}: Task): string[] {
   const own = where(
     (row) => row.task?.(spec, serviceAnnotations?.labels ?? {}) || row.endpoint?.(endpoint?.spec),
   );
+  if (kept?.volumes.length) own.push("kept-state");
   return [...new Set([...own, ...networks.flatMap(({ needs }) => needs?.names ?? [])])];
 }
 

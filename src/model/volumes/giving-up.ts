@@ -2,10 +2,11 @@ import type { Service } from "../../gen/skep/Service.ts";
 import { isUnderWay, type ReleaseView, releasesOf, stackOfSpec } from "../releases.ts";
 import { nameTestsOf } from "./task-volumes.ts";
 
-type Mounter = Pick<Service, "id" | "spec">;
+type Mounter = Pick<Service, "id" | "spec" | "kept">;
 
 /** Pure: whether the spec gives some task of the service this volume. Tasks of earlier specs do not count. */
 export function mountsVolume(service: Mounter, name: string): boolean {
+  if (service.kept?.volumes.some((one) => one.name === name)) return true;
   return (service.spec?.task?.container?.mounts ?? []).some(
     ({ type, source }) =>
       type === "VOLUME" &&
@@ -18,7 +19,7 @@ export function mountsVolume(service: Mounter, name: string): boolean {
  * Such a service does not keep the volume from one that needs it on another node.
  */
 export function isGivingUp(view: ReleaseView, service: Mounter, name: string): boolean {
-  return !mountsVolume({ id: service.id, spec: goalOf(view, service) }, name);
+  return !mountsVolume({ ...service, spec: goalOf(view, service) }, name);
 }
 
 function goalOf(view: ReleaseView, { id, spec }: Mounter): Service["spec"] {

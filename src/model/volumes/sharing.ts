@@ -14,7 +14,7 @@ import { namedVolumesOf } from "./task-volumes.ts";
 import type { VolumeView } from "./volume-view.ts";
 
 /** A service, which may not be stored yet. */
-export type VolumeService = Pick<Service, "id" | "spec" | "isReleased">;
+export type VolumeService = Pick<Service, "id" | "spec" | "isReleased" | "kept">;
 
 /** Why each node has its own data under a name that all replicas of a service mount. */
 export type SplitReason =

@@ -2,6 +2,7 @@ import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import { isOfCompose } from "../kept/paths.ts";
 import { type PlaceholderContext, placeholderFiller, templateLimits } from "../placeholder.ts";
 
 /** A named volume of the local driver without a device, whose name is the same for each task of a slot. */
@@ -15,7 +16,7 @@ export interface NamedVolume {
 }
 
 /** What determines the names of a task's volumes. */
-export type TaskOfSlot = Pick<Task, "spec" | "serviceId" | "serviceAnnotations" | "slot">;
+export type TaskOfSlot = Pick<Task, "spec" | "serviceId" | "serviceAnnotations" | "slot" | "kept">;
 
 /** An error takes far longer than a step. After so many, the other templates of a task are not tried. */
 const failuresMax = 4;
@@ -25,7 +26,7 @@ const known = new WeakMap<TaskOfSlot, readonly NamedVolume[]>();
 
 /** Whether the spec may have a `NamedVolume`. This is cheap enough for every task. */
 export function hasNamedVolumes(spec: TaskSpec | null | undefined): boolean {
-  return spec?.container?.mounts.some(isNamedAndLocal) ?? false;
+  return isOfCompose(spec) || (spec?.container?.mounts.some(isNamedAndLocal) ?? false);
 }
 
 /** The named volumes of a task. Names that depend on the node or on the task's id are left out. */
@@ -37,13 +38,23 @@ export function namedVolumesOf(task: TaskOfSlot): readonly NamedVolume[] {
 }
 
 /** Stands for the task that the service would create in a slot. */
-export function taskOfSlot(service: Pick<Service, "id" | "spec">, slot: number): TaskOfSlot {
+export function taskOfSlot(
+  service: Pick<Service, "id" | "spec" | "kept">,
+  slot: number,
+): TaskOfSlot {
   return {
     spec: service.spec?.task ?? null,
     serviceId: service.id,
     serviceAnnotations: service.spec?.annotations ?? null,
     slot,
+    ...keptOfSlot(service, slot),
   };
+}
+
+/** The field `kept` of a new task in a slot. It is absent if the slot has no such volumes. */
+export function keptOfSlot({ kept }: Pick<Service, "kept">, slot: number): Pick<Task, "kept"> {
+  const volumes = kept?.volumes.filter((one) => one.slot === slot);
+  return volumes?.length ? { kept: { volumes, hostnames: [] } } : {};
 }
 
 /** Returns tests of whether the source of a mount may give a task of the service the volume with some name. */
@@ -89,6 +100,10 @@ function findVolumes(task: TaskOfSlot): NamedVolume[] {
       isPerSlot: task.slot > 0 && name !== fillNext(mount.source),
       isWritable: before?.isWritable === true || !mount.readOnly,
     });
+  }
+  for (const { name, labels } of task.kept?.volumes ?? []) {
+    if (!volumes.has(name))
+      volumes.set(name, { name, labels, isPerSlot: task.slot > 0, isWritable: true });
   }
   return [...volumes.values()];
 }

@@ -10,6 +10,8 @@ export interface VolumeView extends FeatureView {
   all(table: "node"): Iterable<Node>;
   all(table: "service"): Iterable<Service>;
   all(table: "release"): Iterable<Release>;
+  all(table: "volume"): Iterable<Volume>;
+  get(table: "task", id: string): Task | undefined;
   get(table: "node", id: string): Node | undefined;
   get(table: "service", id: string): Service | undefined;
   tasksOfNode(nodeId: string): readonly Task[];

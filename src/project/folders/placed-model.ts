@@ -49,7 +49,7 @@ export function placementLine(placement: Placement): string {
   return `mount ${source.shown}: ${fateOf(placement)}${adopted}${leftOut ? `; this machine's ${leftOut} is not sent` : ""}`;
 }
 
-function fateOf({ source, kind, volume, nodePath, entries, isMissing }: Placement): string {
+function fateOf({ source, kind, volume, nodePath, entries, isMissing, isFile }: Placement): string {
   if (kind === "bind")
     return `a bind mount of ${source.isOwn ? nodePath : "that path"} on the node`;
   const files = entries?.filter(({ type }) => type !== "folder");
@@ -58,8 +58,11 @@ function fateOf({ source, kind, volume, nodePath, entries, isMissing }: Placemen
     ? `${files.length} ${files.length === 1 ? "file" : "files"}, ${bytes}`
     : "as before";
   if (isMissing) return "an empty folder, because the project has none";
+  const written = isFile
+    ? "each replica keeps what it writes there"
+    : "what a task writes there ends with it";
   if (volume === undefined)
-    return `travels with the release (${amount})${diskNote(entries)}${source.isWritten ? "; what a task writes there ends with it" : ""}`;
+    return `travels with the release (${amount})${diskNote(entries)}${source.isWritten ? `; ${written}` : ""}`;
   const place = `${volume.subpath ? `${volume.subpath} in ` : ""}the volume ${volume.name}`;
   if (kind === "volume-with-files")
     return `${place}, which gets the project's changed files (${amount})`;

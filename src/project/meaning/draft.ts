@@ -3,8 +3,9 @@ import {
   type OptionKey,
   optionLabels,
 } from "../../api/syntax/compose-labels.ts";
+import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { fittedKey, scopedName } from "../names.ts";
+import { scopedName } from "../names.ts";
 import type { Problems } from "../problems.ts";
 import type { ServiceFields } from "../schema/decode-service.ts";
 import { locationOf, type ProjectService } from "../schema/project.ts";

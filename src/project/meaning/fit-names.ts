@@ -1,4 +1,5 @@
-import { fittedKey, scopedName } from "../names.ts";
+import { fittedKey } from "../../api/syntax/fitted-key.ts";
+import { scopedName } from "../names.ts";
 import type { StackModel, StackService } from "../schema/stack-model.ts";
 
 /** Pure: the model with names that the cluster takes. A renamed service has its key as an alias already. */

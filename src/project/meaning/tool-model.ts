@@ -1,5 +1,6 @@
+import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
-import { fittedKey, objectName, scopedName } from "../names.ts";
+import { objectName, scopedName } from "../names.ts";
 import type { StackFile, StackModel, StackService } from "../schema/stack-model.ts";
 
 /** The names of the cluster's secrets and configs. */

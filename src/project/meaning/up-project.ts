@@ -1,5 +1,6 @@
 import { serviceKeys } from "../../api/fields/compose-service-keys.ts";
 import { isRow } from "../../api/fields/field.ts";
+import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import {
   child,
   itemsOf,
@@ -10,7 +11,6 @@ import {
   withChild,
   withoutKeys,
 } from "../load/tree.ts";
-import { fittedKey } from "../names.ts";
 import { Problems, type SourceLocation } from "../problems.ts";
 import { decodeProject, type Project } from "../schema/project.ts";
 import type { StackModel, UpFacts, UpService } from "../schema/stack-model.ts";

@@ -53,7 +53,7 @@ function nameAnonymous(draft: Draft, stack: string, isShared: boolean): Volumes 
   for (const mount of mounts) {
     const { type = "volume", source, target } = mount;
     if (type !== "volume" || source !== undefined || target === undefined) continue;
-    // A mount stays what it is, since another volume would be empty. Several replicas must stay free to move.
+    // A mount stays what it is, since another volume would be empty. The nodes keep one without a name.
     const before = present.find(({ Type, Target }) => Type === "volume" && Target === target);
     const isNamed = before ? Boolean(before.Source) : isSingle;
     if (!isShared && (!isNamed || (deploy?.mode ?? "replicated") !== "replicated")) continue;

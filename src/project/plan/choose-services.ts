@@ -1,6 +1,7 @@
+import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import { filesInRoute } from "../../api/syntax/routes/route-files.ts";
 import { describeStorage } from "../../api/syntax/storage-path.ts";
-import { fittedKey, scopedName } from "../names.ts";
+import { scopedName } from "../names.ts";
 import type { StackModel, StackService } from "../schema/stack-model.ts";
 import { writtenRoutes } from "../specs/stack-routes.ts";
 import { draftSpecs, type RunningStack } from "./check-project.ts";

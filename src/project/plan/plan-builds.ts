@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
+import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { fittedKey } from "../names.ts";
 import { serviceOfContext } from "../schema/check-build.ts";
 import type { BuildFields } from "../schema/decode-service.ts";
 import type { StackModel, StackService } from "../schema/stack-model.ts";

@@ -1,7 +1,9 @@
+import { keptBackupLabel } from "../../api/syntax/kept-volume.ts";
 import type { Labels } from "../../api/syntax/service-labels.ts";
 import { backupLabels, volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
 import type { BackupFields } from "../schema/decode-backup.ts";
 import type { StackVolumeFields } from "../schema/decode-objects.ts";
+import type { StackModel } from "../schema/stack-model.ts";
 
 /** Pure: a volume's labels, with those of `x-skep-backup` as defaults. Caches and volumes in memory get none. */
 export function withBackupLabels(
@@ -21,4 +23,30 @@ export function withBackupLabels(
     ),
     ...labels,
   };
+}
+
+/**
+ * Pure: the label that gives `x-skep-backup` to the volumes that a service keeps without naming them. It is left out if
+ * the stack's own volumes show the same, so that the specs of such a stack stay as 0.4.0 has made them.
+ */
+export function keptBackupLabels({ isUp, backup, services, volumes }: StackModel): Labels {
+  const labels = withBackupLabels({}, {}, backup);
+  if (!isUp || Object.keys(labels).length === 0) return {};
+  const own = services
+    .flatMap(({ fields }) => fields.volumes ?? [])
+    .flatMap(({ source = "", volume }): Labels[] => {
+      const one = volumes[source];
+      return !one || one.external || one.driver || one.driver_opts
+        ? []
+        : [{ ...one.labels, ...volume?.labels }];
+    })
+    .filter(
+      (one) => volumeSettingsIn(one).policy !== "cache" && volumeSettingsIn(one).schedule !== "off",
+    );
+  const hasOwnSettings = own
+    .flatMap(Object.keys)
+    .some((key) => key.startsWith(backupLabels.schedule));
+  return own.length > 0 && !hasOwnSettings
+    ? {}
+    : { [keptBackupLabel]: String(new URLSearchParams(labels)) };
 }

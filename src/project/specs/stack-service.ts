@@ -26,6 +26,7 @@ import { withKeepSource } from "../values/keep-source.ts";
 import type { PortRequest } from "../values/ports.ts";
 import { defaultOrderOf, withRoutes } from "../values/route-flags.ts";
 import { withSkepLabels } from "../values/skep-labels.ts";
+import { keptBackupLabels } from "./stack-backups.ts";
 import { containerOf, type FileIds } from "./stack-container.ts";
 import { stackRoutes } from "./stack-routes.ts";
 
@@ -48,7 +49,12 @@ export function serviceSpecOf(
 ): ServiceSpecJson {
   const { fields } = service;
   const deploy: Deploy = fields.deploy ?? {};
-  const labels = { ...stackLabels(stack, deploy.labels), [imageLabel]: fields.image ?? "" };
+  const ofKept = deploy.mode?.endsWith("-job") ? {} : keptBackupLabels(model);
+  const labels = {
+    ...ofKept,
+    ...stackLabels(stack, deploy.labels),
+    [imageLabel]: fields.image ?? "",
+  };
   const ports = portsOf(fields);
   const autoscale = deploy["x-autoscale"] ?? fields["x-autoscale"];
   const spec: ServiceSpecJson = {

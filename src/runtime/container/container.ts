@@ -4,7 +4,7 @@ import { type ContainerRecord, type StoredSpec, writeRecord } from "./container-
 
 /** A container in memory: its spec, the state of its process, and a promise for its exit. */
 export class Container {
-  readonly spec: StoredSpec;
+  spec: StoredSpec;
   readonly folders: ContainerPaths;
   readonly exited: Promise<ExitStatus>;
   record: ContainerRecord;

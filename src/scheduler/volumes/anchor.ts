@@ -3,6 +3,8 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { isFeatureAvailable } from "../../model/features/availability.ts";
+import { keptPathsOn, lacksKeptVolumes } from "../../model/kept/kept-volumes.ts";
+import { keeperOf } from "../../model/kept/paths.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { timestampMs } from "../../model/time.ts";
@@ -36,11 +38,16 @@ const briefWait: Anchor = { kind: "wait", explanation: "" };
 export function anchorOf(view: VolumeView, task: Task): Anchor {
   if (wouldHoldUpSwitch(view, task)) return briefWait;
   const service = view.get("service", task.serviceId);
-  if (service === undefined || dataVolumesOf(view, service, task).length === 0) {
-    return { kind: "free", preferred: "" };
-  }
+  if (service === undefined) return { kind: "free", preferred: "" };
+  if (lacksKeptVolumes(view, service, task)) return briefWait;
   const last = lastPlaced(view, task);
   const preferred = last === undefined || last.moving ? "" : last.nodeId;
+  if (dataVolumesOf(view, service, task).length === 0) {
+    // The last task may have written what its node has yet to report, or may do so when it stops.
+    const mayHaveData =
+      last && keeperOf(task) && keptPathsOn(view.get("node", last.nodeId), last).length > 0;
+    return { kind: "free", preferred: mayHaveData ? preferred : "" };
+  }
   const tracked = trackedVolumesOf(view, service, task);
   if (tracked.length === 0 || !isFeatureAvailable(view, "volumes")) {
     return { kind: "free", preferred: preferred || unusedHomeOf(view, service, task) };

@@ -20,6 +20,7 @@ import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ExitStatus } from "../../runtime/container-spec.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskImages } from "../images/task-images.ts";
+import type { KeptFolders } from "../kept/kept-folders.ts";
 import type { KeptLogs } from "../logs/kept-logs.ts";
 import type { TaskFiles } from "../project-files/task-files.ts";
 import type { PrepareMounts } from "../volumes/mount-preparer.ts";
@@ -62,6 +63,7 @@ export interface ContainerTaskDeps {
   readonly volumes: TaskVolumes;
   readonly keptLogs?: Pick<KeptLogs, "keep">;
   readonly files: TaskFiles;
+  readonly kept: KeptFolders;
   readonly assignments: () => AssignmentSet;
   readonly onContainer: OnContainer;
   /** Is told what a task waits for, and "" when that is over. */
@@ -132,6 +134,7 @@ export class ContainerTasks implements TaskController {
     const id = containerIdOf(task.id);
     this.#watchOom(id);
     const check = this.#healthCheck(task);
+    void this.#deps.files.keepSaving(task, signal);
     // Only a task from before a restart of the daemon has no watch yet. It is serving, so its first probe can wait.
     const unhealthy =
       check === undefined
@@ -247,7 +250,8 @@ export class ContainerTasks implements TaskController {
       imageVolumes: image.config.volumes,
       waiter: { signal, onWait: (reason: string) => this.#deps.onWait?.(task.id, reason) },
     };
-    const prepare = (wanted: PrepareMounts) => volumes.prepare(wanted, task, signal);
+    const prepare = async (wanted: PrepareMounts) =>
+      await volumes.prepare(await this.#deps.kept.prepare(task, wanted), task, signal);
     try {
       const mounts = usesProjectFiles(task.spec)
         ? await files.prepare(task, container.user || image.config.user, request, signal, prepare)
@@ -281,12 +285,14 @@ export class ContainerTasks implements TaskController {
   }
 
   async #untilVolumesAreFree(id: string, task: Task, signal: AbortSignal): Promise<void> {
-    const { runtime, volumes, nodeId, describe } = this.#deps;
-    if (!task.spec?.container?.mounts.some(({ type }) => type === "VOLUME")) return;
+    const { runtime, volumes, kept, nodeId, describe, onWait } = this.#deps;
+    const { layerPaths, mounts: prepared } = runtime.spec(id);
+    if (prepared.length === 0) return;
     const mounts = taskMounts(task, nodeId, describe());
-    const { layerPaths } = runtime.spec(id);
-    const request = { containerId: id, layerPaths, mounts, imageVolumes: [] };
-    await volumes.beforeStart(request, task, signal);
+    const waiter = { signal, onWait: (reason: string) => onWait?.(task.id, reason) };
+    const request = { containerId: id, layerPaths, mounts, imageVolumes: [], waiter };
+    if (await kept.beforeStart(task, request, signal)) await this.prepare(task, signal);
+    await volumes.beforeStart({ ...request, mounts: kept.mountsOf(task, request) }, task, signal);
     await this.#deps.files.beforeStart(task, signal);
     signal.throwIfAborted();
   }
@@ -331,6 +337,7 @@ export class ContainerTasks implements TaskController {
   async #release(task: Task): Promise<void> {
     const id = containerIdOf(task.id);
     this.#stopHealth(id);
+    await this.#deps.files.save(task);
     await this.#deps.volumes.release(id);
     this.#deps.files.sweep();
     await this.#deps.networking.detach(id);

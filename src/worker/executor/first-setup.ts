@@ -2,6 +2,7 @@ import { opendir } from "node:fs/promises";
 import { posix } from "node:path";
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { keeperOf, keptFoldersOf } from "../../model/kept/paths.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { HealthCheck } from "./health-check.ts";
@@ -32,7 +33,10 @@ export async function withTimeForSetup(
   const lasting = container.mounts
     .filter(({ source, readOnly }) => source !== "" && !readOnly)
     .map(({ target }) => posix.resolve("/", target));
-  for (const { target, source } of runtime.spec(containerIdOf(task.id)).mounts) {
+  const { mounts } = runtime.spec(containerIdOf(task.id));
+  const ofVolumes = mounts.flatMap(({ volume, target }) => (volume ? target : []));
+  if (keeperOf(task)) lasting.push(...keptFoldersOf(task.spec, ofVolumes));
+  for (const { target, source } of mounts) {
     if (
       !lasting.includes(posix.resolve("/", target)) ||
       !(await hasNoFiles(source).catch(() => false))

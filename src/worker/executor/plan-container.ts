@@ -10,6 +10,7 @@ import type { Secret } from "../../gen/skep/Secret.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { stopGracePeriodMs } from "../../model/defaults.ts";
 import type { ImageConfig } from "../../model/images/image-config.ts";
+import { defaultHostnameOf } from "../../model/kept/hostnames.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
 import {
   fillVariable,
@@ -56,7 +57,7 @@ export function planContainer(input: PlanContainerInput): ContainerSpec {
   const defaultHostname =
     usesHostNetwork(task.spec) || optionOf(task.spec, "uts")
       ? input.node.hostname
-      : id.slice(0, 12);
+      : defaultHostnameOf(task);
   const hostname =
     spec.hostname === ""
       ? defaultHostname

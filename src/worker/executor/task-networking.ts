@@ -197,7 +197,7 @@ export class TaskNetworking {
       address: addresses[0] ?? "",
       aliases,
     }));
-    const ownNames = [containerId.slice(0, 12), taskName(task)];
+    const ownNames = [containerId.slice(0, 12), taskName(task)].concat(task.hostname ?? []);
     const stack = task.serviceAnnotations?.labels[stackLabel] ?? "";
     const dnsOptions = task.spec?.container?.dns?.options ?? [];
     const isOfCompose = task.spec?.container?.labels[composeServiceLabel] !== undefined;

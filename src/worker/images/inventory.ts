@@ -1,11 +1,10 @@
 import type { HeldImage } from "../../gen/skep/HeldImage.ts";
 import { digestsOf, type StoredImage } from "../../image/image-index.ts";
 import { originOf, repositoryDigest } from "../../image/peers/tag-origin.ts";
+import { imageVolumesMax } from "../../model/kept/kept-volumes.ts";
 
 /** The size of an inventory as JSON, which is enough for about 500 images. Images beyond it are not shared. */
 const inventoryBytesMax = 128 * 1024;
-/** Managers warn of no more than these VOLUME paths of one image. */
-const volumesMax = 8;
 
 const tagKinds = { pulled: "TAG_PULLED", made: "TAG_MADE", copied: "TAG_COPIED" } as const;
 
@@ -24,7 +23,7 @@ export function heldImage(
     digests: digestsOf(image),
     tags,
     architecture,
-    volumes: volumes.slice(0, volumesMax),
+    volumes: volumes.slice(0, imageVolumesMax),
   };
 }
 

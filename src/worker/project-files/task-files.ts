@@ -6,6 +6,8 @@ import {
   filesTargetOf,
   marksIn,
 } from "../../api/syntax/project-files/marks.ts";
+import { must } from "../../base/assert.ts";
+import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { SecretReference } from "../../gen/skep/SecretReference.ts";
@@ -19,6 +21,7 @@ import type { MountSpec } from "../../runtime/container-spec.ts";
 import { hostOwner } from "../../runtime/userns/id-map.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { notAvailable } from "../executor/plan-files.ts";
+import { KeptFiles, type WithFiles } from "../kept/kept-files.ts";
 import { withImage } from "../volumes/fill-volume.ts";
 import type { PrepareMounts } from "../volumes/mount-preparer.ts";
 import { type PlannedVolume, planMounts } from "../volumes/plan-mounts.ts";
@@ -33,6 +36,7 @@ import { type OpenFilesDeps, openFiles } from "./open-files.ts";
 const rootUser: Owner = { uid: 0, gid: 0 };
 /** How long the end of a task may wait for the files of the tasks that stay. */
 const handBackTimeoutMs = 60_000;
+const saveEveryMs = 1_000;
 const conflictsLoggedMax = 20;
 
 type Reference = SecretReference & FilesTarget;
@@ -41,9 +45,10 @@ export interface TaskFilesDeps extends OpenFilesDeps {
   /** Large files are unpacked below it. */
   readonly stateDir: string;
   readonly volumes: Volumes;
-  readonly runtime: Pick<ContainerRuntime, "remap" | "find" | "freeMemory">;
+  readonly runtime: Pick<ContainerRuntime, "remap" | "find" | "spec" | "freeMemory">;
   readonly assignments: () => AssignmentSet;
   readonly tasks: () => readonly NeighbourTask[];
+  readonly clock: Clock;
   readonly log: Logger;
 }
 
@@ -52,9 +57,11 @@ export class TaskFiles {
   readonly #deps: TaskFilesDeps;
   readonly #disk: DiskFolders;
   readonly #unpacked: FileMounts;
+  readonly #kept: KeptFiles;
 
   constructor(deps: TaskFilesDeps) {
     this.#deps = deps;
+    this.#kept = new KeptFiles(deps);
     this.#disk = new DiskFolders(
       join(deps.stateDir, "project-files"),
       deps.volumes.mountFolderOf(""),
@@ -80,14 +87,49 @@ export class TaskFiles {
   ): Promise<MountSpec[]> {
     const user = await this.#ownerFor(task, userName, request.layerPaths);
     const covered = projectPathsOf(task.spec);
+    const withFiles = this.#filesOf(task, signal);
+    const kept = await this.#kept.mountsOf(task, withFiles);
+    const keptPaths = kept.map(({ target }) => target);
     const mounts = await prepare({
       ...request,
+      mounts: [...request.mounts, ...kept],
       imageVolumes: request.imageVolumes.filter(
         (path) => !covered.includes(posix.resolve("/", path)),
       ),
-      furnish: (mount, root) => this.#furnish(task, user, mount, root, signal),
+      furnish: (mount, root) =>
+        keptPaths.includes(mount.target)
+          ? withFiles(mount.target, (files) => this.#kept.furnish(mount, root, user, files))
+          : this.#furnish(task, user, mount, root, signal),
     });
-    return [...mounts, ...(await this.#mounts(task, user, signal))];
+    return [...mounts, ...(await this.#mounts(task, user, keptPaths, signal))];
+  }
+
+  /** Calls `save` for as long as the task runs with writable files in memory. Never rejects. */
+  async keepSaving(task: Task, signal: AbortSignal): Promise<void> {
+    const { runtime, clock } = this.#deps;
+    if (this.#kept.inMemory(task).length === 0) return;
+    while (!signal.aborted && runtime.find(containerIdOf(task.id))?.state === "running") {
+      await this.save(task, "debug");
+      await sleep(clock, saveEveryMs, signal).catch(() => {});
+    }
+  }
+
+  /** See `KeptFiles.save`. Never rejects. */
+  async save(task: Task, level: "debug" | "warn" = "warn"): Promise<void> {
+    if (this.#kept.inMemory(task).length === 0) return;
+    try {
+      await this.#kept.save(task, this.#filesOf(task, AbortSignal.timeout(handBackTimeoutMs)));
+    } catch (error) {
+      const fields = { taskId: task.id, err: errorMessage(error) };
+      this.#deps.log[level](fields, "could not save what a task has written to a file");
+    }
+  }
+
+  #filesOf(task: Task, signal: AbortSignal): WithFiles {
+    return (path, use) => {
+      const reference = referencesOf(task).find((one) => one.path === path);
+      return this.#with(must(reference, "the files of a path"), signal, use);
+    };
   }
 
   async #ownerFor(task: Task, user: string, layerPaths: readonly string[]): Promise<Owner> {
@@ -100,13 +142,19 @@ export class TaskFiles {
   }
 
   /** The mounts of the files that travel with the release. They end when the container's volumes are released. */
-  async #mounts(task: Task, user: Owner, signal: AbortSignal): Promise<MountSpec[]> {
+  async #mounts(
+    task: Task,
+    user: Owner,
+    keptPaths: readonly string[],
+    signal: AbortSignal,
+  ): Promise<MountSpec[]> {
     // Before Linux 6.3 a tmpfs has no idmapped mounts. A privileged container is not remapped.
     const isPrivileged = usedPrivilegeKeys(task.spec?.container).includes("privileged");
     const maps = isPrivileged ? undefined : this.#deps.runtime.remap?.maps;
     const ownerOf = (owner = user) => (maps ? hostOwner(maps, owner) : owner);
     const mounts: MountSpec[] = [];
     for (const reference of referencesOf(task).filter((one) => !isForVolume(one))) {
+      if (keptPaths.includes(reference.path)) continue;
       const readOnly = reference.use === "files";
       const source = await this.#with(reference, signal, (files) =>
         this.#unpacked.mount(this.#folderOf(task), files, ownerOf, readOnly),

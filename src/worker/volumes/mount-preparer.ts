@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { keptPathIn } from "../../api/syntax/kept-volume.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -9,6 +10,7 @@ import type { MountSpec } from "../../runtime/container-spec.ts";
 import { bindSourceOf, checkBindSource } from "./bind-source.ts";
 import { claimAdopted } from "./copies/adoption-mark.ts";
 import type { Copies } from "./copies/copies.ts";
+import { giveFiles } from "./copies/untouched.ts";
 import { isMountPoint } from "./driver-mount.ts";
 import { checkStandaloneUse } from "./guards.ts";
 import type { PlannedMount, PlannedVolume } from "./plan-mounts.ts";
@@ -177,14 +179,19 @@ export class MountPreparer {
         ...(mount.isAnonymous ? { madeFor: containerId } : {}),
       });
       const volume = await this.#deps.drivers.mount(ensured, signal);
-      if (!needsMount(volume)) await request.furnish?.(mount, volume.mountpoint);
-      const fill = mayFill ? this.#fillOf(request, mount, volume) : undefined;
-      await useVolume(
-        this.#deps.records,
-        volume,
-        { containerId, subpath, fill, bindTarget },
-        signal,
-      );
+      const give = async (): Promise<void> => {
+        if (!needsMount(volume)) await request.furnish?.(mount, volume.mountpoint);
+        const fill = mayFill ? this.#fillOf(request, mount, volume) : undefined;
+        await useVolume(
+          this.#deps.records,
+          volume,
+          { containerId, subpath, fill, bindTarget },
+          signal,
+        );
+      };
+      const isAlone = subpath !== "" || this.#deps.users.runningWith(name).length === 0;
+      const isKept = keptPathIn(mount.labels) !== undefined && !needsMount(volume);
+      await (isKept && isAlone ? giveFiles(volume.mountpoint, give) : give());
       this.#deps.users.markGiven(containerId, name);
       this.#deps.onVolume("mount", name, {
         container: containerId,

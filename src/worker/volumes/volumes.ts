@@ -273,6 +273,7 @@ export class Volumes {
   }
 
   async #abandon(containerId: string, name: string): Promise<void> {
+    if (this.copies.underName(name)?.isUntouched) this.users.hold(containerId, name);
     // Looked at without the lock first, for the same reason as in `release`.
     if ((await this.#records.find(name))?.madeFor !== containerId) return;
     await this.copies.change(name, async () => {
@@ -295,7 +296,11 @@ export class Volumes {
         if (volume === undefined) return;
         const users = this.users.of(name);
         const isAbandoned = volume.isAbandoned === true || this.#unmarked.has(name);
-        if (isAbandoned && users.length === 0) await this.#remove(volume);
+        // A kept volume that has stayed empty goes with its last container.
+        const isSpare =
+          this.copies.underName(name)?.isUntouched && !this.homes.names().includes(name);
+        if (isSpare) this.copies.checkReadable(name);
+        if ((isAbandoned || isSpare) && users.length === 0) await this.#remove(volume);
         else if (needsMount(volume) && !users.some(({ isActive }) => isActive)) {
           await this.#drivers.unmount(volume);
         }

@@ -1,23 +1,16 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { chmodSync, cpSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { must } from "../../../src/base/assert.ts";
-import { runCommand } from "../../../src/base/command.ts";
-import { fittedKey, scopedName } from "../../../src/project/names.ts";
-import { composePackages } from "../../support/builds/buildx-docker.ts";
-import { docker, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { TestDaemon } from "../../support/cluster/test-daemon.ts";
-import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
-import { buildTestImage } from "../../support/images/test-image.ts";
-import { condaProgram } from "../../support/programs/conda-program.ts";
+import { fittedKey } from "../../../src/api/syntax/fitted-key.ts";
+import { scopedName } from "../../../src/project/names.ts";
+import { skep } from "../../support/cluster/test-cluster.ts";
+import { ComposeOracle, settled } from "../../support/projects/compose-oracle.ts";
 import {
   type OracleProject,
   oracleCommand,
   oracleProjects,
 } from "../../support/projects/compose-projects.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
-import { until } from "../../support/until.ts";
 
 const images = [
   { cmd: oracleCommand, env: ["PATH=/bin", "LISTEN=80"] },
@@ -26,54 +19,24 @@ const images = [
 
 describe("skep deploy on two nodes, compared with docker compose up on a Docker Engine", function () {
   this.timeout(600_000);
-  let cluster: TestCluster;
-  let network: TestNetwork;
-  let engine: TestDaemon;
-  let program = "";
+  const oracle = new ComposeOracle();
 
   before(async function () {
-    program = (await condaProgram(composePackages[5], "docker-compose")) ?? "";
-    if (program === "" || spawnSync("dockerd", ["--version"]).status !== 0) {
-      console.log("skipped: this needs dockerd, and micromamba to install Compose");
-      this.skip();
-    }
-    network = await createHosts(1);
-    engine = new TestDaemon(must(network.hosts[0], "a host"), "dockerd");
-    await engine.start();
-    for (const image of images) {
-      const archive = join(engine.host.stateDir, "image.tar");
-      writeFileSync(archive, await buildTestImage(image));
-      await docker(engine, "load", "-i", archive);
-    }
-    cluster = await TestCluster.create({ managers: 1, workers: 1, images });
+    if (!(await oracle.start({ managers: 1, workers: 1, images }))) this.skip();
   });
-  after(async () => {
-    await cluster?.destroy();
-    await network?.destroy();
-  });
-
-  async function compose({ name, flags = [] }: OracleProject, ...args: string[]): Promise<string> {
-    const { stateDir } = engine.host;
-    const env = {
-      PATH: process.env["PATH"],
-      HOME: stateDir,
-      DOCKER_HOST: `unix://${engine.socket}`,
-    };
-    const options = { cwd: join(stateDir, name), env, timeoutMs: 240_000 };
-    return (await runCommand(program, [...flags, ...args], options)).stdout;
-  }
+  after(() => oracle.destroy());
 
   for (const project of oracleProjects) {
     it(`starts the project "${project.name}" without a warning, and then finds no changes`, async () => {
-      const ours = new DeployProject(cluster.first, project.name, project.files);
+      const ours = new DeployProject(oracle.cluster.first, project.name, project.files);
       for (const path of Object.keys(project.files).filter((name) => name.endsWith(".sh"))) {
         chmodSync(join(ours.folder, path), 0o750);
       }
-      cpSync(ours.folder, join(engine.host.stateDir, project.name), { recursive: true });
+      cpSync(ours.folder, join(oracle.engine.host.stateDir, project.name), { recursive: true });
       const deploy = ["deploy", "--resolve-image", "never", ...(project.flags ?? [])].join(" ");
       const [output] = await Promise.all([
         ours.skep(deploy),
-        compose(project, "up", "--detach", "--pull", "never"),
+        oracle.compose(project, "up", "--detach", "--pull", "never"),
       ]);
       assert.doesNotMatch(output, /warning/i);
       assert.match(await ours.skep(deploy), /No changes/);
@@ -85,8 +48,8 @@ describe("skep deploy on two nodes, compared with docker compose up on a Docker 
     const command = ["sh", "-c", `${script}; true`];
     const service = scopedName(project.name, fittedKey(project.name, key));
     return Promise.all([
-      settled(ours, () => skep(cluster.first, "service", "exec", service, ...command)),
-      settled(theirs, () => compose(project, "exec", "-T", key, ...command)),
+      settled(ours, () => skep(oracle.cluster.first, "service", "exec", service, ...command)),
+      settled(theirs, () => oracle.compose(project, "exec", "-T", key, ...command)),
     ]);
   }
 
@@ -107,14 +70,3 @@ describe("skep deploy on two nodes, compared with docker compose up on a Docker 
     }
   }
 });
-
-// A program may still be starting. If the output never matches, the assertions show the last one.
-async function settled(expected: RegExp, probe: () => Promise<string>): Promise<string> {
-  let output = "";
-  const matches = async () => {
-    output = await probe().catch(String);
-    return expected.test(output);
-  };
-  await until("the expected output", 30_000, matches, 1_000).catch(() => {});
-  return output;
-}

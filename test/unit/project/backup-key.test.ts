@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readModel } from "../../../src/cli/project/read-files.ts";
 import { configText } from "../../../src/project/export/print-config.ts";
+import { keptBackupLabels } from "../../../src/project/specs/stack-backups.ts";
 import { mountOf } from "../../../src/project/specs/stack-mounts.ts";
 
 function modelOf(text: string, purpose: "up" | "deploy") {
@@ -15,6 +16,15 @@ function modelOf(text: string, purpose: "up" | "deploy") {
 describe("the compose key x-skep-backup", () => {
   const fileWith = (value: string, volume = "{}") =>
     `x-skep-backup: ${value}\nservices: { db: { image: db, volumes: ["data:/data"] } }\nvolumes: { data: ${volume} }\n`;
+  it("reaches kept volumes by a label, unless the stack's own volumes show it", () => {
+    const labelsOf = (volume: string, purpose: "up" | "deploy") =>
+      keptBackupLabels(modelOf(fileWith("true", volume), purpose));
+    assert.deepEqual(labelsOf("{ external: true }", "up"), {
+      "skep.kept.backup": "skep.backup=%40daily",
+    });
+    assert.deepEqual([labelsOf("{}", "up"), labelsOf("{ external: true }", "deploy")], [{}, {}]);
+  });
+
   const cases: [value: string, volume: string, want: string][] = [
     ['"@hourly"', "{}", "skep.backup=@hourly"],
     ["true", "{}", "skep.backup=@daily"],

@@ -60,6 +60,8 @@ const taskFields = {
   moving: fc.boolean(),
   trial: fc.record({ id: text, nodeId: text, passed: fc.boolean() }),
   appliedVolumes: fc.record({ sources: fc.array(text) }),
+  kept: fc.record({ volumes: fc.array(fc.record({ name: text, path: text })) }),
+  hostname: text,
   trafficFailure: fc.record({ reason: text }),
 } satisfies Record<Exclude<keyof TaskInput, `_${string}`>, fc.Arbitrary<unknown>>;
 const tasks: fc.Arbitrary<TaskInput> = fc.record(taskFields, { requiredKeys: [] });

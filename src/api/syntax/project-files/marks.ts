@@ -6,7 +6,7 @@ import type { Labels } from "../service-labels.ts";
 /**
  * What a node does with the archive in a secret:
  * - files: mounts it read-only.
- * - files-rw: mounts a copy that ends with the task.
+ * - files-rw: mounts a copy. That of a file is kept for the next task, and that of a folder ends with this one.
  * - lay: writes the changed files into the volume that is mounted at the path.
  * - import: writes all files into that volume, if it is empty.
  */

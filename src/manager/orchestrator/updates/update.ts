@@ -1,6 +1,7 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import { canaryPercentOf, hasCanaryBesideOld } from "../../../model/canary.ts";
 import { restartPolicyOf, updateConfigOf, updateValues } from "../../../model/defaults.ts";
+import { mustStopFirst } from "../../../model/kept/update-order.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
@@ -36,7 +37,7 @@ interface TrackedSlot {
 
 /** Whether updates of the service start the new task before they stop the old one. */
 export function isStartFirst(service: Service): boolean {
-  return configOf(service).order === "START_FIRST";
+  return configOf(service).order === "START_FIRST" && !mustStopFirst(service);
 }
 
 /**

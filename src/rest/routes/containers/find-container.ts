@@ -18,7 +18,9 @@ export function pickContainer(containers: readonly ContainerData[], ref: string)
   const name = ref.startsWith("/") ? ref.slice(1) : ref;
   const exact =
     containers.find(({ id }) => id === ref) ??
-    containers.find((container) => container.name === name);
+    containers.find((container) => container.name === name) ??
+    // Programs ask for their own container by their hostname, which a task may have taken over from an earlier one.
+    containers.find((one) => /^[0-9a-f]{12}$/.test(ref) && isTaskNamed(one, ref));
   if (exact !== undefined) return exact;
   const prefixed = containers.filter(({ id }) => ref !== "" && id.startsWith(ref));
   const [only] = prefixed;
@@ -27,4 +29,8 @@ export function pickContainer(containers: readonly ContainerData[], ref: string)
     throw new HttpError(400, `multiple IDs found with provided prefix: ${ref}`);
   }
   return only;
+}
+
+function isTaskNamed({ hostname, state, labels }: ContainerData, ref: string): boolean {
+  return hostname === ref && state === "running" && "com.docker.swarm.task.id" in labels;
 }

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { mkdir, readdir, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
+import { keptPathIn } from "../../../api/syntax/kept-volume.ts";
 import { setMarker, syncFolder } from "../../../base/atomic-file.ts";
 import { isDiskFailure } from "../../../base/errors.ts";
 import { bytesToBase36 } from "../../../base/ids.ts";
@@ -14,6 +15,7 @@ import { type Copy, isCopyId, isUnderName, type NewCopy } from "./copy.ts";
 import { ifPresent, isEmptyFolder, moveFolder } from "./files.ts";
 import { readGeneration } from "./generation-file.ts";
 import type { Trash } from "./trash.ts";
+import { isUntouched } from "./untouched.ts";
 
 const placeLengthMax = 120;
 
@@ -95,6 +97,9 @@ export class CopyFolders {
       isEmpty,
       isSealed,
       ...marked,
+      ...(keptPathIn(record.labels) !== undefined && {
+        isUntouched: !adoption && (await isUntouched(dataPath)),
+      }),
     };
   }
 

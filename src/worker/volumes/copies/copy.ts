@@ -13,6 +13,8 @@ export interface Copy extends Partial<Generation> {
   readonly dataPath: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly isEmpty: boolean;
+  /** Set for a kept volume: whether no task has written a file to it. */
+  readonly isUntouched?: boolean;
   /** Whether containers are forbidden to start with the copy. */
   readonly isSealed: boolean;
   /** When it was created, or set aside. */

@@ -189,7 +189,9 @@ export class VolumeAgent {
 
   #describeCopies(): VolumeCopy[] {
     const { volumes, log } = this.#deps;
-    const copies = this.copies.all();
+    const ordered = new Set([...this.#ordersByName.keys(), ...volumes.homes.names()]);
+    // A kept volume without data is nothing that a task must stay with.
+    const copies = this.copies.all().filter((one) => !one.isUntouched || ordered.has(one.name));
     if (copies.length === 0) return [];
     const standalone = new Map<string, string[]>();
     const mounted = new Set<string>();
@@ -203,7 +205,6 @@ export class VolumeAgent {
       const containers = isUnderName(copy) ? (standalone.get(copy.name) ?? []) : [];
       return describeCopy(copy, this.#sizes.of(copy.id), containers);
     });
-    const ordered = new Set([...this.#ordersByName.keys(), ...volumes.homes.names()]);
     const reported = limitCopies(described, { ordered, mounted });
     if (reported.length < copies.length && !this.#hasWarned) {
       this.#hasWarned = true;

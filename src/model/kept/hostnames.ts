@@ -1,0 +1,54 @@
+import type { Kept } from "../../gen/skep/Kept.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { writesToMounts } from "../defaults.ts";
+import { isReplicated } from "../service-mode.ts";
+import { containerIdOf } from "../task-name.ts";
+import { timestampMs } from "../time.ts";
+import { isSingle } from "../volumes/sharing.ts";
+import type { VolumeView } from "../volumes/volume-view.ts";
+import { canKeep, isInService } from "./kept-volumes.ts";
+import { keeperOf } from "./paths.ts";
+
+/** The hostname of a task whose spec chooses none. */
+export function defaultHostnameOf({ id, hostname }: Task): string {
+  return hostname || containerIdOf(id).slice(0, 12);
+}
+
+/** The key under which the hostname of the task's slot is stored. */
+export function slotNameOf({ serviceAnnotations, slot, nodeId }: Task): string {
+  return `${serviceAnnotations?.name}.${slot || nodeId}`;
+}
+
+/** Whether the task writes something that outlasts it. */
+export function hasData({ spec }: Service, task: Task): boolean {
+  return writesToMounts(spec) || Boolean(task.kept?.volumes.length);
+}
+
+/** Pure: the hostname that a task with a node takes over from its slot; undefined if it gets a new one (decision 0127). */
+export function inheritedHostname(view: VolumeView, task: Task): string | undefined {
+  const service = keeperOf(task) && view.get("service", task.serviceId);
+  if (!service || !canKeep(view.get("node", task.nodeId))) return undefined;
+  if (!hasData(service, task) && !(isReplicated(service) && isSingle(service))) return undefined;
+  const slot = slotNameOf(task);
+  const others = view
+    .tasksOfSlot(service.id, task.slot)
+    .filter((one) => one.id !== task.id && slotNameOf(one) === slot);
+  const serving = others.find(isInService);
+  if (serving !== undefined) return defaultHostnameOf(serving);
+  const storedIn = ({ kept }: { readonly kept?: Kept | null }) =>
+    kept?.hostnames.find((one) => one.slot === slot)?.hostname;
+  // A task may have written data before it ever became healthy.
+  const [last] = others
+    .filter(({ status }) => status?.runningAt || status?.container)
+    .sort(
+      (a, b) =>
+        Number(!a.status?.runningAt) - Number(!b.status?.runningAt) ||
+        timestampMs(b.status?.appliedAt) - timestampMs(a.status?.appliedAt) ||
+        (a.id < b.id ? -1 : 1),
+    );
+  return (
+    storedIn(service) ??
+    (last ? defaultHostnameOf(last) : [...view.all("volume")].map(storedIn).find(Boolean))
+  );
+}

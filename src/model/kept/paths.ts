@@ -1,0 +1,96 @@
+import { posix } from "node:path";
+import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
+import { fittedKey } from "../../api/syntax/fitted-key.ts";
+import { keptVolumeName } from "../../api/syntax/kept-volume.ts";
+import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
+import type { Mount } from "../../gen/skep/Mount.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import { projectPathsOf } from "../project-files.ts";
+import { stackLabel } from "../validate/annotations.ts";
+import { policyOf } from "../volumes/volume-policy.ts";
+
+/** A slot of a service with Compose's meaning. */
+export interface Keeper {
+  readonly stack: string;
+  /** The service's key in the compose file. */
+  readonly key: string;
+  readonly slot: number;
+}
+
+type Keeping = Pick<Task, "spec" | "serviceAnnotations" | "slot"> &
+  Partial<Pick<Task, "jobIteration">>;
+
+/** Whether the spec has Compose's meaning. This is cheap enough for every task. */
+export function isOfCompose(spec: TaskSpec | null | undefined): boolean {
+  return spec?.container?.labels[composeServiceLabel] !== undefined;
+}
+
+/** Undefined for a task that keeps nothing: one with Swarm's meaning, a job's, or that of `service run`. */
+export function keeperOf(task: Keeping): Keeper | undefined {
+  const key = task.spec?.container?.labels[composeServiceLabel];
+  if (key === undefined || task.jobIteration) return undefined;
+  const { name = "", labels = {} } = task.serviceAnnotations ?? {};
+  const stack = labels[stackLabel];
+  if (!stack || !name.startsWith(`${stack}_`)) return undefined;
+  // Users can set the label, and must not reach the volumes of another service by it.
+  const own = name.slice(stack.length + 1);
+  return { stack, key: fittedKey(stack, key) === own ? key : own, slot: task.slot };
+}
+
+/** The name of the volume that keeps a path. */
+export function keptNameOf({ stack, key, slot }: Keeper, path: string): string {
+  return keptVolumeName(stack, key, path, slot);
+}
+
+/** Pure: the folders that are kept: mounts without a name, and each VOLUME that nothing is mounted at. */
+export function keptFoldersOf(
+  spec: TaskSpec | null,
+  imageVolumes: readonly string[],
+  mounts: readonly Mount[] = spec?.container?.mounts ?? [],
+): string[] {
+  const covered = [...mounts.map(targetOf), ...projectPathsOf(spec)];
+  const unmounted = imageVolumes
+    .map((path) => posix.resolve("/", path))
+    .filter((path) => !covered.includes(path) && !isCache(mountAround(mounts, path)));
+  return [...new Set([...mounts.filter(isUnnamed).map(targetOf), ...unmounted])];
+}
+
+/** The paths of the project's writable files. Only the node can tell them from folders, which are not kept. */
+export function keptFilesOf(spec: TaskSpec | null): string[] {
+  return (spec?.container?.secrets ?? []).flatMap(({ file }) => {
+    const target = filesTargetOf(file?.name);
+    return target?.use === "files-rw" ? target.path : [];
+  });
+}
+
+/** Whether the mount takes over what was kept at its path. */
+export function takesData(mount: Mount): boolean {
+  return mount.type !== "TMPFS" && mount.source !== "" && !mount.readOnly && !isCache(mount);
+}
+
+/** The mount of the spec that takes over what was kept at the path. */
+export function takerAt(spec: TaskSpec | null | undefined, path: string): Mount | undefined {
+  return spec?.container?.mounts.find((mount) => targetOf(mount) === path && takesData(mount));
+}
+
+/** The mount at the path, or else the nearest above it. */
+export function mountAround(mounts: readonly Mount[], path: string): Mount | undefined {
+  return mounts
+    .filter((mount) => `${path}/`.startsWith(`${targetOf(mount)}/`))
+    .sort((a, b) => targetOf(b).length - targetOf(a).length)[0];
+}
+
+export function targetOf({ target }: Mount): string {
+  return posix.resolve("/", target);
+}
+
+function isUnnamed(mount: Mount): boolean {
+  const { type, source, readOnly, volume } = mount;
+  const isPlain = !volume?.driver && Object.keys(volume?.driverOptions ?? {}).length === 0;
+  return type === "VOLUME" && source === "" && isPlain && !readOnly && !isCache(mount);
+}
+
+function isCache(mount: Mount | undefined): boolean {
+  return policyOf(mount?.volume?.labels ?? {}) === "cache";
+}

@@ -1,0 +1,11 @@
+import type { Service } from "../../gen/skep/Service.ts";
+import { takerAt } from "./paths.ts";
+
+/**
+ * Pure: whether kept data forbids a task to start beside its predecessor. The user may ask for two writers, except
+ * while a new mount takes the data over.
+ */
+export function mustStopFirst({ spec, kept }: Pick<Service, "spec" | "kept">): boolean {
+  const isAsked = spec?.update?.order === "START_FIRST";
+  return kept?.volumes.some(({ path }) => !isAsked || takerAt(spec?.task, path)) ?? false;
+}

@@ -1,0 +1,66 @@
+import { lstat, opendir, readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { writeFileAtomic } from "../../../base/atomic-file.ts";
+
+// A kept volume has no data until a task writes a file. The file `given` beside the data has a line for each file that
+// came from the image or the project. In any doubt a volume has data.
+
+/** A volume with more files and folders counts as data, so that a look at it stays cheap. */
+const entriesMax = 256;
+
+/** Whether the folder has only the files that the node has put there, as they were. */
+export async function isUntouched(dataPath: string): Promise<boolean> {
+  const given = await readGiven(dataPath);
+  const found = await listFiles(dataPath, given.size);
+  return found?.size === given.size && [...found].every(([path, one]) => given.get(path) === one);
+}
+
+/** Runs `give`, whose files do not count as data. No task may be able to create a file meanwhile. */
+export async function giveFiles(dataPath: string, give: () => Promise<void>): Promise<void> {
+  const wasUntouched = await isUntouched(dataPath);
+  await give();
+  const found = wasUntouched ? await listFiles(dataPath, entriesMax) : undefined;
+  if (found === undefined) return;
+  const given = await readGiven(dataPath);
+  if (found.size === given.size && [...found.keys()].every((path) => given.has(path))) return;
+  const lines = [...found].map(([path, stamp]) => `${given.get(path) ?? stamp} ${path}\n`);
+  await writeFileAtomic(givenPath(dataPath), lines.join(""));
+}
+
+/** Whether the folder has only folders. Files at its top whose names begin with a dot do not count. */
+export async function hasNoFiles(folder: string): Promise<boolean> {
+  const found = await listFiles(folder, entriesMax);
+  return found !== undefined && [...found.keys()].every((path) => /^\.[^/]*$/.test(path));
+}
+
+async function readGiven(dataPath: string): Promise<Map<string, string>> {
+  const text = await readFile(givenPath(dataPath), "utf8").catch(() => "");
+  const lines = [...text.matchAll(/^(\S+) (.+)$/gm)];
+  return new Map(lines.map(([, stamp = "", path = ""]) => [path, stamp]));
+}
+
+// The size and time of each file; undefined if there are too many, or the folder changes meanwhile.
+async function listFiles(root: string, filesMax: number): Promise<Map<string, string> | undefined> {
+  const files = new Map<string, string>();
+  const folders = [""];
+  try {
+    for (const folder of folders) {
+      for await (const entry of await opendir(join(root, folder))) {
+        const path = join(folder, entry.name);
+        if (entry.isDirectory()) folders.push(path);
+        else if (!entry.isSocket()) {
+          const { size, mtimeMs } = await lstat(join(root, path));
+          files.set(path, `${size}:${mtimeMs}`);
+        }
+        if (files.size > filesMax || files.size + folders.length > entriesMax) return undefined;
+      }
+    }
+  } catch {
+    return undefined;
+  }
+  return files;
+}
+
+function givenPath(dataPath: string): string {
+  return join(dirname(dataPath), "given");
+}

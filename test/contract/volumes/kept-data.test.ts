@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { endHanding, handOn } from "../../../src/worker/kept/hand-on.ts";
+import { giveFiles, isUntouched } from "../../../src/worker/volumes/copies/untouched.ts";
+
+describe("the data of a kept volume", function () {
+  this.timeout(120_000);
+  let root = "";
+  const at = (path: string) => join(root, path);
+  const taker = () => ({ id: "new", folder: at("new"), staging: at("staging") });
+  const copy = () => handOn(at("_data"), taker(), () => {}, new AbortController().signal);
+  beforeEach(async () => {
+    root = mkdtempSync(join(tmpdir(), "skep-kept-"));
+    for (const path of ["_data/sub", "new/sub"]) mkdirSync(at(path), { recursive: true });
+    await giveFiles(at("_data"), async () => writeFileSync(at("_data/sub/file"), "given"));
+  });
+  afterEach(() => rmSync(root, { recursive: true }));
+
+  const rows = [
+    { name: "a new folder", given: () => mkdirSync(at("_data/cache")), want: true },
+    { name: "a new file", given: () => writeFileSync(at("_data/.new"), ""), want: false },
+    { name: "a changed file", given: () => writeFileSync(at("_data/sub/file"), "x"), want: false },
+    { name: "a removed file", given: () => rmSync(at("_data/sub/file")), want: false },
+  ];
+  for (const { name, given, want } of rows) {
+    it(`${want ? "does not begin" : "begins"} with ${name}`, async () => {
+      given();
+      await giveFiles(at("_data"), async () => writeFileSync(at("_data/next"), "given"));
+      assert.equal(await isUntouched(at("_data")), want);
+    });
+  }
+
+  it("is copied into a new mount until that is complete, and never afterwards", async () => {
+    writeFileSync(at("new/.history"), "");
+    assert.equal(await copy(), true);
+    writeFileSync(at("new/sub/file"), "gi");
+    assert.equal(await copy(), true);
+    assert.equal(readFileSync(at("new/sub/file"), "utf8"), "given");
+    await endHanding(at("_data"), taker());
+    rmSync(at("new/sub/file"));
+    assert.equal(await copy(), false);
+  });
+
+  it("is not copied into a mount with files", async () => {
+    writeFileSync(at("new/sub/own"), "");
+    assert.deepEqual([await copy(), readdirSync(at("new/sub"))], [false, ["own"]]);
+  });
+});
