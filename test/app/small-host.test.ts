@@ -34,8 +34,8 @@ describe("the shop on one host with 1 GB", function () {
       timeoutMs: 600_000,
     });
   const deploy = (version: number) => {
-    writeFileSync(join(shop.folder, "compose.override.yaml"), override(version));
-    return run("deploy");
+    writeFileSync(join(shop.folder, "small.yaml"), override(version));
+    return run("deploy -f compose.yaml -f small.yaml");
   };
 
   before(async function () {

@@ -28,7 +28,7 @@ export function checkEngine(machine: () => Machine): void {
   });
 
   it("protects only the daemon from the OOM killer, and limits all containers together", async () => {
-    assert.match(await output(), /\)\n0\n67108864\n.*\n0\n-999\n\d+\n\d+\n$/);
+    assert.match(await output(), /\)\n1000\n67108864\n.*\n0\n-999\n\d+\n\d+\n$/);
   });
 }
 
