@@ -1,4 +1,4 @@
-import { readdir, readFile } from "node:fs/promises";
+import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32c } from "./crc32c.ts";
 
@@ -32,6 +32,17 @@ export async function findDamagedTable(folder: string): Promise<string | undefin
     if (problem !== undefined) return `${join(folder, name)}: ${problem}`;
   }
   return undefined;
+}
+
+/**
+ * Lets LevelDB begin again with a database whose creation was interrupted. It makes its first manifest current without a
+ * sync, and replaces it before it takes any data.
+ */
+export async function forgetUnfinishedDatabase(folder: string): Promise<void> {
+  const first = "MANIFEST-000001";
+  const current = await readFile(join(folder, "CURRENT"), "utf8").catch(() => "");
+  if (current === `${first}\n` && (await readdir(folder)).includes(first))
+    await rm(join(folder, "CURRENT"));
 }
 
 async function problemOf(path: string): Promise<string | undefined> {

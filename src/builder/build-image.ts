@@ -2,6 +2,7 @@ import { must } from "../base/assert.ts";
 import { ClusterError } from "../base/errors.ts";
 import { familiarTag, parseReference } from "../image/reference.ts";
 import { isFormerBuildKey } from "../model/images/build-request.ts";
+import { imageKey } from "../model/images/image-key.ts";
 import { type Base, BaseImages, platformOf } from "./bases/base-images.ts";
 import { configDocument, treeOfImage } from "./cache/tree.ts";
 import {
@@ -50,7 +51,8 @@ export async function buildImage(deps: BuildDeps): Promise<string> {
     if (known === undefined) checkNoneGoesBack(build, request);
   }
   known ??= findEqual(build, request);
-  if (known !== undefined) return await takeKnownImage(known, deps);
+  if (known !== undefined && !images.isDamaged(imageKey(known.reference).digest))
+    return await takeKnownImage(known, deps);
   if (deploy?.isDryRun) return "";
   if (deploy) await markReleaseTags(deploy, images);
   return await runAndStore(build, tags, deps);

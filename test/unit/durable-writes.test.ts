@@ -13,7 +13,7 @@ const exceptions: Readonly<Record<string, string>> = {
   "the files end with the boot, or are written again for each run": `
     daemon/api/api-sockets daemon/api/commit-pauses runtime/container/make-container runtime/exec/exec
     runtime/freezer/thaw-guard runtime/reusable-containers runtime/step-runner runtime/userns/idmapped-mounts
-    worker/project-files/memory-mounts worker/proxy/driver worker/proxy/haproxy/folder worker/proxy/haproxy/master
+    worker/project-files/file-mounts worker/proxy/driver worker/proxy/haproxy/folder worker/proxy/haproxy/master
     worker/volumes/subpath builder/context/kept-folder builder/files/known-digests`,
   "the files are temporary, or their content does not matter": `
     base/restic/runner builder/files/download builder/files/outside-sources builder/run/mount-points

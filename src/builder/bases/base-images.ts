@@ -49,7 +49,10 @@ export interface Base {
 type Wanted = Pick<Base, "name" | "platform">;
 
 export interface BaseImageDeps {
-  readonly images: Pick<ImageStore, "find" | "pull" | "hold" | "resolveDigest" | "storedImages">;
+  readonly images: Pick<
+    ImageStore,
+    "find" | "isDamaged" | "pull" | "hold" | "resolveDigest" | "storedImages"
+  >;
   readonly findInSwarm: FindInSwarm;
   readonly pulledBases: PulledBases;
   /** Whether the stack was last built on another image of this name, which another node may have made. */
@@ -107,6 +110,8 @@ export class BaseImages {
     const name = inSwarm ?? wanted.name;
     const base = inSwarm === undefined ? own : await this.#onNode({ ...wanted, name });
     if (base === undefined || (pull && !isDigest(name))) return await this.#pull(wanted, true);
+    if (base.isPulled && this.#deps.images.isDamaged(base.image.id))
+      return await this.#pull(wanted, false);
     const found = { ...base, ...wanted };
     if (fits(base.image, wanted.platform)) return found;
     const misfit = `image ${base.image.repoTags[0] ?? name} is for ${base.image.architecture}, not for ${platformText(wanted.platform)}`;

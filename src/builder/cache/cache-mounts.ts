@@ -8,6 +8,7 @@ import type { CacheMount } from "../dockerfile/plan.ts";
 import { type Claim, Claims } from "./claims.ts";
 import type { CacheEntry } from "./stale-entries.ts";
 import { digestOf } from "./tree.ts";
+import { markUnsynced, mayBeTorn } from "./unsynced-marks.ts";
 
 /** A cache that a step wants. */
 export interface WantedCache {
@@ -53,11 +54,20 @@ export class CacheMounts {
     const choose = () => wanted.map((cache) => ({ ...this.#claimOf(cache), cache }));
     return await this.#claims.with(choose, waiting, async (claims) => {
       const folders = new Map<CacheMount, string>();
-      for (const { name, cache } of claims)
-        folders.set(cache.mount, await this.#making.run(name, () => this.#ensure(name, cache)));
+      const syncs: (() => Promise<void>)[] = [];
+      for (const { name, cache } of claims) {
+        await this.#making.run(name, async () => {
+          const path = join(this.#folder, name);
+          if (await mayBeTorn(path)) await this.#delete(name);
+          await mkdir(path, { recursive: true, mode: 0o700 });
+          syncs.push(await markUnsynced(path));
+          folders.set(cache.mount, await this.#ensure(name, cache));
+        });
+      }
       try {
         return await work(folders);
       } finally {
+        for (const sync of syncs) await sync();
         const now = new Date(this.#clock.now());
         for (const { name } of claims) await utimes(join(this.#folder, name), now, now);
       }

@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
-import { mkdir, mkdtemp, readdir, readFile, realpath, rmdir } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, realpath, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../base/clock.ts";
+import { readBootId } from "../../base/kernel/boot-id.ts";
 import type { LayerThread } from "../../image/layers/layer-thread.ts";
 import type { OfferedEntry, OfferedFolder } from "../../model/images/offered-folder.ts";
 import { describeList, type Marks } from "./folder-changes.ts";
@@ -148,7 +149,7 @@ export class KeptContexts {
   /** Takes over the contexts of the previous daemon, and returns the id of this boot. */
   #load(): Promise<string> {
     this.#loaded ??= (async () => {
-      const bootId = (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
+      const bootId = await readBootId();
       for (const name of await readdir(this.#deps.folder).catch(() => [])) {
         const kept = new KeptFolder(join(await realpath(this.#deps.folder), name));
         await kept.load();

@@ -20,6 +20,15 @@ describe("the task store of a node whose disk was full", () => {
     rmdirSync(disk);
   });
 
+  it("opens although its first manifest has never reached the disk", async () => {
+    const folder = mkdtempSync(join(disk, "cut-"));
+    writeFileSync(join(folder, "CURRENT"), "MANIFEST-000001\n");
+    writeFileSync(join(folder, "MANIFEST-000001"), "");
+    const store = await AssignmentStore.open(folder);
+    assert.equal((await store.load()).statuses.size, 0);
+    await store.close();
+  });
+
   it("has everything after a restart, also what it could not write at first", async () => {
     const status = must(aTask({ status: { message: "x".repeat(10_000) } }).status, "a status");
     const [folder, filler] = [join(disk, "tasks"), join(disk, "filler")];

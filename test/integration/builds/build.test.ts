@@ -86,6 +86,19 @@ describe("builds", function () {
     assert.ok(added.every((name) => !readdirSync(inData(`image/l/${name}`)).includes("bin")));
   });
 
+  it("builds a layer again that is known to be damaged", async () => {
+    const folder = project("damaged", { Dockerfile: `${from}\nCOPY fragile /`, fragile: "sound" });
+    const build = () => skep(daemon, "build", "-t", "fragile", folder);
+    const save = () => daemon.skep("image", "save", "-o", `${folder}.tar`, "fragile");
+    await build();
+    const files = readdirSync(inData("image/l")).map((name) => inData(`image/l/${name}/fragile`));
+    writeFileSync(must(files.find(existsSync), "the layer's file"), "wrong");
+    assert.equal((await save()).exitCode, 1);
+    await build();
+    assert.equal((await save()).exitCode, 0);
+    assert.equal(await docker(daemon, "run", "--rm", "fragile", "cat", "/fragile"), "sound");
+  });
+
   it("builds for skep, without ignored files and with a secret that stays out of the image", async () => {
     const folder = project("own", {
       Dockerfile: `${from}

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { systemClock } from "../../../src/base/clock.ts";
 import { CacheMounts } from "../../../src/builder/cache/cache-mounts.ts";
@@ -71,7 +71,8 @@ describe("the key of a step", () => {
   }
 });
 
-describe("cache mounts", () => {
+describe("cache mounts", function () {
+  this.timeout(60_000); // Each use waits for the disk.
   let folder: string;
   let mounts: CacheMounts;
   beforeEach(async () => {
@@ -94,6 +95,16 @@ describe("cache mounts", () => {
     const waiting = { signal: AbortSignal.abort("waits") };
     return mounts.with([{ mount, scope }], waiting, async (paths) => await work(paths.get(mount)));
   }
+
+  it("begins anew if a step was using it when the power went", async () => {
+    const files = await using("shared", "shop", (path = "") => path);
+    await writeFile(join(files, "package"), "");
+    const beside = () => readdir(dirname(files));
+    assert.match(String(await using("shared", "shop", beside)), /unsynced-/);
+    assert.deepEqual([await beside(), await readdir(files)], [["files"], ["package"]]);
+    await writeFile(join(dirname(files), "unsynced-another-boot.1"), "");
+    assert.deepEqual(await using("shared", "shop", () => readdir(files)), []);
+  });
 
   for (const [first, second, stack, want] of [
     ["shared", "shared", "shop", "same"],

@@ -1,10 +1,11 @@
 import { existsSync } from "node:fs";
-import { mkdir, readFile } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { anySignal } from "../../../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { ClusterError } from "../../../../base/errors.ts";
+import { readBootId } from "../../../../base/kernel/boot-id.ts";
 import { Jail } from "./jail.ts";
 import { changesFile, inventoryScript, markScript, parseSize } from "./listing.ts";
 import { Messages, progressOf } from "./messages.ts";
@@ -38,7 +39,7 @@ export interface PassOptions {
 export async function runPass(options: PassOptions): Promise<void> {
   const { from, to, workFolder, isLive, onProgress } = options;
   for (const folder of [to, workFolder]) await mkdir(folder, { recursive: true, mode: 0o700 });
-  const bootId = (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
+  const bootId = await readBootId();
   let totalBytes = 0;
   const compared = { largestBytes: 0, haveHoles: false };
   await runStep(options, {
