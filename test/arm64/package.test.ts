@@ -63,7 +63,11 @@ describe("the arm64 package on Debian 13, as a worker of this machine", function
 
   it("joins the swarm, and runs a container", async () => {
     const token = await skep("swarm join-token --quiet worker");
-    await machine.run(`skep swarm join --token ${token} ${cluster.first.host.ip}:2377`);
+    // Under emulation the command can give up waiting, while the daemon goes on.
+    const joining = `skep swarm join --token ${token} ${cluster.first.host.ip}:2377 2>&1 || true`;
+    assert.match(await machine.run(joining), /joined a swarm|continue in the background/);
+    const isReady = async () => /\barm +Ready/.test(await skep("node ls"));
+    await until("the new node", slowMs, isReady, 5_000);
     const place = "--no-resolve-image --constraint node.hostname==arm";
     await skep(`service create --name site ${place} --route site.test:80,http=serve site:1`);
     assert.equal(await skep("service exec site /bin/uname -m"), "aarch64");
