@@ -12,6 +12,8 @@ const required = [
   ...["rollback", "cancel", "drain"].map((request) => `${request} accepted`),
   "RELEASE_FAILED",
   "good version judged",
+  "deployed in a broken stack",
+  "undone in a broken stack",
   ...["bad", "crashes", "exits", "huge", "unhealthy", "errors", "hangs"].map(
     (name) => `undone: ${name}:1`,
   ),

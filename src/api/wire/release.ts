@@ -35,6 +35,8 @@ export interface ReleaseRequestJson extends ReleaseOptionsJson {
   }[];
   /** The full names of services that `Services` lacks, and that stay as they run. */
   readonly Untouched?: readonly string[];
+  /** The services are not judged by their answers to requests. */
+  readonly IgnoreTraffic?: boolean;
   readonly Networks?: readonly object[];
   readonly Secrets?: readonly object[];
   readonly Configs?: readonly object[];
@@ -61,6 +63,8 @@ export interface ReleaseServiceJson {
   readonly DependsOn: readonly DependencyJson[];
   /** The service was stopped, and any action but "keep" and "remove" starts it. */
   readonly WasStopped?: boolean;
+  /** Tasks of it were broken before the release. Absent once the release has succeeded and mended them. */
+  readonly WasBroken?: boolean;
   /** For a new service: the routes whose last answer to Skep's GET in this release was 5xx, or 0 for none. */
   readonly FailingRoutes?: readonly { readonly Route: string; readonly Status: number }[];
   /** For a new service that got no GET: during the release, its visitors got nothing but errors. */
@@ -103,6 +107,7 @@ export interface ReleaseJson {
   readonly Compose?: string;
   /** For a rollback, the number of the release whose content this one has. */
   readonly RollbackTo?: number;
+  readonly IgnoresTraffic?: boolean;
   readonly Services: readonly ReleaseServiceJson[];
   readonly Networks: readonly {
     readonly ID: string;

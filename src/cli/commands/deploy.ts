@@ -30,6 +30,7 @@ import { checkEncrypted } from "../swarm/swarm-networks.ts";
 interface DeployFlags extends ReleaseFlags, BuildFlags, ProjectFlags, UpFlags {
   readonly composeFile?: readonly string[];
   readonly resolveImage: string;
+  readonly ignoreTraffic?: boolean;
   readonly withRegistryAuth?: boolean;
 }
 
@@ -39,6 +40,10 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
     withImageFlags(withBuildFlags(withUpFlags(withProjectFlags(program.command("deploy")))))
       .description("Build and deploy the project in this folder, and go back if that fails")
       .argument("[service...]", "deploy only these services, and those that they depend on")
+      .option(
+        "--ignore-traffic",
+        "keep this release even if it answers requests with errors, and skip canaries",
+      )
       .option("-c, --compose-file <file>", "the same as --file", collect),
   ).action((named: string[], flags: DeployFlags) =>
     deploy(diffSession(open(), flags), flags, named),
@@ -97,7 +102,10 @@ export async function deploy(
   const parallelMax = Number(project.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
   const placed = await placeFolders(session, stack, model, flags);
   const Prune = pruneOf(flags, project.setting);
-  const chosen = chooseServices(running, placed, named, Prune === "all");
+  const chosen = chooseServices(running, placed, named, {
+    isPruning: Prune === "all",
+    withDependencies: flags.deps ?? true,
+  });
   const built = await buildImages(session, stack, chosen.model, flags, {
     parallelMax,
     whole: placed,
@@ -115,11 +123,14 @@ export async function deploy(
     Prune,
     Untouched: [...untouched, ...chosen.untouched],
     Timeout,
+    ...(flags.ignoreTraffic && { IgnoreTraffic: true }),
   };
   if (session.interrupted.aborted) throw new Interrupted("interrupted: nothing was deployed");
   if (!flags.dryRun)
     session.setUnfinished?.(`\`skep stack history ${stack}\` shows whether a release has begun`);
   const created = await createRelease(session, stack, request, { isDryRun: flags.dryRun ?? false });
+  if (flags.ignoreTraffic && !created.Unchanged && !created.Release.IgnoresTraffic)
+    session.warn("--ignore-traffic has no effect until the managers run Skep 0.5.0");
   if (plan.toEncrypt && !flags.dryRun) await checkEncrypted(session, plan.toEncrypt);
   if (!created.Unchanged) await warnOfArchitectures(session, built.images);
   if (await carryOut(session, created, flags, { plan, untouched: request.Untouched }))

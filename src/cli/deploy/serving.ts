@@ -32,20 +32,29 @@ export async function reportServing(
   const title = `${release.Number} of stack ${release.Stack}`;
   const services = await settledServices(session, release, outcome);
   const lapses = lapsesOf(release, services);
+  const broken = isUnchanged
+    ? []
+    : release.Services.filter(({ WasBroken }) => WasBroken).map(({ Name }) => Name);
   if (lapses.length === 0) {
     for (const { Standing } of unwatched(release, services, outcome))
       if (Standing?.Problem) session.warn(escapeControlInLines(Standing.Problem));
     const warnings = routeWarnings(release, isUnchanged);
     for (const warning of warnings) session.warn(escapeControlInLines(warning));
-    const state =
-      warnings.length > 0 ? "deployed, but Skep has not seen all its routes work" : "serving";
+    const flaws = [
+      ...(broken.length > 0 ? [`tasks of ${broken.join(", ")} are still broken`] : []),
+      ...(warnings.length > 0 ? ["Skep has not seen all its routes work"] : []),
+    ];
+    const state = flaws.length > 0 ? `deployed, but ${flaws.join(", and ")}` : "serving";
     session.print(`${isUnchanged ? "No changes: release" : "Release"} ${title} is ${state}.`);
     return true;
   }
   const head = isUnchanged
     ? `No changes, but release ${title} is not serving:`
     : `Release ${title} is deployed, but not serving:`;
-  const text = escapeControlInLines([head, ...lapses.map(lapseText)].join("\n"));
+  const lines = [head, ...lapses.map(lapseText)];
+  if (lapses.every(({ name }) => broken.includes(name)))
+    lines.push("That was broken before this release, so all its changes stay.");
+  const text = escapeControlInLines(lines.join("\n"));
   if (timeoutMs > 0 && lapses.some((lapse) => isFault(lapse, outcome))) throw new Error(text);
   session.print(text);
   return false;
@@ -101,15 +110,15 @@ async function settledServices(
   return services;
 }
 
-/** The services that the release has not just watched by itself. */
+/** The services that the release has not just seen to work. */
 function unwatched(
   { Services }: ReleaseJson,
   services: readonly ServiceJson[],
   { isUnchanged }: Outcome,
 ): ServiceJson[] {
-  const names = Services.filter(({ Action }) => isUnchanged || Action === "keep").map(
-    ({ Name }) => Name,
-  );
+  const names = Services.filter(
+    ({ Action, WasBroken }) => isUnchanged || WasBroken || Action === "keep",
+  ).map(({ Name }) => Name);
   return services.filter(({ Spec }) => names.includes(Spec.Name));
 }
 

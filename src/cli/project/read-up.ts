@@ -12,16 +12,21 @@ import { readModel } from "./read-files.ts";
 export interface UpFlags {
   readonly profile?: readonly string[];
   readonly asCompose?: boolean;
+  readonly deps?: boolean;
   readonly prune?: boolean;
 }
 
-/** Adds `--profile` and `--as-compose`. */
+/** Adds `--profile`, `--no-deps` and `--as-compose`. */
 export function withUpFlags(command: Command): Command {
   return command
     .option(
       "--profile <name>",
       "include the services of this profile, or with * of all (default: COMPOSE_PROFILES)",
       collect,
+    )
+    .option(
+      "--no-deps",
+      "leave out the services that the named ones depend on, and do not wait for them",
     )
     .option(
       "--as-compose",
@@ -61,7 +66,9 @@ export function readUpOffline(
   const context = { ...noContext, stack, profiles: profilesOf(setting, flags), named };
   const { model, warnings } = readModel({ ...project, context }, "up");
   return {
-    model: chooseServices({ stack, services: [], releases: [] }, model, named, false).model,
+    model: chooseServices({ stack, services: [], releases: [] }, model, named, {
+      withDependencies: flags.deps ?? true,
+    }).model,
     warnings: [...warnings, ...upNotes(model, context, flags).warnings],
   };
 }

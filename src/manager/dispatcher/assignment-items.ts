@@ -23,7 +23,7 @@ import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { isBound } from "../../model/networks/service-ports.ts";
 import { taskHostname } from "../../model/networks/task-hostname.ts";
 import { isRouted, routedPorts } from "../../model/routes/service-routes.ts";
-import { probedRoutes } from "../../model/routes/update-probe.ts";
+import { wantedProbes } from "../../model/routes/update-probe.ts";
 import { taskName } from "../../model/task-name.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { toDuration } from "../../model/time.ts";
@@ -178,7 +178,7 @@ export function endpointsOfNode(node: Node): EndpointAssignment[] {
 export function serviceItem(service: Service): ServiceAssignment {
   const attachments = service.spec?.task?.networks ?? [];
   const ports = service.endpoint?.ports ?? [];
-  const routes = probedRoutes(service);
+  const probed = wantedProbes(service);
   const stopDelay = stopDelayOf(service.spec?.annotations?.labels);
   return {
     id: service.id,
@@ -195,7 +195,7 @@ export function serviceItem(service: Service): ServiceAssignment {
     aliases: attachments
       .filter(({ aliases }) => aliases.length > 0)
       .map(({ target, aliases }) => ({ networkId: target, names: aliases })),
-    ...(routes.length > 0 && { probed: { routes } }),
+    ...(probed.routes.length > 0 && { probed }),
   };
 }
 

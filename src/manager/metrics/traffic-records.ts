@@ -4,14 +4,21 @@ import type { RouteProbe } from "../../gen/skep/RouteProbe.ts";
 import type { TaskWaits } from "../../gen/skep/TaskWaits.ts";
 import type { Traffic } from "../../gen/skep/Traffic.ts";
 import type { TrafficCount } from "../../gen/skep/TrafficCount.ts";
+import type { Visit } from "../../gen/skep/Visit.ts";
 import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
 import { isWell, probedRoutesMax } from "../../model/routes/update-probe.ts";
 import type { Store } from "../../store/store.ts";
-import type { Probe, TaskAnswers, WaitSecond } from "../orchestrator/judging/task-answers.ts";
+import type {
+  Probe,
+  TaskAnswers,
+  Visitors,
+  WaitSecond,
+} from "../orchestrator/judging/task-answers.ts";
 import type { Second } from "../orchestrator/judging/verdict.ts";
 import { nextStreak, type Outcomes, type Streak } from "../orchestrator/outages/streak.ts";
 import { shouldRun } from "../orchestrator/task-facts.ts";
 import { lagSeconds, RateWindow } from "./rate-window.ts";
+import { TaskVisitors } from "./task-visitors.ts";
 
 /** What a service has answered since this manager became the leader. */
 export interface TrafficTotals {
@@ -42,6 +49,7 @@ export class TrafficRecords implements TaskAnswers {
   readonly #seconds = new Map<string, Second[]>();
   readonly #waits = new Map<string, WaitSecond[]>();
   readonly #probes = new Map<string, (Probe & { readonly atMs: number })[]>();
+  readonly #visitors = new Map<string, TaskVisitors>();
   readonly #streaks = new Map<string, Streak>();
   readonly #ended = new Set<string>();
   readonly #startedAtMs: number;
@@ -69,6 +77,7 @@ export class TrafficRecords implements TaskAnswers {
       this.#totals.set(count.id, totals);
       this.#addOutcomes(count.id, { errors: count.errors });
     }
+    for (const visit of request.visits ?? []) this.#addVisit(visit);
     for (const ofTask of waits) this.#addWaits(ofTask);
     for (const count of tasks.filter(isPossible)) {
       const serviceId = this.#serviceOf(count.id);
@@ -101,6 +110,12 @@ export class TrafficRecords implements TaskAnswers {
     return this.#waits.get(taskId) ?? [];
   }
 
+  visitorsOf(taskId: string): Visitors {
+    const { failed, served } = this.#visitors.get(taskId) ?? new TaskVisitors();
+    const fromAt = this.secondsOf(taskId)[0]?.at ?? 0;
+    return { failed: failed.filter(({ at }) => at >= fromAt), served };
+  }
+
   probesOf(taskId: string, ageMaxMs: number): readonly Probe[] {
     const sinceMs = this.#deps.clock.monotonic() - ageMaxMs;
     return this.#probes.get(taskId)?.filter(({ atMs }) => atMs >= sinceMs) ?? [];
@@ -130,7 +145,8 @@ export class TrafficRecords implements TaskAnswers {
   /** Must be called when a service or task leaves the store. */
   remove(id: string): void {
     for (const table of [this.#rates, this.#totals, this.#seconds, this.#ended]) table.delete(id);
-    for (const table of [this.#waits, this.#probes, this.#streaks]) table.delete(id);
+    for (const table of [this.#waits, this.#probes, this.#streaks, this.#visitors])
+      table.delete(id);
   }
 
   /** Undefined for a task that stops, because the requests that are cut off then say nothing about its version. */
@@ -169,7 +185,14 @@ export class TrafficRecords implements TaskAnswers {
     this.#waits.set(id, seconds.slice(-secondsMax));
   }
 
-  #addProbe(nodeId: string, { taskId, route, status }: RouteProbe): void {
+  #addVisit(visit: Visit): void {
+    if (this.#serviceOf(visit.taskId) === undefined) return;
+    const visitors = this.#visitors.get(visit.taskId) ?? new TaskVisitors();
+    visitors.add(visit, this.nowSecond());
+    this.#visitors.set(visit.taskId, visitors);
+  }
+
+  #addProbe(nodeId: string, { taskId, route, status, isChecked = false }: RouteProbe): void {
     const { store, clock } = this.#deps;
     if (store.view().get("task", taskId)?.nodeId !== nodeId) return;
     const known = this.#probes.get(taskId) ?? [];
@@ -177,7 +200,10 @@ export class TrafficRecords implements TaskAnswers {
     const hasRecovered = before !== undefined && !isWell(before.status) && isWell(status);
     const recoveredAt = hasRecovered ? this.nowSecond() : before?.recoveredAt;
     const others = known.filter((probe) => probe !== before).slice(1 - probedRoutesMax);
-    this.#probes.set(taskId, [...others, { route, status, recoveredAt, atMs: clock.monotonic() }]);
+    this.#probes.set(taskId, [
+      ...others,
+      { route, status, recoveredAt, isChecked, atMs: clock.monotonic() },
+    ]);
   }
 
   #addRate(count: TrafficCount, durationMs: number): void {

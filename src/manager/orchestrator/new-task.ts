@@ -5,6 +5,7 @@ import { toTimestamp } from "../../model/time.ts";
 import { keptOfSlot } from "../../model/volumes/task-volumes.ts";
 import type { Action, DesiredState } from "./actions.ts";
 import type { TaskAnswers } from "./judging/task-answers.ts";
+import type { ReleaseTerms } from "./release-terms.ts";
 
 /** The input of a decision besides the objects: time, new ids and the cluster's default log driver. */
 export interface DecisionContext {
@@ -13,6 +14,7 @@ export interface DecisionContext {
   readonly logDriver?: Task["logDriver"];
   /** Without them, as in a dry run, updates are not judged by their traffic. */
   readonly answers?: TaskAnswers | undefined;
+  readonly termsOf?: (service: Service) => ReleaseTerms | undefined;
 }
 
 /** Identifies a slot: by number in a replicated service, or by node in a global one (slot 0). */

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { stopsBlocked } from "../../api/syntax/drain-label.ts";
 import type { Node } from "../../gen/skep/Node.ts";
+import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasBinds } from "../../model/host-paths/binds.ts";
 import { isHeldByPaths } from "../../model/host-paths/path-limit.ts";
@@ -15,6 +16,7 @@ import type { TaskAnswers } from "./judging/task-answers.ts";
 import type { NodeList } from "./modes/global.ts";
 import { reconcileService } from "./reconcile-service.ts";
 import { isDecidedBySlot, reconcileSlot } from "./reconcile-slot.ts";
+import { releaseTermsOf } from "./release-terms.ts";
 
 /**
  * Creates, replaces and removes tasks as the services' specs require. Keys are service ids, or "SERVICE/SLOT" when a
@@ -30,7 +32,8 @@ export function serviceReconciler(answers?: TaskAnswers): Reconciler {
     },
     reconcile(view, key, { nowMs, newId }) {
       const logDriver = view.cluster()?.spec?.taskDefaults?.logDriver ?? null;
-      const context = { nowMs, newId, logDriver, answers };
+      const termsOf = (one: Service) => releaseTermsOf(view, one);
+      const context = { nowMs, newId, logDriver, answers, termsOf };
       const [serviceId = "", slot] = key.split("/");
       const service = view.get("service", serviceId);
       const nodes = nodesOf(view);

@@ -15,6 +15,7 @@ import { type FileTable, filesOf, fileTables } from "../file-versions/references
 import { checkStackEdit } from "../handover/check-edit.ts";
 import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
 import { contentOf, haveSameContent } from "./content.ts";
+import { damageWarnings, withDamage } from "./damage.ts";
 import { assertRelease } from "./invariants.ts";
 import { dropSurplus } from "./kept.ts";
 import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
@@ -72,6 +73,7 @@ export function acceptRelease(
     steps: [],
     timeoutMs: request.timeoutMs || defaultTimeoutMs,
     isLimited: request.isLimited,
+    ...(request.ignoresTraffic && { ignoresTraffic: true }),
     state: "RELEASE_DEPLOYING",
     failure: null,
     endedAt: null,
@@ -87,7 +89,7 @@ export function acceptRelease(
       return trySteps(trial, tried, request.isRollback, context);
     },
   );
-  const release = { ...draft, steps };
+  const release = { ...draft, steps: withDamage(tx, steps, context.nowMs) };
   const basis = basisOf(context.begin(), release);
   if (request.basis !== "" && request.basis !== basis) {
     throw new ClusterError("OUT_OF_DATE", `stack ${stack} was changed a moment ago; try again`);
@@ -115,6 +117,7 @@ export function acceptRelease(
       .filter(({ action, wasStopped }) => wasStopped && action === "STEP_KEEP")
       .map(({ name }) => `service ${name} stays stopped; \`skep stack start\` starts it`),
     ...(request.isRollback ? encryptionWarnings(tx, content) : []),
+    ...damageWarnings(release.steps),
     ...formerFilesWarnings(tx, release),
     ...outsiderWarnings(tx, release, context),
   );

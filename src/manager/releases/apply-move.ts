@@ -12,6 +12,7 @@ import type { FileTable } from "../file-versions/references.ts";
 import { makeCurrent } from "../file-versions/versions.ts";
 import { yieldPaths } from "../handover/take-over.ts";
 import { checkChangedDrivers } from "../volumes/changed-drivers.ts";
+import { withDamageLeft } from "./damage.ts";
 import { staysForSetup } from "./first-start.ts";
 import { goalsAhead, goalsBack, handOverTo } from "./handovers.ts";
 import { assertProgress, assertRelease } from "./invariants.ts";
@@ -217,7 +218,10 @@ function ended(tx: Transaction, release: Release, { writes, nowMs }: MoveContext
     ...release,
     state: hasFailed ? "RELEASE_FAILED" : "RELEASE_DEPLOYED",
     endedAt: toTimestamp(nowMs),
-    steps: release.steps.map((step) => ({ ...step, before: null })),
+    steps: release.steps.map((step) => ({
+      ...(hasFailed ? step : withDamageLeft(tx, step, nowMs)),
+      before: null,
+    })),
     files: release.files.map((file) => ({ ...file, beforeId: "" })),
   };
 }

@@ -5,6 +5,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
 import { isWell, routesToProbe } from "../../model/routes/update-probe.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { deployOverride } from "../orchestrator/judging/judge-update.ts";
 import { mayBeStarting } from "../orchestrator/judging/probes.ts";
 import { patienceMs } from "../orchestrator/judging/suspicion.ts";
 import { judgeService } from "../standing/judge-service.ts";
@@ -35,7 +36,7 @@ export function doubtRoutes(
   nowMs: number,
 ): RouteDoubt | undefined {
   const check = step.routeCheck;
-  if (!check) return undefined;
+  if (!check || release.ignoresTraffic) return undefined;
   const { served, answers, failsVisitors } = check;
   const bad = answers.find(({ route, status }) => served.includes(route) && !isWell(status));
   if (bad === undefined && !(failsVisitors && served.length > 0)) {
@@ -51,14 +52,18 @@ export function doubtRoutes(
   const what = bad
     ? `${bad.status || "nothing"} to Skep's GET of ${bad.route}`
     : `5xx to all visitors of ${served[0]}`;
-  const note = `it answers ${what}, which was served well before (x-probe: false skips this check)`;
+  const note = `it answers ${what}, which was served well before (x-probe: false skips this check); ${deployOverride}`;
   return { isFault: true, untilMs, note };
 }
 
 // A site may need any other service of the release, also without `depends_on`.
 function allUpAtMs(view: StoreView, { steps }: Release, nowMs: number): number {
   const times = steps.map((step) => {
-    if (["STEP_KEEP", "STEP_RECORD", "STEP_REMOVE"].includes(step.action) || scheduleOf(step))
+    if (
+      ["STEP_KEEP", "STEP_RECORD", "STEP_REMOVE"].includes(step.action) ||
+      scheduleOf(step) ||
+      step.damage
+    )
       return 0;
     const service = step.begunAt && view.get("service", step.serviceId);
     const standing = service && judgeService(view, service, nowMs);

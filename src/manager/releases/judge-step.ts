@@ -10,15 +10,21 @@ import { updateReasonOf } from "../../model/reasons.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { excusedSlots } from "../orchestrator/release-terms.ts";
 import { byAge, createdAtMs, endedByItself } from "../orchestrator/task-facts.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
+import { isBroken } from "../standing/broken-slot.ts";
 import { judgeService, type Standing } from "../standing/judge-service.ts";
 import { endText, faultText, titleOf, waitText } from "../standing/texts.ts";
+import { type WantedSlots, wantedSlots } from "../standing/wanted-slots.ts";
 import { patientUntilMs } from "./first-start.ts";
 import { doubtRoutes } from "./judge-routes.ts";
 
 export const completion = "service_completed_successfully";
 export const conditions = ["service_started", "service_healthy", completion];
+
+/** A service that was broken is watched at least this long, before it counts as mended. */
+const mendedMs = 10_000;
 
 /** Why a release cannot go on. `taskId` is empty if no task is to blame. */
 export interface Failure {
@@ -39,6 +45,8 @@ export interface Wait {
   readonly nowMs: number;
   /** Until when tasks that exit and are restarted do not fail the service. */
   readonly patientUntilMs?: () => number;
+  /** What was broken before the release is not waited for, once it has shown to be broken still. */
+  readonly damage?: ReleaseStep["damage"];
 }
 
 /** The service of a step; undefined before it is created, and once it is removed. */
@@ -75,6 +83,7 @@ export function judgeStep(
     sinceMs: timestampMs(step.begunAt),
     timeoutMs: release.timeoutMs,
     nowMs,
+    damage: step.damage,
     patientUntilMs: () => patientUntilMs(view, release, step, nowMs),
   };
   const state = service.updateStatus?.state ?? "";
@@ -106,7 +115,30 @@ export function judgeStep(
 export function judgeGoal(view: StoreView, service: Service, goal: string, wait: Wait): Verdict {
   // A deploy does not start a job that has a schedule.
   if (scheduleOf(service) !== undefined) return { kind: "done" };
-  const standing = judgeService(view, service, wait.nowMs, wait.sinceMs);
+  if (!wait.damage) return judgeSlots(view, service, goal, wait);
+  const { slots, wanted } = wantedSlots(view, service);
+  const excused = slots
+    .filter(
+      (slot) =>
+        (slot.clean.length > 0 || !slot.outdated) && isBroken(view, service, slot, wait.nowMs),
+    )
+    .slice(0, excusedSlots(wait.damage, wanted));
+  const part = {
+    slots: slots.filter((slot) => !excused.includes(slot)),
+    wanted: wanted - excused.length,
+  };
+  const verdict = judgeSlots(view, service, goal, wait, part);
+  return verdict.kind === "failed" && wait.damage.working === 0 ? { kind: "done" } : verdict;
+}
+
+function judgeSlots(
+  view: StoreView,
+  service: Service,
+  goal: string,
+  wait: Wait,
+  part?: WantedSlots,
+): Verdict {
+  const standing = judgeService(view, service, wait.nowMs, wait.sinceMs, part);
   const { fault, updateFault, failed } = standing;
   if (updateFault?.kind === "paused") return updateFailure(view, service, wait);
   if (isReached(service, standing, goal)) {
@@ -168,9 +200,11 @@ function isReached(service: Service, standing: Standing, goal: string): boolean 
 }
 
 // An update has watched its tasks by itself.
-function stableAtMs(service: Service, { upAtMs }: Standing, { sinceMs }: Wait): number {
+function stableAtMs(service: Service, { upAtMs }: Standing, { sinceMs, damage }: Wait): number {
+  const { monitorMs } = updateConfigOf(service);
+  if (damage && upAtMs >= sinceMs) return upAtMs + Math.max(mendedMs, monitorMs);
   const isWatched = timestampMs(service.updateStatus?.completedAt) >= upAtMs;
-  return isWatched || upAtMs < sinceMs ? 0 : upAtMs + updateConfigOf(service).monitorMs;
+  return isWatched || upAtMs < sinceMs ? 0 : upAtMs + monitorMs;
 }
 
 // An older leader names the task only until a rollback has completed.

@@ -100,6 +100,7 @@ export function gatesOf(
       sinceMs,
       timeoutMs,
       nowMs,
+      damage: other.damage,
       patientUntilMs: () => patientUntilMs(view, release, other, nowMs),
     });
     return { service: name, verdict };

@@ -43,7 +43,12 @@ function wayBack(
   if (step.action === "STEP_CREATE")
     return [{ ...shown(step, view, { kind: "done" }), state: "stays" }];
   if (!hasRestarted && step.action !== "STEP_REMOVE") return [];
-  const wait = { sinceMs: timestampMs(step.undoneAt), timeoutMs: release.timeoutMs, nowMs };
+  const wait = {
+    sinceMs: timestampMs(step.undoneAt),
+    timeoutMs: release.timeoutMs,
+    nowMs,
+    damage: step.damage,
+  };
   return [shown(step, view, judgeGoal(view, service, "updated", wait))];
 }
 

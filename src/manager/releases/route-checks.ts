@@ -8,6 +8,7 @@ import { isWell, routesToProbe } from "../../model/routes/update-probe.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { Decision } from "../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { countedAnswers } from "../orchestrator/judging/counted-answers.ts";
 import type { TaskAnswers } from "../orchestrator/judging/task-answers.ts";
 import { observedState, shouldRun } from "../orchestrator/task-facts.ts";
 import { answerMs, awaitsAnswer } from "./judge-routes.ts";
@@ -19,7 +20,7 @@ const lookEveryMs = { beforeSteps: 50, later: 500 };
 const visitors = { good: 10, errors: 5 };
 const blank: RouteCheck = { served: [], answers: [], failsVisitors: false };
 
-export type RouteAnswers = Pick<TaskAnswers, "probesOf" | "secondsOf">;
+export type RouteAnswers = Pick<TaskAnswers, "probesOf" | "secondsOf" | "visitorsOf">;
 
 interface Look {
   readonly view: StoreView;
@@ -100,8 +101,11 @@ function askFormer(look: Look, sites: readonly ReleaseStep[]): Decision {
 function withAnswers(look: Look, service: Service, known: RouteCheck): RouteCheck {
   const tasks = runningTasks(look.view, service);
   const ageMaxMs = look.nowMs - timestampMs(look.release.meta?.createdAt);
-  const heard = tasks.flatMap(({ id }) => look.answers.probesOf(id, ageMaxMs));
-  const seconds = tasks.flatMap(({ id }) => look.answers.secondsOf(id));
+  const heard = tasks
+    .flatMap(({ id }) => look.answers.probesOf(id, ageMaxMs))
+    .filter(({ isChecked }) => !isChecked);
+  const counted = countedAnswers(look.answers, tasks, [], ageMaxMs);
+  const seconds = tasks.flatMap(({ id }) => counted.secondsOf(id));
   const errors = seconds.reduce((sum, second) => sum + second.errors, 0);
   const good = seconds.reduce((sum, second) => sum + second.requests, 0) - errors;
   // The counts of a former service may be days old.
@@ -113,7 +117,9 @@ function withAnswers(look: Look, service: Service, known: RouteCheck): RouteChec
     return best === undefined ? [] : { route, status: best.status };
   });
   const failsVisitors =
-    answers.length === 0 && good === 0 && (known.failsVisitors || errors >= visitors.errors);
+    answers.length === 0 &&
+    good === 0 &&
+    ((known.failsVisitors && !counted.hasNewStrays) || errors >= visitors.errors);
   return { served: known.served, answers, failsVisitors };
 }
 

@@ -25,7 +25,7 @@ import { judgeRuns } from "./judge-runs.ts";
 import { crashOf, judgeSlot, patienceMs, type SlotVerdict } from "./judge-slot.ts";
 import { quietSinceMs } from "./quiet-since.ts";
 import { type Rollout, rolloutOf } from "./rollout.ts";
-import { lackOfNodes, wantedSlots } from "./wanted-slots.ts";
+import { lackOfNodes, type WantedSlots, wantedSlots } from "./wanted-slots.ts";
 
 /** How a service stands. */
 export interface Standing extends Rollout, Health {
@@ -53,14 +53,20 @@ interface Health {
   readonly fault?: Fault;
 }
 
-/** Pure: how a service stands. A caller who knows when it got its spec passes `sinceMs`, because tasks are forgotten. */
+/**
+ * Pure: how a service stands. A caller who knows when it got its spec passes `sinceMs`, because tasks are forgotten.
+ * With `part`, only those slots are judged.
+ */
 export function judgeService(
   view: StoreView,
   service: Service,
   nowMs: number,
   sinceMs = Number.POSITIVE_INFINITY,
+  part?: WantedSlots,
 ): Standing {
-  const ofTasks = plainlyRunning(view, service) ?? judgeTasks(view, service, nowMs, sinceMs);
+  const ofTasks =
+    plainlyRunning(view, service) ??
+    judgeTasks(view, service, part ?? wantedSlots(view, service), nowMs, sinceMs);
   return {
     ...ofTasks,
     ...judgeWork(view, service, ofTasks, nowMs),
@@ -85,8 +91,13 @@ function judgeWork(
   return ofRuns ? { fault: ofRuns } : {};
 }
 
-function judgeTasks(view: StoreView, service: Service, nowMs: number, sinceMs: number): OfTasks {
-  const { slots, wanted } = wantedSlots(view, service);
+function judgeTasks(
+  view: StoreView,
+  service: Service,
+  { slots, wanted }: WantedSlots,
+  nowMs: number,
+  sinceMs: number,
+): OfTasks {
   const rollout = rolloutOf(view, service, { slots, wanted }, sinceMs);
   const verdicts = slots.map((slot) => judgeSlot(view, service, slot, nowMs));
   const lack = slots.length === 0 && wanted > 0 ? lackOfNodes(view, service) : undefined;

@@ -11,8 +11,13 @@ import { isOccupied, isRunning, type Slot, slotKeysOf, slotsOf } from "../orches
 import { keepsTasks } from "../orchestrator/task-facts.ts";
 import type { Cause } from "./fault.ts";
 
+export interface WantedSlots {
+  readonly slots: readonly Slot[];
+  readonly wanted: number;
+}
+
 /** Pure: the slots that should have a task: those of a job's current run, or of a global service's nodes. */
-export function wantedSlots(view: StoreView, service: Service): { slots: Slot[]; wanted: number } {
+export function wantedSlots(view: StoreView, service: Service): WantedSlots {
   const nodes = nodesOf(view);
   const all = view.tasksOfService(service.id);
   const tasks = isJob(service) ? ofIteration(service, all).current : all;

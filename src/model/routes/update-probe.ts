@@ -1,5 +1,6 @@
 import { routeName } from "../../api/syntax/routes/route-text.ts";
 import { serviceLabels } from "../../api/syntax/service-labels.ts";
+import type { ProbedRoutes } from "../../gen/skep/ProbedRoutes.ts";
 import type { Route } from "../../gen/skep/Route.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -10,7 +11,13 @@ const label = serviceLabels.updateProbe;
 /** Further routes of a service get no GET. */
 export const probedRoutesMax = 10;
 
-/** The routes for which nodes send a GET to the service's tasks now: for a release or an update, until a good answer. */
+/** The GETs that nodes send to the service's tasks now. */
+export function wantedProbes(service: Service): ProbedRoutes {
+  if (service.doubtedAt) return { routes: routesToProbe(service.spec), includesChecked: true };
+  return { routes: probedRoutes(service) };
+}
+
+/** The routes that get a GET for a release or an update, until a good answer. */
 export function probedRoutes({ spec, updateStatus, isProbed }: Service): Route[] {
   const traffic = updateStatus?.state === "UPDATING" ? updateStatus.traffic : undefined;
   if (!traffic || traffic.passed) return isProbed ? routesToProbe(spec) : [];

@@ -14,22 +14,29 @@ export interface Choice {
 }
 
 /**
- * Pure: the named services and those that they depend on; all if none is named. Throws for an unknown name, and if one of
+ * Pure: the named services, by default with those that they depend on; all if none is named. Throws for an unknown name, and if one of
  * them takes its data from a service that would go on writing it.
  */
 export function chooseServices(
   running: RunningStack,
   model: StackModel,
   named: readonly string[],
-  isPruning: boolean,
+  { isPruning = false, withDependencies = true } = {},
 ): Choice {
   if (named.length === 0) return { model, untouched: [] };
   const { stack, releases } = running;
   const chosen = new Set(named.map((name) => serviceNamed(stack, model, name)));
-  for (const { dependsOn } of chosen) {
+  for (const { dependsOn } of withDependencies ? chosen : []) {
     for (const { service } of dependsOn) chosen.add(serviceNamed(stack, model, service));
   }
-  const services = model.services.filter((one) => chosen.has(one));
+  const services = model.services
+    .filter((one) => chosen.has(one))
+    .map((one) => ({
+      ...one,
+      dependsOn: one.dependsOn.filter(({ service }) =>
+        chosen.has(serviceNamed(stack, model, service)),
+      ),
+    }));
   const fullNames = (some: readonly StackService[]) =>
     some.map(({ name }) => scopedName(stack, name));
   const released = isPruning ? [] : releases.find(({ State }) => State === "deployed")?.Services;

@@ -56,7 +56,7 @@ export class RouteProber {
         !probed ||
         status.state !== "RUNNING" ||
         task.spec?.oneOff ||
-        this.#deps.hasHealthCheck(task)
+        (this.#deps.hasHealthCheck(task) && !probed.includesChecked)
       )
         continue;
       for (const route of probed.routes) {
@@ -78,8 +78,9 @@ export class RouteProber {
     const route = routeOnTask(task, wanted);
     const dial = route && this.#dialerOf(task, route.port);
     if (route === undefined || dial === undefined) return;
+    const isChecked = this.#deps.hasHealthCheck(task);
     const report = (status: number) =>
-      this.#report({ taskId: task.id, route: routeName(route), status });
+      this.#report({ taskId: task.id, route: routeName(route), status, isChecked });
     const shouldRun = () => this.#set?.task.get(task.id)?.desiredState === "RUNNING";
     const slow = clock.setTimer(slowMs, () => report(0));
     const startEndsMs = clock.monotonic() + atStart.forMs;

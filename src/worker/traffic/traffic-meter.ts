@@ -3,14 +3,16 @@ import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { ReportTrafficRequestInput } from "../../gen/skep/ReportTrafficRequest.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import { parseSamples, samplesCommand } from "../proxy/plans/samples.ts";
 import type { RunningProxy } from "../proxy/proxy-deps.ts";
 import { countsCommand, readCounts, readRows } from "./read-counts.ts";
+import { readVisits } from "./read-visits.ts";
 import { readWaits, type Waiting } from "./read-waits.ts";
 
 /** Counts of more time, as after a stall of the daemon, would not describe the present. */
 const durationMaxMs = 10_000;
-/** So many of each kind fit into the 64 KiB that the leader accepts. More take further reports. */
-const countsPerReportMax = 350;
+/** So many of each kind fit into the 64 KiB that the leader accepts, beside the visits. More take further reports. */
+const countsPerReportMax = 300;
 const timeoutMs = 2_000;
 
 export interface TrafficMeterDeps {
@@ -41,7 +43,7 @@ export class TrafficMeter {
 
   async #measure(proxy: RunningProxy): Promise<void> {
     const { clock } = this.#deps;
-    const csv = await proxy.ask(countsCommand);
+    const csv = await proxy.ask(`${countsCommand};${samplesCommand}`);
     const durationMs = Math.round(clock.monotonic() - this.#readAtMs);
     this.#readAtMs = clock.monotonic();
     const rows = readRows(csv, proxy.serviceOfBackend);
@@ -53,12 +55,14 @@ export class TrafficMeter {
     this.#before = { socketPath, waiting };
     if (durationMs > durationMaxMs) return;
     const { services, tasks } = readCounts(rows);
+    const visits = readVisits(parseSamples(csv), tasks, waits);
     while (services.length + tasks.length + waits.length > 0) {
       this.send({
         durationMs,
         services: services.splice(0, countsPerReportMax),
         tasks: tasks.splice(0, countsPerReportMax),
         waits: waits.splice(0, countsPerReportMax),
+        visits: visits.splice(0),
       });
     }
   }

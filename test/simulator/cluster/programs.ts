@@ -1,8 +1,9 @@
 import { routeName } from "../../../src/api/syntax/routes/route-text.ts";
 import type { ReportTrafficRequest } from "../../../src/gen/skep/ReportTrafficRequest.ts";
 import type { Task } from "../../../src/gen/skep/Task.ts";
+import type { Visit } from "../../../src/gen/skep/Visit.ts";
 import { isRouted } from "../../../src/model/routes/service-routes.ts";
-import { probedRoutes } from "../../../src/model/routes/update-probe.ts";
+import { wantedProbes } from "../../../src/model/routes/update-probe.ts";
 import type { StoreView } from "../../../src/store/store-view.ts";
 
 /** What a simulated container does. Without any field, it starts and works until it is stopped. */
@@ -34,7 +35,7 @@ export function programOf(image = ""): Program {
   return programs[image.split(":")[0] ?? ""] ?? {};
 }
 
-/** What a node reports of a second in which each of its tasks with a route gets ten requests, and perhaps Skep's GET. */
+/** What a node reports of a second in which each of its tasks with a route gets its visitors, and perhaps Skep's GET. */
 export function visitsOf(
   running: readonly { readonly task: Task; readonly sinceMs: number }[],
   view: StoreView,
@@ -46,16 +47,20 @@ export function visitsOf(
     tasks: [],
     waits: [],
     probes: [],
+    visits: [],
   };
   for (const { task, sinceMs } of running) {
     const service = view.get("service", task.serviceId);
     if (task.desiredState !== "RUNNING" || !service || !isRouted(service.spec)) continue;
     const status = statusOf(programOf(task.spec?.container?.image), nowMs - sinceMs);
-    for (const route of probedRoutes(service))
+    for (const route of wantedProbes(service).routes)
       report.probes.push({ taskId: task.id, route: routeName(route), status });
     if (status === 0) report.waits.push({ id: task.id, waiting: 50, abandoned: 10, dropped: 0 });
     else {
-      const counts = { requests: 10, errors: status === 500 ? 10 : 0, latencyMs: 1 };
+      const visits = visitorsOf(task, status);
+      const errors = 5 * visits.filter(({ failedRequest }) => failedRequest).length;
+      const counts = { requests: 5 * visits.length, errors, latencyMs: 1 };
+      report.visits.push(...visits);
       report.tasks.push({ id: task.id, ...counts });
       report.services.push({ id: service.id, ...counts });
     }
@@ -66,6 +71,15 @@ export function visitsOf(
 /** Whether the program keeps running, and only its visitors notice its fault. */
 export function failsRequests({ fault }: Program): boolean {
   return fault === "answers 500" || fault === "hangs";
+}
+
+// Every version fails the scanner, and only the first one serves the old tab.
+function visitorsOf({ id, spec }: Task, status: number): Visit[] {
+  const page = status === 500 ? "GET /" : "";
+  const tab = spec?.container?.image === "ok:1" ? "" : "GET /api/v1";
+  return Object.entries({ ann: page, bob: page, tab, scanner: "POST /xmlrpc.php" }).map(
+    ([client, failedRequest]) => ({ taskId: id, client, failedRequest, answers: 5 }),
+  );
 }
 
 // 0 stands for no answer.

@@ -9,6 +9,8 @@ import { ServingOracle } from "./serving-oracle.ts";
 
 /** One of so many seeds has no faults and more bad versions, so that the right outcome of a release is known. */
 const calmEvery = 3;
+/** In one of so many, the user first deploys into a broken stack. */
+const breaksEvery = 7;
 
 /** One run of the editing user: edits under faults, and then a plain deploy that must serve the right data. */
 export class EditingSim {
@@ -18,11 +20,13 @@ export class EditingSim {
   readonly #serving: ServingOracle;
   /** The calm seeds take these in turn, so that thirty seeds in a row deploy each. */
   readonly #badImage: string | undefined;
+  readonly #breaks: boolean;
   readonly #user: EditingUser;
 
   constructor(options: WorldOptions) {
     const world = new SimWorld(options, editingProfileOf);
     this.world = world;
+    this.#breaks = options.seed % breaksEvery === 3;
     this.operations = randomInteger(world.surroundings().random, 2, 6);
     this.#oracle = new EditingOracle(world.report, world.count);
     this.#serving = new ServingOracle(world, options.seed % calmEvery === 0);
@@ -49,7 +53,7 @@ export class EditingSim {
     if (this.#serving.isCalm) this.#serving.start();
     else world.faults.start();
     this.#user
-      .run(this.operations, this.#badImage)
+      .run(this.operations, this.#badImage, this.#breaks)
       .catch((error: unknown) => world.report(String(error)));
     while (!this.#user.isStopping) await world.step();
     world.faults.heal();

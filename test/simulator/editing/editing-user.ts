@@ -20,6 +20,7 @@ import {
   scoped,
   simplified,
   stack,
+  withWorker,
   workers,
 } from "./project.ts";
 import type { ServingOracle } from "./serving-oracle.ts";
@@ -53,10 +54,11 @@ export class EditingUser {
     this.#clock = world.clientClock.of(this.process);
   }
 
-  /** With `badImage`, the first action gives it to the service that has a route. */
-  async run(actions: number, badImage?: string): Promise<void> {
+  /** With `badImage`, the first action gives it to the service that has a route. With `breaks`, a hotfix comes before. */
+  async run(actions: number, badImage: string | undefined, breaks: boolean): Promise<void> {
     await this.#deploy("first deploy", this.#project);
     await this.#watch();
+    if (breaks) await this.#deployIntoBroken(badImage ?? "crashes:1");
     if (badImage !== undefined) {
       const project = this.#project.map((one) =>
         one.isRouted ? { ...one, image: badImage } : one,
@@ -101,6 +103,20 @@ export class EditingUser {
   newestRelease(): Release | undefined {
     const releases = [...(this.#world.members.leader()?.store?.view().all("release") ?? [])];
     return releases.sort((a, b) => b.number - a.number)[0];
+  }
+
+  async #deployIntoBroken(badImage: string): Promise<void> {
+    await this.#deploy("deploy", withWorker("late-crashes:1", "ok:1"));
+    await this.#watch();
+    await sleep(this.#clock, patienceMs);
+    for (const project of [
+      withWorker("crashes:2", "ok:2"),
+      withWorker("crashes:3", badImage),
+      this.#project,
+    ]) {
+      await this.#deploy("deploy", project);
+      await this.#watch();
+    }
   }
 
   async #act(): Promise<void> {

@@ -48,6 +48,14 @@ export const firstProject: Project = [
   { ...plain, name: "web", volume: "uploads", isRouted: true },
 ];
 
+/** The first project with a worker, for which the site waits. */
+export function withWorker(workerImage: string, siteImage: string): Project {
+  const worker = { ...plain, name: "worker", volume: "", image: workerImage };
+  return firstProject.flatMap((one) =>
+    one.isRouted ? [worker, { ...one, image: siteImage, dependsOnPrevious: true }] : one,
+  );
+}
+
 /** The choices that an edit may use. */
 interface Choices {
   readonly project: Project;

@@ -4,12 +4,14 @@ import type { Service } from "../../../src/gen/skep/Service.ts";
 import type { TaskSpec } from "../../../src/gen/skep/TaskSpec.ts";
 import { findProblems } from "../../../src/manager/problems/find-problems.ts";
 import { judgeService } from "../../../src/manager/standing/judge-service.ts";
+import { isRouted } from "../../../src/model/routes/service-routes.ts";
 import type { StoreView } from "../../../src/store/store-view.ts";
 import { failsRequests, programOf } from "../cluster/programs.ts";
 import type { SimWorld } from "../cluster/world.ts";
 import { hugeImage, monitorMs } from "./project.ts";
 
 const lookEveryMs = 1_000;
+const crashingLooks = 20;
 /** For how many looks in a row the leader may be wrong. It hears of things late, and gives them time to pass. */
 const looksMax = { serves: 3, lacksTasks: 90, "answers 500": 200, hangs: 700 };
 
@@ -23,6 +25,9 @@ export class ServingOracle {
   readonly #judged = new Set<number>();
   /** The services that had a good task when the last release was sent. */
   #workedBefore = new Set<string>();
+  /** For how many looks each service has had a program that crashes, and those for which that was long at the last release. */
+  #crashing = new Map<string, number>();
+  #crashedBefore = new Set<string>();
   /** For how many looks each untruth has lasted. */
   #untruths = new Map<string, number>();
 
@@ -50,6 +55,13 @@ export class ServingOracle {
     const view = store.view();
     const nowMs = clock.of(process).now();
     const found = [...view.all("service")].flatMap((one) => this.#untruthsOf(view, one, nowMs));
+    const crashing = [...view.all("service")].filter(
+      ({ id, spec }) =>
+        spec?.replicated?.replicas &&
+        programOf(spec.task?.container?.image).fault === "crashes" &&
+        !this.#running(id).some(isGoodVersion),
+    );
+    this.#crashing = new Map(crashing.map(({ id }) => [id, (this.#crashing.get(id) ?? 0) + 1]));
     const before = this.#untruths;
     this.#untruths = new Map();
     for (const [text, max] of found) {
@@ -65,6 +77,9 @@ export class ServingOracle {
     const good = tasks.filter(
       (task) => task.desiredState === "RUNNING" && isGoodVersion(task.spec),
     );
+    this.#crashedBefore = new Set(
+      [...this.#crashing].flatMap(([id, looks]) => (looks > crashingLooks ? id : [])),
+    );
     this.#workedBefore = new Set(good.map(({ serviceId }) => serviceId));
   }
 
@@ -73,7 +88,10 @@ export class ServingOracle {
     const { count, report } = this.#world;
     if (this.#judged.has(number)) return;
     this.#judged.add(number);
-    const wanted = steps.filter(({ spec }) => spec?.replicated?.replicas);
+    const all = steps.filter(({ spec }) => spec?.replicated?.replicas);
+    const wanted = all.filter((step) => !this.#mayStayBroken(step, steps));
+    if (this.isCalm && wanted.length < all.length)
+      count(`${failure ? "undone" : "deployed"} in a broken stack`);
     const isGood = wanted.every(({ spec }) => isGoodVersion(spec?.task) && !isPlaced(spec?.task));
     if (this.isCalm && isGood && !isHindered) {
       count("good version judged");
@@ -87,6 +105,14 @@ export class ServingOracle {
       } else if (this.isCalm && !failure && !isHindered && this.#lacksTasks(step))
         report(`${untruth} lacks tasks`);
     }
+  }
+
+  // Only of crashes in a calm run does this know by itself. A node that the leader takes for down may still run its tasks.
+  #mayStayBroken(step: ReleaseStep, steps: readonly ReleaseStep[]): boolean {
+    const { serviceId, damage, spec } = step;
+    const changesOthers = steps.some((one) => one !== step && one.action !== "STEP_KEEP");
+    if (this.#crashedBefore.has(serviceId) && changesOthers && !isRouted(spec)) return true;
+    return damage?.working === 0 && !(this.isCalm && this.#workedBefore.has(serviceId));
   }
 
   #mustFail({ image, serviceId }: ReleaseStep, isRollback: boolean): boolean {
@@ -108,6 +134,8 @@ export class ServingOracle {
     const { id, spec, pendingDelete } = service;
     const running = this.#running(id);
     const good = running.filter(isGoodVersion);
+    if (service.outage && good.length > 0 && good.length === running.length)
+      return [[`${spec?.annotations?.name} works, but has an outage`, looksMax.serves]];
     if (pendingDelete || good.length >= (spec?.replicated?.replicas ?? 0)) return [];
     const [name, image] = [spec?.annotations?.name, spec?.task?.container?.image];
     const untruths: [string, number][] = [];

@@ -5,8 +5,9 @@ import type { UpdateConfigInput } from "../../../src/gen/skep/UpdateConfig.ts";
 import { TrafficRecords } from "../../../src/manager/metrics/traffic-records.ts";
 import { routeWeights } from "../../../src/manager/orchestrator/judging/weights.ts";
 import type { DecisionContext } from "../../../src/manager/orchestrator/new-task.ts";
+import type { ReleaseTerms } from "../../../src/manager/orchestrator/release-terms.ts";
 import { defaultWeight } from "../../../src/model/routes/service-routes.ts";
-import { probedRoutes } from "../../../src/model/routes/update-probe.ts";
+import { wantedProbes } from "../../../src/model/routes/update-probe.ts";
 import type { TableName } from "../../../src/store/objects.ts";
 import type { StoreView } from "../../../src/store/store-view.ts";
 import { specWith, ToyCluster } from "../raft/toy-cluster.ts";
@@ -32,6 +33,10 @@ export class RoutedCluster extends ToyCluster {
     task: Task,
   ) => Partial<Record<"good" | "errors" | "waiting" | "abandoned" | "dropped", number>> =
     () => ({});
+  /** The further requests in each second whose clients are known. One with a `request` gets errors. */
+  visits: (task: Task) => (readonly [client: string, answers: number, request?: string])[] =
+    () => [];
+  terms: ReleaseTerms | undefined;
   /** How many states a task passes in a second. */
   pace = 6;
   /** All requests so far, and those that have failed. */
@@ -51,7 +56,7 @@ export class RoutedCluster extends ToyCluster {
   }
 
   override get context(): DecisionContext {
-    return { ...super.context, answers: this.#records };
+    return { ...super.context, answers: this.#records, termsOf: () => this.terms };
   }
 
   get state(): string | undefined {
@@ -119,11 +124,20 @@ export class RoutedCluster extends ToyCluster {
       const count = { id: task.id, requests: good + errors, errors, latencyMs: 1 };
       const waits = [{ id: task.id, waiting: 0, abandoned: 0, dropped: 0, ...rest }];
       this.#records.report("node1", { durationMs: 1_000, tasks: [count], waits });
+      for (const [client, answers, failedRequest = ""] of this.visits(task)) {
+        const own = { requests: answers, errors: failedRequest ? answers : 0, latencyMs: 1 };
+        this.#records.report("node1", {
+          durationMs: 1_000,
+          services: [{ id: task.serviceId, ...own }],
+          tasks: [{ id: task.id, ...own }],
+          visits: [{ taskId: task.id, client, failedRequest, answers }],
+        });
+      }
     }
   }
 
   #probe(): void {
-    for (const task of probedRoutes(this.service).length > 0 ? this.serving : []) {
+    for (const task of wantedProbes(this.service).routes.length > 0 ? this.serving : []) {
       const status = this.probeStatus(task);
       if (status === undefined) continue;
       this.#records.report(task.nodeId, {

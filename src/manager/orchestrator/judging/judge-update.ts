@@ -6,6 +6,8 @@ import { updateConfigOf } from "../../../model/defaults.ts";
 import type { Action } from "../actions.ts";
 import type { Slot } from "../slots.ts";
 import { observedState, runningAtMs, specVersionOf } from "../task-facts.ts";
+import { startedAtMs } from "../updates/update-status.ts";
+import { countedAnswers } from "./counted-answers.ts";
 import { suspectVersion } from "./suspect-version.ts";
 import type { Suspicion } from "./suspicion.ts";
 import type { TaskAnswers } from "./task-answers.ts";
@@ -36,12 +38,26 @@ const firstLookMs = 5_000;
 const doubtMs = 30_000;
 /** So many answers without a doubt show that the new version works. */
 const passRequests = 100;
+/** The first clients that a bad version fails look like strays. So an update waits this long for further ones. */
+const straysMs = 15_000;
+
+/** Ends the verdict of a release. */
+export const deployOverride = "`skep deploy --ignore-traffic` overrides this verdict";
+const updateOverride = "--update-failure-action continue overrides this verdict";
+
+/** For an update that the user has exempted. It has no canary either. */
+export const unjudged: Judgement = {
+  actions: [],
+  traffic: { ...atStart([], false), passed: true, canaryEnded: true },
+  waitsFor: undefined,
+  slotsMax: Number.POSITIVE_INFINITY,
+};
 
 /** Pure: judges the update of a service with a route, before each of its steps. `hasFailed` is about any new task. */
 export function judgeUpdate(
   service: Service,
   slots: readonly Slot[],
-  hasFailed: boolean,
+  { hasFailed, isOfRelease }: { readonly hasFailed: boolean; readonly isOfRelease: boolean },
   answers: TaskAnswers,
   nowMs: number,
 ): Judgement {
@@ -52,8 +68,9 @@ export function judgeUpdate(
     answers,
     percent !== undefined && !hasFailed,
   );
-  const oldSeconds = old.map(({ id }) => answers.secondsOf(id));
-  const freshSeconds = new Map(fresh.map(({ id }) => [id, answers.secondsOf(id)]));
+  const counted = countedAnswers(answers, fresh, old, nowMs - startedAtMs(service));
+  const oldSeconds = old.map(({ id }) => counted.secondsOf(id));
+  const freshSeconds = new Map(fresh.map(({ id }) => [id, counted.secondsOf(id)]));
   const sinceSecond = answers.nowSecond() - busySeconds;
   const recent = [...oldSeconds, ...freshSeconds.values()].flatMap((seconds) =>
     seconds.slice(-busySeconds).filter(({ at }) => at > sinceSecond),
@@ -72,11 +89,11 @@ export function judgeUpdate(
   const ageMs = (task: Task): number => Math.min(nowMs - upAtMs(task), answers.listenedMs());
   const { monitorMs, failureAction } = updateConfigOf(service);
   const [first] = running;
-  const answered = sumOf([...freshSeconds.values()].flat());
+  const answered = sumOf(fresh.flatMap(({ id }) => answers.secondsOf(id)));
   const servesVisitors = answered.requests >= firstLookRequests && shareOf(answered) < 0.1;
   const { suspicions, ...found } = suspectVersion(
     service,
-    { fresh, old, allOld, known, servesVisitors },
+    { fresh, old, allOld, counted, known, servesVisitors },
     answers,
     nowMs,
   );
@@ -89,10 +106,14 @@ export function judgeUpdate(
   const failures = proven
     ? running.map(({ id }) => [id, proven.reason] as const)
     : [...verdict.failures];
+  const advice =
+    failures.length > 0 &&
+    `${counted.failedRequests()}; ${isOfRelease ? deployOverride : updateOverride}`;
   const actions = failures.map(
-    ([taskId, reason]): Action => ({ kind: "failByTraffic", taskId, reason }),
+    ([taskId, reason]): Action => ({ kind: "failByTraffic", taskId, reason: `${reason}${advice}` }),
   );
-  const isSuspect = !suspicions.every(isDue);
+  const mayFailMore = counted.hasNewStrays && first !== undefined && ageMs(first) < straysMs;
+  const isSuspect = mayFailMore || !suspicions.every(isDue);
   const isGood =
     verdict.requests >= passRequests && !verdict.isDoubtful && !isSuspect && actions.length === 0;
   const hasLasted = first !== undefined && nowMs - upAtMs(first) >= monitorMs;

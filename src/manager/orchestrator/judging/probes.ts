@@ -38,7 +38,7 @@ export function suspectProbes({ wellOnOld }: ProbedVersions, fresh: readonly Pro
   return fresh
     .filter(({ route }) => wellOnOld.includes(route))
     .map(({ route, status }) => ({
-      reason: `${status || "nothing"} to Skep's GET of ${route}, which old tasks answered well (--update-probe off, or x-probe: false, skips this check)`,
+      reason: `${status || "nothing"} to Skep's GET of ${route}, which old tasks answered well (--update-probe off, or x-probe: false, turns the GET off)`,
       isProven: true,
       patienceMs: mayBeStarting(status) ? patienceMs.start : patienceMs.errors,
     }));

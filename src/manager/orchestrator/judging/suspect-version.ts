@@ -7,6 +7,7 @@ import type { UsualWaits } from "../../../gen/skep/UsualWaits.ts";
 import { probedRoutes } from "../../../model/routes/update-probe.ts";
 import { hasEnded, shouldRun } from "../task-facts.ts";
 import { startedAtMs } from "../updates/update-status.ts";
+import type { CountedAnswers } from "./counted-answers.ts";
 import { suspectErrors } from "./only-errors.ts";
 import { mayBeStarting, probedVersions, suspectProbes } from "./probes.ts";
 import type { Suspicion } from "./suspicion.ts";
@@ -18,6 +19,7 @@ export interface Versions {
   /** Of each slot, the old task that has answered last. */
   readonly old: readonly Task[];
   readonly allOld: readonly Task[];
+  readonly counted: CountedAnswers;
   readonly known: UpdateTraffic;
   /** Whether visitors get good answers from the new tasks, which outweigh Skep's own GET. */
   readonly servesVisitors: boolean;
@@ -33,16 +35,18 @@ export interface Findings {
 /** Pure: the signs of a bad version that a comparison of error rates cannot see. */
 export function suspectVersion(
   service: Service,
-  { fresh, old, allOld, known, servesVisitors }: Versions,
+  { fresh, old, allOld, counted, known, servesVisitors }: Versions,
   answers: TaskAnswers,
   nowMs: number,
 ): Findings {
   const nowSecond = answers.nowSecond();
   const probesOf = (tasks: readonly Task[]) =>
-    tasks.flatMap(({ id }) => answers.probesOf(id, nowMs - startedAtMs(service)));
-  const requestsOf = (tasks: readonly Task[], after = Number.NEGATIVE_INFINITY): Requests[] =>
+    tasks
+      .flatMap(({ id }) => answers.probesOf(id, nowMs - startedAtMs(service)))
+      .filter(({ isChecked }) => !isChecked);
+  const requestsOf = (tasks: readonly Task[]): Requests[] =>
     tasks.map(({ id }) => ({
-      answers: answers.secondsOf(id).filter(({ at }) => at > after),
+      answers: answers.secondsOf(id),
       waits: answers.waitsOf(id),
     }));
   const isLive = (task: Task): boolean => shouldRun(task) && !hasEnded(task);
@@ -68,14 +72,15 @@ export function suspectVersion(
     return { ...found, suspicions: [] };
   // If the version starts slowly, errors count only where the GET has shown that the start is over.
   const started = fresh.flatMap((task) => {
-    if (!probes.startsSlowly) return requestsOf([task]);
+    const seconds = counted.secondsOf(task.id);
+    if (!probes.startsSlowly) return [seconds];
     const times = probesOf([task]).flatMap(({ recoveredAt }) => recoveredAt ?? []);
-    return times.length === 0 ? [] : requestsOf([task], Math.max(...times) + 1);
+    return times.length === 0 ? [] : [seconds.filter(({ at }) => at > Math.max(...times) + 1)];
   });
   const suspicions = [
     ...suspectErrors(
-      started.map((task) => task.answers),
-      ofOld.map((task) => task.answers),
+      started,
+      old.map(({ id }) => counted.secondsOf(id)),
       { requests: known.oldRequests, errors: known.oldErrors },
       ofFresh.some(({ status }) => mayBeStarting(status)),
     ),

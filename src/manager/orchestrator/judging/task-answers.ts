@@ -15,6 +15,23 @@ export interface Probe {
   readonly status: number;
   /** The second in which a good answer followed a bad one. */
   readonly recoveredAt: number | undefined;
+  /** The task has a health check, so this answer may clear its version, but not fail it. */
+  readonly isChecked?: boolean;
+}
+
+/** The errors that one client has got for one method and path in a second. */
+export interface FailedVisit {
+  readonly at: number;
+  readonly client: string;
+  readonly request: string;
+  readonly errors: number;
+}
+
+/** The latest clients of a task. The numbers are estimates, and proxies before 0.5.0 tell of none. */
+export interface Visitors {
+  readonly failed: readonly FailedVisit[];
+  /** The good answers of each client. */
+  readonly served: ReadonlyMap<string, number>;
 }
 
 /** What the proxies of all nodes have told this leader. A new leader begins without any. */
@@ -22,6 +39,7 @@ export interface TaskAnswers {
   /** The latest seconds in which the task answered requests, oldest first. They are kept for a while after its end. */
   secondsOf(taskId: string): readonly Second[];
   waitsOf(taskId: string): readonly WaitSecond[];
+  visitorsOf(taskId: string): Visitors;
   probesOf(taskId: string, ageMaxMs: number): readonly Probe[];
   /** Undefined until the service has had a request. */
   streakOf(serviceId: string): Streak | undefined;

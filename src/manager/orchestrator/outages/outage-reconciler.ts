@@ -2,19 +2,17 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { maintenanceOf } from "../../../model/routes/maintenance.ts";
 import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
-import { timestampMs, toTimestamp } from "../../../model/time.ts";
+import { toTimestamp } from "../../../model/time.ts";
 import type { Reconciler } from "../../../store/reconcile-loop.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import type { TaskAnswers } from "../judging/task-answers.ts";
-import { observedState, runningAtMs, shouldRun } from "../task-facts.ts";
-import { isOut } from "./streak.ts";
+import { observedState, shouldRun } from "../task-facts.ts";
+import { judgeSite } from "./judge-site.ts";
 
 /** The counts are not in the store, and so cause no events. */
 const lookEveryMs = 3_000;
-/** Errors so soon after the start of a task may be those of its predecessor. */
-const settleSeconds = 10;
 
-/** Writes `Service.outage`. Keys are service ids. */
+/** Writes `Service.doubted_at` and `Service.outage`. Keys are service ids. */
 export function outageReconciler(answers: TaskAnswers): Reconciler {
   return {
     name: "outages",
@@ -26,33 +24,25 @@ export function outageReconciler(answers: TaskAnswers): Reconciler {
     reconcile(view, key, { nowMs }) {
       const service = view.get("service", key);
       if (service === undefined || !isWatched(service)) return { changes: [] };
-      const { outage, _outage, ...rest } = service;
-      const [streak, nowSecond] = [answers.streakOf(key), answers.nowSecond()];
-      // Only tasks that were there for it count: a fix ends the outage, also if no visitor comes.
-      const seenAtMs = outage
-        ? timestampMs(outage)
-        : nowMs - 1_000 * (nowSecond - (streak?.lastAt ?? 0) + settleSeconds);
-      const isOutNow =
-        isOpen(view, service) &&
-        isOut(Boolean(outage), streak, nowSecond, answers.listenedMs()) &&
-        view
-          .tasksOfService(key)
-          .some(
-            (task) =>
-              shouldRun(task) &&
-              observedState(task) === "RUNNING" &&
-              (runningAtMs(task) ?? 0) <= seenAtMs,
-          );
+      const { outage, _outage, doubtedAt, _doubtedAt, ...rest } = service;
+      const tasks = isOpen(view, service) ? view.tasksOfService(key) : [];
+      const running = tasks.filter((task) => shouldRun(task) && observedState(task) === "RUNNING");
+      const { isDown, isDoubted } = judgeSite(service, running, answers, nowMs);
       const wakeAtMs = nowMs + lookEveryMs;
-      if (isOutNow === Boolean(outage)) return { changes: [], wakeAtMs };
-      const next = isOutNow ? { ...rest, outage: toTimestamp(nowMs) } : rest;
+      if (isDown === Boolean(outage) && isDoubted === Boolean(doubtedAt))
+        return { changes: [], wakeAtMs };
+      const next = {
+        ...rest,
+        ...(isDown && { outage: outage ?? toTimestamp(nowMs) }),
+        ...(isDoubted && { doubtedAt: doubtedAt ?? toTimestamp(nowMs) }),
+      };
       return { changes: [(tx) => tx.update("service", next)], wakeAtMs };
     },
   };
 }
 
-function isWatched({ spec, outage }: Service): boolean {
-  return isRouted(spec) || Boolean(outage);
+function isWatched({ spec, outage, doubtedAt }: Service): boolean {
+  return isRouted(spec) || Boolean(outage ?? doubtedAt);
 }
 
 /** Whether visitors reach the service. During maintenance, only those who work on it do. */

@@ -6,12 +6,14 @@ import { isNodeFault } from "../../../model/pressure.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
 import type { Action } from "../actions.ts";
-import { judgeEveryMs, judgeUpdate } from "../judging/judge-update.ts";
+import { type Judgement, judgeEveryMs, judgeUpdate, unjudged } from "../judging/judge-update.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { afterNodeFaultsMs } from "../node-faults.ts";
+import { excusedSlots, type ReleaseTerms } from "../release-terms.ts";
 import { mayRestart } from "../restart-policy.ts";
 import { isRunning, type Slot } from "../slots.ts";
 import { endedByItself, observedAtMs, specVersionOf } from "../task-facts.ts";
+import { fitsNowhere } from "./handover.ts";
 import {
   needsUpdate,
   progressOf,
@@ -62,15 +64,19 @@ export function planUpdate(
     ({ slot, progress }) => progress.kind === "waiting" && mayUpdate(slot),
   );
   const isActive = isUpdating(service);
-  if (
-    !isActive &&
-    !tracked.some(({ slot, progress }) => needsUpdate(progress) && mayUpdate(slot))
-  ) {
+  const isDue = ({ slot, progress }: TrackedSlot) => needsUpdate(progress) && mayUpdate(slot);
+  const terms = isActive || tracked.some(isDue) ? context.termsOf?.(service) : undefined;
+  // As many slots as were broken before a release may stay without a place, or fail. They do not hold up the others.
+  const excused = excusedSlots(terms?.damage, slots.length);
+  const stranded = tracked.filter(isStranded).slice(0, excused);
+  const awaited = tracked.filter((one) => !stranded.includes(one));
+  if (!isActive && !awaited.some(isDue)) {
     return replaceRunning(service, tracked, mayUpdate, 0, context);
   }
 
-  const { answers, nowMs } = context;
-  const failed = isActive ? failuresOf(service, tracked) : [];
+  const { nowMs } = context;
+  const failures = isActive ? failuresOf(service, awaited) : [];
+  const failed = failures.filter(({ reason }, at) => reason || at >= excused - stranded.length);
   const [first] = failed;
   if (first !== undefined && config.failureAction !== "CONTINUE_UPDATE") {
     const total = tracked.filter(({ progress }) => progress.kind !== "untouched").length;
@@ -80,27 +86,55 @@ export function planUpdate(
       return [failUpdate(service, config.failureAction, first, nowMs)];
     }
   }
-  const isJudged = answers !== undefined && !isRollback(service) && isRouted(service.spec);
-  const judgement = isJudged
-    ? judgeUpdate(service, slots, first !== undefined, answers, nowMs)
-    : undefined;
+  const judgement = judgementOf(
+    service,
+    awaited.map(({ slot }) => slot),
+    failures.length > 0,
+    terms,
+    context,
+  );
   if (isActive && judgement?.actions.length) return [...judgement.actions];
   const actions = continueUpdate(service, isActive, judgement, nowMs);
-  if (isJudged) actions.push({ kind: "wakeAt", atMs: nowMs + judgeEveryMs });
+  if (judgement) actions.push({ kind: "wakeAt", atMs: nowMs + judgeEveryMs });
   const slotsMax = judgement?.slotsMax ?? Number.POSITIVE_INFINITY;
-  const steps = updateSlots(service, tracked, waiting, slotsMax, context);
+  const steps = updateSlots(service, awaited, waiting, slotsMax, context);
   const begun = steps.filter(({ kind }) => kind === "createTask").length;
-  const retries = replaceRunning(service, tracked, mayUpdate, begun, context);
+  const retries = replaceRunning(service, awaited, mayUpdate, begun, context);
   actions.push(...steps, ...retries);
   // Further attempts go on after the update if it tolerates their failures, and may never all rest at the same time.
   const sinceMs = startedAtMs(service);
-  const isBusy = tracked.some(
+  const isBusy = awaited.some(
     ({ progress }) => progress.kind === "busy" && (progress.failure?.atMs ?? -1) < sinceMs,
   );
   if (isActive && waiting.length === 0 && !isBusy && slotsMax === Number.POSITIVE_INFINITY) {
     actions.push(finishOrWait(service, tracked, nowMs));
   }
   return actions;
+}
+
+function judgementOf(
+  service: Service,
+  slots: readonly Slot[],
+  hasFailed: boolean,
+  terms: ReleaseTerms | undefined,
+  { answers, nowMs }: DecisionContext,
+): Judgement | undefined {
+  if (answers === undefined || isRollback(service) || !isRouted(service.spec)) return undefined;
+  if (!terms?.ignoresTraffic)
+    return judgeUpdate(
+      service,
+      slots,
+      { hasFailed, isOfRelease: terms !== undefined },
+      answers,
+      nowMs,
+    );
+  // The next decision sees that there is no canary, and so replaces tasks in the update's own order.
+  return canaryPercentOf(service) === undefined ? unjudged : { ...unjudged, slotsMax: 0 };
+}
+
+/** Whether nothing runs in the slot, and no node takes its new task. */
+function isStranded({ slot, progress }: TrackedSlot): boolean {
+  return progress.kind === "busy" && !isRunning(slot) && slot.clean.some(fitsNowhere);
 }
 
 /** Starts the update of as many waiting slots as `parallelism` and `slotsMax` allow. Slots that do not work come first. */

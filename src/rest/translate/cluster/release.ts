@@ -64,6 +64,7 @@ export function releaseJson(release: Release): ReleaseJson {
     Files: origin?.files ?? [],
     ...(origin?.compose && { Compose: origin.compose }),
     ...(rollbackTo > 0 && { RollbackTo: rollbackTo }),
+    ...(release.ignoresTraffic && { IgnoresTraffic: true }),
     Services: release.steps.map(stepJson),
     Networks: release.networks.map(({ id, name, isNew, getsEncrypted }) => ({
       ID: id,
@@ -113,6 +114,7 @@ export function readReleaseOptions(
       }),
     },
     untouchedServices: body.texts("Untouched"),
+    ignoresTraffic: body.flag("IgnoreTraffic"),
     prune: body.enumValue("Prune", pruneWords, "released"),
     timeoutMs: Math.ceil(body.integer("Timeout", { max: timeoutNanosMax }) / 1e6),
   };
@@ -147,6 +149,7 @@ function stepJson({
   before,
   wasStopped,
   routeCheck,
+  damage,
 }: ReleaseStep): ReleaseServiceJson {
   const failing = (routeCheck?.answers ?? [])
     .filter(({ status }) => !isWell(status))
@@ -156,6 +159,7 @@ function stepJson({
     Image: image,
     Action: actions[action],
     ...(wasStopped && { WasStopped: true }),
+    ...(damage && { WasBroken: true }),
     ...(failing.length > 0 && { FailingRoutes: failing }),
     ...(routeCheck?.failsVisitors && { FailsVisitors: true }),
     DependsOn: dependsOn.map(({ service, condition }) => ({

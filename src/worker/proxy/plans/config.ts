@@ -3,6 +3,7 @@ import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignm
 import { type Content, type LoadedBackend, mapNames, type SiteCertificate } from "./content.ts";
 import { type FrontendSettings, frontendLines } from "./frontends.ts";
 import { pageAnswer } from "./pages.ts";
+import { sampleBackendLine } from "./samples.ts";
 import { singleRunGlobals, singleRunServerWords } from "./single-run.ts";
 import type { Backend, Server } from "./sites.ts";
 
@@ -88,7 +89,7 @@ export function planFiles(head: string, content: Content, socket: string): Map<s
     head,
     indented(`stats socket unix@${socket} mode 600 level admin`),
     ...[...content.backends].flatMap(([name, backend]) => backendLines(name, backend)),
-    ...content.spares.map((name) => `backend ${name}`),
+    ...content.spares.flatMap((name) => [`backend ${name}`, indented(sampleBackendLine)]),
   ];
   const text = (lines: readonly string[]) => lines.map((line) => `${line}\n`).join("");
   return new Map([
@@ -140,7 +141,7 @@ function backendLines(name: string, backend: LoadedBackend): string[] {
   const page = backend.errorPage ? [`http-error ${pageAnswer(backend.errorPage)}`] : [];
   return [
     `backend ${name}`,
-    ...[...(backend.isSticky ? sticky : []), ...page, ...servers].map(indented),
+    ...[...(backend.isSticky ? sticky : []), ...page, ...servers, sampleBackendLine].map(indented),
   ];
 }
 

@@ -9,6 +9,7 @@ import {
   type Scheme,
   trustLines,
 } from "./forwarding.ts";
+import { sampleLines } from "./samples.ts";
 import { singleRunLines, takesHop } from "./single-run.ts";
 
 const healthPath = "/.well-known/skep/health";
@@ -84,7 +85,9 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
     ...(hasAccessLogs ? [`  http-request ${silenceRule}`] : []),
     // The current process judges the requests that a former one passes on.
     "  http-request allow if { stopping }",
-    ...[...singleRunLines, ...trustLines(settings.trustedProxies)].map((line) => `  ${line}`),
+    ...[...singleRunLines, ...sampleLines, ...trustLines(settings.trustedProxies)].map(
+      (line) => `  ${line}`,
+    ),
     ...rules.map((rule) => `  http-request ${rule}`),
     ...(settings.optionLines ?? []).map((line) => `  ${line}`),
     `  use_backend hop_${scheme} if { stopping } || ${takesHop}`,

@@ -36,7 +36,7 @@ describe("an update that is judged by traffic", () => {
         cluster.finish();
         assert.match(
           cluster.service.updateStatus?.message ?? "",
-          /^rollback completed after task t\d+ answered 5xx for 100% of \d+ requests, old tasks for 0%$/,
+          /^rollback completed after task t\d+ answered 5xx for 100% of \d+ requests, old tasks for 0%; --update-failure-action continue overrides this verdict$/,
         );
         assert.deepEqual(cluster.inRotation, Array(replicas).fill("v1"));
       });
