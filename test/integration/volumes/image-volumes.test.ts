@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { keptVolumeName } from "../../../src/api/syntax/kept-volume.ts";
 import type { CommandResult } from "../../../src/base/command.ts";
 import { docker, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { registryArgs, serveRandomImage } from "../../support/images/image-hosts.ts";
+import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { until } from "../../support/until.ts";
 
 const lost = /data in \/data is lost with each task/;
 const quick = "--update-monitor 1s --stop-grace-period 100ms";
@@ -15,12 +18,13 @@ function printed({ exitCode, stdout, stderr }: CommandResult): string {
 }
 
 describe("a service whose image has a VOLUME that it does not mount", function () {
-  this.timeout(120_000);
+  this.timeout(300_000);
   let cluster: TestCluster;
   let daemon: TestDaemon;
+  let served: string | undefined;
 
   before(async () => {
-    const images = ["db", "late"].map((name) => ({
+    const images = ["db", "late", "kept"].map((name) => ({
       tag: `${name}:1`,
       cmd: ["sleep", "1000"],
       labels: { name },
@@ -33,6 +37,15 @@ describe("a service whose image has a VOLUME that it does not mount", function (
 
   const bySkep = async (line: string) => printed(await daemon.skep(...line.split(" ")));
   const byDocker = async (line: string) => printed(await daemon.docker(...line.split(" ")));
+
+  async function onlyInRegistry(name: string): Promise<string> {
+    served ??= await serveRandomImage(daemon.host, 1);
+    const image = served.replace("app", name);
+    await skep(daemon, "tag", `${name}:1`, image);
+    await skep(daemon, "push", image);
+    await skep(daemon, "image", "rm", `${name}:1`, image);
+    return image;
+  }
 
   it("gets a warning with each command that gives it new tasks, until it mounts a volume", async () => {
     assert.match(await bySkep(`service create -d ${quick} --name db db:1`), lost);
@@ -49,15 +62,43 @@ describe("a service whose image has a VOLUME that it does not mount", function (
   });
 
   it("gets it when its node has pulled the image, and converges", async () => {
-    const image = (await serveRandomImage(daemon.host, 1)).replace("app", "late");
-    await skep(daemon, "tag", "late:1", image);
-    await skep(daemon, "push", image);
-    await skep(daemon, "image", "rm", "late:1", image);
+    const image = await onlyInRegistry("late");
     const created = await byDocker(`service create ${quick} --name late ${image}`);
     assert.match(created, /^1\/1: warning: data in \/data is lost with each task.*converged/ms);
     const errors = await docker(daemon, "service", "ps", "--no-trunc", "late");
     assert.match(errors, lost);
     const table = await skep(daemon, "service", "ps", "late");
     assert.match(table, /Running .* ago\n\nlate: warning: data in \/data is lost/);
+  });
+
+  it("keeps it with `skep deploy` of a pulled image, restores it, and copies it into a new bind mount", async () => {
+    const file = `
+services:
+  db:
+    image: ${await onlyInRegistry("kept")}
+    command: [sh, -c, "trap 'echo stopped >> /data/log; exit 0' TERM; sleep 999 & wait"]
+    deploy: { update_config: { monitor: 1s } }
+`;
+    const shop = new DeployProject(daemon, "shop", { "compose.yaml": file, password: "password" });
+    const name = keptVolumeName("shop", "db", "/data");
+    const stops = async () => {
+      await cluster.converged("shop_db", 1, { timeoutMs: 120_000 });
+      return Number(await bySkep("service exec shop_db grep -c stopped /data/log"));
+    };
+    const isListed = async () =>
+      (await bySkep("volume ls --cluster --filter policy=follow")).includes(name);
+    assert.doesNotMatch(await shop.skep("deploy"), lost);
+    assert.equal(await isListed(), false);
+    await shop.skep("service restart shop_db");
+    await until("the volume", 120_000, isListed, 1_000);
+    await shop.skep("secret create restic password");
+    await shop.skep(`swarm repository set ${shop.folder}/repository --password-secret=restic`);
+    await shop.skep(`volume backup ${name}`);
+    await shop.skep("service exec shop_db sed -i p /data/log");
+    await shop.skep(`volume restore ${name}`);
+    assert.equal(await stops(), 1);
+    shop.write({ "compose.yaml": `${file}    volumes: ["${daemon.host.stateDir}/bound:/data"]\n` });
+    await shop.skep("deploy");
+    assert.equal(await stops(), 2);
   });
 });

@@ -67,6 +67,7 @@ describe("the creation of a container", () => {
       taskImages: { obtain: async (name: string) => images.find(name) },
       networking: { attach: async () => "/ns", detach: async () => {} },
       volumes,
+      files: { sweep: () => {} },
       kept: { prepare: async (_: unknown, request: unknown) => request },
       assignments: () => emptyAssignmentSet,
       onContainer: () => {},
