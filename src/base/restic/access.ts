@@ -57,6 +57,11 @@ export function parseLocation(text: string): Location {
   return { kind: "sftp", user: found["user"] ?? "", host, port };
 }
 
+/** Pure: whether requests to the repository may cost money, so that routine work must make few (decision 0132). */
+export function chargesForRequests({ location }: Pick<ResticAccess, "location">): boolean {
+  return location.startsWith("s3:");
+}
+
 /** Pure: the "TYPE BASE64" of each line of ssh-keyscan, of known_hosts or of a .pub file. Throws INVALID_ARGUMENT. */
 export function parseHostKeys(text: string): string[] {
   const lines = text.split(/[\r\n]+/).map((line) => line.trim());

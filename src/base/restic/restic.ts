@@ -111,7 +111,7 @@ export class Restic {
     request: BackupRequest,
     call: CallOptions,
   ): Promise<BackupResult> {
-    await this.identify(access, call);
+    await this.#runner.confirm(access, call.signal);
     let summary: Message = {};
     const onOutput = messageReader((message) => {
       if (message.message_type === "summary") summary = message;
@@ -237,7 +237,7 @@ export class Restic {
     call: CallOptions,
   ): Promise<void> {
     for (let at = 0; at < snapshotIds.length; at += forgottenAtOnceMax) {
-      await this.identify(access, call);
+      await this.#runner.confirm(access, call.signal);
       const args = ["forget", "--", ...snapshotIds.slice(at, at + forgottenAtOnceMax)];
       await this.#runner.locking(access, { args }, call);
     }
@@ -245,7 +245,7 @@ export class Restic {
 
   /** Deletes the data that no snapshot of any host needs. It needs the repository for itself, too. */
   async prune(access: ResticAccess, call: CallOptions): Promise<void> {
-    await this.identify(access, call);
+    await this.#runner.confirm(access, call.signal);
     await this.#runner.locking(access, { args: ["prune", "--cleanup-cache"] }, call);
   }
 
@@ -278,7 +278,7 @@ export class Restic {
   // Reading takes no lock, so a dead host's lock cannot delay a restore. But a prune may then move the data that is
   // being read, so damage only counts when it is also found under a lock.
   async #read(access: ResticAccess, newCommand: () => Command, call: CallOptions): Promise<void> {
-    await this.identify(access, call);
+    await this.#runner.confirm(access, call.signal);
     const command = newCommand();
     try {
       await this.#runner.watched(

@@ -1,6 +1,7 @@
 import { mkdir, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { anySignal } from "../async/any-signal.ts";
 import { backoffMs } from "../async/backoff.ts";
 import { setPatientTimer } from "../async/patient-timer.ts";
@@ -8,7 +9,7 @@ import { type Clock, sleep } from "../clock.ts";
 import type { Proxies } from "../http/choose-proxy.ts";
 import { newId } from "../ids.ts";
 import type { Random } from "../random.ts";
-import type { ResticAccess } from "./access.ts";
+import { chargesForRequests, type ResticAccess } from "./access.ts";
 import { explainExit, failedFor, resticError, retriesInVain } from "./failure.ts";
 import { type Lock, lockExpiryMs, nextUnlock, parseLock } from "./locks.ts";
 import { parseIds } from "./output.ts";
@@ -41,6 +42,8 @@ export interface CallOptions {
 const lockPauses = { initialMs: 750, maxMs: 45_000 };
 /** A command is ended when the repository has failed to answer so many times in a row. */
 const silencesMax = 2;
+/** For how long an answer of the repository spares the commands that follow from asking again. */
+const confirmedForMs = 60_000;
 
 /** Runs commands so that none hangs on a silent repository, and none leaves a lock for long. */
 export class Runner {
@@ -52,6 +55,7 @@ export class Runner {
   readonly #seenLocks = new Map<string, ReturnType<typeof parseLock> & { seenAtMs: number }>();
   /** The lock names of running commands. Each also has a file in `locks/`, which outlasts a crash. */
   readonly #running = new Set<string>();
+  #confirmed: { readonly access: ResticAccess; readonly untilMs: number } | undefined;
 
   constructor(options: ResticOptions, deps: ResticDeps) {
     this.#options = { program: "restic", answerMs: 30_000, ...options };
@@ -67,6 +71,15 @@ export class Runner {
     if (id === undefined) throw resticError("unknown", access.location, "its config has no id");
     if (access.repositoryId === "" || access.repositoryId === id) return id;
     throw resticError("other-repository", access.location);
+  }
+
+  /** Like `identify`, before a command. Where requests cost money, commands that follow each other ask only once. */
+  async confirm(access: ResticAccess, signal: AbortSignal): Promise<void> {
+    const { access: known, untilMs = 0 } = this.#confirmed ?? {};
+    if (this.#clock.monotonic() < untilMs && isDeepStrictEqual(known, access)) return;
+    await this.identify(access, signal);
+    if (chargesForRequests(access))
+      this.#confirmed = { access, untilMs: this.#clock.monotonic() + confirmedForMs };
   }
 
   /** Runs a command that takes no lock and little time, and returns its output. */

@@ -1,7 +1,7 @@
 import { mkdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { renameDurably } from "../atomic-file.ts";
-import { parseLocation, type ResticAccess } from "./access.ts";
+import { chargesForRequests, parseLocation, type ResticAccess } from "./access.ts";
 import { failedFor } from "./failure.ts";
 import { type Findings, withLine } from "./findings.ts";
 import { parseIds } from "./output.ts";
@@ -34,13 +34,19 @@ export class Upkeep {
     share: Share,
     { signal }: CallOptions,
   ): Promise<Findings | undefined> {
-    await this.#runner.identify(access, signal);
+    await this.#runner.confirm(access, signal);
     let findings: Findings | undefined;
     const endsAt = (line: string): boolean => {
       findings = withLine(findings, line);
       return findings?.hasWrongIndex === true;
     };
-    const args = ["check", "--quiet", "--no-lock", ...readFlags(share)];
+    const args = [
+      "check",
+      "--quiet",
+      "--no-lock",
+      ...readFlags(share),
+      ...cacheFlags(access, share),
+    ];
     try {
       await this.#runner.watched(access, { args, endsAt }, signal);
       return undefined;
@@ -137,4 +143,11 @@ export class Upkeep {
 function readFlags(share: Share): string[] {
   if (share === "none") return [];
   return [share === "all" ? "--read-data" : `--read-data-subset=${share.part}/${share.of}`];
+}
+
+// Without the cache, a check makes two requests for each snapshot. With it, it finds lost files, but no changed metadata.
+function cacheFlags(access: ResticAccess, share: Share): string[] {
+  return chargesForRequests(access) && typeof share === "object" && share.part > 1
+    ? ["--with-cache"]
+    : [];
 }

@@ -46,7 +46,7 @@ export function addRepositoryCommands(swarm: Command, open: OpenSession): void {
   addServerFlags(set)
     .option(
       "--swarm-interval <duration>",
-      "longest time between two backups of the swarm (default: 1h)",
+      "longest time between two backups of the swarm (default: 1h; 6h on S3)",
     )
     .option(
       "--swarm-keep-days <count>",

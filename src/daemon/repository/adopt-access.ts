@@ -3,6 +3,8 @@ import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import { ownerAccess } from "../../manager/repository/access.ts";
 import { passwordOf } from "../../manager/repository/passwords.ts";
 import { secretFields, secretKinds } from "../../manager/repository/spec.ts";
+import { swarmIntervalMs } from "../../model/backups/swarm-interval.ts";
+import { toDuration } from "../../model/time.ts";
 import { type SetDeps, setRepository } from "./set-repository.ts";
 
 /**
@@ -29,5 +31,9 @@ export async function adoptAccess(
     spec[secretFields[kind]] = name;
   }
   if (isDeepStrictEqual(spec, { ...stored.spec }) && access.repositoryId === stored.id) return;
-  await setRepository(spec, signal, deps);
+  await setRepository(
+    { ...spec, clusterInterval: toDuration(swarmIntervalMs(stored.spec)) },
+    signal,
+    deps,
+  );
 }

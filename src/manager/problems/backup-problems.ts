@@ -2,7 +2,8 @@ import { elapsedInWords } from "../../base/elapsed.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
-import { durationMs, timestampMs } from "../../model/time.ts";
+import { swarmIntervalMs } from "../../model/backups/swarm-interval.ts";
+import { timestampMs } from "../../model/time.ts";
 import { isDown } from "../../model/volumes/copies.ts";
 import { volumeSubject } from "../../model/volumes/owner.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -54,8 +55,7 @@ export function swarmBackupProblems(view: StoreView, nowMs: number): Problem[] {
   if (!status) return [];
   const advice = '"skep swarm repository show" says more';
   // A new repository has no backup yet, and counts as just pruned.
-  const dueMs =
-    timestampMs(status.backupAt ?? status.prunedAt) + durationMs(spec?.clusterInterval, 0);
+  const dueMs = timestampMs(status.backupAt ?? status.prunedAt) + swarmIntervalMs(spec);
   const problems: Problem[] = [];
   if (status.backupError !== "" || nowMs - dueMs > lateMs) {
     const fault = status.backupError === "" ? "is overdue" : "has failed";

@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
 import type { Repository } from "../../gen/skep/Repository.ts";
 import { hasBackupSchedule } from "../../model/backups/backup-labels.ts";
+import { swarmIntervalMs } from "../../model/backups/swarm-interval.ts";
 import type { IsShown } from "../../model/shown.ts";
-import { durationMs, timestampMs } from "../../model/time.ts";
+import { timestampMs } from "../../model/time.ts";
 import { volumeSubject } from "../../model/volumes/owner.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { savedImagesOf } from "./image-snapshots.ts";
@@ -41,7 +42,7 @@ export function nextJob(
   if (isChanged && memory.hasNewerVolumeBackup && !status?.backupError) return "backup";
   const isDue =
     Boolean(status?.backupError) ||
-    hasPassed(timestampMs(status?.backupAt), durationMs(spec?.clusterInterval, 0)) ||
+    hasPassed(timestampMs(status?.backupAt), swarmIntervalMs(spec)) ||
     (isChanged && hasPassed(memory.changedAtMs, settleMs));
   if (isDue && hasPassed(memory.triedBackupAtMs, backupGapMs)) return "backup";
   const mayPrune =

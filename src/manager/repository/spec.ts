@@ -3,6 +3,7 @@ import { ClusterError } from "../../base/errors.ts";
 import { keyText, parseHostKeys, parseLocation } from "../../base/restic/access.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
+import { defaultSwarmIntervalMs } from "../../model/backups/swarm-interval.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
 import { checkInteger, invalid } from "../../model/validate/common-checks.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -23,7 +24,7 @@ export type SecretKind = keyof typeof secretFields;
 export const secretKinds = Object.keys(secretFields) as SecretKind[];
 
 const hourMs = 3_600_000;
-const defaults = { intervalMs: hourMs, keepDays: 30 };
+const defaultKeepDays = 30;
 const hostKeysMax = 16;
 /** Of a key that restic gets in its environment, and of a host key. */
 const keyLengthMax = 4096;
@@ -36,14 +37,20 @@ export function completeSpec(
   view: StoreView,
   given: RepositorySpec,
 ): { spec: RepositorySpec; secretIds: string[] } {
-  const intervalMs = durationMs(given.clusterInterval, defaults.intervalMs);
+  const intervalMs = durationMs(given.clusterInterval, defaultSwarmIntervalMs(given));
   if (intervalMs < 60_000 || intervalMs > 30 * 24 * hourMs) {
     throw invalid("--swarm-interval", "choose a time from 1m to 720h");
   }
-  const clusterKeepDays = given.clusterKeepDays || defaults.keepDays;
+  const clusterKeepDays = given.clusterKeepDays || defaultKeepDays;
   checkInteger("--swarm-keep-days", clusterKeepDays, 1, 3650);
   const sftpHostKeys = parseHostKeys(given.sftpHostKeys.join("\n"));
-  const spec = { ...given, sftpHostKeys, clusterInterval: toDuration(intervalMs), clusterKeepDays };
+  const spec = {
+    ...given,
+    sftpHostKeys,
+    clusterInterval: toDuration(intervalMs),
+    hasExactInterval: true,
+    clusterKeepDays,
+  };
   const secretIds: string[] = [];
   for (const field of Object.values(secretFields).filter((one) => given[one] !== "")) {
     const secret = resolve(view, "secret", given[field]);

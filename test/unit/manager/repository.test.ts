@@ -67,6 +67,15 @@ describe("the schedule of the swarm's backups", () => {
       assert.equal(nextJob(repositoryWith(status), { ...empty, ...memory }, nowMs), want);
     });
   }
+
+  it("saves an unchanged swarm to S3 each hour only if a user has chosen that", () => {
+    const jobs = [false, true].map((hasExactInterval) => {
+      const { spec, ...rest } = repositoryWith({ backupAt: hoursAgo(5) });
+      const onS3 = spec && { ...spec, location: "s3:store.test/bucket", hasExactInterval };
+      return nextJob({ ...rest, spec: onS3 }, empty, nowMs);
+    });
+    assert.deepEqual(jobs, [undefined, "backup"]);
+  });
 });
 
 describe("the swarm's snapshots", () => {

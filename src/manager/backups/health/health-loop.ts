@@ -8,6 +8,7 @@ import { checkRepository } from "./check.ts";
 import { nextCheck } from "./check-schedule.ts";
 import { type HealthDeps, type HealthJob, statusOf } from "./health-job.ts";
 import { Survey } from "./survey.ts";
+import { surveyPauseMs } from "./survey-schedule.ts";
 
 export interface HealthLoopDeps extends HealthDeps {
   readonly nodeId: string;
@@ -18,7 +19,6 @@ export interface HealthLoopDeps extends HealthDeps {
 type NextWork = (idleMs: number) => ((job: HealthJob) => Promise<void>) | undefined;
 
 const tickMs = 500;
-const surveyEveryMs = 60_000;
 
 /** On the leader, surveys and checks the repository. */
 export class HealthLoop {
@@ -42,10 +42,12 @@ export class HealthLoop {
   }
 
   #nextSurvey(idleMs: number): ReturnType<NextWork> {
-    const { id, requests, status } = this.#deps.store.view().cluster()?.repository ?? {};
-    // A user who sets or checks the repository does not wait for the next minute.
+    const view = this.#deps.store.view();
+    const { id, requests, status } = view.cluster()?.repository ?? {};
+    // A user who sets or checks the repository does not wait for the next survey.
     const occasion = `${id} ${requests} ${Boolean(status?.checkOrder)}`;
-    if (occasion === this.#surveyedFor && idleMs < surveyEveryMs) return undefined;
+    if (occasion === this.#surveyedFor && idleMs < surveyPauseMs(view, this.#survey.hasFailed))
+      return undefined;
     this.#surveyedFor = occasion;
     return (job) => this.#survey.run(job);
   }

@@ -31,6 +31,11 @@ export class Survey {
   #failedListings = 0;
   #failedRemovals = 0;
 
+  /** Whether the last listing has failed. */
+  get hasFailed(): boolean {
+    return this.#failedListings > 0;
+  }
+
   async run(job: HealthJob): Promise<void> {
     // A backup that ends during the listing may be missing from it, so only those that had ended are looked for.
     const view = job.store.view();

@@ -2,6 +2,8 @@ import type { RepositoryDamageJson, RepositoryJson } from "../../../api/wire/swa
 import type { RepositoryAccess } from "../../../gen/skep/RepositoryAccess.ts";
 import type { RepositoryDamage } from "../../../gen/skep/RepositoryDamage.ts";
 import type { RepositorySpec } from "../../../gen/skep/RepositorySpec.ts";
+import { swarmIntervalMs } from "../../../model/backups/swarm-interval.ts";
+import { toDuration } from "../../../model/time.ts";
 import type { RepositoryData } from "../../backend/swarm-repository.ts";
 import { readBase64 } from "../fields/base64.ts";
 import type { JsonObject } from "../fields/json-object.ts";
@@ -58,7 +60,7 @@ export function repositoryJson({ id, spec, status, host, images }: RepositoryDat
       S3CASecret: spec?.s3CaSecret ?? "",
       SFTPKeySecret: spec?.sftpKeySecret ?? "",
       SFTPHostKeys: spec?.sftpHostKeys ?? [],
-      SwarmInterval: durationJson(spec?.clusterInterval ?? null) ?? 0,
+      SwarmInterval: durationJson(toDuration(swarmIntervalMs(spec))) ?? 0,
       SwarmKeepDays: spec?.clusterKeepDays ?? 0,
     },
     Host: host,
