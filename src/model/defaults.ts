@@ -37,6 +37,8 @@ export interface RestartPolicyValues {
   readonly condition: RestartCondition;
   /** The delay between the end of a task and the start of its replacement. */
   readonly delayMs: number;
+  /** Each further delay of a slot is so many times longer. Users cannot set it. */
+  readonly delayGrowth?: number;
   /** 0 = no limit. */
   readonly maxAttempts: number;
   /** The period in which restarts count towards `maxAttempts`; 0 = all restarts. */

@@ -3,6 +3,8 @@ import { scheduleIn, serviceLabels } from "../api/syntax/service-labels.ts";
 import { errorMessage } from "../base/errors.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import type { Task } from "../gen/skep/Task.ts";
+import { type RestartPolicyValues, restartPolicyOf } from "./defaults.ts";
 import { type HasServiceSpec, isJob } from "./service-mode.ts";
 import { timestampMs } from "./time.ts";
 import { invalid } from "./validate/common-checks.ts";
@@ -32,6 +34,26 @@ export function scheduleOf({ spec }: HasServiceSpec): JobSchedule | undefined {
   const { cron, timezone, overlap } = scheduleIn(spec?.annotations?.labels);
   if (cron === undefined || !isJob({ spec })) return undefined;
   return { cron, timezone, overlap: overlaps.find((word) => word === overlap) ?? "skip" };
+}
+
+/** The restart policy of a scheduled job that has none: three attempts, since each may send its mails again. */
+export const scheduledRestarts: RestartPolicyValues = {
+  condition: "RESTART_ON_FAILURE",
+  delayMs: 10_000,
+  delayGrowth: 3,
+  maxAttempts: 2,
+  windowMs: 0,
+};
+
+/** The restart policy by which a task is replaced. */
+export function restartPolicyOfTask({
+  spec,
+  jobIteration,
+  serviceAnnotations,
+}: Task): RestartPolicyValues {
+  const isScheduled =
+    jobIteration !== null && scheduleLabels.cron in (serviceAnnotations?.labels ?? {});
+  return isScheduled && !spec?.restart ? scheduledRestarts : restartPolicyOf(spec);
 }
 
 /** Whether the first run of a scheduled job is still to come. */

@@ -1,6 +1,7 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../model/defaults.ts";
+import { restartPolicyOfTask } from "../../model/job-schedule.ts";
 import { isNodeFault } from "../../model/pressure.ts";
 import { isReplicated } from "../../model/service-mode.ts";
 import type { Action } from "./actions.ts";
@@ -92,8 +93,11 @@ function ofFallback(service: Service, slot: Slot): (Task | undefined)[] {
  * after its run.
  */
 function historyKept(service: Service, slot: Slot, limit: number): number {
-  const specs = [service.spec?.task ?? null, slot.tasks.at(-1)?.spec ?? null];
-  const attempts = Math.max(...specs.map((spec) => restartPolicyOf(spec).maxAttempts));
+  const policies = [
+    restartPolicyOf(service.spec?.task ?? null),
+    ...slot.tasks.slice(-1).map(restartPolicyOfTask),
+  ];
+  const attempts = Math.max(...policies.map(({ maxAttempts }) => maxAttempts));
   const wanted = attempts > 0 ? attempts + 1 : limit;
   const isSettled = [...slot.clean, ...slot.dirty].some((task) => task.desiredState === "RUNNING");
   return isSettled ? wanted : Math.max(wanted, 1);

@@ -1,9 +1,6 @@
 import type { Task } from "../../gen/skep/Task.ts";
-import {
-  type RestartPolicyValues,
-  restartPolicyOf,
-  stopGracePeriodMs,
-} from "../../model/defaults.ts";
+import { type RestartPolicyValues, stopGracePeriodMs } from "../../model/defaults.ts";
+import { restartPolicyOfTask } from "../../model/job-schedule.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { beforeStopSignalMs } from "../../model/networks/balancer-labels.ts";
 import { isNodeFault } from "../../model/pressure.ts";
@@ -33,7 +30,7 @@ const stopSlackMs = 60_000;
  * reaper keeps enough tasks for this.
  */
 export function mayRestart(ended: Task, tasksOfSlot: readonly Task[]): boolean {
-  const policy = restartPolicyOf(ended.spec);
+  const policy = restartPolicyOfTask(ended);
   const isJob = ended.desiredState === "COMPLETE" || ended.jobIteration !== null;
   const succeeded = observedState(ended) === "COMPLETE";
   // A task that was stopped to go to another node has not failed, so the policy does not apply.
@@ -95,7 +92,15 @@ export function promotionTimeMs(
     !isOnLostNode(last, nodes) &&
     sameTaskSpec(last, waiting);
   if (!isRestart) return startMs;
-  return Math.max(startMs, observedAtMs(last) + restartPolicyOf(waiting.spec).delayMs);
+  return Math.max(startMs, observedAtMs(last) + restartDelayMs(waiting, before));
+}
+
+function restartDelayMs(task: Task, before: readonly Task[]): number {
+  const { delayMs, delayGrowth = 1 } = restartPolicyOfTask(task);
+  const failures = before.filter(
+    (one) => endedByItself(one) && !isExcused(one) && specVersionOf(one) === specVersionOf(task),
+  );
+  return delayMs * delayGrowth ** Math.max(0, failures.length - 1);
 }
 
 // The manager may reject a task that still runs. Its node reports the end, unless it has never received the task.
@@ -117,5 +122,5 @@ export function replacementTimeMs(tasksOfSlot: readonly Task[], specVersion: num
   if (last === undefined || specVersionOf(last) !== specVersion) return 0;
   if (isNodeFault(last)) return afterNodeFaultsMs(tasksOfSlot, specVersion);
   if (observedState(last) !== "REJECTED" || last.status?.runningAt) return 0;
-  return observedAtMs(last) + restartPolicyOf(last.spec).delayMs;
+  return observedAtMs(last) + restartDelayMs(last, tasksOfSlot);
 }

@@ -7,13 +7,15 @@ import {
   updateConfigOf,
   updateValues,
 } from "../../../model/defaults.ts";
+import { scheduledRestarts, scheduleOf } from "../../../model/job-schedule.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { toDuration } from "../../../model/time.ts";
 
 /** Fills in the default values of a service spec (`?insertDefaults=true`). */
 export function withDefaults(spec: ServiceSpec): ServiceSpec {
   const { task } = spec;
-  const restart = restartPolicyOf(task);
+  const restart =
+    scheduleOf({ spec }) && !task?.restart ? scheduledRestarts : restartPolicyOf(task);
   return {
     ...spec,
     task: task && {

@@ -7,7 +7,13 @@ import { shouldRun } from "../../../../src/manager/orchestrator/task-facts.ts";
 import { serviceProblems } from "../../../../src/manager/problems/service-problems.ts";
 import { checkJobTimeout } from "../../../../src/model/job-timeout.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
-import { aNode, aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
+import {
+  aCluster,
+  aNode,
+  aService,
+  aServiceSpec,
+  aTaskSpec,
+} from "../../../support/fakes/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
@@ -30,7 +36,12 @@ describe("the runs of a job", () => {
       tx.update("task", {
         ...task,
         nodeId: "a",
-        status: { ...must(task.status, "its status"), state, err },
+        status: {
+          ...must(task.status, "its status"),
+          state,
+          err,
+          appliedAt: toTimestamp(memory.clock.now()),
+        },
       });
     });
   const start = async (labels: Record<string, string>, mode: object = { replicatedJob }) => {
@@ -62,6 +73,44 @@ describe("the runs of a job", () => {
       assert.match(problem(), afterOne);
       await wait(40);
       assert.match(problem(), afterTwo);
+    });
+  }
+
+  const daily = { "skep.schedule": "@daily" };
+  /** Fails each task as soon as it may run. Returns the seconds at which they did so in two minutes. */
+  const attempts = async () => {
+    const seconds: number[] = [];
+    for (let second = 0; second < 120; second += 1) {
+      if (live()[0]?.desiredState === "COMPLETE") {
+        seconds.push(second);
+        await report("FAILED", "exit 3");
+      }
+      await wait(1);
+    }
+    return seconds;
+  };
+
+  for (const mode of [{ replicatedJob }, { globalJob: {} }]) {
+    it(`have three attempts at growing intervals as a scheduled ${Object.keys(mode)}, also without a history`, async () => {
+      await start(daily, { ...mode, task: aTaskSpec() });
+      memory.seed(
+        "cluster",
+        aCluster({ spec: { orchestration: { taskHistoryRetentionLimit: 0 } } }),
+      );
+      assert.deepEqual(await attempts(), [0, 10, 40]);
+      assert.match(problem(), /has failed: exit 3/);
+      await wait(86_400);
+      assert.deepEqual(await attempts(), [0, 10, 40]);
+    });
+  }
+
+  for (const [name, labels, task] of [
+    ["by their user's policy", daily, aTaskSpec({ restart: { condition: "RESTART_ON_FAILURE" } })],
+    ["without a schedule", {}, aTaskSpec()],
+  ] as const) {
+    it(`are repeated without a limit ${name}`, async () => {
+      await start(labels, { replicatedJob, task });
+      assert.equal((await attempts()).length, 24);
     });
   }
 
