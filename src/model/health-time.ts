@@ -1,3 +1,4 @@
+import type { Task } from "../gen/skep/Task.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import { durationMs } from "./time.ts";
 
@@ -21,4 +22,12 @@ export function healthTimeMs(spec: TaskSpec | null): number {
     timeoutMs: durationMs(check.timeout, 0) || healthDefaults.timeoutMs,
     retries: check.retries || healthDefaults.retries,
   });
+}
+
+/** The time in which a task may set up, load or recover its data, unless it has been seen to need more. */
+export const patientStartMs = 300_000;
+
+/** How long a task took to become healthy, or was given in vain; 0 if the time of its check was enough. */
+export function slowStartMs({ status }: Task): number {
+  return status?.reason?.kind === "slow-start" ? status.reason.allowedMs : 0;
 }

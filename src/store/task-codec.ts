@@ -64,6 +64,7 @@ export function writeTask(writer: FieldWriter, task: Task, spec: Uint8Array | un
   if (task.trafficFailure) writer.bytes(33, failureCodec.encode(task.trafficFailure));
   if (task.kept) writer.bytes(125, keptCodec.encode(task.kept));
   if (task.hostname !== undefined) writer.bytes(126, Buffer.from(task.hostname));
+  writer.number(129, task.startPeriodMs ?? 0);
 }
 
 function writeMeta(writer: FieldWriter, field: number, meta: Meta): void {
@@ -137,6 +138,7 @@ export function readTask(
   let hostname: string | undefined;
   let trial: Trial | undefined;
   let appliedVolumes: AppliedVolumes | undefined;
+  let startPeriodMs = 0;
   let trafficFailure: TrafficFailure | undefined;
   const networks: NetworkAttachment[] = [];
   const assignedGenericResources: GenericResource[] = [];
@@ -164,6 +166,7 @@ export function readTask(
     else if (field === 33) trafficFailure = failureCodec.decode(reader.content());
     else if (field === 125) kept = keptCodec.decode(reader.content());
     else if (field === 126) hostname = reader.text();
+    else if (field === 129) startPeriodMs = reader.value;
   }
   // This must be one object literal. An object that grows field by field takes twice the memory, and four times when it
   // is frozen.
@@ -192,6 +195,7 @@ export function readTask(
   if (trafficFailure) whole = { ...whole, trafficFailure, _trafficFailure: "trafficFailure" };
   if (kept) whole = { ...whole, kept, _kept: "kept" };
   if (hostname !== undefined) whole = { ...whole, hostname, _hostname: "hostname" };
+  if (startPeriodMs) whole = { ...whole, startPeriodMs, _startPeriodMs: "startPeriodMs" };
   return whole;
 }
 

@@ -6,6 +6,7 @@ import { keptOfSlot } from "../../model/volumes/task-volumes.ts";
 import type { Action, DesiredState } from "./actions.ts";
 import type { TaskAnswers } from "./judging/task-answers.ts";
 import type { ReleaseTerms } from "./release-terms.ts";
+import { startPeriodMs } from "./start-period.ts";
 
 /** The input of a decision besides the objects: time, new ids and the cluster's default log driver. */
 export interface DecisionContext {
@@ -23,13 +24,15 @@ export interface SlotKey {
   readonly nodeId: string;
 }
 
-/** Creates a task in state NEW from the service's current spec. */
+/** Creates a task in state NEW from the service's current spec. `before` are the earlier tasks of its slot. */
 export function createTask(
   service: Service,
   key: SlotKey,
   desired: DesiredState,
   context: DecisionContext,
+  before: readonly Task[] = [],
 ): Extract<Action, { kind: "createTask" }> {
+  const periodMs = startPeriodMs(service, before);
   return {
     kind: "createTask",
     task: {
@@ -62,6 +65,7 @@ export function createTask(
       ...(service.kept && keptOfSlot(service, key.slot)),
       jobIteration: isJob(service) ? { index: jobIterationOf(service) } : null,
       ...(service.appliedVolumes && { appliedVolumes: service.appliedVolumes }),
+      ...(periodMs > 0 && { startPeriodMs: periodMs }),
     },
   };
 }

@@ -40,7 +40,7 @@ export function superviseSlot(
     if (standIn !== undefined || slot.finished || !rules.mayCreate(slot)) return actions;
     const atMs = replacementTimeMs(slot.tasks, service.specVersion?.index ?? 0);
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
-    else actions.push(createTask(service, slot.key, "READY", context));
+    else actions.push(createTask(service, slot.key, "READY", context, slot.tasks));
     return actions;
   }
   const [next, ...surplus] = bestFirst(slot.clean);

@@ -43,6 +43,8 @@ export function judgeSlot(
   const quietMs = nowMs - slotQuietSinceMs(view, service, slot);
   const obstacle = live && obstacleOf(service, withVolumeNote(view, live), quietMs, nowMs);
   if (obstacle !== undefined) return obstacle;
+  if (live && before && getsMoreTime(live))
+    return { state: "missing", cause: { kind: "obstacle", task: live } };
   const isLate = live !== undefined && quietMs > patienceMs;
   const hasCompleted =
     before !== undefined && observedState(before) === "COMPLETE" && !hasFailed(before);
@@ -64,7 +66,7 @@ export function crashOf(slot: Slot, nowMs: number): Task | undefined {
   const current = slot.clean.at(-1) ?? slot.dirty.at(-1) ?? last;
   if (observedAtMs(last) - observedAtMs(first) > loopWindowMs) return undefined;
   if (!ended.every((task) => sameTaskSpec(task, current))) return undefined;
-  if (observedState(current) !== "RUNNING") return last;
+  if (observedState(current) !== "RUNNING") return getsMoreTime(current) ? undefined : last;
   const lives = ended.map((task) => observedAtMs(task) - (runningAtMs(task) ?? observedAtMs(task)));
   const hasRunMs = nowMs - (runningAtMs(current) ?? nowMs);
   return hasRunMs < Math.max(recoveredMs, 2 * Math.max(...lives)) ? last : undefined;
@@ -74,6 +76,11 @@ export function crashOf(slot: Slot, nowMs: number): Task | undefined {
 export function isUp(task: Task, view: StoreView): boolean {
   if (observedState(task) !== "RUNNING") return false;
   return (view.get("node", task.nodeId)?.status?.state ?? "DOWN") !== "DOWN";
+}
+
+/** Whether its health check would have failed it by now, if it had no data. */
+function getsMoreTime(task: Task): boolean {
+  return waitOf(task) === "health-check" && Boolean(task.status?.err);
 }
 
 function obstacleOf(

@@ -2,6 +2,7 @@ import { isPull } from "../../api/syntax/reasons/kinds.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../model/defaults.ts";
+import { patientStartMs, slowStartMs } from "../../model/health-time.ts";
 import { isNodeFault } from "../../model/pressure.ts";
 import { waitOf } from "../../model/reasons.ts";
 import { isJob } from "../../model/service-mode.ts";
@@ -87,6 +88,9 @@ function failedTaskOf(service: Service, slot: Slot, sinceMs: number): Task | und
   const failures = failuresOf(service, slot);
   const [first, last] = [failures[0], failures.at(-1)];
   if (first === undefined || last === undefined) return undefined;
+  // Each further attempt would take twice as long.
+  if (last.startPeriodMs && !last.status?.runningAt && slowStartMs(last) >= patientStartMs)
+    return last;
   if (restartPolicyOf(last.spec).maxAttempts > 0 || failures.length < attemptsMax) return undefined;
   // The history of a slot is short, so its first failure may be gone.
   const firstMs = Math.min(createdAtMs(first), sinceMs);

@@ -8,7 +8,6 @@ import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { ImageStore } from "../../image/image-store.ts";
-import { healthTimeMs, timeToSettleMs } from "../../model/health-time.ts";
 import { logOwnerOf } from "../../model/log-selector.ts";
 import { usesHostNetwork } from "../../model/networks/host-network.ts";
 import { taskHostname } from "../../model/networks/task-hostname.ts";
@@ -27,11 +26,17 @@ import type { PrepareMounts } from "../volumes/mount-preparer.ts";
 import type { TaskVolumes } from "../volumes/task-volumes.ts";
 import { awaitListening } from "./await-listening.ts";
 import { withTimeForSetup } from "./first-setup.ts";
-import { type HealthCheck, type HealthStatus, planHealthCheck } from "./health-check.ts";
+import {
+  type HealthCheck,
+  type HealthStatus,
+  planHealthCheck,
+  withStartPeriod,
+} from "./health-check.ts";
 import { type HealthProbe, type HealthView, HealthWatch } from "./health-watch.ts";
 import { readHostNames } from "./name-files.ts";
 import { planContainer, taskMounts } from "./plan-container.ts";
 import { runHooks } from "./run-hooks.ts";
+import { watchStart } from "./slow-start.ts";
 import type { TaskNetworking } from "./task-networking.ts";
 import type { TaskController, TaskExit } from "./task-runner.ts";
 
@@ -96,7 +101,8 @@ export class ContainerTasks implements TaskController {
     const info = runtime.find(id);
     if (info === undefined)
       throw new ClusterError("NOT_FOUND", `the container of task ${task.id} no longer exists`);
-    let check = this.#healthCheck(task);
+    const own = this.#healthCheck(task);
+    let check = own && withStartPeriod(own, task.startPeriodMs);
     if (info.state === "created") {
       await this.#untilVolumesAreFree(id, task, signal);
       check &&= await withTimeForSetup(check, task, runtime);
@@ -107,19 +113,21 @@ export class ContainerTasks implements TaskController {
     await runHooks(task, "post_start", this.#deps, signal);
     const ports = routedPorts(task.serviceAnnotations?.labels);
     if (check === undefined && ports.length === 0) return;
-    const allowedMs = check ? timeToSettleMs(check) : 0;
-    if (allowedMs > healthTimeMs(task.spec))
-      this.#deps.onWait?.(task.id, "", { kind: "health-check", allowedMs });
+    const endStart = own && check && watchStart({ task, own, check }, this.#deps);
     const decided = new AbortController();
-    const health = check ? this.#watchHealth(id, check, 0).settled : Promise.resolve("healthy");
-    const ready = health.then((status) =>
-      status === "healthy" && ports.length > 0
+    const health = check
+      ? this.#watchHealth(id, check, 0).settled
+      : Promise.resolve("healthy" as const);
+    const ready = health.then((status) => {
+      endStart?.(status);
+      return status === "healthy" && ports.length > 0
         ? this.#untilListening(task, ports, AbortSignal.any([signal, decided.signal]))
-        : status,
-    );
-    const first = await Promise.race([ready, runtime.wait(id, signal)]).finally(() =>
-      decided.abort(),
-    );
+        : status;
+    });
+    const first = await Promise.race([ready, runtime.wait(id, signal)]).finally(() => {
+      endStart?.();
+      decided.abort();
+    });
     if (typeof first !== "string") {
       if (first.exitCode === 0) return; // finished before the first health check
       this.#emitExit(id, first);

@@ -3,11 +3,11 @@ import { posix } from "node:path";
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { keeperOf, keptFoldersOf } from "../../model/kept/paths.ts";
+import { patientStartMs } from "../../model/health-time.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import type { HealthCheck } from "./health-check.ts";
+import { type HealthCheck, withStartPeriod } from "./health-check.ts";
 
-const setupMaxMs = 300_000;
 /** A volume with more folders than this is in use. */
 const foldersMax = 20;
 
@@ -42,12 +42,7 @@ export async function withTimeForSetup(
       !(await hasNoFiles(source).catch(() => false))
     )
       continue;
-    return {
-      ...check,
-      isFirstSetup: true,
-      startPeriodMs: Math.max(check.startPeriodMs, setupMaxMs),
-      startIntervalMs: Math.min(check.startIntervalMs, check.intervalMs),
-    };
+    return { ...withStartPeriod(check, patientStartMs), isFirstSetup: true };
   }
   return check;
 }

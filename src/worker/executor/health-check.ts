@@ -56,6 +56,13 @@ export function mergedHealthcheck(
   };
 }
 
+/** Pure: the check with a start period of at least this length. */
+export function withStartPeriod(check: HealthCheck, periodMs = 0): HealthCheck {
+  if (periodMs <= check.startPeriodMs) return check;
+  const startIntervalMs = Math.min(check.startIntervalMs, check.intervalMs);
+  return { ...check, startPeriodMs: periodMs, startIntervalMs };
+}
+
 export type HealthStatus = "starting" | "healthy" | "unhealthy";
 
 export interface HealthState {

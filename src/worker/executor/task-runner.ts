@@ -9,7 +9,7 @@ import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
-import { withReason } from "../../model/reasons.ts";
+import { reasonOf, withReason } from "../../model/reasons.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { nextTaskStep, type TaskStep } from "./next-task-step.ts";
@@ -281,7 +281,11 @@ export class TaskRunner {
       appliedBy: "",
       appliedAt: null,
     };
-    this.#status = withReason(status, reason);
+    const former = reasonOf({ status: this.#status });
+    this.#status = withReason(
+      status,
+      reason ?? (former?.kind === "slow-start" ? former : undefined),
+    );
     this.#deps.onStatus(this.#task.id, this.#status);
   }
 }

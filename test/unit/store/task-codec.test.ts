@@ -63,6 +63,7 @@ const taskFields = {
   kept: fc.record({ volumes: fc.array(fc.record({ name: text, path: text })) }),
   hostname: text,
   trafficFailure: fc.record({ reason: text }),
+  startPeriodMs: fc.integer({ min: 1, max: 86_400_000 }),
 } satisfies Record<Exclude<keyof TaskInput, `_${string}`>, fc.Arbitrary<unknown>>;
 const tasks: fc.Arbitrary<TaskInput> = fc.record(taskFields, { requiredKeys: [] });
 

@@ -15,8 +15,10 @@ export type TaskReasonKind =
   | "handover"
   | "pulling"
   | "pull-stalled"
-  /** Its health check may take longer than its spec tells, because of its image or a new volume. */
+  /** Its health check may take longer than its spec tells, because of its image or its data. */
   | "health-check"
+  /** It did not become healthy in the time of its check. This stays while it runs, and after its end. */
+  | "slow-start"
   /** Its node waits for something else, such as a mount or a listening port. */
   | "node-wait"
   /** Its node has rejected it for a fault of its own, such as a full disk. */

@@ -77,7 +77,8 @@ export function planStandIn(
   const sinceMs = endedByItself(old) ? observedAtMs(old) : createdAtMs(next ?? old);
   const atMs = waits ? sinceMs + restartPolicyOf(old.spec).delayMs : 0;
   if (atMs > context.nowMs) return [{ kind: "wakeAt", atMs }];
-  const { task } = createTask(service, slot.key, "RUNNING", context);
+  const former = { ...service, spec: service.spec && { ...service.spec, task: old.spec } };
+  const { task } = createTask(former, slot.key, "RUNNING", context, slot.tasks);
   const { spec, specVersion, logDriver } = old;
   return [
     {

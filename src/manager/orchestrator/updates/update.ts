@@ -193,7 +193,8 @@ function replaceRunning(
     const atMs = retryTimeMs(service, slot);
     if (atMs === undefined) continue;
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
-    else if (!slot.outdated) actions.push(createTask(service, slot.key, "RUNNING", context));
+    else if (!slot.outdated)
+      actions.push(createTask(service, slot.key, "RUNNING", context, slot.tasks));
     // After the update, a change in a busy slot causes no decision about the others.
     else if (free <= 0) actions.push({ kind: "wakeAt", atMs: context.nowMs + retryPollMs });
     else {
@@ -217,7 +218,7 @@ function retryTimeMs(service: Service, slot: Slot): number | undefined {
 // The slot's supervisor stops the old task when the new one is far enough.
 function createSuccessor(service: Service, slot: Slot, context: DecisionContext): Action {
   const overlaps = isStartFirst(service) || hasCanaryBesideOld(service);
-  return createTask(service, slot.key, overlaps ? "RUNNING" : "READY", context);
+  return createTask(service, slot.key, overlaps ? "RUNNING" : "READY", context, slot.tasks);
 }
 
 /** How long each batch is watched at least. The delay counts, so that the last batch is watched as long as the others. */
