@@ -154,7 +154,7 @@ export class Worker implements SessionListener {
         volumes: this.#volumes.inventory(),
         ...describeNetworks(deps.overlay),
         docker: this.#adoption.facts,
-        ...(this.proxy.status && { proxy: this.proxy.status }),
+        ...this.proxy.describe(),
         ...this.floating.describe(),
       }),
       listener: this,
@@ -209,6 +209,7 @@ export class Worker implements SessionListener {
       await store.close();
       throw error;
     }
+    await worker.proxy.readVersion();
     worker.floating.start();
     worker.#adoption.start(() => worker.describeAgain());
     worker.#client.start();

@@ -55,10 +55,7 @@ export function proxyWarnings(view: StoreView): string[] {
       nodesOf.set(problem, names);
     }
   }
-  return [...nodesOf].map(([problem, names]) => {
-    const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : "";
-    return `routes on ${names.slice(0, namedMax).join(", ")}${more}: ${problem}`;
-  });
+  return [...nodesOf].map(([problem, names]) => `routes on ${someOf(names)}: ${problem}`);
 }
 
 /** Pure: warnings about the routes of a spec that replaces `before`. */
@@ -68,7 +65,31 @@ export function routeWarnings(
   before: ServiceSpec | null,
 ): string[] {
   if (spec === null || !isRouted(spec)) return [];
-  return [...proxyWarnings(view), ...gapWarnings(spec, before), ...twinWarnings(view, id, spec)];
+  return [
+    ...proxyWarnings(view),
+    ...gapWarnings(spec, before),
+    ...twinWarnings(view, id, spec),
+    ...grpcWarnings(view, spec),
+  ];
+}
+
+function someOf(names: readonly string[]): string {
+  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : "";
+  return `${names.slice(0, namedMax).join(", ")}${more}`;
+}
+
+// Decision 0103 says why. It is no problem of the node, which serves all other routes as it should.
+function grpcWarnings(view: StoreView, spec: ServiceSpec): string[] {
+  const route = routesOf(spec.annotations?.labels).find(({ isHttp2 }) => isHttp2);
+  if (route === undefined) return [];
+  const old = listProxies(view).flatMap(({ nodeId, hostname }) => {
+    const version = view.get("node", nodeId)?.description?.haproxyVersion;
+    return version?.startsWith("2.") ? `${hostname} (${version})` : [];
+  });
+  if (old.length === 0) return [];
+  return [
+    `a call of gRPC to ${routeName(route)} can run twice if its task dies before it answers, because HAProxy is older than 3.0 on ${someOf(old)}: make the calls safe to repeat, or upgrade HAProxy and reboot; Debian 13 has 3.0`,
+  ];
 }
 
 function usesOptions(view: StoreView): boolean {

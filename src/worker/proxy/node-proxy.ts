@@ -1,10 +1,15 @@
 import { existsSync } from "node:fs";
+import { runCommand } from "../../base/command.ts";
+import { defined } from "../../base/defined.ts";
 import type { ProxyStatus } from "../../gen/skep/ProxyStatus.ts";
 import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
+import { findProgram } from "../../runtime/find-program.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { isWithdrawal } from "./plans/withdrawal.ts";
 import type { ProxyDeps, RunningProxy } from "./proxy-deps.ts";
 import type { ProxyLoop } from "./proxy-loop.ts";
+
+const versionTimeoutMs = 5_000;
 
 /** This node's proxy. On a node that has never had one, it loads nothing and starts no timer. */
 export class NodeProxy {
@@ -13,6 +18,7 @@ export class NodeProxy {
   readonly #isInherited: boolean;
   #loading: Promise<ProxyLoop> | undefined;
   #loop: ProxyLoop | undefined;
+  #version: string | undefined;
   #given = 0;
   #followed: { readonly number: number; readonly set: AssignmentSet } | undefined;
   #isStopped = false;
@@ -25,6 +31,19 @@ export class NodeProxy {
   /** Undefined unless this node should run the proxy, and has tried to. */
   get status(): ProxyStatus | undefined {
     return this.#loop?.status;
+  }
+
+  /** The proxy's part of the node's description. */
+  describe(): { proxy?: ProxyStatus; haproxyVersion?: string } {
+    return defined({ proxy: this.status, haproxyVersion: this.#version });
+  }
+
+  /** Asks the host's HAProxy for its version, which the warnings about a swarm's first route need. Never rejects. */
+  async readVersion(): Promise<void> {
+    const { stdout } = await findProgram("haproxy")
+      .then((program) => runCommand(program, ["-v"], { timeoutMs: versionTimeoutMs }))
+      .catch(() => ({ stdout: "" }));
+    this.#version = /version (\d+\.\d+)/.exec(stdout)?.[1];
   }
 
   get problems(): readonly HostProblem[] {
@@ -74,7 +93,13 @@ export class NodeProxy {
 
   #load(): Promise<ProxyLoop> {
     this.#loading ??= import("./proxy-loop.ts").then(({ ProxyLoop }) => {
-      this.#loop = new ProxyLoop(this.#deps);
+      const onStatus = () => {
+        this.#deps.onStatus();
+        // HAProxy may have been installed since the daemon's start.
+        if (!this.#version)
+          void this.readVersion().then(() => this.#isStopped || this.#deps.onStatus());
+      };
+      this.#loop = new ProxyLoop({ ...this.#deps, onStatus });
       return this.#loop;
     });
     return this.#loading;

@@ -91,6 +91,7 @@ describe("the proxy's configuration", function () {
       for (const protocol of protocols)
         describe(`for curl ${protocol}`, () => checkRequests(protocol));
       checkConnections(version);
+      describe("for a client that stalls", checkStalls);
       describe("for gRPC", () => checkGrpc(version));
       describe("behind nginx", checkOuterProxy);
     });
@@ -252,6 +253,59 @@ function checkConnections(version: string): void {
     });
     const [headers] = await once(session.request({ ":authority": "a.test" }), "response");
     assert.equal(headers[":status"], 200);
+    session.destroy();
+  });
+}
+
+function checkStalls(): void {
+  const post = { ":method": "POST", ":authority": "a.test", ":path": "/echo" };
+  /** A request that begins later has been answered, and no other has reached the task. */
+  const assertNoneRuns = async () => {
+    const { status } = await curl([["https://a.test/", "-da=1"]]);
+    assert.deepEqual([status, task.runs], [200, 1]);
+  };
+
+  for (const [name, start, rest] of [
+    ["with a length", "Content-Length: 7\r\n\r\na=1", "&b=2"],
+    ["that expects 100", "Expect: 100-continue\r\nContent-Length: 7\r\n\r\n", "a=1&b=2"],
+    ["in chunks", "Transfer-Encoding: chunked\r\n\r\n7\r\na=1", "&b=2\r\n0\r\n\r\n"],
+  ] as const) {
+    it(`holds a form ${name} until it is complete`, async () => {
+      let answer = "";
+      const socket = connect(proxy.ports.http, "127.0.0.1").on("data", (data) => {
+        answer += data;
+      });
+      await once(socket, "connect");
+      socket.write(
+        `POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-www-form-urlencoded\r\n${start}`,
+      );
+      await assertNoneRuns();
+      assert.equal(answer.includes("100 Continue"), start.startsWith("Expect"));
+      socket.write(rest);
+      await until("the answer", waitMs, () => answer.includes("a=1&b=2"));
+      socket.destroy();
+    });
+  }
+
+  it("holds a small body by HTTP/2", async () => {
+    const session = await openHttp2();
+    const call = session.request({ ...post, "content-length": 2 });
+    await new Promise((resolve) => call.write("{", resolve));
+    await assertNoneRuns();
+    assert.equal(String(await once(call.end("}"), "data")), "{}");
+    session.destroy();
+  });
+
+  it("passes on a large upload and a call of gRPC from their first bytes", async () => {
+    const session = await openHttp2();
+    for (const headers of [
+      { "content-length": 100_000 },
+      { "content-length": 100, ":authority": "h2.test", "content-type": "application/grpc+proto" },
+    ]) {
+      const call = session.request({ ...post, ...headers }).on("error", () => {});
+      call.write("first");
+      assert.equal(String(await once(call, "data")), "first");
+    }
     session.destroy();
   });
 }

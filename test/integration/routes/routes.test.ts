@@ -63,7 +63,13 @@ describe("routes", function () {
       /:443 /.test(await node.host.exec(["ss", "-ltn"])),
     );
     const routes = ["shop.test:8000", "plain.test:8000,http=serve", "rpc.test:9000,protocol=grpc"];
-    await create("web", "--replicas=2", ...routes.map((route) => `--route=${route}`));
+    const { stderr } = await create(
+      "web",
+      "--replicas=2",
+      ...routes.map((route) => `--route=${route}`),
+    );
+    const isOld = /version 2\./.test(await node.host.exec(["haproxy", "-v"]));
+    assert.equal(/gRPC to rpc\.test can run twice/.test(stderr), isOld, stderr);
     // Without port 443, a redirect would lead to the other program.
     await client.until("http://shop.test/");
     await until("the report", waitMs, async () => (await listed()).Warnings.length > 0);

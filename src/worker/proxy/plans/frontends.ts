@@ -11,6 +11,7 @@ import {
 } from "./forwarding.ts";
 import { sampleLines } from "./samples.ts";
 import { singleRunLines, takesHop } from "./single-run.ts";
+import { smallBodyRule } from "./small-bodies.ts";
 
 const healthPath = "/.well-known/skep/health";
 const challengePath = "/.well-known/acme-challenge/";
@@ -83,6 +84,7 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
       : [`  tcp-request connection expect-proxy layer4 if { src ${proxyProtocolFrom.join(" ")} }`]),
     ...(hasAccessLogs ? accessLogSettings.map((line) => `  ${line}`) : []),
     ...(hasAccessLogs ? [`  http-request ${silenceRule}`] : []),
+    `  http-request ${smallBodyRule}`,
     // The current process judges the requests that a former one passes on.
     "  http-request allow if { stopping }",
     ...[...singleRunLines, ...sampleLines, ...trustLines(settings.trustedProxies)].map(

@@ -163,6 +163,20 @@ describe("what users are told of routes", () => {
     assert.deepEqual(problems, ["", "the older service shop_web has this route or its host"]);
   });
 
+  it("warns of gRPC through an HAProxy before 3.0, also before that runs", () => {
+    const nodes = Object.entries({ a: "2.6", b: "2.8", c: "3.0" }).map(([id, haproxyVersion]) => ({
+      id,
+      description: { hostname: id, features: ["routes"], haproxyVersion },
+    }));
+    const rpc = { id: "rpc", spec: specOf("rpc", "", "rpc.test:80,protocol=grpc") };
+    assert.match(
+      routeWarnings(viewOf([], nodes), rpc, null).join(),
+      /gRPC to rpc\.test can run twice .* on a \(2\.6\), b \(2\.8\):/,
+    );
+    assert.deepEqual(routeWarnings(viewOf([], nodes.slice(2)), rpc, null), []);
+    assert.deepEqual(routeWarnings(viewOf([], nodes), shop, null), []);
+  });
+
   it("warns of a single replica that an update would stop first", () => {
     const byDefault = specOf("one", "", "one.test:80", 1);
     assert.deepEqual(routeWarnings(viewOf([]), { id: "one", spec: byDefault }, null), []);
