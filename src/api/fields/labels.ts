@@ -15,6 +15,7 @@ type LabelRow = readonly [name: string, places: readonly LabelPlace[], meaning: 
 /** Every label that begins with "skep.", and where it has an effect. */
 export const labelRows: readonly LabelRow[] = [
   ["skep.access-log", ["service"], "logs the requests of its routes"],
+  ["skep.adopted", ["volume"], "set by Skep: the containers of Compose that wrote it"],
   ["skep.autoscale", ["service"], "the policy of autoscaling"],
   ["skep.autoscale.prometheus", ["swarm"], "the Prometheus server for autoscaling"],
   ["skep.backup", ["volume"], "the schedule of backups"],

@@ -29,6 +29,8 @@ export interface Surroundings extends Pick<ScanOptions, "covered"> {
   readonly isInVolume: boolean;
   /** Whether its volume exists. */
   readonly hasServerData: boolean;
+  /** Whether `skep adopt` has filled it. */
+  readonly isFromDocker: boolean;
 }
 
 /** Decides for a source that is no bind mount. */
@@ -38,6 +40,32 @@ export function contentOf(
   memory: Memory,
   disk: Disk,
 ): Content {
+  const isUndecided = source.choice === undefined && !memory.paths.has(source.path);
+  return around.isFromDocker && isUndecided
+    ? ofAdopted(source, around, disk)
+    : ofProject(source, around, memory, disk);
+}
+
+// The volume has all the data, as after an import. What remains open is whether the project's changes go there.
+function ofAdopted(source: Source, around: Surroundings, disk: Disk): Content {
+  if (["missing", "unknown", "special"].includes(disk.typeOf(source.path)))
+    return { kind: "import" };
+  const scan = disk.scan(source.path, {
+    onlyOwn: true,
+    withIgnored: false,
+    covered: around.covered,
+  });
+  if (!scan.hasFiles) return { kind: "import" };
+  if (scan.problem || scan.doubtful) {
+    const warning = `it counts as data, so changes here are not sent; if they are the project's files, add ${choiceText(source, "volume-with-files")}`;
+    return { kind: "import", warning };
+  }
+  const warning =
+    "the files that were adopted from Docker stay as they are, until you change them here";
+  return { ...withFiles(source, around, scan), warning };
+}
+
+function ofProject(source: Source, around: Surroundings, memory: Memory, disk: Disk): Content {
   const { path, choice } = source;
   const [type, archive] = [disk.typeOf(path), memory.archives.get(path)];
   const known = around.hasServerData ? memory.paths.get(path) : undefined;

@@ -1,4 +1,5 @@
 import { posix, resolve } from "node:path";
+import { adoptedWriters } from "../../api/syntax/adopted-label.ts";
 import { filesTargetOf, folderLabel, marksIn } from "../../api/syntax/project-files/marks.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
@@ -52,6 +53,8 @@ export interface KnownArchive {
 export interface Memory {
   readonly volumes: Map<string, { readonly name: string; readonly isMounted: boolean }>;
   readonly paths: Map<string, KnownPath>;
+  /** The paths that `skep adopt` has copied, and that no deploy has mounted yet. */
+  readonly adopted: Map<string, Pick<KnownPath, "isFile">>;
   readonly archives: Map<string, KnownArchive>;
   readonly binds: KnownBind[];
   /** The names of volumes that a new folder must not get. */
@@ -69,6 +72,7 @@ export function memoryOf(stack: string, folder: string, facts: StackFacts): Memo
   const memory: Memory = {
     volumes: new Map(),
     paths: new Map(),
+    adopted: new Map(),
     archives: archivesOf(folder, facts),
     binds: [...running, ...earlier].flatMap((spec) => bindsOf(spec, running.includes(spec))),
     takenNames: new Set(
@@ -80,9 +84,11 @@ export function memoryOf(stack: string, folder: string, facts: StackFacts): Memo
     const { Name: name, Labels: labels } = volume;
     const { folder: root, source, kind: written, isFile, access } = marksIn(labels);
     const kind = kinds.find((one) => one === written);
-    if (labels[stackLabel] !== stack || !root || !source || !kind) continue;
+    if (labels[stackLabel] !== stack || !root) continue;
+    if (source && kind) memory.paths.set(resolve(folder, source), { kind, isFile, access });
+    else if (adoptedWriters(labels)) memory.adopted.set(resolve(folder, root), { isFile });
+    else continue;
     memory.volumes.set(resolve(folder, root), { name, isMounted: mounted.includes(volume) });
-    memory.paths.set(resolve(folder, source), { kind, isFile, access });
   }
   return memory;
 }

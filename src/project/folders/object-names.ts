@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { suffixOfPath, wordsOfPath } from "../../api/syntax/project-files/path-names.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { objectName, scopedName } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
@@ -6,7 +6,6 @@ import type { Memory } from "./memory.ts";
 import type { Source } from "./sources.ts";
 
 const secretNameMax = 64;
-const wordsMax = 100;
 
 /** Pure: "shop_data-db" for ./data/db, with a suffix if another volume has that name. Throws INVALID_ARGUMENT. */
 export function volumeNames(
@@ -19,8 +18,8 @@ export function volumeNames(
   const taken = new Set([...memory.takenNames, ...declared.map((name) => name.toLowerCase())]);
   const names = new Map<Source, string>();
   for (const root of roots) {
-    const plain = scopedName(stack, wordsOf(root));
-    const suffixed = `${plain}-${suffixOf(root)}`;
+    const plain = scopedName(stack, wordsOfPath(root.shown));
+    const suffixed = `${plain}-${suffixOfPath(root.shown)}`;
     const needsSuffix = taken.has(plain.toLowerCase()) || memory.unclaimedNames.has(suffixed);
     const name = memory.volumes.get(root.path)?.name ?? (needsSuffix ? suffixed : plain);
     if (declared.includes(name)) {
@@ -35,20 +34,7 @@ export function volumeNames(
 
 /** Pure: the name of the secret with a source's files. Its suffix comes from the path, and not from the content. */
 export function secretNameOf(stack: string, source: Source): string {
-  const suffix = `-${suffixOf(source)}`;
+  const suffix = `-${suffixOfPath(source.shown)}`;
   const room = Math.max(0, secretNameMax - scopedName(stack, suffix).length);
-  return scopedName(stack, wordsOf(source).slice(0, room) + suffix);
-}
-
-function wordsOf({ shown }: Source): string {
-  return (
-    shown
-      .slice(-wordsMax)
-      .replace(/[^\w.]+/g, "-")
-      .replace(/^[._-]+|[._-]+$/g, "") || "project"
-  );
-}
-
-function suffixOf({ shown }: Source): string {
-  return createHash("sha256").update(shown).digest("hex").slice(0, 6);
+  return scopedName(stack, wordsOfPath(source.shown).slice(0, room) + suffix);
 }

@@ -46,7 +46,7 @@ export function planFolders(
     const type = disk.typeOf(path);
     const isAbsent = type === "missing" || type === "unknown";
     return (
-      memory.paths.get(path)?.isFile ??
+      (memory.paths.get(path) ?? memory.adopted.get(path))?.isFile ??
       (isAbsent ? isFileName(basename(path)) : type.endsWith("file"))
     );
   };
@@ -64,12 +64,13 @@ export function planFolders(
       folder: paths.folder,
       isInVolume: root !== undefined,
       hasServerData: root !== undefined && memory.volumes.has(root.path),
+      isFromDocker: root !== undefined && memory.adopted.has(root.path),
       covered: new Map(covered.map((one) => [one.source.path, one.isFile])),
     };
     const volume = root && {
       root,
       name: names.get(root) ?? "",
-      isAdopted: memory.unclaimedNames.has(names.get(root) ?? ""),
+      isAdopted: around.isFromDocker || memory.unclaimedNames.has(names.get(root) ?? ""),
       subpath: isFile(root) ? basename(root.path) : relative(root.path, source.path),
     };
     const content = withFormerBind(source, memory, contentOf(source, around, memory, disk));

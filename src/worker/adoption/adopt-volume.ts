@@ -1,7 +1,11 @@
-import { realpath } from "node:fs/promises";
+import { realpath, stat } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { adoptedLabel, adoptedText } from "../../api/syntax/adopted-label.ts";
+import { marksIn } from "../../api/syntax/project-files/marks.ts";
 import { must } from "../../base/assert.ts";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
 import type { Clock } from "../../base/clock.ts";
+import { runCommand } from "../../base/command.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { syncFileSystemOf } from "../../base/kernel/sync-file-system.ts";
 import { formatBytes } from "../../base/size.ts";
@@ -14,7 +18,9 @@ import { runPass } from "../volumes/transfer/rsync/pass.ts";
 import { folderSender } from "../volumes/transfer/rsync/sender.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import type { DockerEngine, DockerVolumeJson } from "./docker-engine.ts";
-import { isWritten, kindOf } from "./project.ts";
+import { containersOf, isWithin, isWritten, kindOf, replicaOf, writersOf } from "./project.ts";
+
+const fileTimeoutMs = 86_400_000;
 
 export interface AdoptVolumeDeps {
   readonly docker: Pick<DockerEngine, "containers">;
@@ -44,7 +50,20 @@ export async function adoptVolume(
   if (source.startsWith(`${volumes.copies.root}/`)) {
     throw new ClusterError("FAILED_PRECONDITION", "skepd has Docker's data-root; give it its own");
   }
-  await volumes.ensure(name, { driver: "local", labels });
+  const { folder, isFile } = marksIn(labels);
+  if (isWithin(volumes.copies.root, source)) {
+    throw new ClusterError(
+      "FAILED_PRECONDITION",
+      `${source} contains skepd's data-root; keep it in place with "x-skep-mounts: {${folder}: bind}"`,
+    );
+  }
+  const writers = writersOf(volume, containersOf(project, await docker.containers())).flatMap(
+    (one) => replicaOf(one) ?? [],
+  );
+  await volumes.ensure(name, {
+    driver: "local",
+    labels: { ...labels, ...(writers.length > 0 && { [adoptedLabel]: adoptedText(writers) }) },
+  });
   const mark = { project, source, isFinished: false };
   const [{ dataPath }, release] = await volumes.copies.change(name, async () => {
     const copy = must(volumes.copies.underName(name), `the volume ${name}`);
@@ -55,17 +74,18 @@ export async function adoptVolume(
   try {
     const { begun, work: workFolder } = adoptionPaths(dataPath);
     await writeFileAtomic(begun, "");
-    const isLive = isWritten(name, await docker.containers());
+    const isLive = isWritten(volume, await docker.containers());
     let changedBytes = 0;
     const onProgress = (_done: number, total: number) => {
       changedBytes = total;
     };
     const from = folderSender(source, clock);
-    await runPass({ from, to: dataPath, workFolder, isLive, onProgress, signal, clock });
+    if (isFile) changedBytes = await copyFile(source, join(dataPath, basename(volume.Mountpoint)));
+    else await runPass({ from, to: dataPath, workFolder, isLive, onProgress, signal, clock });
     // After a live pass this leaves less to write for the last one, during which the service is down.
     await syncFileSystemOf(dataPath);
-    const detail = `${formatBytes(changedBytes)} in new or changed files`;
-    if (isLive || isWritten(name, await docker.containers())) {
+    const detail = `${formatBytes(changedBytes)} in new or changed files${folder ? ` of ${folder}` : ""}`;
+    if (isLive || isWritten(volume, await docker.containers())) {
       return { outcome: "unfinished", detail };
     }
     const finished = { ...mark, isFinished: true };
@@ -74,6 +94,11 @@ export async function adoptVolume(
   } finally {
     release();
   }
+}
+
+async function copyFile(from: string, to: string): Promise<number> {
+  await runCommand("cp", ["-aT", "--", from, to], { timeoutMs: fileTimeoutMs });
+  return (await stat(to)).size;
 }
 
 function checkReplaceable(project: string, copy: Copy, isBusy: boolean): void {

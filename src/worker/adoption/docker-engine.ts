@@ -13,6 +13,8 @@ export interface DockerContainer {
   /** A name, or an id if the name has moved to another image. */
   readonly Image: string;
   readonly ImageID: string;
+  /** In seconds since 1970. */
+  readonly Created?: number;
   readonly State: string;
   readonly Labels: Labels;
   readonly Mounts?: readonly DockerMount[] | null;

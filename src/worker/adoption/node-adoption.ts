@@ -1,3 +1,4 @@
+import { adoptedWriters } from "../../api/syntax/adopted-label.ts";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
@@ -8,10 +9,16 @@ import type { AdoptionWork } from "../../gen/skep/AdoptionWork.ts";
 import type { DockerFacts } from "../../gen/skep/DockerFacts.ts";
 import type { DockerNetwork } from "../../gen/skep/DockerNetwork.ts";
 import type { ImageStore } from "../../image/image-store.ts";
+import { isUnderName } from "../volumes/copies/copy.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import { adoptImages } from "./adopt-images.ts";
 import { adoptVolume } from "./adopt-volume.ts";
-import { type DockerContainer, DockerEngine, type Labels } from "./docker-engine.ts";
+import {
+  type DockerContainer,
+  DockerEngine,
+  type DockerVolumeJson,
+  type Labels,
+} from "./docker-engine.ts";
 import { type DockerPlace, DockerWatch, hasDockerSocket } from "./docker-watch.ts";
 import {
   containersOf,
@@ -21,8 +28,10 @@ import {
   uncopiedData,
   volumesOf,
 } from "./project.ts";
+import { readHost } from "./read-host.ts";
 import { readSecrets } from "./read-secrets.ts";
 import { surveySwarm } from "./survey-swarm.ts";
+import { unnamedVolumes } from "./unnamed-data.ts";
 
 /** `docker stack rm` returns before the tasks have ended. After this time, their volumes are copied as unfinished. */
 const stopWaitMs = 120_000;
@@ -95,10 +104,16 @@ export class NodeAdoption {
       .filter((one) => one.adoption?.project === project);
     const ofSwarm = info.Swarm?.ControlAvailable ? await surveySwarm(docker, project) : undefined;
     const kinds = [...containers, ...volumes].map(({ Labels }) => kindOf(project, Labels));
+    const wasCompose = begun.some(({ labels }) => adoptedWriters(labels));
     const survey = {
       dockerNodeId: info.Swarm?.NodeID ?? "",
-      kind: kinds.find(Boolean) ?? "",
-      volumes: volumesOf(project, containers, volumes, new Set(begun.map(({ name }) => name))),
+      kind: kinds.find(Boolean) ?? (wasCompose ? "compose" : ""),
+      volumes: volumesOf(
+        project,
+        containers,
+        await this.#withUnnamed(project, containers, volumes),
+        new Set(begun.map(({ name }) => name)),
+      ),
       services: containers
         .filter(isLive)
         .flatMap(({ Labels }) => Labels?.[swarmServiceLabel] ?? []),
@@ -106,11 +121,27 @@ export class NodeAdoption {
       swarm: ofSwarm?.swarm ?? null,
     };
     const items = [...uncopiedData(containers), ...(ofSwarm?.items ?? [])];
+    if (survey.kind === "compose" && containers.length + begun.length === 0) {
+      const detail = `the project has no containers, so only its named volumes are found: if it has data in folders such as ./data, run "docker compose create" and adopt it again`;
+      items.push({ kind: "node", name: "", outcome: "warning", detail });
+    }
     if (survey.volumes.length > 0 && info.SecurityOptions?.includes("name=userns")) {
       const detail = "its Docker remaps users, and the copied files keep their remapped owners";
       items.push({ kind: "node", name: "", outcome: "warning", detail });
     }
     return { survey, items };
+  }
+
+  async #withUnnamed(
+    project: string,
+    containers: readonly DockerContainer[],
+    volumes: readonly DockerVolumeJson[],
+  ): Promise<DockerVolumeJson[]> {
+    const copies = this.#deps.volumes.copies.all().filter(isUnderName);
+    return [
+      ...volumes,
+      ...unnamedVolumes(await readHost({ project, containers, volumes, copies })),
+    ];
   }
 
   async #externalNetworks(
@@ -150,7 +181,7 @@ export class NodeAdoption {
     const items: AdoptionItem[] = await adoptImages(containers, docker, this.#deps.images);
     if (work.waitsForStop && work.volumes.length > 0) await this.#untilTasksEnd(project);
     const deps = { ...this.#deps, docker, signal: this.#stop.signal };
-    for (const volume of await docker.volumes()) {
+    for (const volume of await this.#withUnnamed(project, containers, await docker.volumes())) {
       const name = volume.Name;
       if (!work.volumes.includes(name)) continue;
       const result = await this.#passes

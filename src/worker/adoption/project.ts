@@ -1,15 +1,17 @@
-import { relative } from "node:path";
+import type { AdoptedWriter } from "../../api/syntax/adopted-label.ts";
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import type { AdoptionItem } from "../../gen/skep/AdoptionItem.ts";
 import type { DockerVolume } from "../../gen/skep/DockerVolume.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
-import type { DockerContainer, DockerVolumeJson, Labels } from "./docker-engine.ts";
+import type { DockerContainer, DockerMount, DockerVolumeJson, Labels } from "./docker-engine.ts";
 
 // Pure: what belongs to a Compose project or a stack on one Docker Engine.
 
 const composeLabel = "com.docker.compose.project";
-const folderLabel = "com.docker.compose.project.working_dir";
+export const workingDirLabel = "com.docker.compose.project.working_dir";
 export const swarmServiceLabel = "com.docker.swarm.service.name";
+
+type Place = Pick<DockerVolumeJson, "Name" | "Mountpoint">;
 
 /** "" for an object of neither. */
 export function kindOf(project: string, labels: Labels): "compose" | "stack" | "" {
@@ -27,10 +29,36 @@ export function isLive({ State }: DockerContainer): boolean {
 }
 
 /** Whether any container may be writing to the volume, also one of another project. */
-export function isWritten(name: string, all: readonly DockerContainer[]): boolean {
-  return all
-    .filter(isLive)
-    .some(({ Mounts }) => Mounts?.some((one) => one.Name === name && one.RW));
+export function isWritten(volume: Place, all: readonly DockerContainer[]): boolean {
+  return writersOf(volume, all).some(isLive);
+}
+
+/** The containers that can write to the volume when they run. Docker lists some mounts of volumes without a source. */
+export function writersOf(
+  { Name, Mountpoint }: Place,
+  all: readonly DockerContainer[],
+): DockerContainer[] {
+  const isOfVolume = (mount: DockerMount) =>
+    mount.Name === Name ||
+    Mountpoint.endsWith(`/${mount.Name}/_data`) ||
+    isWithin(mount.Source, Mountpoint);
+  return all.filter(({ Mounts }) => Mounts?.some((mount) => mount.RW && isOfVolume(mount)));
+}
+
+/** Undefined unless the container is a replica of a Compose service. Its hostname is the one that Docker chooses. */
+export function replicaOf({ Id, Labels }: DockerContainer): AdoptedWriter | undefined {
+  const service = Labels?.[composeServiceLabel];
+  if (!service || Labels[swarmServiceLabel] || Labels["com.docker.compose.oneoff"] === "True")
+    return undefined;
+  return {
+    service,
+    slot: Number(Labels["com.docker.compose.container-number"]) || 1,
+    hostname: Id.slice(0, 12),
+  };
+}
+
+export function isWithin(path: string, folder: string): boolean {
+  return `${path}/`.startsWith(folder.replace(/\/?$/, "/"));
 }
 
 export function isAnonymousName(name: string): boolean {
@@ -52,21 +80,14 @@ export function volumesOf(
   });
 }
 
-/** Warns of the data that the containers have outside of named volumes, and that a deploy would not find. */
+/** Warns of the anonymous volumes of a stack's tasks, which Docker's next task would not get either. */
 export function uncopiedData(containers: readonly DockerContainer[]): AdoptionItem[] {
-  return containers.flatMap((container) => {
-    const { Labels, Mounts } = container;
-    if (Labels?.[swarmServiceLabel] !== undefined && !isLive(container)) return [];
-    const name = Labels?.[swarmServiceLabel] ?? Labels?.[composeServiceLabel] ?? container.Id;
-    const folder = Labels?.[folderLabel];
-    const details = (Mounts ?? []).flatMap(({ Type, Name = "", Source, Destination, RW }) => {
-      if (Type === "volume" && isAnonymousName(Name)) {
-        return `its volume at ${Destination} has no name, so it is not copied; if it has data, name it in the file and fill that with "skep volume cp" from Docker's volume ${Name}`;
-      }
-      const path = Type === "bind" && RW && folder ? relative(folder, Source) : "..";
-      if (path.startsWith("..")) return [];
-      return `it writes to ./${path} of the project, which is not copied; if that has data, deploy from ${folder} with "x-skep-mounts: {./${path}: import}"`;
+  return containers.filter(isLive).flatMap(({ Labels, Mounts }) => {
+    const name = Labels?.[swarmServiceLabel];
+    return (Mounts ?? []).flatMap(({ Name = "", Destination }) => {
+      if (name === undefined || !isAnonymousName(Name)) return [];
+      const detail = `its volume at ${Destination} has no name, so it is not copied; if it has data, name it in the file and fill that with "skep volume cp" from Docker's volume ${Name}`;
+      return { kind: "service", name, outcome: "warning", detail };
     });
-    return details.map((detail) => ({ kind: "service", name, outcome: "warning", detail }));
   });
 }

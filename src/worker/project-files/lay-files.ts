@@ -16,6 +16,8 @@ export interface VolumePlace {
   readonly subpath: string;
   /** Who gets what nobody but root owns. */
   readonly user: Owner;
+  /** Whether the volume came from Docker. Then the first files that are laid replace nothing. */
+  readonly isAdopted?: boolean;
 }
 
 export interface Files {
@@ -62,6 +64,7 @@ export async function layFiles(at: VolumePlace, files: Files): Promise<string[]>
   const { root, subpath } = at;
   const ledger = await readLedger(root);
   if (ledger.versions.get(subpath) === files.version) return [];
+  const onlyAdds = at.isAdopted === true && !ledger.versions.has(subpath);
   // If this is interrupted, the former version must not count as complete either.
   if (ledger.versions.delete(subpath)) await writeLedger(root, ledger, await stat(root));
   await makeParents(root, subpath);
@@ -71,7 +74,7 @@ export async function layFiles(at: VolumePlace, files: Files): Promise<string[]>
     for await (const read of files.read()) {
       const path = pathOf(subpath, read);
       gone.delete(path);
-      const step = await layEntry(at, ledger, read, files);
+      const step = await layEntry(at, ledger, read, files, onlyAdds);
       if (step === "yield" || step === "set-aside") conflicts.push(path);
     }
     await removeGone(root, ledger, gone);
@@ -109,6 +112,7 @@ async function layEntry(
   ledger: Ledger,
   read: ReadEntry,
   files: Files,
+  onlyAdds: boolean,
 ): Promise<LayStep | undefined> {
   const { type, mode, content, isLocal } = read.entry;
   const path = pathOf(subpath, read);
@@ -116,7 +120,8 @@ async function layEntry(
   if (!hasChanged(read.entry, laid)) return "none";
   await makeParents(root, path, user);
   return await inRoot(root, path, async (place) => {
-    const step = nextLayStep(read.entry, laid, await look(place));
+    const found = await look(place);
+    const step = onlyAdds && found && !laid ? "none" : nextLayStep(read.entry, laid, found);
     await carryOut(step, place, read, user, files);
     // The project has got a copy of what a task wrote, which does not make that the project's to remove.
     const isOfTask = step === "chmod" && (laid?.content !== content || laid.isLocal);

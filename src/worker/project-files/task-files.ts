@@ -1,4 +1,5 @@
 import { join, posix } from "node:path";
+import { adoptedWriters } from "../../api/syntax/adopted-label.ts";
 import type { Owner } from "../../api/syntax/project-files/archive.ts";
 import {
   accessOf,
@@ -175,7 +176,9 @@ export class TaskFiles {
     const marks = marksIn(mount.labels);
     if (marks.folder === undefined) return;
     const at = placeOf(mount, root, mount.readOnly ? rootUser : user);
-    await this.#lay(referenceAt(task, mount), at, signal);
+    const isAdopted =
+      adoptedWriters(this.#deps.volumes.copies.underName(mount.name)?.labels) !== undefined;
+    await this.#lay(referenceAt(task, mount), { ...at, isAdopted }, signal);
     const access = accessOf(marks.access);
     await ensurePlace({ ...at, user: access?.owner ?? at.user }, marks.isFile, access?.mode);
   }

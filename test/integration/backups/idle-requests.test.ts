@@ -203,7 +203,8 @@ describe("an idle swarm with a repository on S3", function () {
     await pass(30);
     const config = must(s3.objects.get("config"), "the config");
     s3.objects.delete("config");
-    for (let minute = 0; minute < 125 && !/is gone/.test(problems().join()); minute += 1) await pass(1);
+    for (let minute = 0; minute < 125 && !/is gone/.test(problems().join()); minute += 1)
+      await pass(1);
     assert.match(problems().join(), /is gone or was replaced/);
     s3.objects.set("config", config);
     await pass(3);

@@ -10,10 +10,12 @@ import { type Reply, stream } from "../../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../../http/request.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { createObjects } from "./cluster-objects.ts";
-import { type AdoptionPlan, itemOf, planAdoption } from "./plan-adoption.ts";
+import { type AdoptionPlan, itemOf, judged, planAdoption } from "./plan-adoption.ts";
 
 /** The service is down during the last run, so its end must be noticed soon. */
 const pollMs = 100;
+/** How long a node may take to report the volumes that it has copied. */
+const reportWaitMs = 60_000;
 
 /** Docker's API has no such path. */
 export const adoptionRoutes: readonly Route[] = [
@@ -69,8 +71,35 @@ async function* carryOut(
     .map(({ hostname, error }) => itemOf("node", hostname, "failed", error));
   for (const Item of [...reports.flatMap(itemsOf), ...failures]) yield { Item };
   for await (const Item of createObjects(context.backend.cluster, plan, reports)) yield { Item };
-  for (const Item of [...surveys.flatMap(itemsOf), ...plan.items]) yield { Item };
+  for (const Item of [...surveys.flatMap(itemsOf), ...plan.items])
+    yield { Item: judged(Item, plan.kind) };
+  await untilReported(reports, context, signal);
   yield { Done: { Kind: plan.kind } };
+}
+
+// The deploy that follows finds folders and anonymous volumes only in what their nodes have reported.
+async function untilReported(
+  reports: readonly AdoptionReport[],
+  { backend, clock }: RestContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const copied = reports
+    .flatMap(({ items }) => items)
+    .filter(({ kind, outcome }) => kind === "volume" && outcome === "copied");
+  const endMs = clock.monotonic() + reportWaitMs;
+  for (;;) {
+    const { volumes } = await backend.cluster.listVolumes({});
+    const late = copied.find(
+      ({ name }) => !volumes.some((one) => one.name === name && one.state !== "unfinished"),
+    );
+    if (late === undefined) return;
+    if (clock.monotonic() > endMs)
+      throw new ClusterError(
+        "DEADLINE_EXCEEDED",
+        `volume ${late.name} is copied, but its node has not reported it`,
+      );
+    await sleep(clock, pollMs, signal);
+  }
 }
 
 async function* lines(all: AsyncIterable<AdoptionLineJson>): AsyncGenerator<string> {

@@ -65,7 +65,19 @@ export async function claimAdopted(copy: MarkedCopy | undefined): Promise<void> 
   if (!isFinished) throw refusal(unfinishedText(project));
   const { folder, mark, begun } = adoptionPaths(copy.dataPath);
   // This fails without output if Docker's volume has been removed, which is in order.
-  const args = ["-H", source, "-cnewer", begun, "-print", "-quit"];
+  // The source may be the project's own folder, in which a deploy runs git.
+  const args = [
+    "-H",
+    source,
+    "-path",
+    `${source}/.git`,
+    "-prune",
+    "-o",
+    "-cnewer",
+    begun,
+    "-print",
+    "-quit",
+  ];
   if ((await tryCommand("find", args, { timeoutMs: lookTimeoutMs })).stdout !== "") {
     throw refusal(
       `has changed in Docker since it was adopted: stop its containers there and run "skep adopt ${project}" again, or remove Docker's volume to go on without those changes`,

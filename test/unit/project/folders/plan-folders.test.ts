@@ -37,6 +37,13 @@ const ofStack = (stack: string) => ({
   ...restored,
   Labels: { "com.docker.stack.namespace": stack },
 });
+const adopted = {
+  ...data,
+  volume: {
+    Name: "s_data",
+    Labels: { ...ofStack("s").Labels, "skep.folder": "./data", "skep.adopted": "" },
+  },
+};
 
 const rows: readonly (readonly [name: string, deploys: Deploy[], want: string[] | RegExp])[] = [
   ["a file", [{ mounts: "./a.conf:/a", files: "a.conf" }], ["release []"]],
@@ -49,6 +56,18 @@ const rows: readonly (readonly [name: string, deploys: Deploy[], want: string[] 
     "a file beside the project",
     [{ mounts: "../a.conf:/a:ro", files: "../a.conf" }],
     ["release []"],
+  ],
+  ["an adopted folder that this checkout lacks", [adopted], ["import s_data adopted"]],
+  ["an adopted database", [{ ...adopted, files: "data/PG_VERSION" }, data], ["import s_data"]],
+  [
+    "an adopted folder above the limit",
+    [{ ...adopted, script: "mkdir data; truncate -s 600M data/a.html" }, data],
+    ["import s_data"],
+  ],
+  [
+    "an adopted folder with the project's files",
+    [{ ...adopted, files: "data/a.conf" }, data],
+    ["volume-with-files s_data [a.conf]"],
   ],
   ["a missing folder", [data], ["volume s_data"]],
   ["a folder by $PWD", [{ mounts: "$PWD/data:/d" }], ["volume s_data"]],
