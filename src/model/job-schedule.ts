@@ -52,7 +52,7 @@ export function restartPolicyOfTask({
   serviceAnnotations,
 }: Task): RestartPolicyValues {
   const isScheduled =
-    jobIteration !== null && scheduleLabels.cron in (serviceAnnotations?.labels ?? {});
+    jobIteration !== null && scheduleIn(serviceAnnotations?.labels).cron !== undefined;
   return isScheduled && !spec?.restart ? scheduledRestarts : restartPolicyOf(spec);
 }
 
