@@ -72,11 +72,11 @@ const problems = () =>
     ({ text }) => text,
   );
 
-/** The time stands still while restic runs. */
+/** The time stands still until restic has ended, and backups, images, surveys and checks each wait for their timer. */
 async function pass(minutes: number): Promise<void> {
   for (let minute = 0; minute < minutes; minute += 1) {
     await time.run(minuteMs);
-    await until("restic's end", 300_000, () => callsUnderWay === 0, 5);
+    await until("the loops' rest", 300_000, () => callsUnderWay === 0 && time.pending >= 4, 5);
   }
 }
 
