@@ -15,7 +15,8 @@ const periodMaxMs = 86_400_000;
  * with data may have to load or recover it, and begins again each time that it is killed (decision 0129).
  */
 export function startPeriodMs(service: Service, before: readonly Task[]): number {
-  if (isJob(service) || !writesToMounts(service.spec)) return 0;
+  const hasData = writesToMounts(service.spec) || Boolean(service.kept?.volumes.length);
+  if (isJob(service) || !hasData) return 0;
   if (before.length === 0)
     return service.isReleased && service.previousSpec === null ? patientStartMs : 0;
   const hasRun = (task: Task) => runningAtMs(task) !== undefined;

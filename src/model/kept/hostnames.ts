@@ -1,3 +1,4 @@
+import { adoptedWriters } from "../../api/syntax/adopted-label.ts";
 import type { Kept } from "../../gen/skep/Kept.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -5,6 +6,8 @@ import { writesToMounts } from "../defaults.ts";
 import { isReplicated } from "../service-mode.ts";
 import { containerIdOf } from "../task-name.ts";
 import { timestampMs } from "../time.ts";
+import { stackLabel } from "../validate/annotations.ts";
+import { inventoryOf } from "../volumes/copies.ts";
 import { isSingle } from "../volumes/sharing.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import { canKeep, isInService } from "./kept-volumes.ts";
@@ -49,6 +52,16 @@ export function inheritedHostname(view: VolumeView, task: Task): string | undefi
     );
   return (
     storedIn(service) ??
-    (last ? defaultHostnameOf(last) : [...view.all("volume")].map(storedIn).find(Boolean))
+    (last ? defaultHostnameOf(last) : [...view.all("volume")].map(storedIn).find(Boolean)) ??
+    hostnameInDocker(view, task)
   );
+}
+
+// That of the container whose data `skep adopt` has copied to the task's node.
+function hostnameInDocker(view: VolumeView, task: Task): string | undefined {
+  const { stack, key } = keeperOf(task) ?? {};
+  return inventoryOf(view.get("node", task.nodeId))
+    ?.copies.filter(({ labels, state }) => state === "COPY_ACTIVE" && labels[stackLabel] === stack)
+    .flatMap(({ labels }) => adoptedWriters(labels) ?? [])
+    .find(({ service, slot }) => service === key && slot === task.slot)?.hostname;
 }

@@ -22,7 +22,7 @@ volumes: { data: {} }`,
   "state.json": "{}",
   "conf/app.ini": "first",
 };
-const written = ["/a/rows", "/b/rows", "/c/rows", "/d/rows", "/e", "/f/app.ini"];
+const written = ["/a/rows", "/b/rows", "/c/rows", "/d/rows", "/e", "/f/app.ini", "/g/rows"];
 
 describe("a Compose project with data outside of named volumes", function () {
   this.timeout(900_000);
@@ -38,7 +38,7 @@ describe("a Compose project with data outside of named volumes", function () {
     cluster = await TestCluster.create({ managers: 1 });
     const engine = cluster.first.dockerBeside();
     await engine.start();
-    await engine.api("POST", "/images/load", await buildTestImage());
+    await engine.api("POST", "/images/load", await buildTestImage({ volumes: ["/g"] }));
     const server = new DeployProject(cluster.first, "server/shop", files);
     const laptop = new DeployProject(cluster.first, "shop", files);
     const env = { HOME: server.folder, DOCKER_HOST: `unix://${engine.socket}` };
@@ -60,6 +60,7 @@ describe("a Compose project with data outside of named volumes", function () {
       written.length,
     );
     await write("late");
+    const { stdout: hostname } = await compose("exec", "-T", "app", "hostname");
     await compose("stop");
     // This is more than a deploy could send.
     await runCommand("truncate", ["--size=513M", join(server.folder, "../shared/large")]);
@@ -71,6 +72,7 @@ describe("a Compose project with data outside of named volumes", function () {
       await laptop.skep(`service exec shop_app cat ${written.join(" ")}`),
       written.map((path) => `late ${path}\n`).join(""),
     );
+    assert.equal(await laptop.skep("service exec shop_app hostname"), hostname);
     const volumes = join(cluster.first.host.stateDir, "d/volumes");
     assert.equal(statSync(join(volumes, "shop_shared/_data/large")).size, 513 * 2 ** 20);
     laptop.write({ "conf/app.ini": "second" });

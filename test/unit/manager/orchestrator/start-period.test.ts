@@ -33,6 +33,12 @@ describe("the start period of a task with data", () => {
     ["after the time of its check was too short", [failed(present, 25)], 50],
     ["after a crash amid a long recovery", [{ ...failed(), startPeriodMs: 650_000 }], 650],
     ["once a start has been quick again", [failed(present, 900), ran()], 300],
+    [
+      "in a VOLUME of its image",
+      [ran(aTaskSpec())],
+      300,
+      { spec: aServiceSpec({ task: aTaskSpec() }), kept: { volumes: [{ name: "db" }] } },
+    ],
     ["at most", [failed(present, 80_000)], 86_400],
     ["for a new version", [ran(other)], 0],
     ["for a new version of a broken service", [failed(other, 900)], 0],
