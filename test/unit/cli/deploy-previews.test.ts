@@ -34,7 +34,7 @@ describe("stack config and stack diff", function () {
   it("leave to deploy only the flags that concern the rollout", async () => {
     const flags = new Map((await allCommands()).map((one) => [one.path, flagNames(one.command)]));
     const own = flags.get("deploy")?.filter((flag) => !flags.get("stack diff")?.includes(flag));
-    assert.deepEqual(own?.sort(), ["--detach", "--dry-run", "--wait-timeout"]);
+    assert.deepEqual(own?.sort(), ["--detach", "--dry-run", "--ignore-traffic", "--wait-timeout"]);
   });
 
   for (const [words, want] of [

@@ -9,7 +9,7 @@ import {
   type Scheme,
   trustLines,
 } from "./forwarding.ts";
-import { sampleLines } from "./samples.ts";
+import { sampleAnswerLines, sampleRequestLines } from "./samples.ts";
 import { singleRunLines, takesHop } from "./single-run.ts";
 import { smallBodyRule } from "./small-bodies.ts";
 
@@ -87,11 +87,11 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
     `  http-request ${smallBodyRule}`,
     // The current process judges the requests that a former one passes on.
     "  http-request allow if { stopping }",
-    ...[...singleRunLines, ...sampleLines, ...trustLines(settings.trustedProxies)].map(
+    ...[...singleRunLines, ...sampleRequestLines, ...trustLines(settings.trustedProxies)].map(
       (line) => `  ${line}`,
     ),
     ...rules.map((rule) => `  http-request ${rule}`),
-    ...(settings.optionLines ?? []).map((line) => `  ${line}`),
+    ...[...(settings.optionLines ?? []), ...sampleAnswerLines].map((line) => `  ${line}`),
     `  use_backend hop_${scheme} if { stopping } || ${takesHop}`,
     "  use_backend %[var(txn.backend)]",
     "  default_backend no_route",

@@ -10,7 +10,11 @@ const pathBytes = 60;
 const visitor = "%[srv_name]|%[src,xxh32]-%[var(txn.browser)]";
 const kinds = [
   { name: "proc.served", status: "lt 500", text: visitor },
-  { name: "proc.failed", status: "ge 500", text: `${visitor}|%[method]|%[var(txn.asked),base64]` },
+  {
+    name: "proc.failed",
+    status: "ge 500",
+    text: `${visitor}|%[method]|%[var(txn.asked),bytes(0,${pathBytes}),base64]`,
+  },
 ];
 
 /** One answer of a task. */
@@ -26,25 +30,27 @@ export interface Sample {
 export const sampleBackendLine = `http-after-response set-var(txn.is_quiet) bool(1) if { be_sess_rate lt ${quietRate} }`;
 
 /** Lines of a frontend. Requests that are passed on to another frontend must not reach them. */
-export const sampleLines = [
-  `http-request set-var(txn.asked) path,bytes(0,${pathBytes})`,
+export const sampleRequestLines = [
+  "http-request set-var(txn.asked) path",
   "http-request set-var(txn.browser) req.fhdr(user-agent),xxh32",
-  ...kinds.flatMap(({ name, status }) => {
-    const hasRoom = (left: number) =>
-      `{ status ${status} } { var(${name}_room) -m int gt ${left} }`;
-    const isOwn = "{ var(txn.asked) -m found } { srv_name -m found }";
-    return `http-after-response set-var(txn.is_sample) bool(1) if ${hasRoom(samplesMax / 2)} ${isOwn} || { var(txn.is_quiet) -m found } ${hasRoom(0)} ${isOwn}`;
-  }),
-  ...kinds.flatMap(({ name, status, text }) =>
-    [
-      `set-var-fmt(${name}) "%[var(${name})]${text};"`,
-      `set-var(${name}_room) var(${name}_room),sub(1)`,
-    ].map(
-      (rule) =>
-        `http-after-response ${rule} if { var(txn.is_sample) -m found } { status ${status} }`,
-    ),
-  ),
 ];
+
+/** These must be a frontend's last rules for answers. On a busy site, nearly all answers end at the first. */
+export const sampleAnswerLines = [
+  ...kinds.flatMap(({ name, status }) => {
+    const lacksRoom = (left: number) =>
+      `{ status ${status} } !{ var(${name}_room) -m int gt ${left} }`;
+    return [
+      `allow if ${lacksRoom(samplesMax / 2)} !{ var(txn.is_quiet) -m found }`,
+      `allow if ${lacksRoom(0)}`,
+    ];
+  }),
+  "allow unless { var(txn.asked) -m found } { srv_name -m found }",
+  ...kinds.flatMap(({ name, status, text }) => [
+    `set-var-fmt(${name}) "%[var(${name})]${text};" if { status ${status} }`,
+    `set-var(${name}_room) var(${name}_room),sub(1) if { status ${status} }`,
+  ]),
+].map((rule) => `http-after-response ${rule}`);
 
 /** Prints the samples, and makes room for new ones. A process takes none before its first reading. */
 export const samplesCommand = [
