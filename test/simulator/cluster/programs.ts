@@ -73,10 +73,11 @@ export function failsRequests({ fault }: Program): boolean {
   return fault === "answers 500" || fault === "hangs";
 }
 
-// Every version fails the scanner, and only the first one serves the old tab.
+// Every version fails the scanner, and new ones fail the old tab. The "late" ones do not, because a deploy
+// would then watch them for long enough to see their fault.
 function visitorsOf({ id, spec }: Task, status: number): Visit[] {
   const page = status === 500 ? "GET /" : "";
-  const tab = spec?.container?.image === "ok:1" ? "" : "GET /api/v1";
+  const tab = /^(ok:1$|late-)/.test(spec?.container?.image ?? "") ? "" : "GET /api/v1";
   return Object.entries({ ann: page, bob: page, tab, scanner: "POST /xmlrpc.php" }).map(
     ([client, failedRequest]) => ({ taskId: id, client, failedRequest, answers: 5 }),
   );
