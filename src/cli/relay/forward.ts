@@ -38,7 +38,7 @@ async function forward(session: Session, name: string, all: readonly Ports[]): P
   const { client, interrupted } = session;
   // Each connection looks for the task again, so the command outlasts a deploy.
   const prepare = async (port: number) => {
-    const taskId = encodeURIComponent(await taskIdOf(session, name));
+    const taskId = await taskIdOf(session, name);
     return await prepareRelay(client.tasks.forward(taskId, { port }));
   };
   const servers: Server[] = [];
