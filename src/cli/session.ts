@@ -1,9 +1,10 @@
+import type { Command } from "commander";
 import { errorMessage } from "../base/errors.ts";
 import type { ApiClient } from "../client/connection/client.ts";
 import { ApiError } from "../client/routes/api-error.ts";
 import { invalid } from "../project/values/values.ts";
 import { escapeControlInLines } from "./text/escape-control.ts";
-import { type Column, formatList, isTemplate } from "./text/list.ts";
+import { type Column, formatHelp, formatList, isTemplate } from "./text/list.ts";
 
 /** The daemon connection and terminal of a running command. */
 export interface Session {
@@ -53,11 +54,29 @@ export function filterQuery(
   );
 }
 
+/** The flags of the commands that wait for their result and show progress. */
+export interface WaitFlags {
+  readonly detach?: boolean;
+  readonly quiet?: boolean;
+}
+
 /** The flags of the commands that list objects. */
 export interface ListingFlags {
   readonly filter?: readonly string[];
   readonly quiet?: boolean;
   readonly format?: string;
+  /** False for `--no-trunc`. */
+  readonly trunc?: boolean;
+}
+
+/** Adds the ListingFlags. The lists of services and tasks can also be told to shorten nothing. */
+export function withListFlags(command: Command, of?: "services" | "tasks"): Command {
+  command
+    .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
+    .option("--format <format>", formatHelp);
+  if (of === "tasks") command.option("--no-resolve", "show IDs instead of names");
+  if (of) command.option("--no-trunc", `do not shorten IDs${of === "tasks" ? " and errors" : ""}`);
+  return command.option("-q, --quiet", "print only IDs");
 }
 
 /** Prints rows in the format of `--format`, or only their IDs with `--quiet`. */

@@ -19,7 +19,6 @@ import { formatHelp } from "../text/list.ts";
 
 interface ListOptions extends ListingFlags {
   all?: boolean;
-  trunc: boolean;
 }
 
 const columns = [

@@ -25,7 +25,6 @@ import { addCommit, addImport, addPush } from "./image-writes.ts";
 
 interface ListOptions extends ListingFlags {
   all?: boolean;
-  trunc: boolean;
 }
 
 interface LoadOptions {

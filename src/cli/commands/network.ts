@@ -33,10 +33,6 @@ interface CreateOptions extends SubnetFlags {
   opt?: string[];
 }
 
-interface ListOptions extends ListingFlags {
-  trunc: boolean;
-}
-
 const columns = [
   ["NETWORK ID", "ID"],
   ["NAME", "Name"],
@@ -119,7 +115,7 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
     .option("-q, --quiet", "print only IDs")
     .option("--no-trunc", "do not shorten IDs")
     .option("--format <format>", formatHelp)
-    .action(async (options: ListOptions) => {
+    .action(async (options: ListingFlags) => {
       const session = open();
       const filters = filterQuery(options.filter);
       const networks = await session.client.networks.list({ filters });

@@ -9,6 +9,7 @@ import { Progress } from "../output/progress.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
+import { hasEnded } from "../rollout/judge.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { awaitAddressesGone } from "../swarm/swarm-address.ts";
 import { escapeControl } from "../text/escape-control.ts";
@@ -26,7 +27,6 @@ const pollMs = 250;
 const defaultTimeoutMs = 600_000;
 /** How long the leader may take to begin a move. An obstacle that lasts as long is not a passing one. */
 const decisionMs = 3_000;
-const ended = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 
 /** Adds `skep node drain`, which docker does not have. It sets the availability and can wait for the tasks to move. */
 export function addNodeDrain(
@@ -143,7 +143,7 @@ async function waitUntilEmpty(
 async function observe(session: Session, nodeId: string) {
   const filters = filterQuery([], { node: [nodeId] });
   const tasks = await session.client.tasks.list({ filters });
-  const running = tasks.filter(({ Status }) => !ended.includes(Status.State ?? "new"));
+  const running = tasks.filter((task) => !hasEnded(task));
   const volumes = await readLeavingVolumes(session, nodeId);
   const held = new Set(
     running

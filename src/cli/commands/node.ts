@@ -17,8 +17,8 @@ import {
   type OpenSession,
   printList,
   type Session,
+  withListFlags,
 } from "../session.ts";
-import { formatHelp } from "../text/list.ts";
 import { warnOfLocalData } from "../volumes/find-paths.ts";
 import { addNodeDrain, reportVolumes } from "./node-drain.ts";
 
@@ -45,13 +45,9 @@ const columns = [
 export function addNodeCommands(program: Command, open: OpenSession): void {
   const node = program.command("node").description("Manage the nodes of the swarm");
   addHostCommands(node, open);
-  node
-    .command("ls")
+  withListFlags(node.command("ls"))
     .alias("list")
     .description("List nodes")
-    .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
-    .option("--format <format>", formatHelp)
-    .option("-q, --quiet", "print only IDs")
     .action(async (options: ListingFlags) => list(open(), options));
   addInspect(node, open, {
     description: "Show details of nodes; self is this node",
@@ -59,15 +55,9 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
     get: getNode,
     pretty: prettyNode,
   });
-  node
-    .command("ps")
+  withListFlags(node.command("ps"), "tasks")
     .description("List the tasks of nodes (default: this node)")
     .argument("[node...]")
-    .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
-    .option("--format <format>", formatHelp)
-    .option("--no-resolve", "show IDs instead of names")
-    .option("--no-trunc", "do not shorten IDs and errors")
-    .option("-q, --quiet", "print only IDs")
     .action(async (names: string[], options: TaskListOptions) => {
       const session = open();
       const tasks: TaskJson[] = [];

@@ -3,7 +3,6 @@ import { hasAccessLog } from "../../api/syntax/routes/access-log.ts";
 import { type LineFlags, printLines, withLogFlags } from "../logs/print-lines.ts";
 import { copyLogs } from "../output/logs.ts";
 import { takeShortNames } from "../project/short-names.ts";
-import { getService } from "../service/write.ts";
 import type { OpenSession } from "../session.ts";
 
 /** Adds `skep route logs`. */
@@ -13,7 +12,7 @@ export function addRouteLogs(route: Command, open: OpenSession): void {
     .argument("<service>")
     .action(async (name: string, flags: LineFlags) => {
       const session = open();
-      const { ID, Spec } = await getService(session, name);
+      const { ID, Spec } = await session.client.services.inspect(name);
       if (!hasAccessLog(Spec.Labels)) {
         const remedy = `skep service update --access-log on ${Spec.Name}`;
         session.warn(`the access log of ${Spec.Name} is off; turn it on with \`${remedy}\``);

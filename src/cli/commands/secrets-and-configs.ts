@@ -8,7 +8,7 @@ import {
   type SecretOrConfigJson,
 } from "../output/pretty-secret-or-config.ts";
 import { formatAge, parseTime } from "../output/units.ts";
-import { type UpdateFileOptions, updateFile } from "../service/update-file.ts";
+import { updateFile } from "../service/update-file.ts";
 import {
   collect,
   filterQuery,
@@ -17,8 +17,9 @@ import {
   labelsText,
   type OpenSession,
   printList,
+  type WaitFlags,
+  withListFlags,
 } from "../session.ts";
-import { formatHelp } from "../text/list.ts";
 import { type LabelChanges, updateLabels } from "./file-labels.ts";
 
 type Noun = "secret" | "config";
@@ -29,7 +30,7 @@ type Noun = "secret" | "config";
  */
 const dataBytesMax = 4 * 1024 * 1024;
 
-type UpdateOptions = UpdateFileOptions & LabelChanges;
+type UpdateOptions = WaitFlags & LabelChanges;
 
 interface CreateOptions {
   label?: string[];
@@ -80,8 +81,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
           "omitted when a file is given, because the driver provides the data",
         );
       }
-      const read = file === "-" ? () => readInput(noun, process.stdin) : () => readArgument(file);
-      const data = driver === undefined ? await read() : Buffer.alloc(0);
+      const data = driver === undefined ? await readData(noun, file) : Buffer.alloc(0);
       const body = {
         Name: name,
         Labels: parseLabels("--label", options.label ?? []),
@@ -109,16 +109,11 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
         if (args.length > 1) throw invalid("file", file, "left out when labels change");
         return await updateLabels(open(), noun, name, options);
       }
-      const read = file === "-" ? () => readInput(noun, process.stdin) : () => readArgument(file);
-      await updateFile(open(), noun, name, read, options);
+      await updateFile(open(), noun, name, () => readData(noun, file), options);
     });
-  command
-    .command("ls")
+  withListFlags(command.command("ls"))
     .alias("list")
     .description(`List ${noun}s`)
-    .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
-    .option("--format <format>", formatHelp)
-    .option("-q, --quiet", "print only IDs")
     .action(async (options: ListingFlags) => {
       const session = open();
       const filters = filterQuery(options.filter);
@@ -154,7 +149,8 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
     });
 }
 
-async function readArgument(file: string): Promise<Buffer> {
+async function readData(noun: Noun, file: string): Promise<Buffer> {
+  if (file === "-") return await readInput(noun, process.stdin);
   await checkFlagFile("[file]", file, "read");
   return await readFlagBytes("[file]", file, dataBytesMax);
 }

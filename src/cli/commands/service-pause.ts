@@ -1,6 +1,5 @@
 import type { Command } from "commander";
 import { waitForService } from "../rollout/wait.ts";
-import { getService } from "../service/write.ts";
 import { forEachName, type OpenSession } from "../session.ts";
 
 /** Adds `skep service pause` and `resume`. */
@@ -30,7 +29,7 @@ export function addServicePause(service: Command, open: OpenSession): void {
         { detach = false, quiet = false }: { detach?: boolean; quiet?: boolean },
       ) => {
         const session = open();
-        const { ID, UpdateStatus } = await getService(session, name);
+        const { ID, UpdateStatus } = await session.client.services.inspect(name);
         await session.client.services.resume(ID);
         session.print(name);
         const rollback = UpdateStatus?.State?.startsWith("rollback") === true;

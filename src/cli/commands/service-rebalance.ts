@@ -1,6 +1,5 @@
 import type { Command } from "commander";
 import { pause } from "../pause.ts";
-import { getService } from "../service/write.ts";
 import { forEachName, type OpenSession, type Session } from "../session.ts";
 
 const pollMs = 250;
@@ -17,7 +16,7 @@ export function addServiceRebalance(service: Command, open: OpenSession): void {
     .action(async (names: string[], options: { detach?: boolean }) => {
       const session = open();
       await forEachName(session, names, async (name) => {
-        const { ID } = await getService(session, name);
+        const { ID } = await session.client.services.inspect(name);
         await session.client.services.rebalance(ID);
         if (options.detach !== true) await waitUntilRebalanced(session, ID);
         return name;
@@ -26,7 +25,7 @@ export function addServiceRebalance(service: Command, open: OpenSession): void {
 }
 
 async function waitUntilRebalanced(session: Session, id: string): Promise<void> {
-  while ((await getService(session, id)).Rebalancing === true) {
+  while ((await session.client.services.inspect(id)).Rebalancing === true) {
     if (!(await pause(session.interrupted, pollMs))) {
       session.print("Operation continuing in background.");
       return;

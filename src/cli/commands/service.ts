@@ -13,32 +13,20 @@ import { addServiceExec } from "../relay/service-exec.ts";
 import { addCreateFlags, addUpdateFlags, type ServiceFlags } from "../service/flags.ts";
 import { type ServiceLogOptions, showLogs } from "../service/logs.ts";
 import { addServiceRestart } from "../service/restart.ts";
+import { changeService, createService, rollbackService, scaleServices } from "../service/write.ts";
 import {
-  changeService,
-  createService,
-  getService,
-  rollbackService,
-  scaleServices,
-} from "../service/write.ts";
-import {
-  collect,
   filterQuery,
   forEachName,
   type ListingFlags,
   type OpenSession,
   printList,
   type Session,
+  withListFlags,
 } from "../session.ts";
-import { formatHelp } from "../text/list.ts";
 import { addServiceFailures } from "./service-failures.ts";
 import { addServicePause } from "./service-pause.ts";
 import { addServiceRebalance } from "./service-rebalance.ts";
 import { addServiceRun } from "./service-run.ts";
-
-/** The flags of `service ls` and `stack services`. */
-export interface ServiceListOptions extends ListingFlags {
-  trunc?: boolean;
-}
 
 const columns = [
   ["ID", "ID"],
@@ -105,28 +93,17 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
 }
 
 function addQueries(service: Command, open: OpenSession): void {
-  service
-    .command("ls")
+  withListFlags(service.command("ls"), "services")
     .alias("list")
     .description("List services")
-    .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
-    .option("--format <format>", formatHelp)
-    .option("--no-trunc", "do not shorten IDs")
-    .option("-q, --quiet", "print only IDs")
-    .action(async (options: ServiceListOptions) => list(open(), options));
-  service
-    .command("ps")
+    .action(async (options: ListingFlags) => list(open(), options));
+  withListFlags(service.command("ps"), "tasks")
     .description("List the tasks of services")
     .argument("<service...>")
-    .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
-    .option("--format <format>", formatHelp)
-    .option("--no-resolve", "show IDs instead of names")
-    .option("--no-trunc", "do not shorten IDs and errors")
-    .option("-q, --quiet", "print only IDs")
     .action(async (names: string[], options: TaskListOptions) => {
       const session = open();
       const services: ServiceJson[] = [];
-      for (const name of names) services.push(await getService(session, name));
+      for (const name of names) services.push(await session.client.services.inspect(name));
       const filters = filterQuery(options.filter, { service: services.map(({ ID }) => ID) });
       const tasks = await session.client.tasks.list({ filters });
       await printTasks(session, tasks, options);
@@ -139,7 +116,7 @@ function addQueries(service: Command, open: OpenSession): void {
     description: "Show details of services",
     argument: "<service...>",
     get: async (session, name, { pretty = false }) => {
-      const service = await getService(session, name);
+      const service = await session.client.services.inspect(name);
       return pretty ? await withNetworkNames(session, service) : service;
     },
     pretty: prettyService,
@@ -156,7 +133,7 @@ function addQueries(service: Command, open: OpenSession): void {
     .action(async (name: string, options: ServiceLogOptions) => showLogs(open(), name, options));
 }
 
-async function list(session: Session, options: ServiceListOptions): Promise<void> {
+async function list(session: Session, options: ListingFlags): Promise<void> {
   const services = await session.client.services.list({
     status: true,
     filters: filterQuery(options.filter),
@@ -169,7 +146,7 @@ async function list(session: Session, options: ServiceListOptions): Promise<void
 export function printServices(
   session: Session,
   services: ServiceJson[],
-  options: ServiceListOptions,
+  options: ListingFlags,
 ): void {
   services.sort((a, b) => a.Spec.Name.localeCompare(b.Spec.Name, "en", { numeric: true }));
   const rows = services.map((service) => [

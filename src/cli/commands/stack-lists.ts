@@ -11,9 +11,10 @@ import {
   type ListingFlags,
   type OpenSession,
   printList,
+  withListFlags,
 } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
-import { printServices, type ServiceListOptions } from "./service.ts";
+import { printServices } from "./service.ts";
 
 const columns = [
   ["NAME", "Name"],
@@ -44,15 +45,10 @@ export function addStackLists(stack: Command, open: OpenSession): void {
       );
       printList(session, columns, rows, options);
     });
-  const ofServices = stack
-    .command("services")
+  const ofServices = withListFlags(stack.command("services"), "services")
     .description("List the services of a stack")
     .argument("[stack]", ofProject)
-    .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
-    .option("--format <format>", formatHelp)
-    .option("--no-trunc", "do not shorten IDs")
-    .option("-q, --quiet", "print only IDs")
-    .action(async (given: string | undefined, options: ServiceListOptions & ProjectFlags) => {
+    .action(async (given: string | undefined, options: ListingFlags & ProjectFlags) => {
       const name = await chosenStack(given, options);
       checkFormat(options.format);
       const session = open();
@@ -66,26 +62,18 @@ export function addStackLists(stack: Command, open: OpenSession): void {
       }
       printServices(session, services, options);
     });
-  const ofTasks = stack
-    .command("ps")
+  const ofTasks = withListFlags(stack.command("ps"), "tasks")
     .description("List the tasks of a stack")
     .argument("[stack]", ofProject)
-    .option("-f, --filter <filter>", "filter by key=value, such as name=web", collect)
-    .option("--format <format>", formatHelp)
-    .option("--no-resolve", "show IDs instead of names")
-    .option("--no-trunc", "do not shorten IDs and errors")
-    .option("-q, --quiet", "print only IDs")
-    .action(
-      async (given: string | undefined, options: TaskListOptions & ListingFlags & ProjectFlags) => {
-        const name = await chosenStack(given, options);
-        checkFormat(options.format);
-        const session = open();
-        const filters = stackFilters(name, options.filter);
-        const tasks = await session.client.tasks.list({ filters });
-        if (tasks.length === 0) throw new Error(`nothing found in stack: ${name}`);
-        await printTasks(session, tasks, options);
-      },
-    );
+    .action(async (given: string | undefined, options: TaskListOptions & ProjectFlags) => {
+      const name = await chosenStack(given, options);
+      checkFormat(options.format);
+      const session = open();
+      const filters = stackFilters(name, options.filter);
+      const tasks = await session.client.tasks.list({ filters });
+      if (tasks.length === 0) throw new Error(`nothing found in stack: ${name}`);
+      await printTasks(session, tasks, options);
+    });
   for (const command of [ofServices, ofTasks]) withProjectFlags(command);
 }
 

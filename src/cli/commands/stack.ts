@@ -12,7 +12,12 @@ import { parseChoice, parseDuration } from "../../project/values/values.ts";
 import { buildImages } from "../deploy/build-images.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-values.ts";
-import { addStackReleases, changesExitCode, diffReleases } from "../deploy/stack-releases.ts";
+import {
+  addStackReleases,
+  changesExitCode,
+  diffReleases,
+  type ReleaseFlags,
+} from "../deploy/stack-releases.ts";
 import { addStackRemoval } from "../deploy/stack-removal.ts";
 import { addStopAndStart } from "../deploy/stop-and-start.ts";
 import { addStackLogs } from "../logs/stack-logs.ts";
@@ -45,13 +50,9 @@ interface DiffOptions extends FileOptions, ValueFlags {
   readonly resolveImage: string;
 }
 
-interface DeployFlags extends DiffOptions {
+interface DeployFlags extends DiffOptions, ReleaseFlags {
   readonly build?: boolean;
   readonly withRegistryAuth?: boolean;
-  readonly detach?: boolean;
-  readonly quiet?: boolean;
-  readonly dryRun?: boolean;
-  readonly waitTimeout: string;
 }
 
 const composeFileFlag = "-c, --compose-file <file>";

@@ -11,6 +11,7 @@ import {
   collect,
   filterQuery,
   forEachName,
+  type ListingFlags,
   labelsText,
   type OpenSession,
   printList,
@@ -18,7 +19,7 @@ import {
 } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
 import { addBackupCommands } from "../volumes/backup-commands.ts";
-import { type ListOptions, listClusterVolumes } from "../volumes/list-volumes.ts";
+import { listClusterVolumes } from "../volumes/list-volumes.ts";
 import {
   elsewhereText,
   pruneClusterVolumes,
@@ -92,7 +93,7 @@ export function addVolumeCommands(program: Command, open: OpenSession): void {
     )
     .option("--format <format>", formatHelp)
     .option("-q, --quiet", "print only names")
-    .action(async (options: ListOptions & { cluster?: boolean }) => {
+    .action(async (options: ListingFlags & { cluster?: boolean }) => {
       const session = open();
       if (options.cluster === true) return await listClusterVolumes(session, options);
       const filters = filterQuery(options.filter);

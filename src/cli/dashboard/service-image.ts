@@ -3,7 +3,6 @@ import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { pinImage } from "../service/pin-image.ts";
 import { updatedSpec } from "../service/update-spec.ts";
-import { getService } from "../service/write.ts";
 import { textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";
 import { sessionOf } from "./session-of.ts";
@@ -22,7 +21,7 @@ export async function changeImage(call: JsonCall): Promise<string[]> {
   }
   const warnings: string[] = [];
   const session = sessionOf(call, (line) => warnings.push(line));
-  const { ID, Spec, Version } = await getService(session, textField(body, "id"));
+  const { ID, Spec, Version } = await session.client.services.inspect(textField(body, "id"));
   const auth = await registryAuthHeaders(image);
   const spec = await pinImage(session, updatedSpec(Spec, { image }), auth);
   const [warning] = warnings;

@@ -8,7 +8,7 @@ import { jsonOption } from "../output/json-option.ts";
 import { reportUnchecked } from "../plan/unchecked-images.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
-import { type OpenSession, printList, type Session } from "../session.ts";
+import { type OpenSession, printList, type Session, type WaitFlags } from "../session.ts";
 import { cancelRelease, createRelease, getRelease, listReleases } from "../stacks/release-calls.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
@@ -29,10 +29,8 @@ export const changesExitCode = 2;
 const defaultTimeout = "10m";
 
 /** The flags that `deploy` and `stack rollback` share. */
-export interface ReleaseFlags extends ValueFlags {
+export interface ReleaseFlags extends ValueFlags, WaitFlags {
   readonly dryRun?: boolean;
-  readonly detach?: boolean;
-  readonly quiet?: boolean;
   readonly prune?: boolean;
   readonly waitTimeout: string;
 }

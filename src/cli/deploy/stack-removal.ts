@@ -4,6 +4,7 @@ import { hasReason, ignoring } from "../../client/routes/api-error.ts";
 import { stackLabel } from "../../project/names.ts";
 import { pause } from "../pause.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
+import { hasEnded } from "../rollout/judge.ts";
 import { filterQuery, type OpenSession, problemText, type Session } from "../session.ts";
 import { removeReleases } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
@@ -105,8 +106,7 @@ async function waitForEnd(session: Session, name: string): Promise<void> {
   const filters = filterQuery([], { label: [`${stackLabel}=${name}`] });
   for (;;) {
     const tasks = await session.client.tasks.list({ filters });
-    const ended = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
-    if (tasks.every(({ Status }) => ended.includes(Status.State ?? "new"))) return;
+    if (tasks.every(hasEnded)) return;
     if (!(await pause(session.interrupted, pollMs))) return;
   }
 }

@@ -10,7 +10,7 @@ import { pacedPause } from "../pause.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import { convergenceOf } from "../rollout/convergence.ts";
-import { isJob } from "../rollout/judge.ts";
+import { hasEnded, isJob } from "../rollout/judge.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
@@ -24,7 +24,6 @@ interface Flags extends ProjectFlags {
 }
 
 const pollMs = 200;
-const endedStates = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 const descriptions = {
   stop: "Stop the tasks of a stack; its services, releases, logs and data stay",
   start: "Start the services that `stack stop` has stopped",
@@ -120,7 +119,7 @@ async function waitFor(
     );
     if (Boolean(service.Stopped) !== (verb === "stop"))
       throw new Error(`somebody else has ${service.Stopped ? "stopped" : "started"} ${name} again`);
-    const live = tasks.filter(({ Status }) => !endedStates.includes(Status.State ?? "new"));
+    const live = tasks.filter((task) => !hasEnded(task));
     const { isUp, errors } = convergenceOf(service, tasks, nodes);
     const hasStarted = isUp || isJob(service.Spec);
     if (verb === "stop" ? hasStopped(session, name, live, nodes) : hasStarted) return true;

@@ -1,13 +1,6 @@
 // Turns what ssh, sudo and apt have printed into a cause and a remedy. All functions are pure.
 import type { SshAddress } from "../../client/connection/endpoint.ts";
 
-/** How a script on a host has ended. */
-export interface Outcome {
-  readonly exitCode: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
 const linesMax = 8;
 
 /** The end of a program's output, where its error usually stands. */

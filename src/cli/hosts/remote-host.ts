@@ -1,11 +1,12 @@
 import { spawn } from "node:child_process";
+import type { CommandResult } from "../../base/command.ts";
 import { skepSocket } from "../../base/default-socket.ts";
 import { errnoCode } from "../../base/errors.ts";
 import { ApiClient } from "../../client/connection/client.ts";
 import type { SshAddress } from "../../client/connection/endpoint.ts";
 import { sshDestination, transportBySsh } from "../../client/connection/ssh-transport.ts";
 import { readHiddenLine } from "../input/read-secret.ts";
-import { lastLines, type Outcome, sshFailure, sudoFailure, sudoWantsPassword } from "./failures.ts";
+import { lastLines, sshFailure, sudoFailure, sudoWantsPassword } from "./failures.ts";
 import { hostText } from "./host-flags.ts";
 
 const commandMsMax = 1_800_000;
@@ -87,7 +88,7 @@ export class RemoteHost {
    * Like `run`, but rejects only if ssh fails. The script travels as input, so that the login's shell does not matter.
    * A script that has `input` of its own must be one line without single quotes.
    */
-  try(script: string, input?: Buffer): Promise<Outcome> {
+  try(script: string, input?: Buffer): Promise<CommandResult> {
     if (input !== undefined) return this.#ssh(`sh -c '${script}'`, input);
     // Because of the braces, a script that has not arrived whole does not begin.
     return this.#ssh("sh", `{\n${environment}\n${script}\n} </dev/null\n`);
@@ -104,7 +105,7 @@ export class RemoteHost {
     return ["-T", ...this.#options, ...sshDestination(this.address), command];
   }
 
-  #ssh(command: string, input: string | Buffer): Promise<Outcome> {
+  #ssh(command: string, input: string | Buffer): Promise<CommandResult> {
     const ssh = spawn("ssh", this.#arguments(`${this.#sudo} ${command}`));
     const timer = setTimeout(() => ssh.kill(), commandMsMax);
     const output = { stdout: "", stderr: "" };
@@ -116,7 +117,7 @@ export class RemoteHost {
     ssh.stdin.on("error", () => {}); // The exit of ssh tells more than a broken pipe.
     ssh.stdin.write(this.#preface);
     ssh.stdin.end(input);
-    return new Promise<Outcome>((resolve, reject) => {
+    return new Promise<CommandResult>((resolve, reject) => {
       ssh.on("error", (error) => {
         const isMissing = errnoCode(error) === "ENOENT";
         reject(isMissing ? new Error("this machine has no ssh.\nInstall OpenSSH.") : error);

@@ -105,6 +105,10 @@ export function isSettled({ UpdateStatus }: ServiceJson): boolean {
   return [undefined, "completed", "rollback_completed"].includes(UpdateStatus?.State);
 }
 
+export function hasEnded({ Status: { State = "new" } }: TaskJson): boolean {
+  return ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"].includes(State);
+}
+
 export function isJob({ Mode }: ServiceSpecJson): boolean {
   return (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
 }

@@ -10,7 +10,6 @@ import { shortId } from "../output/units.ts";
 import { type ProjectFlags, projectStack } from "../project/open-project.ts";
 import type { Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
-import { getService } from "./write.ts";
 
 export interface ServiceLogOptions extends ProjectFlags {
   format?: string;
@@ -107,7 +106,7 @@ async function findSource(
   name: string,
 ): Promise<LogRoute & { tasks: readonly TaskJson[]; tty: boolean }> {
   try {
-    const service: ServiceJson = await getService(session, name);
+    const service: ServiceJson = await session.client.services.inspect(name);
     const filters = JSON.stringify({ service: { [service.ID]: true } });
     const tasks = await session.client.tasks.list({ filters });
     const tty = service.Spec.TaskTemplate.ContainerSpec?.TTY ?? false;

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { stackLabel } from "../../project/names.ts";
 import type { OpenSession } from "../session.ts";
 import { checkNoneUnderWay, listReleases } from "../stacks/release-calls.ts";
-import { changeService, getService } from "./write.ts";
+import { changeService } from "./write.ts";
 
 /** Adds `skep service restart`. */
 export function addServiceRestart(service: Command, open: OpenSession): void {
@@ -15,7 +15,7 @@ export function addServiceRestart(service: Command, open: OpenSession): void {
     .action(async (names: string[], { detach = false, quiet = false }) => {
       const session = open();
       for (const name of names) {
-        const stack = (await getService(session, name)).Spec.Labels[stackLabel];
+        const stack = (await session.client.services.inspect(name)).Spec.Labels[stackLabel];
         // The release would take the restart for somebody else's change, and fail.
         if (stack) checkNoneUnderWay(await listReleases(session, stack).catch(() => []));
       }

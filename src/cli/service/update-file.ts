@@ -1,11 +1,7 @@
 import { hasStatus } from "../../client/routes/api-error.ts";
+import { isJob } from "../rollout/judge.ts";
 import { waitForService } from "../rollout/wait.ts";
-import { problemText, type Session } from "../session.ts";
-
-export interface UpdateFileOptions {
-  readonly detach?: boolean;
-  readonly quiet?: boolean;
-}
+import { problemText, type Session, type WaitFlags } from "../session.ts";
 
 /** Runs `secret update` and `config update`. Rejects if the update of a service was paused or rolled back. */
 export async function updateFile(
@@ -13,7 +9,7 @@ export async function updateFile(
   noun: "secret" | "config",
   name: string,
   read: () => Promise<Buffer>,
-  { detach = false, quiet = false }: UpdateFileOptions,
+  { detach = false, quiet = false }: WaitFlags,
 ): Promise<void> {
   const { client } = session;
   const body = { Data: (await read()).toString("base64") };
@@ -29,7 +25,7 @@ export async function updateFile(
   const problems: string[] = [];
   for (const service of UpdatedServices) {
     const { Spec } = await client.services.inspect(service);
-    if (Spec.Mode.ReplicatedJob !== undefined || Spec.Mode.GlobalJob !== undefined) {
+    if (isJob(Spec)) {
       session.print(`Job ${service} has it from its next run on`);
       continue;
     }

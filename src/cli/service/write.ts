@@ -85,7 +85,7 @@ export async function rollbackService(
   flags: ServiceFlags,
 ): Promise<void> {
   checkRollback(flags);
-  const service = await getService(session, name);
+  const service = await session.client.services.inspect(name);
   const { Warnings } = await session.client.services.update(service.ID, service.Spec, {
     version: service.Version.Index,
     rollback: "previous",
@@ -149,18 +149,13 @@ export async function scaleServices(
   for (const id of ids) await waitForService(session, id, { quiet: false });
 }
 
-/** Finds a service by ID, name or unique ID prefix. */
-export async function getService(session: Session, name: string): Promise<ServiceJson> {
-  return await session.client.services.inspect(name);
-}
-
 async function putSpec(
   session: Session,
   name: string,
   flags: ServiceFlags,
   change: (spec: ServiceSpecJson) => ServiceSpecJson,
 ): Promise<ServiceJson> {
-  const service = await getService(session, name);
+  const service = await session.client.services.inspect(name);
   const changed = withNamedAddresses(change(service.Spec), service.Spec);
   await requirePortAddresses(session.client, [changed]);
   const image = changed.TaskTemplate.ContainerSpec?.Image ?? "";

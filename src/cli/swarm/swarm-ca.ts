@@ -6,7 +6,7 @@ import { cleanPem } from "../../base/decode-text.ts";
 import { invalid, parseDuration, parseEntries } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { pause } from "../pause.ts";
-import { collect, type OpenSession, type Session } from "../session.ts";
+import { collect, type OpenSession, type Session, type WaitFlags } from "../session.ts";
 import { updateSwarm } from "./swarm-settings.ts";
 
 export const externalCaHelp =
@@ -20,10 +20,8 @@ export interface CaFlags {
   certExpiry?: string;
 }
 
-interface CaOptions extends CaFlags {
+interface CaOptions extends CaFlags, WaitFlags {
   rotate?: boolean;
-  detach?: boolean;
-  quiet?: boolean;
 }
 
 const pollMs = 200;

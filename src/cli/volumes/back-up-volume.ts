@@ -1,15 +1,10 @@
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
-import type { Session } from "../session.ts";
+import type { Session, WaitFlags } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { knowingVolumes } from "./volume-calls.ts";
 import { runningText } from "./volume-texts.ts";
-
-export interface BackUpOptions {
-  readonly detach?: boolean;
-  readonly quiet?: boolean;
-}
 
 const pollMs = 300;
 
@@ -17,7 +12,7 @@ const pollMs = 300;
 export async function backUpVolume(
   session: Session,
   name: string,
-  { detach, quiet }: BackUpOptions,
+  { detach, quiet }: WaitFlags,
 ): Promise<void> {
   const { ID } = await knowingVolumes(session.client.backups.start(name));
   if (detach === true) return session.print(name);

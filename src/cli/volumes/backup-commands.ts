@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import type { OpenSession } from "../session.ts";
+import type { OpenSession, WaitFlags } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
-import { type BackUpOptions, backUpVolume } from "./back-up-volume.ts";
+import { backUpVolume } from "./back-up-volume.ts";
 import { fetchPath } from "./fetch-path.ts";
 import { type ListBackupsOptions, listBackups } from "./list-backups.ts";
 import { type RestoreOptions, restoreVolumes } from "./restore-volumes.ts";
@@ -19,7 +19,7 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
     .argument("<volume>")
     .option("-d, --detach", "do not wait for the result")
     .option("-q, --quiet", "print only the backup's ID")
-    .action((name: string, options: BackUpOptions) => backUpVolume(open(), name, options));
+    .action((name: string, options: WaitFlags) => backUpVolume(open(), name, options));
   volume
     .command("backups")
     .description("List the backups of one volume or of all, oldest first")

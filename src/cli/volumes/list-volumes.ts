@@ -1,16 +1,10 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import { formatBytes } from "../../base/size.ts";
-import { filterQuery, labelsText, printList, type Session } from "../session.ts";
+import { filterQuery, type ListingFlags, labelsText, printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
 import { knowingVolumes } from "./volume-calls.ts";
 import { backupText, staleCopyText, volumeNotes } from "./volume-texts.ts";
-
-export interface ListOptions {
-  readonly filter?: string[];
-  readonly quiet?: boolean;
-  readonly format?: string;
-}
 
 const columns = [
   ["VOLUME NAME", "Name"],
@@ -26,7 +20,7 @@ const columns = [
 ] as const;
 
 /** Runs `volume ls --cluster`. */
-export async function listClusterVolumes(session: Session, options: ListOptions): Promise<void> {
+export async function listClusterVolumes(session: Session, options: ListingFlags): Promise<void> {
   checkFormat(options.format);
   const filters = filterQuery(options.filter);
   const volumes = await knowingVolumes(session.client.clusterVolumes.list({ filters }));

@@ -1,20 +1,18 @@
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
-import { problemText, type Session } from "../session.ts";
+import { problemText, type Session, type WaitFlags } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
 import { knowingRestores, knowingVolumes } from "./volume-calls.ts";
 import { waitForTransfer } from "./wait-for-transfer.ts";
 
-export interface RestoreOptions {
+export interface RestoreOptions extends WaitFlags {
   readonly all?: boolean;
   readonly alone?: boolean;
   readonly at?: string;
   readonly into?: string;
   readonly node?: string;
-  readonly detach?: boolean;
-  readonly quiet?: boolean;
 }
 
 /** Runs `volume restore`. */

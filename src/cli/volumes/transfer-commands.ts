@@ -1,14 +1,12 @@
 import { type Command, Option } from "commander";
 import { nodeRefOf } from "../input/node-ref.ts";
-import type { OpenSession, Session } from "../session.ts";
+import type { OpenSession, Session, WaitFlags } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { getVolumes, knowingVolumes } from "./volume-calls.ts";
 import { progressLine, waitForTransfer } from "./wait-for-transfer.ts";
 
-interface TransferOptions {
-  readonly detach?: boolean;
-  readonly quiet?: boolean;
+interface TransferOptions extends WaitFlags {
   readonly copy?: string;
   readonly empty?: boolean;
 }

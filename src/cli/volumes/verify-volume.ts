@@ -1,15 +1,13 @@
 import type { BackupStatusJson } from "../../api/wire/volume-backup.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
-import type { Session } from "../session.ts";
+import type { Session, WaitFlags } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
 import { knowingRestores } from "./volume-calls.ts";
 
-export interface VerifyOptions {
+export interface VerifyOptions extends WaitFlags {
   readonly at?: string;
-  readonly detach?: boolean;
-  readonly quiet?: boolean;
 }
 
 const pollMs = 500;

@@ -1,5 +1,6 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Duplex, Readable, Writable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { reasonHeader } from "../../api/syntax/reasons/kinds.ts";
 import { buildSessionPath } from "../../api/wire/build-session.ts";
 import { decodeWarnings, warningHeader } from "../../api/wire/warning-header.ts";
@@ -55,7 +56,7 @@ export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
   /** Returns the response as a stream. Aborting the signal ends it. */
   async stream(method: string, path: string, options: CallOptions = {}): Promise<IncomingMessage> {
     const answer = await this.#send(method, path, options);
-    if ((answer.statusCode ?? 500) >= 400) throw apiError(answer, await readAll(answer));
+    if ((answer.statusCode ?? 500) >= 400) throw apiError(answer, await buffer(answer));
     return answer;
   }
 
@@ -131,7 +132,7 @@ export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
         resolve(socket);
       });
       call.on("response", (answer) => {
-        readAll(answer).then((bytes) => reject(apiError(answer, bytes)), reject);
+        buffer(answer).then((bytes) => reject(apiError(answer, bytes)), reject);
       });
       call.end(text);
     });
@@ -139,7 +140,7 @@ export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
 
   async #json(method: string, path: string, options: CallOptions): Promise<unknown> {
     const answer = await this.#send(method, path, options);
-    const bytes = await readAll(answer);
+    const bytes = await buffer(answer);
     if ((answer.statusCode ?? 500) >= 400) throw apiError(answer, bytes);
     const added = answer.headers[warningHeader];
     if (typeof added === "string")
@@ -216,12 +217,6 @@ export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
       { cause: error },
     );
   }
-}
-
-async function readAll(answer: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of answer) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks);
 }
 
 function apiError(answer: IncomingMessage, bytes: Buffer): ApiError {

@@ -1,7 +1,7 @@
-import type { BackupFields } from "./decode-backup.ts";
-import type { NetworkFields, StackVolumeFields } from "./decode-objects.ts";
+import type { ConfigFields } from "./decode-objects.ts";
 import type { BuildFields, ServiceFields } from "./decode-service.ts";
 import type { Dependency } from "./dependencies.ts";
+import type { Project } from "./project.ts";
 import type { ProjectPaths } from "./project-paths.ts";
 
 /** A service of a stack, with the variables of its env files included. */
@@ -18,14 +18,7 @@ export interface StackService {
 }
 
 /** A secret or config. `data` is absent when it is external. */
-export interface StackFile {
-  readonly name?: string;
-  readonly external?: boolean;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly file?: string;
-  readonly environment?: string;
-  readonly content?: string;
-  readonly template_driver?: string;
+export interface StackFile extends ConfigFields {
   readonly data?: Buffer;
 }
 
@@ -51,18 +44,14 @@ export interface UpFacts {
 }
 
 /** The checked content of the compose files. Services are in the order of deployment. */
-export interface StackModel {
-  readonly version?: string;
-  readonly name?: string;
+export interface StackModel
+  extends Omit<Project, "services" | "secrets" | "configs" | "locations"> {
   /** Set if the files have the meaning of `docker compose up`, and not that of `docker stack deploy`. */
   readonly isUp?: true;
   readonly up?: UpFacts;
   /** Set where the paths of the project get a meaning in the cluster. */
   readonly paths?: ProjectPaths;
-  readonly backup?: BackupFields;
   readonly services: readonly StackService[];
-  readonly networks: Readonly<Record<string, NetworkFields>>;
-  readonly volumes: Readonly<Record<string, StackVolumeFields>>;
   readonly secrets: Readonly<Record<string, StackFile>>;
   readonly configs: Readonly<Record<string, StackFile>>;
 }
