@@ -6,6 +6,7 @@ import {
   docker,
   failed,
   getJson,
+  infoOf,
   nodesOf,
   skep,
   TestCluster,
@@ -95,7 +96,7 @@ describe("the shop during an upgrade from 0.2.0", function () {
 
   it("has a manager's data refused by 0.2.0, and takes the node back as a worker", async () => {
     await database.restartAs(released);
-    const { Swarm } = await getJson<{ Swarm: { Error: string } }>(database, "/info");
+    const { Swarm } = await infoOf(database);
     assert.match(Swarm.Error, /member\.json has format 2, which a newer version .* wrote/);
     await replace(database, projectRoot);
 

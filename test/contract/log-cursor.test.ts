@@ -1,16 +1,10 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beginCursor, hasCursor, LogCursor } from "../../src/runtime/logs/forward/log-cursor.ts";
+import { tempFolder } from "../support/folders.ts";
 
 describe("the cursor of a log that conmon has forwarded so far", () => {
-  let folder: string;
-
-  before(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-cursor-"));
-  });
-  after(() => rmSync(folder, { recursive: true }));
+  const folder = tempFolder("cursor");
 
   it("skips the earlier runs, and is not moved by a later start", () => {
     const log = join(folder, "container.log");

@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "../../src/base/clock.ts";
 import { silentLogger } from "../../src/base/log.ts";
@@ -16,6 +14,7 @@ import { ChannelPool } from "../../src/rpc/channel-pool.ts";
 import { RpcServer } from "../../src/rpc/server/rpc-server.ts";
 import { TestCa } from "../support/certificates/test-certificates.ts";
 import { fixedIdentity } from "../support/fakes/fixed-identity.ts";
+import { tempFolder } from "../support/folders.ts";
 import { ListMachine } from "../support/raft/raft-group.ts";
 
 interface Host {
@@ -32,12 +31,11 @@ describe("raft with gRPC and LevelDB", () => {
   const log = silentLogger;
   const cipher = DataKeys.create(systemRandom);
   let ca: TestCa;
-  let folder: string;
+  const folder = tempFolder("raft");
   const hosts: Host[] = [];
 
   before(async () => {
     ca = new TestCa("cluster-a");
-    folder = await mkdtemp(join(tmpdir(), "skep-raft-"));
   });
 
   after(async () => {
@@ -47,7 +45,6 @@ describe("raft with gRPC and LevelDB", () => {
       await server.stop(0);
     }
     ca.remove();
-    await rm(folder, { recursive: true, force: true });
   });
 
   async function host(raftId: number): Promise<Host> {

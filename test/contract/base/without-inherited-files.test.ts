@@ -1,17 +1,15 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { withoutInheritedFiles } from "../../../src/base/without-inherited-files.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("a command without inherited files", () => {
-  let home: string;
+  const home = tempFolder("home");
   before(() => {
-    home = mkdtempSync(join(tmpdir(), "skep-home-"));
     writeFileSync(join(home, ".bashrc"), "echo welcome\n");
   });
-  after(() => rmSync(home, { recursive: true }));
 
   for (const variable of ["HOME", "BASH_ENV"]) {
     it(`runs no start-up file that ${variable} leads to, whose output would end up in rsync's stream`, () => {

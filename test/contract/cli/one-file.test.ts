@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import nodeModule from "node:module";
-import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Script } from "node:vm";
 import { binaries } from "../../support/cluster/test-daemon.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 const root = dirname(dirname(binaries.skep));
 /** The directory of this build, with src/ and test/. */
@@ -14,16 +14,14 @@ const built = dirname(dirname(dirname(dirname(fileURLToPath(import.meta.url)))))
 
 describe("the bundled command", function () {
   this.timeout(60_000);
-  let folder: string;
+  const folder = tempFolder("bundle");
   let bundle: string;
 
   before(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-bundle-"));
     bundle = join(folder, "skep.cjs");
     const made = run(join(root, "scripts/bundle-cli.mjs"), built, bundle);
     assert.equal(made.status, 0, made.stderr);
   });
-  after(() => rmSync(folder, { recursive: true, force: true }));
 
   function run(...args: string[]): { status: number | null; stdout: string; stderr: string } {
     const env = { ...process.env, SKEP_HOST: "unix:///does/not/exist" };

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { type Agent, get } from "node:http";
 import type { Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { sshTransport } from "../../../src/client/connection/ssh-transport.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 /** Stands in for ssh and a daemon: it answers at the empty line that ends each request. */
 const script = String.raw`#!/bin/sh
@@ -17,17 +17,15 @@ done
 
 describe("the transport by ssh", () => {
   const path = process.env["PATH"];
-  let folder: string;
+  const folder = tempFolder("ssh");
 
   before(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-ssh-"));
     writeFileSync(join(folder, "ssh"), script, { mode: 0o755 });
     process.env["PATH"] = folder;
   });
 
   after(() => {
     process.env["PATH"] = path;
-    rmSync(folder, { recursive: true });
   });
 
   it("sends many requests through one login, and gathers no listeners", async function () {

@@ -1,13 +1,11 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { Timer } from "../../../src/base/clock.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { ImageStore } from "../../../src/image/image-store.ts";
 import { pushImages } from "../../../src/image/push/push-image.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { tempFolder } from "../../support/folders.ts";
 import {
   type Interception,
   type MockImage,
@@ -41,14 +39,13 @@ describe("a registry", function () {
     image = await mockImage();
   });
   beforeEach(async () => {
-    root = mkdtempSync(join(tmpdir(), "skep-registry-"));
+    root = tempFolder("registry");
     clock = new SkippingClock();
     store = await ImageStore.open({ root, log: silentLogger, clock });
   });
   afterEach(async () => {
     for (const registry of registries.splice(0)) registry.close();
     await store.collectGarbage();
-    rmSync(root, { recursive: true, force: true });
   });
 
   async function serve(intercept?: Interception) {

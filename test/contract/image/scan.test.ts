@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { systemClock } from "../../../src/base/clock.ts";
 import { runCommand } from "../../../src/base/command.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { ImageStore } from "../../../src/image/image-store.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("the layer of a build step", () => {
   let root: string;
@@ -15,10 +15,9 @@ describe("the layer of a build step", () => {
   const open = () =>
     ImageStore.open({ root: join(root, "s"), log: silentLogger, clock: systemClock });
   beforeEach(async () => {
-    root = mkdtempSync(join(tmpdir(), "skep-scan-"));
+    root = tempFolder("scan");
     store = await open();
   });
-  afterEach(() => rmSync(root, { recursive: true }));
 
   /** Adds the files that a script makes as a layer, which nothing names yet. */
   async function layerOf(script: string) {

@@ -1,19 +1,17 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseMountTable } from "../../../src/base/kernel/mount-table.ts";
 import { kindOf } from "../../../src/worker/volumes/host-paths.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("the kind of a host's path", function () {
   this.timeout(30_000);
-  let folder: string;
+  const folder = tempFolder("paths");
   before(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-paths-"));
     for (const name of ["my $data", "share"]) mkdirSync(join(folder, name));
     symlinkSync("share", join(folder, "link"));
   });
-  after(() => rmSync(folder, { recursive: true }));
 
   const kinds = {
     "my $data": "PATH_LOCAL",

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir, userInfo } from "node:os";
+import { mkdirSync, readdirSync } from "node:fs";
+import { userInfo } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { entryLine, readArchive } from "../../../src/api/syntax/project-files/archive.ts";
 import { localDisk } from "../../../src/project/folders/local-disk.ts";
 import { pack } from "../../../src/project/folders/pack.ts";
 import { type Files, importFiles, layFiles } from "../../../src/worker/project-files/lay-files.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 // Each row begins with a project that has the files a and d/b. Then a task and the developer run their scripts.
 const rows = [
@@ -71,11 +72,10 @@ describe("a volume with the files of a project", function () {
   const deploy = () => layFiles(place(), filesOf(archive()));
 
   beforeEach(() => {
-    top = mkdtempSync(join(tmpdir(), "skep-laid-"));
+    top = tempFolder("laid");
     for (const name of ["project", "volume", "outside"]) mkdirSync(join(top, name));
     sh("project", "mkdir d; echo 1 >a; echo 1 >d/b");
   });
-  afterEach(() => rmSync(top, { recursive: true }));
 
   for (const [name, task, developer, want] of rows) {
     it(name, async () => {

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
 import {
   docker,
   failed,
-  getJson,
   httpGet,
+  infoOf,
   joinSwarm,
   nodeIdOf,
   nodesOf,
@@ -17,6 +17,7 @@ import {
   tasksOf,
 } from "../../support/cluster/test-cluster.ts";
 import { binaries, type TestDaemon } from "../../support/cluster/test-daemon.ts";
+import { everyFile } from "../../support/folders.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { hasDocker } from "../../support/programs/docker-on-path.ts";
 import { until } from "../../support/until.ts";
@@ -47,10 +48,7 @@ describe(`autolock${hasDocker ? "" : " (without the stock docker CLI: there is n
     await cluster.converged("web", 3);
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   it("never has secrets or the CA's key on disk unencrypted, whether it is on or off", () => {
     for (const daemon of cluster.managers) {
@@ -238,10 +236,7 @@ async function restart(daemon: TestDaemon): Promise<void> {
 async function infoOf(
   daemon: TestDaemon,
 ): Promise<{ LocalNodeState: string; ControlAvailable: boolean }> {
-  const info = await getJson<{ Swarm: { LocalNodeState: string; ControlAvailable: boolean } }>(
-    daemon,
-    "/info",
-  );
+  const info = await infoOf(daemon);
   return info.Swarm;
 }
 
@@ -279,12 +274,4 @@ async function untilLocked(daemon: TestDaemon): Promise<void> {
     const keys = readFileSync(certificate(daemon, "swarm-data-keys.json"), "utf8");
     return isLocked(daemon) && keys.includes('"locked"');
   });
-}
-
-function everyFile(folder: string): string {
-  return readdirSync(folder, { recursive: true })
-    .map((name) => join(folder, String(name)))
-    .filter((path) => statSync(path).isFile())
-    .map((path) => readFileSync(path, "latin1"))
-    .join("\n");
 }

@@ -43,10 +43,7 @@ describe("rotating the root on a real cluster", function () {
     await cluster.converged("web", 4);
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   const certificates = (daemon: TestDaemon, name: string) =>
     readFileSync(join(daemon.host.stateDir, "d", "swarm", "certificates", name), "utf8");
@@ -84,10 +81,7 @@ describe("rotating the root on a real cluster", function () {
     await skep(leader, "swarm", "ca", "--rotate", "-d");
     assert.equal((await swarmOf(leader)).RootRotationInProgress, true);
     await leader.stop("SIGKILL");
-    const other = must(
-      cluster.managers.find((daemon) => daemon !== leader),
-      "another manager",
-    );
+    const other = cluster.otherManager(leader);
     await until("another leader", 20_000, async () => {
       const swarm = await swarmOf(other).catch(() => undefined);
       return swarm?.RootRotationInProgress;

@@ -7,6 +7,7 @@ import { createRootCa } from "../../../src/ca/issuing/root-ca.ts";
 import { createKeyAndCsr } from "../../../src/ca/x509/csr.ts";
 import {
   getJson,
+  infoOf,
   joinSwarm,
   nodeIdOf,
   skep,
@@ -54,10 +55,7 @@ describe("a node whose certificate expired while it was down", function () {
     writeFileSync(join(folder, "swarm-node.key"), privateKeyPem);
     await worker.start();
     const said = await until("why nobody serves it", 15_000, async () => {
-      const { Swarm } = await getJson<{ Swarm: { LocalNodeState: string; Error: string } }>(
-        worker,
-        "/info",
-      );
+      const { Swarm } = await infoOf(worker);
       return Swarm.LocalNodeState === "error" ? Swarm.Error : undefined;
     });
     assert.match(said, /leave and join again/);

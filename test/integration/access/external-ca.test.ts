@@ -44,8 +44,7 @@ describe("an external CA", function () {
     writeFileSync(join(folder, "tls.key"), tls.privateKeyPem);
   });
 
-  after(async function () {
-    this.timeout(30_000);
+  after(async () => {
     signer?.kill();
     ca?.remove();
     await cluster?.destroy();

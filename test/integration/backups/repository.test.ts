@@ -101,10 +101,7 @@ describe("the repository of a swarm", function () {
     await secret("later", "x");
     const leader = await cluster.leader();
     await leader.stop("SIGKILL");
-    follower = must(
-      cluster.managers.find((one) => one !== leader),
-      "a survivor",
-    );
+    follower = cluster.otherManager(leader);
     await until(
       "the next backup",
       120_000,

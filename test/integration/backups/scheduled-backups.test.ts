@@ -39,10 +39,7 @@ describe("a stack's volumes, from a manager that does not lead", function () {
   before(async () => {
     cluster = await TestCluster.create({ managers: 2, workers: 1, images: [scriptImage] });
     const leader = await cluster.leader();
-    follower = must(
-      cluster.managers.find((one) => one !== leader),
-      "a follower",
-    );
+    follower = cluster.otherManager(leader);
     await restartWithout(must(cluster.workers[0], "a worker"), await findProgram("restic"));
     const folder = follower.host.stateDir;
     writeFileSync(join(folder, "compose.yml"), stackFile);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
 import { mount, unmount } from "../../../src/base/kernel/linux.ts";
@@ -14,6 +14,7 @@ import {
   TestCluster,
 } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
+import { writeFiles } from "../../support/folders.ts";
 import {
   loadRandomImage,
   registryArgs,
@@ -155,12 +156,7 @@ describe("builds and tags in a swarm", function () {
     const has = async (daemon: TestDaemon, name: string) =>
       (await daemon.api("GET", `/images/${name}/json`)).status === 200;
     function project(name: string, files: Readonly<Record<string, string>>): string {
-      const folder = join(manager.host.stateDir, name);
-      for (const [path, text] of Object.entries(files)) {
-        mkdirSync(dirname(join(folder, path)), { recursive: true });
-        writeFileSync(join(folder, path), text);
-      }
-      return folder;
+      return writeFiles(join(manager.host.stateDir, name), files);
     }
 
     before(async () => {

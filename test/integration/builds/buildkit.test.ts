@@ -2,13 +2,12 @@ import assert from "node:assert/strict";
 import {
   chmodSync,
   linkSync,
-  mkdirSync,
   readdirSync,
   readFileSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
 import {
@@ -18,6 +17,7 @@ import {
 } from "../../support/builds/buildx-docker.ts";
 import { docker, getJson, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
+import { writeFiles } from "../../support/folders.ts";
 import { basic, TestRegistry } from "../../support/images/test-registry.ts";
 import { until } from "../../support/until.ts";
 
@@ -39,12 +39,7 @@ const isInstalled = shells[2] !== undefined && shells[5] !== undefined;
     after(async () => await cluster?.destroy());
 
     function project(name: string, files: Readonly<Record<string, string>>): string {
-      const folder = join(daemon.host.stateDir, name);
-      for (const [path, text] of Object.entries(files)) {
-        mkdirSync(dirname(join(folder, path)), { recursive: true });
-        writeFileSync(join(folder, path), text);
-      }
-      return folder;
+      return writeFiles(join(daemon.host.stateDir, name), files);
     }
 
     const attempt = (folder: string, script: string, compose: 2 | 5 = 5): ReturnType<DockerShell> =>

@@ -9,6 +9,7 @@ import { must } from "../../../src/base/assert.ts";
 import {
   failed,
   getJson,
+  infoOf,
   serviceOf,
   skep,
   sorted,
@@ -49,10 +50,7 @@ describe("bad input", function () {
     await cluster.converged("web", 1);
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   describe("in joining", () => {
     const join = (RemoteAddrs: string[], JoinToken: string): readonly [string, string, unknown] => [
@@ -95,7 +93,7 @@ describe("bad input", function () {
       it(`refuses ${name}`, async () => {
         const [method, path, body] = await given();
         expectAnswer(await spare.api(method, path, body), want);
-        const state = await getJson<{ Swarm: { LocalNodeState: string } }>(spare, "/info");
+        const state = await infoOf(spare);
         assert.equal(state.Swarm.LocalNodeState, "inactive");
         assert.equal((await getJson<NodeJson[]>(cluster.first, "/nodes")).length, 2);
       });

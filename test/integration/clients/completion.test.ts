@@ -45,10 +45,7 @@ describe("completion in real shells", function () {
     hostname = (await nodesOf(first))[0]?.Description.Hostname ?? "";
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   /** Keys that are typed, including tabs, and the expected output of the completed command. */
   const lines: { name: string; keys: string; want: () => RegExp }[] = [

@@ -38,8 +38,7 @@ describe(`standalone containers, by the docker CLI${dockerNote}`, function () {
     await run("load", "-i", tar);
   });
 
-  after(async function () {
-    this.timeout(30_000);
+  after(async () => {
     await network?.destroy();
     if (folder !== undefined) await rm(folder, { recursive: true, force: true });
   });

@@ -11,6 +11,7 @@ import {
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import type { TestHost } from "../../support/cluster/test-hosts.ts";
 import { webImage } from "../../support/images/web-image.ts";
+import { pause } from "../../support/raft/consensus-scenario.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 import { until } from "../../support/until.ts";
 
@@ -40,10 +41,7 @@ describe(`daemons killed at random while services change (seed ${seed})`, functi
     }
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   // A manager that is down refuses the connection. Then the next one is used.
   function onSomeManager(call: (daemon: TestDaemon) => Promise<CommandResult>): Promise<boolean> {
@@ -158,9 +156,4 @@ async function untilSeen(
 async function hostsSeen(from: TestHost | number, url: string, tasks: number): Promise<number> {
   const answers = await httpGet(from, `${url}?[1-${tasks * 4}]`);
   return new Set(answers.trim().split("\n")).size;
-}
-
-// Waits in real time between faults.
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

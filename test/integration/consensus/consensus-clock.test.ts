@@ -29,10 +29,7 @@ for (const size of [3, 5]) {
       await startWorkload(cluster, size);
     });
 
-    after(async function () {
-      this.timeout(30_000);
-      await cluster?.destroy();
-    });
+    after(() => cluster?.destroy());
 
     it("continues to work when its clock jumps by a day and a half, forward and back", async () => {
       const containers = pidsOf(await cluster.containersOf("web"));

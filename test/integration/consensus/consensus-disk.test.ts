@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { must } from "../../../src/base/assert.ts";
-import { getJson, pidsOf, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { infoOf, pidsOf, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { onSmallDisk, type SmallDisk } from "../../support/raft/consensus-faults.ts";
@@ -13,11 +13,6 @@ import {
   startWorkload,
 } from "../../support/raft/consensus-scenario.ts";
 import { until } from "../../support/until.ts";
-
-interface SwarmJson {
-  readonly LocalNodeState: string;
-  readonly Error: string;
-}
 
 for (const size of [3, 5]) {
   describe(`${size} managers, one of which has a full disk`, function () {
@@ -36,22 +31,13 @@ for (const size of [3, 5]) {
       }
     });
 
-    after(async function () {
-      this.timeout(30_000);
-      await cluster?.destroy();
-    });
+    after(() => cluster?.destroy());
 
     for (const who of ["leader", "follower"] as const) {
       it(`stops a ${who} with the reason once its reserve is used up, while the others continue, and recovers when there is space`, async () => {
         await runScenario(cluster, async (load) => {
           const leader = await cluster.leader();
-          const victim =
-            who === "leader"
-              ? leader
-              : must(
-                  cluster.managers.find((daemon) => daemon !== leader),
-                  "a follower",
-                );
+          const victim = who === "leader" ? leader : cluster.otherManager(leader);
           const rest = cluster.managers.filter((daemon) => daemon !== victim);
           const disk = must(disks.get(victim), "its disk");
           await disk.fill();
@@ -71,7 +57,7 @@ for (const size of [3, 5]) {
           await progressOn(load, rest);
           // Restart the daemon as systemd would, while the disk is still full.
           await victim.start();
-          const { Swarm } = await getJson<{ Swarm: SwarmJson }>(victim, "/info");
+          const { Swarm } = await infoOf(victim);
           assert.equal(Swarm.LocalNodeState, "error");
           assert.match(Swarm.Error, /No space left on device; this is tried again/i);
           disk.free();

@@ -28,10 +28,7 @@ describe(`consistency of five managers while some fail (seed ${seed})`, function
     containers = pidsOf(await cluster.containersOf("web"));
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   const others = (...out: TestDaemon[]): TestDaemon[] =>
     cluster.managers.filter((daemon) => !out.includes(daemon));

@@ -32,10 +32,7 @@ describe("consistency of three managers while some fail", function () {
     containers = pidsOf(await cluster.containersOf("web"));
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   const others = (daemon: TestDaemon): TestDaemon[] =>
     cluster.managers.filter((other) => other !== daemon);

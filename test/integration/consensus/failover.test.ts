@@ -34,19 +34,13 @@ describe("failures of daemons and hosts", function () {
     await cluster.converged("web", 8);
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   it("accepts writes within seconds after the leader was killed, and adopts its running containers", async () => {
     const before = pidsOf(await cluster.containersOf("web"));
     assert.equal(before.size, 8);
     const leader = await cluster.leader();
-    const other = must(
-      cluster.managers.find((daemon) => daemon !== leader),
-      "another manager",
-    );
+    const other = cluster.otherManager(leader);
     await leader.stop("SIGKILL");
     const atMs = performance.now();
     await until("a write is taken", 10_000, async () => {
@@ -155,10 +149,7 @@ describe("failures of daemons and hosts", function () {
     this.timeout(150_000);
     const flags = "--image skep-web:2 --update-parallelism 2 --update-monitor 500ms";
     const leader = await cluster.leader();
-    const other = must(
-      cluster.managers.find((daemon) => daemon !== leader),
-      "another manager",
-    );
+    const other = cluster.otherManager(leader);
     await skep(other, ...`service update -d ${flags} web`.split(" "));
     await until("the first new tasks", 30_000, async () => {
       const tasks = await tasksOf(other, "web");
@@ -197,10 +188,7 @@ describe("failures of daemons and hosts", function () {
     const id = await nodeIdOf(worker);
     const before = pidsOf(await cluster.containersOf("web", [worker]));
     const leader = await cluster.leader();
-    const other = must(
-      cluster.managers.find((daemon) => daemon !== leader),
-      "another manager",
-    );
+    const other = cluster.otherManager(leader);
     leader.signal("SIGSTOP");
     try {
       await until("a new leader has heard from the worker", 30_000, async () => {

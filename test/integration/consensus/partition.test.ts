@@ -24,10 +24,7 @@ describe("partitions and lost quorum", function () {
     await cluster.converged("web", 3);
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   for (const role of ["a follower", "the leader"] as const) {
     it(`serves neither writes nor stale reads on ${role} cut off from the majority`, async () => {
@@ -82,10 +79,7 @@ describe("partitions and lost quorum", function () {
 
   it("accepts writes within seconds after the leader's host was disconnected", async () => {
     const leader = await cluster.leader();
-    const by = must(
-      cluster.managers.find((daemon) => daemon !== leader),
-      "another manager",
-    );
+    const by = cluster.otherManager(leader);
     await leader.host.partition();
     try {
       const { ms } = await timed(() =>

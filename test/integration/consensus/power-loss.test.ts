@@ -3,14 +3,9 @@ import { copyFileSync, existsSync, mkdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
-import { getJson, skep } from "../../support/cluster/test-cluster.ts";
+import { infoOf, skep } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
-
-interface SwarmJson {
-  readonly LocalNodeState: string;
-  readonly Error: string;
-}
 
 const hasLoop = existsSync("/dev/loop-control");
 const title = hasLoop ? "" : " (skipped: no loop devices on this machine)";
@@ -49,7 +44,7 @@ describe(`a host after a power failure${title}`, function () {
     renameSync(`${disk}-after`, disk);
     await runCommand("mount", ["-o", "loop", disk, swarm]);
     await daemon.start();
-    const { Swarm } = await getJson<{ Swarm: SwarmJson }>(daemon, "/info");
+    const { Swarm } = await infoOf(daemon);
     assert.deepEqual([Swarm.LocalNodeState, Swarm.Error], ["active", ""]);
   });
 });

@@ -16,6 +16,7 @@ import {
   failed,
   getJson,
   httpGet,
+  infoOf,
   joinSwarm,
   nodeIdOf,
   nodesOf,
@@ -30,12 +31,6 @@ import { until } from "../../support/until.ts";
 
 const noLeader = /The swarm does not have a leader/;
 const leftBehind = /is no longer a manager of this cluster.*swarm leave --force/s;
-
-interface SwarmInfo {
-  readonly LocalNodeState: string;
-  readonly Error: string;
-  readonly ControlAvailable: boolean;
-}
 
 describe("a new cluster forced from one manager", function () {
   this.timeout(180_000); // The steps have their own deadlines with better messages.
@@ -61,10 +56,7 @@ describe("a new cluster forced from one manager", function () {
     newIp = survivor.host.ip.replace(/\.(\d+)$/, (_, last) => `.${Number(last) + 100}`);
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   it("is refused on workers, and is a normal init on a node without state", async () => {
     const text = failed("force", await worker.skep("swarm", "init", "--force-new-cluster"));
@@ -112,10 +104,7 @@ describe("a new cluster forced from one manager", function () {
       "what ran on nodes that are left runs on",
     );
     await until("the worker knows the new address", 10_000, async () => {
-      const { Swarm } = await getJson<{ Swarm: { RemoteManagers: { Addr: string }[] } }>(
-        worker,
-        "/info",
-      );
+      const { Swarm } = await infoOf(worker);
       return String(Swarm.RemoteManagers.map(({ Addr }) => Addr)) === `${newIp}:2377`;
     });
   });
@@ -124,7 +113,7 @@ describe("a new cluster forced from one manager", function () {
     for (const daemon of lost) await daemon.start();
     for (const daemon of lost) {
       const info = await until("it says that it is out", 15_000, async () => {
-        const { Swarm } = await getJson<{ Swarm: SwarmInfo }>(daemon, "/info");
+        const { Swarm } = await infoOf(daemon);
         return Swarm.LocalNodeState === "error" ? Swarm : undefined;
       });
       assert.match(info.Error, leftBehind);
@@ -169,7 +158,7 @@ describe("a new cluster forced from one manager", function () {
     };
     writeFileSync(path, JSON.stringify({ ...state, listenAddress: "192.0.2.1:2377" }));
     await survivor.start();
-    const { Swarm } = await getJson<{ Swarm: SwarmInfo }>(survivor, "/info");
+    const { Swarm } = await infoOf(survivor);
     assert.equal(Swarm.LocalNodeState, "error");
     const listen = ["--listen-addr", `${newIp}:2377`];
     await skep(survivor, "swarm", "init", "--force-new-cluster", ...listen);
@@ -226,10 +215,7 @@ describe("backup and restore", function () {
     await cluster.converged("web", 4);
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   it("writes an encrypted file, and a key that only its owner can read", async () => {
     const { first } = cluster;
@@ -274,7 +260,7 @@ describe("backup and restore", function () {
     writeFileSync(otherKey, `SKBAK-1-${"A".repeat(43)}\n`);
     const wrong = await spare.skep("swarm", "restore", file, "--key-file", otherKey);
     assert.match(failed("another key", wrong), /the key does not belong to this backup/);
-    const { Swarm } = await getJson<{ Swarm: SwarmInfo }>(spare, "/info");
+    const { Swarm } = await infoOf(spare);
     assert.equal(Swarm.LocalNodeState, "inactive");
     assert.equal(existsSync(join(spare.host.stateDir, "d/swarm/member.json")), false);
     const member = await cluster.first.skep("swarm", "restore", file, "--key-file", keyFile);
@@ -332,7 +318,7 @@ describe("backup and restore", function () {
     });
     await first.stop("SIGKILL");
     await first.start();
-    const { Swarm } = await getJson<{ Swarm: SwarmInfo }>(first, "/info");
+    const { Swarm } = await infoOf(first);
     assert.equal(Swarm.LocalNodeState, "locked");
     const { status } = await first.api("POST", "/swarm/unlock", { UnlockKey: unlockKey });
     assert.equal(status, 200);
@@ -392,10 +378,7 @@ describe("adding and removing managers", function () {
     worker = must(cluster.workers[0], "the worker");
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   // Any of the daemons may be the leader, and some may not be managers.
   async function leading(): Promise<TestDaemon> {
@@ -438,7 +421,7 @@ describe("adding and removing managers", function () {
     renameSync(older, raft);
     await third.start();
     await until("it says what to do", 20_000, async () => {
-      const { Swarm } = await getJson<{ Swarm: SwarmInfo }>(third, "/info");
+      const { Swarm } = await infoOf(third);
       return /older copy of its data must have been restored; demote and remove this node/.test(
         Swarm.Error,
       );
@@ -471,7 +454,7 @@ describe("adding and removing managers", function () {
     });
     await third.start();
     await until("it came back as a worker", 20_000, async () => {
-      const { Swarm } = await getJson<{ Swarm: SwarmInfo }>(third, "/info");
+      const { Swarm } = await infoOf(third);
       const node = await nodeOf(thirdId);
       return !Swarm.ControlAvailable && node?.Status.State === "ready";
     });
@@ -534,7 +517,7 @@ describe("adding and removing managers", function () {
     assert.ok(nodes.some(({ ID }) => ID === id));
     await skep(leader, "node", "rm", "--force", id);
     const info = await until("it knows", 15_000, async () => {
-      const { Swarm } = await getJson<{ Swarm: SwarmInfo }>(removed, "/info");
+      const { Swarm } = await infoOf(removed);
       return Swarm.LocalNodeState === "error" ? Swarm : undefined;
     });
     assert.match(info.Error, /was removed from the cluster.*swarm leave --force/s);

@@ -44,10 +44,7 @@ describe(`standalone containers on overlay networks, by the docker CLI${dockerNo
     await cluster.converged("web", 2);
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   /** Runs a docker command and resolves with its output. Rejects if it fails. */
   async function run(daemon: TestDaemon, line: string): Promise<string> {

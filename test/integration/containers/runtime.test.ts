@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text as readText } from "node:stream/consumers";
 import { systemClock } from "../../../src/base/clock.ts";
 import { type ErrorCode, isClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -295,12 +296,6 @@ describe("container runtime with runc and conmon", function () {
   /** Waits until the shell has set its trap and begun its loop. */
   const ready = (id: string) => until(async () => (await runtime.top(id)).length > 1);
 });
-
-async function readText(stream: AsyncIterable<unknown>): Promise<string> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of stream) chunks.push(chunk as Uint8Array);
-  return Buffer.concat(chunks).toString();
-}
 
 async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
   for (let tries = 0; !(await condition()); tries += 1) {

@@ -68,10 +68,7 @@ describe("skep stack on a real cluster", function () {
     writeFileSync(join(folder, "second.yml"), JSON.stringify(second));
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   const stack = (...args: string[]): Promise<string> => skep(cluster.first, "stack", ...args);
   const files = (name: string): string[] => ["-c", join(folder, name), "--resolve-image", "never"];

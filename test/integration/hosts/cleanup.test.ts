@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
+import { readdirSync, readlinkSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
+import { readText } from "../../support/cluster/test-hosts.ts";
 import { webImage } from "../../support/images/web-image.ts";
 
 describe("leaving the swarm", function () {
@@ -13,10 +14,7 @@ describe("leaving the swarm", function () {
     cluster = await TestCluster.create({ managers: 1, workers: 1, images: [webImage("1")] });
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   it("removes all containers and networks from every node", async () => {
     const { first } = cluster;
@@ -154,14 +152,6 @@ function isFolder(path: string): boolean {
 
 function commandOf(pid: string): string {
   return readText(`/proc/${pid}/cmdline`).replaceAll("\0", " ");
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }
 
 function listFolder(path: string): string[] {

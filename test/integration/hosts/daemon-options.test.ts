@@ -17,7 +17,7 @@ import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
 import { bindInNamespace } from "../../../src/base/kernel/namespace-socket.ts";
 import { supportsFastPath } from "../../../src/overlay/fast-path/loaded-programs.ts";
-import { getJson, httpGet } from "../../support/cluster/test-cluster.ts";
+import { getJson } from "../../support/cluster/test-cluster.ts";
 import { binaries, TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { buildTestImage } from "../../support/images/test-image.ts";
@@ -25,6 +25,7 @@ import {
   answers,
   call,
   inspect,
+  isClosed,
   peerImage,
   runPeer,
   shell,
@@ -321,10 +322,3 @@ describe("integration: the daemon's options", function () {
     });
   }
 });
-
-function isClosed(from: TestHost | number, address: string): Promise<boolean> {
-  return httpGet(from, `http://${address}`).then(
-    () => false,
-    () => true,
-  );
-}

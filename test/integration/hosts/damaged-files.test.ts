@@ -11,7 +11,7 @@ import {
 } from "node:fs";
 import { join, relative } from "node:path";
 import { must } from "../../../src/base/assert.ts";
-import { failed, getJson, pidsOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { failed, infoOf, pidsOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { swarmFiles } from "../../support/released/state-files.ts";
@@ -108,10 +108,7 @@ describe("damaged state files of a daemon", function () {
     await other.stop();
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   it("are all covered by the unit test", async () => {
     await daemon.stop();
@@ -171,7 +168,7 @@ describe("damaged state files of a daemon", function () {
 });
 
 async function swarmInfo(daemon: TestDaemon): Promise<{ LocalNodeState: string; Error: string }> {
-  const info = await getJson<{ Swarm: { LocalNodeState: string; Error: string } }>(daemon, "/info");
+  const info = await infoOf(daemon);
   return info.Swarm;
 }
 

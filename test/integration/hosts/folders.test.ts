@@ -47,10 +47,7 @@ for (const { name, folderOf } of cases) {
       writeFileSync(archive, await buildTestImage());
       await skep(daemon, "image", "load", "-i", archive);
     });
-    after(async function () {
-      this.timeout(30_000);
-      await network?.destroy();
-    });
+    after(() => network?.destroy());
 
     const run = (...args: string[]): Promise<string> => docker(daemon, ...args);
 

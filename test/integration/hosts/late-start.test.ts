@@ -1,14 +1,9 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
-import { failed, getJson, pidsOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { failed, infoOf, pidsOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { until } from "../../support/until.ts";
-
-interface SwarmJson {
-  readonly LocalNodeState: string;
-  readonly Error: string;
-}
 
 // After a power failure hosts may start before the server that assigns their addresses.
 describe("a manager whose listen address appears after its daemon has started", function () {
@@ -26,15 +21,11 @@ describe("a manager whose listen address appears after its daemon has started", 
     await cluster.converged("web", 1, { by: daemon });
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   const address = (change: "add" | "del"): Promise<string> =>
     daemon.host.exec(["ip", "addr", change, `${daemon.host.ip}/24`, "dev", "eth0"]);
-  const swarm = async (): Promise<SwarmJson> =>
-    (await getJson<{ Swarm: SwarmJson }>(daemon, "/info")).Swarm;
+  const swarm = async () => (await infoOf(daemon)).Swarm;
 
   async function startsWithoutAddress(): Promise<void> {
     await daemon.stop("SIGKILL");

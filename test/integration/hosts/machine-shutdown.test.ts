@@ -37,10 +37,7 @@ describe("a node whose machine shuts down", function () {
     await skep(cluster.first, ...web.split(" "));
     await cluster.converged("web", 4);
   });
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   /** Creates and starts a standalone container. */
   async function run(daemon: TestDaemon, name: string, policy: string): Promise<void> {

@@ -7,6 +7,7 @@ import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import { buffer as readAll } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { systemClock } from "../../../src/base/clock.ts";
 import { runCommand } from "../../../src/base/command.ts";
@@ -221,12 +222,6 @@ function send(
     outgoing.on("error", reject);
     outgoing.end(body);
   });
-}
-
-async function readAll(stream: AsyncIterable<unknown>): Promise<Buffer> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of stream) chunks.push(chunk as Uint8Array);
-  return Buffer.concat(chunks);
 }
 
 async function rejects(

@@ -12,10 +12,7 @@ describe("a manager that was down while others joined and left", function () {
     cluster = await TestCluster.create({ managers: 4 });
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   it("votes for a manager that was demoted and promoted again, if no other can be the leader", async () => {
     const [first, again, out, away] = cluster.managers.map((one) => must(one, "a manager"));

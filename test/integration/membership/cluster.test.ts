@@ -25,10 +25,7 @@ describe("a cluster of three managers and two workers", function () {
     cluster = await TestCluster.create({ managers: 3, workers: 2, images: [webImage("1")] });
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   async function inside(container: TaskContainer, ...command: string[]): Promise<string> {
     return await skep(container.daemon, "exec", container.id, ...command);

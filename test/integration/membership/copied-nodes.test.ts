@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
-import { getJson, nodeIdOf, nodesOf } from "../../support/cluster/test-cluster.ts";
+import { getJson, infoOf, nodeIdOf, nodesOf } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import {
@@ -22,8 +22,7 @@ describe("a machine with a copy of a node's data root", function () {
   let worker: TestDaemon;
   let copy: TestDaemon;
 
-  const swarmOf = async (daemon: TestDaemon) =>
-    (await getJson<{ Swarm: { LocalNodeState: string; Error: string } }>(daemon, "/info")).Swarm;
+  const swarmOf = async (daemon: TestDaemon) => (await infoOf(daemon)).Swarm;
   const containersOf = async (daemon: TestDaemon) =>
     (await getJson<unknown[]>(daemon, "/containers/json")).length;
 

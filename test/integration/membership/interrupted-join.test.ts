@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { sleep, systemClock } from "../../../src/base/clock.ts";
 import { runCommand } from "../../../src/base/command.ts";
-import { getJson, joinSwarm, nodesOf, skep } from "../../support/cluster/test-cluster.ts";
+import { infoOf, joinSwarm, nodesOf, skep } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { until } from "../../support/until.ts";
@@ -47,7 +47,7 @@ describe("a daemon that is killed while it joins a swarm", function () {
     await daemon.stop("SIGKILL");
     await entering;
     await daemon.start();
-    const { Swarm } = await getJson<{ Swarm: { LocalNodeState: string } }>(daemon, "/info");
+    const { Swarm } = await infoOf(daemon);
     assert.match(Swarm.LocalNodeState, /^(in)?active$/);
     if (Swarm.LocalNodeState === "inactive") await enter();
   }

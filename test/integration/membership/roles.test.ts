@@ -3,7 +3,7 @@ import type { NodeJson } from "../../../src/api/wire/node.ts";
 import { must } from "../../../src/base/assert.ts";
 import {
   failed,
-  getJson,
+  infoOf,
   nodeIdOf,
   nodesOf,
   pidsOf,
@@ -29,10 +29,7 @@ describe("roles and availability of nodes", function () {
     await cluster.converged("web", 6);
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   async function node(id: string, by = cluster.first): Promise<NodeJson | undefined> {
     return (await nodesOf(by)).find(({ ID }) => ID === id);
@@ -112,7 +109,7 @@ describe("roles and availability of nodes", function () {
     const refused = failed("node rm", await cluster.first.skep("node", "rm", workerId));
     assert.match(refused, /is not down and can't be removed/);
     await skep(worker, "swarm", "leave");
-    const info = await getJson<{ Swarm: { LocalNodeState: string } }>(worker, "/info");
+    const info = await infoOf(worker);
     assert.equal(info.Swarm.LocalNodeState, "inactive");
     await until(
       "the node is down",

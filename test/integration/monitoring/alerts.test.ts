@@ -150,10 +150,7 @@ describe("problems, the webhook and records of failures", function () {
 
   it("are told once across a change of leader, and so is their end", async () => {
     const leader = await cluster.leader();
-    const other = must(
-      cluster.managers.find((daemon) => daemon !== leader),
-      "another manager",
-    );
+    const other = cluster.otherManager(leader);
     await leader.stop("SIGKILL");
     await untilTold(/PROBLEM: the quorum is at risk: 2 of 3/);
     assert.ok((await getJson<FailureJson[]>(other, "/services/crash/failures"))[0]?.Log[0]);

@@ -1,16 +1,8 @@
 import assert from "node:assert/strict";
+import type { EventJson } from "../../../src/api/wire/event.ts";
 import { docker, nodeIdOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { until } from "../../support/until.ts";
-
-interface Told {
-  readonly Type: string;
-  readonly Action: string;
-  readonly scope: string;
-  readonly Actor: { readonly ID: string; readonly Attributes: Readonly<Record<string, string>> };
-  readonly time: number;
-  readonly timeNano: number;
-}
 
 describe("past events", function () {
   this.timeout(60_000);
@@ -33,16 +25,13 @@ describe("past events", function () {
     await skep(first, "service", "rm", "web");
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   for (const [name, run] of [
     ["docker", docker],
     ["skep", skep],
   ] as const) {
-    const events = async (...filters: string[]): Promise<Told[]> => {
+    const events = async (...filters: string[]): Promise<EventJson[]> => {
       // A whole number of seconds would leave out the events of the current second.
       const range = ["--since", String(sinceSeconds), "--until", (Date.now() / 1000).toFixed(3)];
       const flags = filters.flatMap((filter) => ["--filter", filter]);
@@ -50,7 +39,7 @@ describe("past events", function () {
       return text
         .split("\n")
         .filter((line) => line !== "")
-        .map((line) => JSON.parse(line) as Told);
+        .map((line) => JSON.parse(line) as EventJson);
     };
 
     describe(`by ${name}`, () => {

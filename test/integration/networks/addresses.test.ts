@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeJson } from "../../../src/api/wire/node.ts";
-import type { InfoJson } from "../../../src/api/wire/system.ts";
 import { must } from "../../../src/base/assert.ts";
 import {
   getJson,
   httpGet,
+  infoOf,
   nodesOf,
   serviceOf,
   skep,
@@ -126,12 +126,12 @@ describe("integration: the addresses of a node", function () {
       assert.equal(said.exitCode, 1);
       assert.match(said.stderr, /will continue in the background.*10\.77\.0\.1 .*port 2377\/tcp/);
     }
-    const { Swarm } = await getJson<InfoJson>(second, "/info");
+    const { Swarm } = await infoOf(second);
     assert.equal(Swarm.LocalNodeState, "pending");
     assert.match(Swarm.Error, /firewall on the way allows 2377\/tcp/);
     assert.match((await second.skep(...join)).stderr, /already part of a swarm/);
     await skep(third, "swarm", "leave");
-    assert.equal((await getJson<InfoJson>(third, "/info")).Swarm.LocalNodeState, "inactive");
+    assert.equal((await infoOf(third)).Swarm.LocalNodeState, "inactive");
     await first.host.exec(["nft", "delete", "table", "ip", "closed"]);
     await first.host.heal();
     await bothReady();
@@ -154,7 +154,7 @@ describe("integration: the addresses of a node", function () {
       const token = (await skep(first, "swarm", "join-token", "-q", "worker")).trim();
       const join = await second.skep("swarm", "join", "--token", token, first.host.ip);
       assert.match(join.stderr, /port 4789\/udp .* held by python3 \(.*--data-path-port/);
-      const { Swarm } = await getJson<InfoJson>(second, "/info");
+      const { Swarm } = await infoOf(second);
       assert.equal(Swarm.LocalNodeState, "inactive");
       assert.equal((await nodesOf(first)).length, 1);
 

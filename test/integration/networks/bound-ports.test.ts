@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import {
   getJson,
-  httpGet,
   joinSwarm,
   serviceOf,
   skep,
@@ -17,6 +16,7 @@ import {
   answers,
   call,
   inspect,
+  isClosed,
   peerImage,
   runPeer,
   shell,
@@ -242,13 +242,6 @@ for to in ("::ffff:192.0.2.1", 7000), ("::ffff:192.0.2.1", 7001), ("2001:db8::1"
     assert.equal(exitCode, 0, stderr);
   }
 });
-
-function isClosed(from: TestHost, address: string): Promise<boolean> {
-  return httpGet(from, `http://${address}`).then(
-    () => false,
-    () => true,
-  );
-}
 
 async function closed(from: TestHost, address: string): Promise<void> {
   assert.ok(await isClosed(from, address), `${address} answers ${from.name}`);

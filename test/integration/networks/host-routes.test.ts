@@ -16,10 +16,7 @@ describe("container networks and the host's routes", function () {
     cluster = await TestCluster.create({ managers: 0, spares: 2, images: [webImage("1")] });
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   const at = (index: number): TestDaemon => must(cluster.spares[index], "daemon");
   const isAnswered = async (from: TestDaemon, address: string): Promise<boolean> => {

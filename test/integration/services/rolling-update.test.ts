@@ -57,10 +57,7 @@ describe("rolling updates", function () {
     vip = virtualIp(await serviceOf(first, "web"), await networkId(cluster));
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   it("updates and rolls back under load without a failed request", async () => {
     await underLoad("update", () => change("--image", "skep-web:2"), "completed", "2");

@@ -25,10 +25,7 @@ describe("skep service logs on three nodes", function () {
     });
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   async function logs(...flags: string[]): Promise<string[]> {
     const { stdout, stderr } = await cluster.first.skep("service", "logs", ...flags, "chatty");

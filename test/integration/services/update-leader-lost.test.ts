@@ -23,10 +23,7 @@ describe("a rolling update whose leader is killed", function () {
     await cluster.converged("web", 6);
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   it("continues with the next leader, without a failed request", async () => {
     const leader = await cluster.leader();

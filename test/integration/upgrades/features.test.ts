@@ -27,10 +27,7 @@ describe("options of services", function () {
     workerId = await nodeIdOf(must(cluster.workers[0], "the worker"));
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   /** Creates a service and resolves with its running containers. */
   async function start(name: string, count: number, ...flags: string[]): Promise<TaskContainer[]> {

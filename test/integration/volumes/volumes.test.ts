@@ -45,10 +45,7 @@ describe("volumes and mounts of services", function () {
     writeFileSync(join(hostFolder, "file"), "of the host\n");
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   async function create(name: string, mounts: readonly string[], ...flags: string[]) {
     await skep(

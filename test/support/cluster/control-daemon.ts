@@ -17,6 +17,7 @@ import { aCluster, aNode } from "../fakes/builders.ts";
 import { FakeBackend } from "../fakes/fake-backend.ts";
 import { FakeClock } from "../fakes/fake-clock.ts";
 import { createMemoryStore, type MemoryStore } from "../fakes/memory-proposer.ts";
+import { aSession, silence } from "../fakes/session.ts";
 import { seededRandom } from "../seeded-random.ts";
 
 /** The result of a command line. */
@@ -102,15 +103,12 @@ export class ControlDaemon {
   }
 
   #session(print: (text: string) => void, writes: string[]): Session {
-    return {
+    return aSession({
       client: new ListeningClient(this.address, writes),
       print,
       warn: (text) => print(`WARNING: ${text}`),
-      terminal: false,
-      columns: 80,
-      interrupted: new AbortController().signal,
       now: () => this.memory.clock.now(),
-    };
+    });
   }
 }
 
@@ -126,11 +124,4 @@ class ListeningClient extends ApiClient {
     this.#writes.push(args[0]);
     return await super.post<T>(...args);
   }
-}
-
-type Program = Awaited<ReturnType<typeof makeProgram>>;
-
-function silence(command: Program, print: (text: string) => void): void {
-  command.configureOutput({ writeErr: print, writeOut: print });
-  for (const inner of command.commands) silence(inner, print);
 }

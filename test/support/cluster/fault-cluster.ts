@@ -3,7 +3,6 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { existsSync, readdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { must } from "../../../src/base/assert.ts";
 import { until } from "../until.ts";
 import { backupEnded, backupStatusOf, frozenCheck } from "../volumes/backup-cluster.ts";
 import { dataOf, MovingService, volumesOf } from "../volumes/moving-service.ts";
@@ -61,10 +60,7 @@ export class FaultCluster {
   /** Kills the leader, which stays dead until `mend`. */
   async killLeader(): Promise<void> {
     this.#killed = this.#leader;
-    this.db.manager = must(
-      this.cluster.managers.find((one) => one !== this.#leader),
-      "a survivor",
-    );
+    this.db.manager = this.cluster.otherManager(this.#leader);
     await this.#leader.stop("SIGKILL");
   }
 

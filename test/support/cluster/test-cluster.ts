@@ -3,6 +3,8 @@ import { join } from "node:path";
 import type { ContainerSummaryJson } from "../../../src/api/wire/container.ts";
 import type { NodeJson } from "../../../src/api/wire/node.ts";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
+import type { SwarmJson } from "../../../src/api/wire/swarm.ts";
+import type { InfoJson } from "../../../src/api/wire/system.ts";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { must } from "../../../src/base/assert.ts";
 import { type CommandResult, tryCommand } from "../../../src/base/command.ts";
@@ -110,6 +112,12 @@ export class TestCluster {
     });
   }
 
+  /** The first manager that is not this one. */
+  otherManager(than: TestDaemon | undefined): TestDaemon {
+    const other = this.managers.find((daemon) => daemon !== than);
+    return must(other, "another manager");
+  }
+
   /** The containers of the service's running tasks on these daemons. */
   async containersOf(
     service: string,
@@ -178,11 +186,7 @@ export class TestCluster {
   async #join(): Promise<void> {
     const { first } = this;
     await skep(first, "swarm", "init", "--advertise-addr", first.host.ip);
-    const swarm = await getJson<{ JoinTokens: { Manager: string; Worker: string } }>(
-      first,
-      "/swarm",
-    );
-    const { Manager, Worker } = swarm.JoinTokens;
+    const { Manager, Worker } = (await getJson<SwarmJson>(first, "/swarm")).JoinTokens;
     for (const daemon of this.managers.slice(1)) await joinWith(Manager, daemon, first);
     await Promise.all(this.workers.map((daemon) => joinWith(Worker, daemon, first)));
     await until("every node ready", 20_000, async () => {
@@ -231,10 +235,13 @@ export async function nodesOf(daemon: TestDaemon): Promise<NodeJson[]> {
   return await getJson<NodeJson[]>(daemon, "/nodes");
 }
 
+export async function infoOf(daemon: TestDaemon): Promise<InfoJson> {
+  return await getJson<InfoJson>(daemon, "/info");
+}
+
 /** The node id of this daemon. */
 export async function nodeIdOf(daemon: TestDaemon): Promise<string> {
-  const info = await getJson<{ Swarm: { NodeID: string } }>(daemon, "/info");
-  return info.Swarm.NodeID;
+  return (await infoOf(daemon)).Swarm.NodeID;
 }
 
 export async function serviceOf(daemon: TestDaemon, name: string): Promise<ServiceJson> {

@@ -353,7 +353,7 @@ function listFolder(folder: string): string[] {
   }
 }
 
-function readText(path: string): string {
+export function readText(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {

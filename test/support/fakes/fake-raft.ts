@@ -1,14 +1,7 @@
 import { ClusterError } from "../../../src/base/errors.ts";
 import type { RaftMember } from "../../../src/gen/skep/RaftMember.ts";
 import type { RaftControl } from "../../../src/manager/membership/raft-control.ts";
-
-interface Applying {
-  apply(entry: {
-    readonly index: number;
-    readonly term: number;
-    readonly data: Uint8Array;
-  }): unknown;
-}
+import type { Applying } from "./memory-proposer.ts";
 
 /** A raft group with one real member, which commits immediately, and becomes the leader on request. */
 export class FakeRaft implements RaftControl {

@@ -7,7 +7,7 @@ import { Store } from "../../../src/store/store.ts";
 import { encodeEntry, type StoreChange } from "../../../src/store/store-entry.ts";
 import { FakeClock } from "./fake-clock.ts";
 
-interface Applying {
+export interface Applying {
   apply(entry: {
     readonly index: number;
     readonly term: number;

@@ -114,3 +114,10 @@ s.bind(("fe80::77", 0, 0, socket.if_nametoindex("eth0")))
 s.sendto(struct.pack("!BBHBBHIIBBHI", 134, 0, 0, 64, 0, 1800, 0, 0, 5, 1, 0, ${mtu}), ("${to.ipv6}", 0))`;
   await router.exec(["python3", "-c", script]);
 }
+
+export function isClosed(from: TestHost | number, address: string): Promise<boolean> {
+  return httpGet(from, `http://${address}`).then(
+    () => false,
+    () => true,
+  );
+}

@@ -1,22 +1,16 @@
 import { must } from "../../../src/base/assert.ts";
 import { systemClock } from "../../../src/base/clock.ts";
-import { errorMessage } from "../../../src/base/errors.ts";
-import { type Logger, silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
 import { NodeNetworks } from "../../../src/daemon/networks/node-networks.ts";
 import { DnsServer } from "../../../src/dns/server.ts";
 import { LocalNetworks } from "../../../src/local-networks/local-networks.ts";
 import { defaultAddressPools, parseAddressPool } from "../../../src/local-networks/subnet-pool.ts";
 import { HostFirewall } from "../../../src/network/firewall/host-firewall.ts";
+import { answerCalls, log } from "./host-program.ts";
 import type { LocalNetworkHostOptions } from "./local-network-host.ts";
 
 // The program of LocalNetworkHost. It runs local networks and a DnsServer in this process's network namespace.
 
-const log: Logger = {
-  ...silentLogger,
-  error: (fields, message) => process.stderr.write(`${message} ${JSON.stringify(fields)}\n`),
-  child: () => log,
-};
 let running: { local: LocalNetworks; networks: NodeNetworks } | undefined;
 
 async function start(options: LocalNetworkHostOptions): Promise<void> {
@@ -66,11 +60,4 @@ async function answer(name: string, args: readonly unknown[]): Promise<unknown> 
   return method.apply(networks, [...args]);
 }
 
-process.on("message", (message) => {
-  const { id, name, args } = message as { id: number; name: string; args: readonly unknown[] };
-  answer(name, args).then(
-    (value) => process.send?.({ id, value }),
-    (error: unknown) => process.send?.({ id, error: errorMessage(error) }),
-  );
-});
-process.on("disconnect", () => process.exit());
+answerCalls(answer);

@@ -1,12 +1,11 @@
 import { must } from "../../../src/base/assert.ts";
 import { systemClock } from "../../../src/base/clock.ts";
-import { errorMessage } from "../../../src/base/errors.ts";
-import { type Logger, silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
 import { DnsServer } from "../../../src/dns/server.ts";
 import { HostFirewall } from "../../../src/network/firewall/host-firewall.ts";
 import { Overlay } from "../../../src/overlay/overlay.ts";
 import { buildZone } from "../builds/build-zone.ts";
+import { answerCalls, log } from "./host-program.ts";
 import type { OverlayHostCalls } from "./overlay-host.ts";
 
 // The program of OverlayHost. It runs an Overlay and a DnsServer in this process's network namespace.
@@ -17,11 +16,6 @@ type Calls = {
   ) => ReturnType<OverlayHostCalls[K]> | Promise<ReturnType<OverlayHostCalls[K]>>;
 };
 
-const log: Logger = {
-  ...silentLogger,
-  error: (fields, message) => process.stderr.write(`${message} ${JSON.stringify(fields)}\n`),
-  child: () => log,
-};
 let running: { firewall: HostFirewall; overlay: Overlay; dns: DnsServer } | undefined;
 const overlay = () => must(running, "overlay").overlay;
 
@@ -75,20 +69,4 @@ const calls: Calls = {
   },
 };
 
-process.on("message", (message) => {
-  const { id, name, argument } = message as {
-    id: number;
-    name: keyof Calls;
-    argument: never;
-  };
-  const run = async () => (calls[name] as (argument: never) => unknown)(argument);
-  run().then(
-    (value) => process.send?.({ id, value }),
-    (error: unknown) => {
-      const cause = error instanceof Error ? error.cause : undefined;
-      const more = cause === undefined ? "" : `: ${errorMessage(cause)}`;
-      process.send?.({ id, error: `${errorMessage(error)}${more}` });
-    },
-  );
-});
-process.on("disconnect", () => process.exit());
+answerCalls(async (name, [argument]) => calls[name as keyof Calls](argument as never));

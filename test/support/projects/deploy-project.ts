@@ -1,12 +1,12 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import type { ReleaseJson } from "../../../src/api/wire/release.ts";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { type CommandResult, tryCommand } from "../../../src/base/command.ts";
 import { getJson } from "../cluster/test-cluster.ts";
 import { binaries, type TestDaemon } from "../cluster/test-daemon.ts";
+import { writeFiles } from "../folders.ts";
 import { until } from "../until.ts";
 
 /** The command of a web server in the test image, which serves /www and ends at once when it is stopped. */
@@ -26,10 +26,7 @@ export class DeployProject {
   }
 
   write(files: Readonly<Record<string, string>>): void {
-    for (const [name, text] of Object.entries(files)) {
-      mkdirSync(dirname(join(this.folder, name)), { recursive: true });
-      writeFileSync(join(this.folder, name), text);
-    }
+    writeFiles(this.folder, files);
   }
 
   run(line: string): Promise<CommandResult> {

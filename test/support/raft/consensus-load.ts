@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { ConfigJson } from "../../../src/api/wire/config.ts";
 import { must } from "../../../src/base/assert.ts";
 import type { ApiAnswer, TestDaemon } from "../cluster/test-daemon.ts";
 import { type Outcome, outcomeOf } from "./consensus-outcome.ts";
@@ -27,12 +28,6 @@ const clientsPerManager = 2;
 /** Longer than a manager is paused, so that clients receive the responses that it sends when it resumes. */
 const answerMs = 9_000;
 const pauseMs = 15;
-
-interface ConfigJson {
-  readonly ID: string;
-  readonly Version: { readonly Index: number };
-  readonly Spec: { readonly Name: string; readonly Labels: Readonly<Record<string, string>> };
-}
 
 /**
  * Clients on every manager that read registers, update them with compare-and-set, and create configs. A register is the

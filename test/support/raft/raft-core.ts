@@ -137,3 +137,11 @@ export class CoreNode {
 export function entry(index: number, term: number): Entry {
   return { index, term, type: "normal", data: noData };
 }
+
+/** Node 1 as the leader of three voters, of which node 2 has its whole log. */
+export function aLeader(config: Partial<RaftConfig> = {}): CoreNode {
+  const leader = new CoreNode({ id: 1, voters: [1, 2, 3], config });
+  leader.lead(2);
+  leader.follow(2);
+  return leader;
+}

@@ -17,7 +17,6 @@ import {
   observedState,
   shouldRun,
 } from "../../../src/manager/orchestrator/task-facts.ts";
-import { serviceModeOf } from "../../../src/model/service-mode.ts";
 import { atLeast } from "../../../src/model/task-state.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
 import type { InputOf, ObjectOf, TableName } from "../../../src/store/objects.ts";
@@ -278,10 +277,4 @@ export class ToyCluster implements ActionStore {
 /** Builds a spec with image `image` and the given other fields. */
 export function specWith(image: string, given: ServiceSpecInput = {}): ServiceSpecInput {
   return { ...given, task: aTaskSpec({ ...given.task, container: { image } }) };
-}
-
-/** Whether the service is a job, whose tasks run to completion. */
-export function isJobSpec(cluster: ToyCluster): boolean {
-  const mode = serviceModeOf(cluster.service.spec);
-  return mode === "globalJob" || mode === "replicatedJob";
 }

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { BoundedQueue } from "../../../src/base/async/bounded-queue.ts";
 import { withDeadline } from "../../../src/base/async/deadline.ts";
@@ -10,6 +9,7 @@ import { sleep, systemClock } from "../../../src/base/clock.ts";
 import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { inNetworkNamespace, unmount } from "../../../src/base/kernel/linux.ts";
 import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("bounded queue", () => {
   const cases = [
@@ -122,11 +122,7 @@ describe("keyed mutex", () => {
 });
 
 describe("atomic file", () => {
-  let folder = "";
-  before(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-base-"));
-  });
-  after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = tempFolder("base");
 
   it("replaces content and mode, and leaves nothing else behind", async () => {
     const path = join(folder, "file");

@@ -1,18 +1,17 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Level } from "level";
 import { must } from "../../../src/base/assert.ts";
 import { crc32c } from "../../../src/base/crc32c.ts";
 import { checkTable, findDamagedTable } from "../../../src/base/leveldb-tables.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("tables of LevelDB", () => {
-  let folder: string;
+  const folder = tempFolder("tables");
   let tables: string[];
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), "skep-tables-"));
     for (let turn = 0; turn < 3; turn += 1) {
       const db = new Level<string, Buffer>(folder, { valueEncoding: "buffer", compression: false });
       await db.open();
@@ -26,8 +25,6 @@ describe("tables of LevelDB", () => {
     }
     tables = readdirSync(folder).filter((name) => name.endsWith(".ldb"));
   });
-
-  after(() => rmSync(folder, { recursive: true, force: true }));
 
   it("have checksums as in RFC 3720", () => {
     assert.equal(crc32c(Buffer.from("123456789")), 0xe3069283);

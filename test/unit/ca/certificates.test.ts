@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { generateKeyPairSync, sign, X509Certificate } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { issueCertificate } from "../../../src/ca/issuing/issue-certificate.ts";
@@ -21,6 +20,7 @@ import {
 } from "../../../src/ca/x509/der-writer.ts";
 import { decodePem, encodePem } from "../../../src/ca/x509/pem.ts";
 import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 const nowMs = Date.UTC(2026, 0, 15, 12);
 const dayMs = 86_400_000;
@@ -75,63 +75,55 @@ describe("certificates", () => {
   });
 
   it("are accepted by openssl", () => {
-    const folder = mkdtempSync(join(tmpdir(), "skep-ca-"));
-    try {
-      writeFileSync(join(folder, "root.crt"), ca.root.certificatePem);
-      writeFileSync(join(folder, "node.crt"), ca.identity("n1", "manager").certificatePem);
-      writeFileSync(join(folder, "node.csr"), createKeyAndCsr().csrPem);
-      const run = (...args: string[]) =>
-        execFileSync("openssl", args, { cwd: folder, stdio: "pipe" }).toString();
-      const strict = ["-x509_strict", "-attime", String(nowMs / 1000), "-purpose", "sslserver"];
-      assert.match(run("verify", ...strict, "-CAfile", "root.crt", "node.crt"), /node.crt: OK/);
-      run("req", "-in", "node.csr", "-verify", "-noout");
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    const folder = tempFolder("ca");
+    writeFileSync(join(folder, "root.crt"), ca.root.certificatePem);
+    writeFileSync(join(folder, "node.crt"), ca.identity("n1", "manager").certificatePem);
+    writeFileSync(join(folder, "node.csr"), createKeyAndCsr().csrPem);
+    const run = (...args: string[]) =>
+      execFileSync("openssl", args, { cwd: folder, stdio: "pipe" }).toString();
+    const strict = ["-x509_strict", "-attime", String(nowMs / 1000), "-purpose", "sslserver"];
+    assert.match(run("verify", ...strict, "-CAfile", "root.crt", "node.crt"), /node.crt: OK/);
+    run("req", "-in", "node.csr", "-verify", "-noout");
   });
 
   it("use only the key of a request that openssl made", () => {
-    const folder = mkdtempSync(join(tmpdir(), "skep-ca-"));
-    try {
-      execFileSync(
-        "openssl",
-        [
-          "req",
-          "-new",
-          "-newkey",
-          "ec",
-          "-pkeyopt",
-          "ec_paramgen_curve:P-256",
-          "-nodes",
-          "-keyout",
-          "k",
-        ].concat([
-          "-out",
-          "r",
-          "-subj",
-          "/O=evil/OU=swarm-manager/CN=root",
-          "-addext",
-          "subjectAltName=DNS:x",
-        ]),
-        { cwd: folder, stdio: "pipe" },
-      );
-      const csrPem = execFileSync("cat", [join(folder, "r")]).toString();
-      const pem = issueCertificate({
-        rootCert: ca.root.certificatePem,
-        rootKey: ca.root.privateKeyPem,
-        csrPem,
-        nodeId: "n2",
-        role: "worker",
-        clusterId: "cluster1",
-        expiryMs: dayMs,
-        nowMs,
-      });
-      const certificate = new X509Certificate(pem);
-      assert.equal(certificate.subject, "O=cluster1\nOU=swarm-worker\nCN=n2");
-      assert.equal(certificate.subjectAltName, "DNS:swarm-worker, DNS:n2");
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    const folder = tempFolder("ca");
+    execFileSync(
+      "openssl",
+      [
+        "req",
+        "-new",
+        "-newkey",
+        "ec",
+        "-pkeyopt",
+        "ec_paramgen_curve:P-256",
+        "-nodes",
+        "-keyout",
+        "k",
+      ].concat([
+        "-out",
+        "r",
+        "-subj",
+        "/O=evil/OU=swarm-manager/CN=root",
+        "-addext",
+        "subjectAltName=DNS:x",
+      ]),
+      { cwd: folder, stdio: "pipe" },
+    );
+    const csrPem = execFileSync("cat", [join(folder, "r")]).toString();
+    const pem = issueCertificate({
+      rootCert: ca.root.certificatePem,
+      rootKey: ca.root.privateKeyPem,
+      csrPem,
+      nodeId: "n2",
+      role: "worker",
+      clusterId: "cluster1",
+      expiryMs: dayMs,
+      nowMs,
+    });
+    const certificate = new X509Certificate(pem);
+    assert.equal(certificate.subject, "O=cluster1\nOU=swarm-worker\nCN=n2");
+    assert.equal(certificate.subjectAltName, "DNS:swarm-worker, DNS:n2");
   });
 
   it("cannot be issued by a root whose key does not match", () => {

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { chmod, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { silentLogger } from "../../../src/base/log.ts";
 import { KeyFile } from "../../../src/ca/node/key-file.ts";
@@ -8,6 +7,7 @@ import { CertificateRenewer, renewalTimeMs, renewalWaitMs } from "../../../src/c
 import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
 import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 const nowMs = Date.UTC(2026, 0, 15, 12);
 const hourMs = 3_600_000;
@@ -129,10 +129,9 @@ describe("the certificate renewer", () => {
 describe("the key file", () => {
   const ca = new CaFixture(nowMs);
   let folder: string;
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "skep-keys-"));
+  beforeEach(() => {
+    folder = tempFolder("keys");
   });
-  afterEach(() => rm(folder, { recursive: true }));
 
   it("stores an identity that only its owner can read", async () => {
     const file = new KeyFile(join(folder, "certificates"));

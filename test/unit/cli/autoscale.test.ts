@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { rollbackDiff } from "../../../src/cli/dashboard/rollback-diff.ts";
@@ -11,19 +10,16 @@ import { applyAction } from "../../../src/manager/orchestrator/apply-action.ts";
 import { failUpdate } from "../../../src/manager/orchestrator/updates/update-status.ts";
 import { desiredReplicas } from "../../../src/model/service-mode.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("commands for autoscaled services", () => {
   let daemon: ControlDaemon;
-  let folder: string;
+  const folder = tempFolder("autoscale");
 
   before(async () => {
     daemon = await ControlDaemon.start();
-    folder = mkdtempSync(join(tmpdir(), "skep-autoscale-"));
   });
-  after(async () => {
-    await daemon.stop();
-    rmSync(folder, { recursive: true, force: true });
-  });
+  after(() => daemon.stop());
 
   it("start at min, and leave the replicas to the autoscaler until it is off", async () => {
     await skep("service create -d --name a --autoscale min=2,max=20,cpu=70 busybox");

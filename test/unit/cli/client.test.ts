@@ -1,17 +1,16 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { setTimeout as pause } from "node:timers/promises";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { linesOf } from "../../../src/client/connection/lines-of.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("cli: a server that is not skepd", () => {
   it("is mentioned in the error when a response has no message", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "skep-client-"));
+    const folder = tempFolder("client");
     const server = createServer((_request, response) => void response.writeHead(404).end());
     await once(server.listen(join(folder, "s")), "listening");
     try {
@@ -20,14 +19,13 @@ describe("cli: a server that is not skepd", () => {
     } finally {
       server.closeAllConnections();
       server.close();
-      rmSync(folder, { recursive: true });
     }
   });
 });
 
 describe("cli: a refused upload", () => {
   it("ends with the response, although the upload is incomplete", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "skep-client-"));
+    const folder = tempFolder("client");
     const server = createServer((request, response) => {
       request.resume();
       response.writeHead(400).end('{"message":"of no use"}');
@@ -48,25 +46,22 @@ describe("cli: a refused upload", () => {
       upload.destroy();
       server.closeAllConnections();
       server.close();
-      rmSync(folder, { recursive: true });
     }
   });
 });
 
 describe("cli: a response of lines that has not ended", () => {
-  let folder: string;
+  const folder = tempFolder("client");
   const server = createServer((_request, response) => void response.write("one\n\ntwo\n"));
   const open = (signal?: AbortSignal) =>
     new ApiClient(`unix://${join(folder, "s")}`).stream("POST", "/build", { signal });
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), "skep-client-"));
     await once(server.listen(join(folder, "s")), "listening");
   });
   after(() => {
     server.closeAllConnections();
     server.close();
-    rmSync(folder, { recursive: true });
   });
 
   it("is closed when its reader leaves, and a later abort throws nothing", async () => {

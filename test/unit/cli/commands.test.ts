@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CommanderError } from "commander";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -14,38 +12,28 @@ import { RestApp } from "../../../src/rest/app.ts";
 import { RestServer } from "../../../src/rest/server.ts";
 import { FakeBackend } from "../../support/fakes/fake-backend.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { aSession, silence } from "../../support/fakes/session.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 describe("the commands of skep", () => {
-  let folder: string;
+  const folder = tempFolder("cli");
   let server: RestServer;
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), "skep-cli-"));
     const deps = { clock: new FakeClock(), random: seededRandom(1), log: silentLogger };
     const backend = new FakeBackend(deps);
     server = new RestServer({ app: new RestApp({ backend, ...deps }), ...deps });
     await server.listen({ kind: "unix", path: join(folder, "s") });
   });
 
-  after(async () => {
-    await server.stop(0);
-    rmSync(folder, { recursive: true, force: true });
-  });
+  after(() => server.stop(0));
 
   function sessionOf(
     print: (text: string) => void,
     client = new ApiClient(`unix://${join(folder, "s")}`),
   ): () => Session {
-    return () => ({
-      client,
-      print,
-      warn: print,
-      terminal: false,
-      columns: 80,
-      interrupted: new AbortController().signal,
-      now: () => new FakeClock().now(),
-    });
+    return () => aSession({ client, print, warn: print, now: () => new FakeClock().now() });
   }
 
   /** The output or error of the command. */
@@ -56,7 +44,7 @@ describe("the commands of skep", () => {
       argv,
       sessionOf((text) => void printed.push(text), client),
     );
-    quiet(program);
+    silence(program);
     try {
       await program.parseAsync(argv, { from: "user" });
       return printed.join("\n");
@@ -64,11 +52,6 @@ describe("the commands of skep", () => {
       if (error instanceof CommanderError) return error.message;
       return problemText(error);
     }
-  }
-
-  function quiet(command: Awaited<ReturnType<typeof makeProgram>>): void {
-    command.configureOutput({ writeErr: () => {}, writeOut: () => {} });
-    for (const inner of command.commands) quiet(inner);
   }
 
   const lines: { line: string; want: RegExp }[] = [

@@ -4,9 +4,9 @@ import type { ServiceJson, ServiceModeJson } from "../../../src/api/wire/service
 import type { TaskJson, TaskStateJson } from "../../../src/api/wire/task.ts";
 import { convergenceOf } from "../../../src/cli/rollout/convergence.ts";
 import { waitForService } from "../../../src/cli/rollout/wait.ts";
-import type { Session } from "../../../src/cli/session.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { ApiError } from "../../../src/client/routes/api-error.ts";
+import { aSession } from "../../support/fakes/session.ts";
 
 const object = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };
 
@@ -223,16 +223,14 @@ describe("waiting for a service", () => {
       look += 1;
       return aService(two, states[Math.min(look - 1, states.length - 1)]);
     };
-    const made: Session = {
+    const made = aSession({
       client: Object.assign(new ApiClient("unix:///unused"), { get }),
       print: (text) => void printed.push(text),
       warn: (text) => void printed.push(text),
-      terminal: false,
-      columns: 80,
       interrupted: interrupted.signal,
       // Time advances only with each request.
       now: () => look * 5_000,
-    };
+    });
     return { session: made, printed, interrupted, looks: () => look };
   }
 

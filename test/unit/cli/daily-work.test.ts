@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import tar from "tar-stream";
@@ -13,6 +12,7 @@ import { goesInside } from "../../../src/cli/relay/copy.ts";
 import { CopyProgress } from "../../../src/cli/relay/copy-progress.ts";
 import { parsePorts } from "../../../src/cli/relay/forward.ts";
 import { unpackTo } from "../../../src/cli/relay/local-files.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("short names", () => {
   const existing = new Map(
@@ -102,22 +102,18 @@ describe("a copy", () => {
 
   for (const name of ["./../beside/file", "./link/file"]) {
     it(`does not unpack ${name} outside of its target`, async () => {
-      const folder = mkdtempSync(join(tmpdir(), "skep-copy-"));
-      try {
-        mkdirSync(join(folder, "beside"));
-        const pack = tar.pack();
-        pack.entry({ name: "./", type: "directory" });
-        pack.entry({ name: "./link", type: "symlink", linkname: "../beside" });
-        pack.entry({ name }, "text");
-        pack.finalize();
-        await assert.rejects(
-          unpackTo(join(folder, "target"), Readable.from(pack), new CopyProgress(true)),
-          /lies outside/,
-        );
-        assert.deepEqual(readdirSync(join(folder, "beside")), []);
-      } finally {
-        rmSync(folder, { recursive: true });
-      }
+      const folder = tempFolder("copy");
+      mkdirSync(join(folder, "beside"));
+      const pack = tar.pack();
+      pack.entry({ name: "./", type: "directory" });
+      pack.entry({ name: "./link", type: "symlink", linkname: "../beside" });
+      pack.entry({ name }, "text");
+      pack.finalize();
+      await assert.rejects(
+        unpackTo(join(folder, "target"), Readable.from(pack), new CopyProgress(true)),
+        /lies outside/,
+      );
+      assert.deepEqual(readdirSync(join(folder, "beside")), []);
     });
   }
 });

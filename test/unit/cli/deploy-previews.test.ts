@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { allCommands, flagNames } from "../../support/manual/cli-commands.ts";
 
 const main = fileURLToPath(new URL("../../../src/cli/main.js", import.meta.url));
@@ -17,17 +17,15 @@ services:
 describe("stack config and stack diff", function () {
   this.timeout(60_000);
   let daemon: ControlDaemon;
-  let folder: string;
+  const folder = tempFolder("previews");
   const file = () => join(folder, "compose.yaml");
 
   before(async () => {
     daemon = await ControlDaemon.start();
-    folder = mkdtempSync(join(tmpdir(), "skep-previews-"));
     writeFileSync(file(), compose);
   });
   after(async () => {
     process.exitCode = 0; // `stack diff` sets it.
-    rmSync(folder, { recursive: true, force: true });
     await daemon.stop();
   });
 

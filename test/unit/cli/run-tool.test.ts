@@ -1,18 +1,17 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { withTool } from "../../../src/cli/deploy/run-tool.ts";
 import type { Session } from "../../../src/cli/session.ts";
 import { ApiClient, type CallOptions } from "../../../src/client/connection/client.ts";
 import { ApiError } from "../../../src/client/routes/api-error.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("running a service of an inactive profile", () => {
   const configBefore = process.env["DOCKER_CONFIG"];
-  let folder: string;
+  const folder = tempFolder("tool");
 
   before(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-tool-"));
     process.env["DOCKER_CONFIG"] = folder;
     const auths = { "images.test": { auth: btoa("user:password") } };
     writeFileSync(join(folder, "config.json"), JSON.stringify({ auths }));
@@ -25,7 +24,6 @@ describe("running a service of an inactive profile", () => {
   after(() => {
     if (configBefore === undefined) delete process.env["DOCKER_CONFIG"];
     else process.env["DOCKER_CONFIG"] = configBefore;
-    rmSync(folder, { recursive: true, force: true });
   });
 
   it("sends the registry credentials only when asked", async () => {

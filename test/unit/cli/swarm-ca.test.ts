@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeJson } from "../../../src/api/wire/node.ts";
 import type { SwarmSpecJson } from "../../../src/api/wire/swarm.ts";
@@ -10,17 +9,16 @@ import {
   readCaFlags,
   rotatedSpec,
 } from "../../../src/cli/swarm/swarm-ca.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("skep swarm ca: flags", () => {
   const pem = "-----BEGIN CERTIFICATE-----\nCERT\n-----END CERTIFICATE-----\n";
-  let folder: string;
+  const folder = tempFolder("ca");
   const file = (name: string) => join(folder, name);
   before(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-ca-"));
     writeFileSync(file("cert"), pem);
     writeFileSync(file("key"), "KEY");
   });
-  after(() => rmSync(folder, { recursive: true }));
 
   const good: { name: string; given: () => CaFlags; want: object }[] = [
     { name: "nothing", given: () => ({}), want: {} },

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { silentLogger } from "../../../src/base/log.ts";
 import { addTypedKeys, readSecret } from "../../../src/cli/input/read-secret.ts";
-import { problemText, type Session } from "../../../src/cli/session.ts";
+import { problemText } from "../../../src/cli/session.ts";
 import { parseAutolock, unlock } from "../../../src/cli/swarm/swarm-unlock.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { RestApp } from "../../../src/rest/app.ts";
 import { RestServer } from "../../../src/rest/server.ts";
 import { FakeBackend } from "../../support/fakes/fake-backend.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { aSession } from "../../support/fakes/session.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 describe("skep swarm unlock", () => {
@@ -20,27 +20,16 @@ describe("skep swarm unlock", () => {
   let backend: FakeBackend;
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), "skep-unlock-"));
+    folder = tempFolder("unlock");
     const deps = { clock: new FakeClock(), random: seededRandom(1), log: silentLogger };
     backend = new FakeBackend(deps);
     server = new RestServer({ app: new RestApp({ backend, ...deps }), ...deps });
     await server.listen({ kind: "unix", path: join(folder, "s") });
   });
 
-  afterEach(async () => {
-    await server.stop(0);
-    rmSync(folder, { recursive: true, force: true });
-  });
+  afterEach(() => server.stop(0));
 
-  const session = (): Session => ({
-    client: new ApiClient(`unix://${join(folder, "s")}`),
-    print: () => {},
-    warn: () => {},
-    terminal: false,
-    columns: 80,
-    interrupted: new AbortController().signal,
-    now: () => 0,
-  });
+  const session = () => aSession({ client: new ApiClient(`unix://${join(folder, "s")}`) });
 
   const cases = [
     { name: "the right key", state: "locked", key: "SWMKEY-1-right", want: /^unlocked$/ },

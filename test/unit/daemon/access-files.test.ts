@@ -1,31 +1,22 @@
 import assert from "node:assert/strict";
-import {
-  chmodSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  truncateSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "../../../src/base/log.ts";
 import { followAccessFile } from "../../../src/daemon/access/access-file.ts";
 import { accessWarnings, readAccessOptions } from "../../../src/daemon/access/access-options.ts";
 import { auditLog } from "../../../src/daemon/access/audit-log.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("the access file and the audit log", () => {
   let folder: string;
   let path: string;
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-access-"));
+    folder = tempFolder("access");
     path = join(folder, "f");
     writeFileSync(path, "", { mode: 0o600 });
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   it("reads rights however they were saved", () => {
     const read = followAccessFile(path, silentLogger);

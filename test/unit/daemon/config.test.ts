@@ -1,19 +1,17 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { type DaemonConfig, readConfig } from "../../../src/daemon/config/config.ts";
 import { refusalOfUser } from "../../../src/daemon/config/option-checks.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("the daemon's configuration", () => {
-  let folder: string;
+  const folder = tempFolder("config");
   let none: string;
   before(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-config-"));
     none = file("{}");
   });
-  after(() => rmSync(folder, { recursive: true, force: true }));
 
   function file(text: string): string {
     const path = join(folder, `${Buffer.from(text).toString("hex").slice(0, 100)}.json`);

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { daemonOptions, keysOf, otherOptions } from "../../../src/api/fields/daemon-options.ts";
 import { runCommand } from "../../../src/base/command.ts";
 import { readConfig } from "../../../src/daemon/config/config.ts";
 import { repeatedKeys } from "../../../src/daemon/config/repeated-keys.ts";
 import { splitBip } from "../../../src/local-networks/bridge-defaults.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { releasedFolder } from "../../support/testdata.ts";
 
 const dockerd = "/usr/sbin/dockerd";
@@ -19,11 +19,7 @@ const unknownOf = (names: string[]) =>
   names.filter((name) => ![...known, "--help", "--version", "-v", "proxies"].includes(name));
 
 describe("the options of dockerd", () => {
-  let folder: string;
-  before(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-options-"));
-  });
-  after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = tempFolder("options");
 
   function read(json: object | string, ...argv: string[]) {
     const path = join(folder, "daemon.json");

@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { checkForeignFolders } from "../../../src/daemon/config/foreign-folders.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("a data root", () => {
   let dataRoot: string;
   beforeEach(() => {
-    dataRoot = mkdtempSync(join(tmpdir(), "skep-root-"));
+    dataRoot = tempFolder("root");
   });
-  afterEach(() => rmSync(dataRoot, { recursive: true }));
 
   const rows = [
     { given: ["lost+found/1", "notes.txt", "volumes/db/_data/rows"], want: [] },

@@ -1,8 +1,5 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -20,6 +17,7 @@ import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
 import { aNode } from "../../support/fakes/builders.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 const dayMs = 86_400_000;
 const nowMs = Date.UTC(2026, 0, 15, 12);
@@ -153,10 +151,9 @@ describe("a new certificate that was issued but never used", () => {
   const given = ca.identity("w1", "worker");
   const lateMs = nowMs + 100 * dayMs;
   let folder: string;
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "skep-updater-"));
+  beforeEach(() => {
+    folder = tempFolder("updater");
   });
-  afterEach(() => rm(folder, { recursive: true }));
 
   const cases: {
     name: string;

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { isClusterError } from "../../../src/base/errors.ts";
@@ -11,6 +10,7 @@ import { newUnlockKey } from "../../../src/ca/unlock-key.ts";
 import { KeyVault } from "../../../src/daemon/keys/key-vault.ts";
 import { writeLogFormat } from "../../../src/raft/storage/log-format.ts";
 import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 const owner = { nodeId: "node1", clusterId: "cluster1" };
 const ca = new CaFixture(Date.now());
@@ -22,14 +22,12 @@ describe("the key vault", () => {
   const files = ["swarm-node.key", "swarm-data-keys.json"];
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), "skep-vault-"));
+    folder = tempFolder("vault");
     await mkdir(join(folder, "log"));
     await new KeyFile(folder).save(ca.identity("node1", "manager"));
     vault = await opened();
     await vault.dataKeys();
   });
-
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   async function opened(at = folder): Promise<KeyVault> {
     const made = new KeyVault({ certificates: at, raftLog: join(at, "log") }, systemRandom);

@@ -1,18 +1,17 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isClusterError } from "../../../src/base/errors.ts";
 import type { MemberState } from "../../../src/daemon/cluster/member-file.ts";
 import { instanceOf } from "../../../src/daemon/config/instance.ts";
 import { StateDir } from "../../../src/daemon/config/state-dir.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("the state folder", () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-state-"));
+    folder = tempFolder("state");
   });
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   const member: MemberState = {
     formatVersion: 1,

@@ -1,22 +1,20 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, realpathSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { readConfig } from "../../../src/daemon/config/config.ts";
 import { realFolder } from "../../../src/daemon/config/real-folder.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("the real path of a folder", () => {
-  let root: string;
+  const root = realpathSync(tempFolder("real"));
 
   before(() => {
-    root = realpathSync(mkdtempSync(join(tmpdir(), "skep-real-")));
     mkdirSync(join(root, "real/inner"), { recursive: true });
     symlinkSync(join(root, "real"), join(root, "link"));
     symlinkSync("link", join(root, "link-to-link"));
     symlinkSync("real/yet-to-be-made", join(root, "dangling"));
     symlinkSync("loop", join(root, "loop"));
   });
-  after(() => rmSync(root, { recursive: true, force: true }));
 
   const cases = [
     { name: "no link", given: "real/inner", want: "real/inner" },

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -12,6 +11,7 @@ import { isSpare } from "../../../src/image/spare-images.ts";
 import type { ImageSharing } from "../../../src/worker/images/image-sharing.ts";
 import { heldImage } from "../../../src/worker/images/inventory.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { testImageConfig } from "../../support/images/test-image.ts";
 
 const hourMs = 3_600_000;
@@ -35,15 +35,12 @@ describe("the collector", function () {
 
   const open = () => ImageStore.open({ root, log: silentLogger, clock });
   beforeEach(async () => {
-    root = await mkdtemp(join(tmpdir(), "skep-collector-"));
+    root = tempFolder("collector");
     clock = new FakeClock();
     images = await open();
     node = fresh();
   });
-  afterEach(async () => {
-    await images.collectGarbage();
-    await rm(root, { recursive: true, force: true });
-  });
+  afterEach(() => images.collectGarbage());
 
   const kinds = {
     made: [{}, {}],

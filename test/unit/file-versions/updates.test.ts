@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { FileVersionJson } from "../../../src/api/wire/file-version.ts";
 import type { SecretJson } from "../../../src/api/wire/secret.ts";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { GuardedApi } from "../rest/access/guarded-api.ts";
 
 const compose = `
@@ -49,17 +49,14 @@ describe("secrets and configs that change under their name", () => {
   beforeEach(async () => {
     daemon = await ControlDaemon.start();
     api = new GuardedApi(daemon, "ci: deploy=s\nblogger: deploy=blog");
-    folder = mkdtempSync(join(tmpdir(), "skep-versions-"));
+    folder = tempFolder("versions");
     write("compose.yml", compose);
     write("pw", "one");
     write("page", "first");
     await stack("deploy -d s");
     await skep("service create -d --no-resolve-image --name outside --secret s_pw a");
   });
-  afterEach(async () => {
-    await daemon.stop();
-    rmSync(folder, { recursive: true });
-  });
+  afterEach(() => daemon.stop());
 
   it("roll out with a deploy, also to users outside the stack, and come back with a rollback", async () => {
     write("pw", "two");

@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { ImageStore } from "../../../src/image/image-store.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { buildSmallImage, packTar } from "../../support/images/test-image.ts";
 
 describe("ImageStore", () => {
@@ -16,15 +15,12 @@ describe("ImageStore", () => {
   let store: ImageStore;
   let id = "";
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "skep-images-"));
+    folder = tempFolder("images");
     store = await open();
     const [image] = await store.load(Readable.from([await buildSmallImage("a:1")]));
     id = image?.id ?? "";
   });
-  afterEach(async () => {
-    await store.collectGarbage();
-    await rm(folder, { recursive: true, force: true });
-  });
+  afterEach(() => store.collectGarbage());
 
   const open = () => ImageStore.open({ root: folder, log: silentLogger, clock: new FakeClock() });
 

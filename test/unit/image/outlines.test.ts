@@ -1,29 +1,27 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { ContentStore } from "../../../src/image/content-store.ts";
 import { LayerStore } from "../../../src/image/layers/layer-store.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { packTar, sha256, type TarEntry } from "../../support/images/test-image.ts";
 
 describe("uncompressed layers", function () {
   this.timeout(60_000); // Unpacking waits for the disk.
   const large = randomBytes(5_000_001);
-  let root = "";
+  const root = tempFolder("outlines");
   let content: ContentStore;
   let layers: LayerStore;
 
   before(async function () {
     if (process.getuid?.() !== 0) this.skip();
-    root = await mkdtemp(join(tmpdir(), "skep-outlines-"));
     content = new ContentStore(root);
     layers = new LayerStore(root, content);
     await Promise.all([content.open(), layers.open()]);
   });
-  after(() => rm(root, { recursive: true, force: true }));
 
   async function add(entries: readonly TarEntry[]) {
     const archive = await packTar(entries);

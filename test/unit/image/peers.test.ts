@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { Arrivals } from "../../../src/image/arrivals/arrivals.ts";
@@ -11,6 +10,7 @@ import { type VerifiedOffer, verifyOffer } from "../../../src/image/peers/image-
 import { IncomingImage, type ReadBlob } from "../../../src/image/peers/incoming-image.ts";
 import { originOf } from "../../../src/image/peers/tag-origin.ts";
 import { heldImage, limitInventory } from "../../../src/worker/images/inventory.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { packTar, sha256, testImageConfig } from "../../support/images/test-image.ts";
 
 const json = (value: object): Buffer => Buffer.from(JSON.stringify(value));
@@ -68,7 +68,7 @@ describe("IncomingImage", function () {
     };
 
   beforeEach(async () => {
-    root = await mkdtemp(join(tmpdir(), "skep-peers-"));
+    root = tempFolder("peers");
     const content = new ContentStore(root);
     layers = new LayerStore(root, content);
     await Promise.all([content.open(), layers.open()]);
@@ -78,10 +78,7 @@ describe("IncomingImage", function () {
     offer = { id: "", documents: [], layers: [{ ...layerOf(tar), diffId: sha256(tar) }] };
     offsets = [];
   });
-  afterEach(async () => {
-    await incoming.close();
-    await rm(root, { recursive: true, force: true });
-  });
+  afterEach(() => incoming.close());
 
   const together = [
     { name: "transfers a layer once that two images need at once", end: undefined, want: [0] },

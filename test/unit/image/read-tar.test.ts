@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readTar } from "../../../src/image/layers/read-tar.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { packTar } from "../../support/images/test-image.ts";
 
 describe("readTar", () => {
@@ -45,22 +45,18 @@ describe("readTar", () => {
   ];
   for (const { format, uid, seconds, linkname } of formats) {
     it(`reads long names and large numbers in GNU tar's format ${format}`, async () => {
-      const folder = mkdtempSync(join(tmpdir(), "skep-tar-"));
-      try {
-        const name = `${"d".repeat(120)}/${"f".repeat(100)}`;
-        mkdirSync(join(folder, "d".repeat(120)));
-        writeFileSync(join(folder, name), "text");
-        symlinkSync(linkname, join(folder, "link"));
-        const flags = [`--format=${format}`, `--owner=me:${uid}`, `--mtime=@${seconds}`];
-        const archive = execFileSync("tar", ["-c", ...flags, name, "link"], { cwd: folder });
-        const [file, link] = await entriesOf(archive);
-        assert.deepEqual(
-          [file?.name, file?.text, file?.uid, file?.mtimeMs, link?.type, link?.linkname],
-          [name, "text", uid, seconds * 1000, "symlink", linkname],
-        );
-      } finally {
-        rmSync(folder, { recursive: true });
-      }
+      const folder = tempFolder("tar");
+      const name = `${"d".repeat(120)}/${"f".repeat(100)}`;
+      mkdirSync(join(folder, "d".repeat(120)));
+      writeFileSync(join(folder, name), "text");
+      symlinkSync(linkname, join(folder, "link"));
+      const flags = [`--format=${format}`, `--owner=me:${uid}`, `--mtime=@${seconds}`];
+      const archive = execFileSync("tar", ["-c", ...flags, name, "link"], { cwd: folder });
+      const [file, link] = await entriesOf(archive);
+      assert.deepEqual(
+        [file?.name, file?.text, file?.uid, file?.mtimeMs, link?.type, link?.linkname],
+        [name, "text", uid, seconds * 1000, "symlink", linkname],
+      );
     });
   }
 

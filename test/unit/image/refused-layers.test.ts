@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { Readable } from "node:stream";
 import { silentLogger } from "../../../src/base/log.ts";
 import { ImageStore } from "../../../src/image/image-store.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { packTar, sha256, testImageConfig } from "../../support/images/test-image.ts";
 
 const oci = "application/vnd.oci.image";
@@ -37,22 +35,18 @@ function archiveOf(list: string, tars: readonly Buffer[], layer: Buffer): Promis
 
 describe("an archive with a tar file that is no valid layer", function () {
   this.timeout(60_000); // Unpacking waits for the disk.
-  let root = "";
+  const root = tempFolder("refused");
   let store: ImageStore;
   let bad: Buffer;
   let good: Buffer;
   before(async () => {
-    root = await mkdtemp(join(tmpdir(), "skep-refused-"));
     store = await ImageStore.open({ root, log: silentLogger, clock: new FakeClock() });
     // It is refused before all of it has been read.
     const rest = { name: "rest", content: randomBytes(3_000_000) };
     bad = await packTar([{ name: "link", type: "link", linkname: "absent" }, rest]);
     good = await packTar([{ name: "file", content: "text" }]);
   });
-  after(async () => {
-    await store.collectGarbage();
-    await rm(root, { recursive: true, force: true });
-  });
+  after(() => store.collectGarbage());
 
   for (const list of ["manifest.json", "index.json"]) {
     it(`loads if no image of its ${list} needs the file`, async () => {

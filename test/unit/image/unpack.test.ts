@@ -1,15 +1,5 @@
 import assert from "node:assert/strict";
-import {
-  lstat,
-  mkdir,
-  mkdtemp,
-  readdir,
-  readFile,
-  readlink,
-  rm,
-  writeFile,
-} from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { lstat, mkdir, readdir, readFile, readlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
@@ -20,6 +10,7 @@ import { classifyEntry, parseEntryPath } from "../../../src/image/layers/entry-p
 import { LayerStore } from "../../../src/image/layers/layer-store.ts";
 import { unpackLayer } from "../../../src/image/layers/unpack.ts";
 import { SharedWork } from "../../../src/image/shared-work.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { packTar, sha256, type TarEntry } from "../../support/images/test-image.ts";
 
 const isRoot = process.getuid?.() === 0;
@@ -29,7 +20,7 @@ describe("unpacking layers", () => {
   let root = "";
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "skep-unpack-"));
+    folder = tempFolder("unpack");
     root = join(folder, "layer");
     await mkdir(root);
     await writeFile(join(folder, "outside"), "untouched");
@@ -38,7 +29,6 @@ describe("unpacking layers", () => {
   afterEach(async () => {
     assert.equal(await readFile(join(folder, "outside"), "utf8"), "untouched");
     assert.deepEqual((await readdir(folder)).sort(), ["layer", "outside"]);
-    await rm(folder, { recursive: true, force: true });
   });
 
   const unpack = async (entries: readonly TarEntry[], bytesMax = 1e9) =>
@@ -201,10 +191,9 @@ describe("unpacking layers", () => {
 
 describe("layers and content", () => {
   let folder = "";
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "skep-layers-"));
+  beforeEach(() => {
+    folder = tempFolder("layers");
   });
-  afterEach(() => rm(folder, { recursive: true, force: true }));
 
   it("stores content only under its actual digest", async () => {
     const store = new ContentStore(folder);

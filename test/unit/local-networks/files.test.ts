@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { silentLogger } from "../../../src/base/log.ts";
 import { LocalStore } from "../../../src/local-networks/local-store.ts";
@@ -10,6 +9,7 @@ import {
   readResolvConf,
   resolvConfText,
 } from "../../../src/local-networks/resolver-files.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { aLocalNetwork, aLocalSandbox } from "../../support/networks/local-network-builders.ts";
 
 const host = readResolvConf(
@@ -77,10 +77,9 @@ describe("hosts file of a container", () => {
 
 describe("LocalStore", () => {
   let folder = "";
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "skep-store-"));
+  beforeEach(() => {
+    folder = tempFolder("store");
   });
-  afterEach(() => rm(folder, { recursive: true, force: true }));
 
   it("loads what it saved, and renames damaged files", async () => {
     const store = new LocalStore(folder, silentLogger);

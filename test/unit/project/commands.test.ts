@@ -1,17 +1,18 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CommanderError } from "commander";
 import { silentLogger } from "../../../src/base/log.ts";
 import { exitCodeOf } from "../../../src/cli/exit-code.ts";
 import { makeProgram } from "../../../src/cli/program.ts";
-import { problemText, type Session } from "../../../src/cli/session.ts";
+import { problemText } from "../../../src/cli/session.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { RestApp } from "../../../src/rest/app.ts";
 import { RestServer } from "../../../src/rest/server.ts";
 import { FakeBackend } from "../../support/fakes/fake-backend.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { aSession, silence } from "../../support/fakes/session.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { composeFolder } from "../../support/projects/compose-files.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
@@ -29,13 +30,12 @@ secrets: {key: {file: key.txt}}
 `;
 
 describe("the commands of skep stack", () => {
-  let folder: string;
+  const folder = tempFolder("stack");
   let server: RestServer;
   let backend: FakeBackend;
   const exitCodeBefore = process.exitCode;
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), "skep-stack-"));
     const deps = { clock: new FakeClock(), random: seededRandom(1), log: silentLogger };
     backend = new FakeBackend(deps);
     server = new RestServer({ app: new RestApp({ backend, ...deps }), ...deps });
@@ -57,7 +57,6 @@ describe("the commands of skep stack", () => {
   after(async () => {
     process.exitCode = exitCodeBefore;
     await server.stop(0);
-    rmSync(folder, { recursive: true, force: true });
   });
 
   /** The output or error of the command. */
@@ -67,17 +66,14 @@ describe("the commands of skep stack", () => {
       .split(" ")
       .map((word) => word.replaceAll("|", " "));
     const printed: string[] = [];
-    const session: Session = {
+    const session = aSession({
       client: new ApiClient(`unix://${join(folder, "s")}`),
       print: (text) => void printed.push(text),
       warn: (text) => void printed.push(text),
-      terminal: false,
-      columns: 80,
-      interrupted: new AbortController().signal,
       now: () => new FakeClock().now(),
-    };
+    });
     const program = await makeProgram(argv, () => session);
-    quiet(program);
+    silence(program);
     process.exitCode = undefined;
     try {
       await program.parseAsync(argv, { from: "user" });
@@ -89,11 +85,6 @@ describe("the commands of skep stack", () => {
     const { exitCode } = process;
     process.exitCode = exitCodeBefore;
     return { text: printed.join("\n"), exitCode };
-  }
-
-  function quiet(command: Awaited<ReturnType<typeof makeProgram>>): void {
-    command.configureOutput({ writeErr: () => {}, writeOut: () => {} });
-    for (const inner of command.commands) quiet(inner);
   }
 
   const lines: { line: string; want: RegExp; exitCode?: number }[] = [

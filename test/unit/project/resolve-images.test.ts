@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import { resolveImages } from "../../../src/cli/plan/make-plan.ts";
-import type { Session } from "../../../src/cli/session.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
+import { aSession } from "../../support/fakes/session.ts";
 
 function aSpec(name: string, image: string): ServiceSpecJson {
   return {
@@ -25,15 +25,7 @@ function aRegistry() {
       Platforms: [{ os: "linux", architecture: "amd64" }],
     } as T;
   };
-  const session: Session = {
-    client,
-    print: () => {},
-    warn: (text) => void warnings.push(text),
-    terminal: false,
-    columns: 80,
-    interrupted: new AbortController().signal,
-    now: () => 0,
-  };
+  const session = aSession({ client, warn: (text) => void warnings.push(text) });
   return { session, asked, warnings };
 }
 

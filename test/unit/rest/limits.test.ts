@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import { connect, type Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "../../../src/base/log.ts";
 import { filterByPatterns, matchesPattern } from "../../../src/rest/http/patterns.ts";
 import { RestServer } from "../../../src/rest/server.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { until } from "../../support/until.ts";
 import { type RestBench, restBench } from "./support.ts";
 
@@ -18,7 +17,7 @@ describe("limits of the API", () => {
   let got: string;
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), "skep-limits-"));
+    folder = tempFolder("limits");
     bench = restBench();
     server = new RestServer({ app: bench.app, clock: bench.clock, log: silentLogger });
     await server.listen({ kind: "unix", path: join(folder, "s") });
@@ -36,7 +35,6 @@ describe("limits of the API", () => {
     const stopped = server.stop(0);
     bench.clock.advance(1);
     await stopped;
-    rmSync(folder, { recursive: true });
   });
 
   const post = (length: number): string =>

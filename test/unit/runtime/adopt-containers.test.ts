@@ -1,17 +1,16 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readContainers } from "../../../src/runtime/container/adopt-containers.ts";
 import { FolderLayout } from "../../../src/runtime/container/container-paths.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("containers of a previous daemon process", () => {
   let root: string;
 
   beforeEach(() => {
-    root = realpathSync(mkdtempSync(join(tmpdir(), "skep-adopt-")));
+    root = realpathSync(tempFolder("adopt"));
   });
-  afterEach(() => rmSync(root, { recursive: true, force: true }));
 
   it("have real layer paths, even if the data root was stored with a symbolic link", async () => {
     mkdirSync(join(root, "disk/image/l/aa"), { recursive: true });

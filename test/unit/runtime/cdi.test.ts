@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { chooseGpus, type GpuRequest } from "../../../src/api/syntax/privileges/device-requests.ts";
 import { findCdiNodes } from "../../../src/runtime/devices/apply-edits.ts";
 import { parseCdiFile } from "../../../src/runtime/devices/cdi-file.ts";
 import { CdiRegistry } from "../../../src/runtime/devices/cdi-registry.ts";
 import { listDevices } from "../../../src/runtime/devices/list-devices.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 const file = (containerEdits: object, more: object = {}) =>
   JSON.stringify({
@@ -37,22 +37,18 @@ describe("CDI files", () => {
   });
 
   it("follows its folders, prefers the later one, and is not stopped by a broken file", () => {
-    const root = mkdtempSync(join(tmpdir(), "skep-cdi-"));
-    try {
-      const registry = new CdiRegistry([root, join(root, "later")]);
-      const env = () => registry.editsFor({ gpus: "all" }).flatMap((edits) => edits.env);
-      writeFileSync(join(root, "broken.yaml"), "{");
-      assert.throws(env, /no CDI file in .* --gpus all.*broken\.yaml cannot be used/);
-      writeFileSync(join(root, "a.json"), file({ env: ["A=1"] }));
-      assert.deepEqual(env(), ["SHARED=1", "A=1", "A=1"]);
-      writeFileSync(join(root, "a.json"), file({ env: ["A=22"] }));
-      assert.deepEqual(env(), ["SHARED=1", "A=22", "A=22"]);
-      mkdirSync(join(root, "later"));
-      writeFileSync(join(root, "later/a.yaml"), file({}));
-      assert.deepEqual(env(), ["SHARED=1"]);
-    } finally {
-      rmSync(root, { recursive: true });
-    }
+    const root = tempFolder("cdi");
+    const registry = new CdiRegistry([root, join(root, "later")]);
+    const env = () => registry.editsFor({ gpus: "all" }).flatMap((edits) => edits.env);
+    writeFileSync(join(root, "broken.yaml"), "{");
+    assert.throws(env, /no CDI file in .* --gpus all.*broken\.yaml cannot be used/);
+    writeFileSync(join(root, "a.json"), file({ env: ["A=1"] }));
+    assert.deepEqual(env(), ["SHARED=1", "A=1", "A=1"]);
+    writeFileSync(join(root, "a.json"), file({ env: ["A=22"] }));
+    assert.deepEqual(env(), ["SHARED=1", "A=22", "A=22"]);
+    mkdirSync(join(root, "later"));
+    writeFileSync(join(root, "later/a.yaml"), file({}));
+    assert.deepEqual(env(), ["SHARED=1"]);
   });
 });
 

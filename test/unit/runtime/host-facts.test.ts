@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { findLackingControllers, hasSwapLimit } from "../../../src/runtime/host-facts.ts";
 import {
@@ -8,6 +7,7 @@ import {
   buildLimitsUpdate,
   withKernelDefaults,
 } from "../../../src/runtime/oci/limits.ts";
+import { tempFolder, writeFiles } from "../../support/folders.ts";
 
 describe("swap accounting", () => {
   for (const { version, file, want } of [
@@ -18,14 +18,10 @@ describe("swap accounting", () => {
     { version: "hybrid", file: "memory/memory.limit_in_bytes", want: false },
   ] as const) {
     it(`is ${want ? "on" : "off"} in ${version} cgroups with only ${file}`, async () => {
-      const root = mkdtempSync(join(tmpdir(), "skep-cgroups-"));
-      try {
-        mkdirSync(dirname(join(root, file)), { recursive: true });
-        writeFileSync(join(root, file), "");
-        assert.equal(await hasSwapLimit(version, root), want);
-      } finally {
-        rmSync(root, { recursive: true });
-      }
+      const root = tempFolder("cgroups");
+      mkdirSync(dirname(join(root, file)), { recursive: true });
+      writeFileSync(join(root, file), "");
+      assert.equal(await hasSwapLimit(version, root), want);
     });
   }
 });
@@ -41,16 +37,9 @@ describe("lacking cgroup controllers", () => {
     },
   ] as const) {
     it(`are [${want}] in ${version} cgroups`, async () => {
-      const root = mkdtempSync(join(tmpdir(), "skep-cgroups-"));
-      try {
-        for (const [file, text] of Object.entries(files)) {
-          mkdirSync(dirname(join(root, file)), { recursive: true });
-          writeFileSync(join(root, file), text);
-        }
-        assert.deepEqual(await findLackingControllers(version, root), want);
-      } finally {
-        rmSync(root, { recursive: true });
-      }
+      const root = tempFolder("cgroups");
+      writeFiles(root, files);
+      assert.deepEqual(await findLackingControllers(version, root), want);
     });
   }
 

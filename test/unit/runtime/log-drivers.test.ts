@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
   checkLogConfig,
@@ -13,6 +11,7 @@ import { prepareSyslog } from "../../../src/runtime/logs/forward/syslog-connecti
 import { syslogMessage } from "../../../src/runtime/logs/forward/syslog-message.ts";
 import { planPrune } from "../../../src/runtime/logs/kept-files.ts";
 import { prepareLog } from "../../../src/runtime/logs/prepare-log.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("log settings", () => {
   const mebibyte = 2 ** 20;
@@ -90,11 +89,7 @@ describe("syslogMessage", () => {
 });
 
 describe("the paths of the driver syslog", () => {
-  let folder = "";
-  before(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-syslog-"));
-  });
-  after(() => rmSync(folder, { recursive: true }));
+  const folder = tempFolder("syslog");
 
   const withFile = (option: string, name: string) =>
     syslogSettings({ "syslog-address": "tcp+tls://127.0.0.1", [option]: join(folder, name) });

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findTail } from "../../../src/runtime/logs/log-tail.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("the tail of a log", () => {
-  const folder = mkdtempSync(join(tmpdir(), "skep-tail-"));
-  after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = tempFolder("tail");
 
   const line = (text: string, stream = "stdout", tag = "F") =>
     `2026-11-21T06:57:14.797810109+00:00 ${stream} ${tag} ${text}\n`;

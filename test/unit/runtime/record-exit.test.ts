@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { Container } from "../../../src/runtime/container/container.ts";
@@ -12,6 +11,7 @@ import type {
 } from "../../../src/runtime/container/container-record.ts";
 import { identifyProcess } from "../../../src/runtime/container/process-identity.ts";
 import { recordExit } from "../../../src/runtime/container/record-exit.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 const gone = { pid: 2 ** 22 + 1, startTicks: "1" };
 
@@ -20,12 +20,10 @@ describe("the exit status of a container", () => {
   let layout: FolderLayout;
 
   beforeEach(() => {
-    root = mkdtempSync(join(tmpdir(), "skep-exits-"));
+    root = tempFolder("exits");
     layout = new FolderLayout(join(root, "data"), join(root, "exec"));
     mkdirSync(layout.exits, { recursive: true });
   });
-
-  afterEach(() => rmSync(root, { recursive: true }));
 
   const containerOf = (id: string, conmon: ContainerRecord["conmon"]): Container => {
     const folders = layout.container(id);

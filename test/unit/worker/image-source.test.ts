@@ -1,21 +1,18 @@
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { ContentStore } from "../../../src/image/content-store.ts";
 import { type ImageSourceDeps, sourceHandlers } from "../../../src/worker/images/image-source.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { sha256 } from "../../support/images/test-image.ts";
 
 describe("a node that serves images", function () {
   this.timeout(30_000); // Storing a blob waits for the disk.
   const digestOf = (text: string): string => sha256(Buffer.from(text));
   const names = ["app", "private"];
-  let root = "";
+  const root = tempFolder("source");
   let deps: ImageSourceDeps;
 
   before(async () => {
-    root = await mkdtemp(join(tmpdir(), "skep-source-"));
     const content = new ContentStore(root);
     await content.open();
     for (const text of names.flatMap((name) => [name, `${name} layer`]))
@@ -37,7 +34,6 @@ describe("a node that serves images", function () {
       },
     };
   });
-  after(() => rm(root, { recursive: true, force: true }));
 
   async function read(reference: string, image: string, layerOf: string): Promise<string> {
     const chunks: unknown[] = [];

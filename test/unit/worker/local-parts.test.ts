@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isClusterError } from "../../../src/base/errors.ts";
 import type {
@@ -18,6 +16,7 @@ import { applyAssignments, emptyAssignmentSet } from "../../../src/worker/agent/
 import { AssignmentStore } from "../../../src/worker/agent/assignment-store.ts";
 import { planHostPorts, planNetworkState } from "../../../src/worker/executor/network-state.ts";
 import { aTask } from "../../support/fakes/builders.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 const descriptions = messageCodec<NodeDescriptionInput, NodeDescription>("NodeDescription");
 const messages = messageCodec<AssignmentsMessageInput, AssignmentsMessage>("AssignmentsMessage");
@@ -179,9 +178,8 @@ describe("the networks of a node", () => {
 describe("the stored state of a worker", () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-worker-"));
+    folder = tempFolder("worker");
   });
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   it("has tasks and their states, but no secrets", async () => {
     const { set, deltas } = assignmentsOf({

@@ -24,10 +24,7 @@ describe(`Ansible's community.docker modules${title}`, function () {
     cluster = await TestCluster.create({ managers: 0, spares: 1, images: [webImage("1")] });
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   /** Runs a playbook and resolves with the number of tasks that changed something. */
   async function play(name: string): Promise<number> {

@@ -34,10 +34,7 @@ describe(`docker-py with a cluster${title}`, function () {
     cluster = await TestCluster.create({ managers: 1, workers: 1, spares: 1, images });
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   for (const [script, what] of scripts) {
     it(what, async () => {

@@ -13,10 +13,7 @@ describe("dockerode with a cluster", function () {
     cluster = await TestCluster.create({ managers: 1, workers: 1, spares: 1, images });
   });
 
-  after(async function () {
-    this.timeout(30_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   for (const [script, what] of [
     ["cluster", "system, nodes and swarm"],

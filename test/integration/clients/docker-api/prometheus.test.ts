@@ -52,8 +52,7 @@ describe(`Prometheus with a cluster${title}`, function () {
     prometheus = new TestPrometheus(cluster.first.host, config(cluster.first.socket));
   });
 
-  after(async function () {
-    this.timeout(30_000);
+  after(async () => {
     prometheus?.stop();
     await cluster?.destroy();
   });

@@ -18,10 +18,7 @@ export function describeClusterUse(): void {
       cluster = await TestCluster.create({ managers: 1, workers: 1, images });
     });
 
-    after(async function () {
-      this.timeout(30_000);
-      await cluster?.destroy();
-    });
+    after(() => cluster?.destroy());
 
     const run = (command: string): Promise<string> => docker(cluster.first, ...command.split(" "));
 

@@ -50,10 +50,7 @@ export function describeCommands(skipNote = ""): void {
       });
     });
 
-    after(async function () {
-      this.timeout(30_000);
-      await cluster?.destroy();
-    });
+    after(() => cluster?.destroy());
 
     for (const group of groups) {
       describe(group.title, () => {

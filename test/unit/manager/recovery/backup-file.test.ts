@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { buffer as bytesOf } from "node:stream/consumers";
 import fc from "fast-check";
 import type { ErrorCode } from "../../../../src/base/errors.ts";
 import { systemRandom } from "../../../../src/base/random.ts";
@@ -10,12 +11,6 @@ const headerBytes = 42;
 
 async function* streamOf(...chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
   yield* chunks;
-}
-
-async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const parts: Uint8Array[] = [];
-  for await (const chunk of chunks) parts.push(chunk);
-  return Buffer.concat(parts);
 }
 
 async function encrypted(key: string, ...chunks: readonly Uint8Array[]): Promise<Buffer> {

@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import { Inflights } from "../../../../src/raft/core/tracker/inflights.ts";
 import { Progress } from "../../../../src/raft/core/tracker/progress.ts";
-import { CoreNode } from "../../../support/raft/raft-core.ts";
+import { aLeader, CoreNode } from "../../../support/raft/raft-core.ts";
 import { aConfState } from "../../../support/raft/raft-memory-storage.ts";
 
 describe("the inflight messages to a follower", () => {
@@ -217,13 +217,6 @@ describe("replication to followers", () => {
     assert.equal(leader.sent.filter(({ type }) => type === "MsgSnap").length, 2);
   });
 });
-
-function aLeader(config: ConstructorParameters<typeof CoreNode>[0]["config"] & object): CoreNode {
-  const leader = new CoreNode({ id: 1, voters: [1, 2, 3], config });
-  leader.lead(2);
-  leader.follow(2);
-  return leader;
-}
 
 /** Creates a leader with a log from before its election. */
 function aLeaderOf(terms: readonly number[]): CoreNode {

@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
 import { aConfChange, encodeConfChange } from "../../../support/raft/raft-conf-change-codec.ts";
-import { CoreNode, entry } from "../../../support/raft/raft-core.ts";
+import { aLeader, CoreNode, entry } from "../../../support/raft/raft-core.ts";
 import { aConfState } from "../../../support/raft/raft-memory-storage.ts";
 
 describe("the members of a group", () => {
@@ -132,13 +132,6 @@ describe("the members of a group", () => {
     assert.deepEqual(node.applied, [entry(1, 1), entry(2, 1)]);
   });
 });
-
-function aLeader(): CoreNode {
-  const leader = new CoreNode({ id: 1, voters: [1, 2, 3] });
-  leader.lead(2);
-  leader.follow(2);
-  return leader;
-}
 
 function change(leader: CoreNode, text: string): ReturnType<CoreNode["raw"]["propose"]> {
   const outcome = leader.raw.proposeConfChange(encodeConfChange(aConfChange(text)));

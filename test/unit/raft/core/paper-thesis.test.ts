@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { aConfChange, encodeConfChange } from "../../../support/raft/raft-conf-change-codec.ts";
-import { CoreNode } from "../../../support/raft/raft-core.ts";
+import { aLeader, CoreNode } from "../../../support/raft/raft-core.ts";
 import { aConfState } from "../../../support/raft/raft-memory-storage.ts";
 
 // One test per rule that only Ongaro's dissertation contains, named after its section.
@@ -166,13 +166,6 @@ describe("Ongaro's thesis", () => {
     }
   });
 });
-
-function aLeader(): CoreNode {
-  const leader = new CoreNode({ id: 1, voters: [1, 2, 3] });
-  leader.lead(2);
-  leader.follow(2);
-  return leader;
-}
 
 function change(leader: CoreNode, text: string): string {
   const outcome = leader.raw.proposeConfChange(encodeConfChange(aConfChange(text)));

@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import { decodeCounter, encodeCounter } from "../../../../src/raft/core/read-only.ts";
 import type { Message } from "../../../../src/raft/core/types.ts";
-import { CoreNode } from "../../../support/raft/raft-core.ts";
+import { aLeader, CoreNode } from "../../../support/raft/raft-core.ts";
 
 const key = Uint8Array.of(7);
 
@@ -86,13 +86,6 @@ describe("linearizable reads (thesis §6.4)", () => {
     }
   });
 });
-
-function aLeader(): CoreNode {
-  const leader = new CoreNode({ id: 1, voters: [1, 2, 3] });
-  leader.lead(2);
-  leader.follow(2);
-  return leader;
-}
 
 function echo(leader: CoreNode, from: number, heartbeat: Message | undefined): void {
   const context = heartbeat?.context ?? new Uint8Array(0);

@@ -1,5 +1,5 @@
 import { strict as assert } from "node:assert";
-import { CoreNode } from "../../../support/raft/raft-core.ts";
+import { aLeader, CoreNode } from "../../../support/raft/raft-core.ts";
 
 describe("a leadership transfer (thesis §3.10)", () => {
   it("asks a member with the complete log to campaign immediately", () => {
@@ -54,10 +54,3 @@ describe("a leadership transfer (thesis §3.10)", () => {
     assert.equal(answer?.reject, false);
   });
 });
-
-function aLeader(): CoreNode {
-  const leader = new CoreNode({ id: 1, voters: [1, 2, 3] });
-  leader.lead(2);
-  leader.follow(2);
-  return leader;
-}

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { buffer as bytesOf } from "node:stream/consumers";
 import { isClusterError } from "../../../../src/base/errors.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { systemRandom } from "../../../../src/base/random.ts";
 import { DataKeys } from "../../../../src/raft/storage/data-keys.ts";
 import { FileSnapshotStore } from "../../../../src/raft/storage/file-snapshot-store.ts";
 import type { SnapshotInfo } from "../../../../src/raft/storage/snapshot-store.ts";
+import { tempFolder } from "../../../support/folders.ts";
 
 const cipher = DataKeys.create(systemRandom);
 
@@ -16,11 +17,9 @@ describe("snapshot files", () => {
   let store: FileSnapshotStore;
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "skep-snapshots-"));
+    folder = tempFolder("snapshots");
     store = await FileSnapshotStore.open(folder, { cipher, log: silentLogger });
   });
-
-  afterEach(() => rm(folder, { recursive: true, force: true }));
 
   it("contain what was written, even after a restart", async () => {
     const big = Buffer.alloc(3 * 1024 * 1024, 7);
@@ -100,10 +99,4 @@ function infoAt(index: number): SnapshotInfo {
 
 async function* chunksOf(...parts: (string | Buffer)[]): AsyncGenerator<Uint8Array> {
   for (const part of parts) yield Buffer.from(part);
-}
-
-async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const parts: Uint8Array[] = [];
-  for await (const chunk of chunks) parts.push(chunk);
-  return Buffer.concat(parts);
 }

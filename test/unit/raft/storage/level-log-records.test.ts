@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Level } from "level";
 import { isClusterError } from "../../../../src/base/errors.ts";
@@ -10,17 +8,16 @@ import type { Cipher } from "../../../../src/raft/storage/cipher.ts";
 import { batchKey } from "../../../../src/raft/storage/codec.ts";
 import { DataKeys } from "../../../../src/raft/storage/data-keys.ts";
 import { LevelLog } from "../../../../src/raft/storage/level-log.ts";
+import { tempFolder } from "../../../support/folders.ts";
 
 // Each record is valid by itself here, but records are missing or do not belong together.
 describe("a raft log with missing records", () => {
   const keys = DataKeys.create(systemRandom);
   let folder: string;
 
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "skep-level-records-"));
+  beforeEach(() => {
+    folder = tempFolder("level-records");
   });
-
-  afterEach(() => rm(folder, { recursive: true, force: true }));
 
   const open = (cipher: Cipher = keys) => LevelLog.open(folder, { cipher });
 

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isClusterError } from "../../../../src/base/errors.ts";
 import { systemRandom } from "../../../../src/base/random.ts";
@@ -9,6 +8,7 @@ import { DataKeys } from "../../../../src/raft/storage/data-keys.ts";
 import { HighWaterMark } from "../../../../src/raft/storage/high-water.ts";
 import { LevelLog } from "../../../../src/raft/storage/level-log.ts";
 import type { LoadedLog } from "../../../../src/raft/storage/raft-storage.ts";
+import { tempFolder } from "../../../support/folders.ts";
 import { until } from "../../../support/until.ts";
 
 const count = 40;
@@ -17,7 +17,7 @@ const cipher = DataKeys.create(systemRandom);
 
 describe("a damaged raft log", function () {
   this.timeout(30_000);
-  let folder: string;
+  const folder = tempFolder("level-log");
   /** The state after `kill -9`: everything is in the segments. */
   let killed: string;
   /** The state after an orderly shutdown: everything is in the database too. */
@@ -26,7 +26,6 @@ describe("a damaged raft log", function () {
   let alone: string;
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), "skep-level-log-"));
     [killed, closed, alone] = ["killed", "closed", "alone"].map((name) => join(folder, name)) as [
       string,
       string,
@@ -47,8 +46,6 @@ describe("a damaged raft log", function () {
     for (const name of segments) await rm(join(alone, name));
     await writeFile(join(alone, "format"), "2\n");
   });
-
-  after(() => rm(folder, { recursive: true, force: true }));
 
   async function opened(
     original: string,

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../../src/base/assert.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
@@ -9,6 +8,7 @@ import type { Cipher } from "../../../../src/raft/storage/cipher.ts";
 import { DataKeys, newDataKey } from "../../../../src/raft/storage/data-keys.ts";
 import { FileSnapshotStore } from "../../../../src/raft/storage/file-snapshot-store.ts";
 import { LevelLog } from "../../../../src/raft/storage/level-log.ts";
+import { everyFile, tempFolder } from "../../../support/folders.ts";
 import { writeRaftFolderOfFormat1 } from "../../../support/raft/raft-v1-folder.ts";
 
 describe("raft files of format 1", () => {
@@ -16,12 +16,10 @@ describe("raft files of format 1", () => {
   let keys: DataKeys;
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-raft-v1-"));
+    folder = tempFolder("raft-v1");
     writeRaftFolderOfFormat1(folder);
     keys = DataKeys.create(systemRandom);
   });
-
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   async function read(cipher: Cipher = keys) {
     const log = await LevelLog.open(join(folder, "log"), { cipher });
@@ -173,12 +171,4 @@ function failingAfter(records: number, keys: DataKeys): Cipher {
     open: (encrypted, context) => keys.open(encrypted, context),
     isCurrent: (encrypted) => keys.isCurrent(encrypted),
   };
-}
-
-function everyFile(folder: string): string {
-  return readdirSync(folder, { recursive: true })
-    .map((name) => join(folder, String(name)))
-    .filter((path) => statSync(path).isFile())
-    .map((path) => readFileSync(path, "latin1"))
-    .join("\n");
 }

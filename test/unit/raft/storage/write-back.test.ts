@@ -1,19 +1,13 @@
 import assert from "node:assert/strict";
-import { type FileHandle, mkdtemp, open, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { WriteBack } from "../../../../src/raft/storage/write-back.ts";
+import { tempFolder } from "../../../support/folders.ts";
 
 const mebibyte = 1024 * 1024;
 
 describe("writing a file to disk while it grows", () => {
-  let folder: string;
-
-  before(async () => {
-    folder = await mkdtemp(join(tmpdir(), "skep-write-back-"));
-  });
-
-  after(() => rm(folder, { recursive: true, force: true }));
+  const folder = tempFolder("write-back");
 
   /** Counts the syncs of a file handle. */
   function counting(file: FileHandle): { readonly file: FileHandle; syncs: number } {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { parseAccessLine } from "../../../../src/worker/proxy/plans/access-log.ts";
 import { AccessLogFiles } from "../../../../src/worker/traffic/access-log-files.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
+import { tempFolder } from "../../../support/folders.ts";
 
 describe("a line of the access log", () => {
   for (const [given, want] of Object.entries({
@@ -34,7 +34,7 @@ describe("the files of access logs", () => {
   };
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), "skep-access-"));
+    folder = tempFolder("access");
     files = new AccessLogFiles({
       folder,
       fileBytes: 400,
@@ -46,7 +46,6 @@ describe("the files of access logs", () => {
       await files.append([{ serviceId: "web", atMs: n, text: `line${n}` }]);
     }
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   it("keep two files of each service, and read across them", async () => {
     const sizes = readdirSync(join(folder, "web")).map(

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { compareFolders } from "../../../../src/worker/volumes/verify/compare-folders.ts";
+import { tempFolder } from "../../../support/folders.ts";
 
 const setUp = `mkdir -p live/d; echo one > live/d/f; ln -s d/f live/l; mkfifo live/p; echo > "live/$(printf '\\377')"
 find live -exec touch -h -d 2020-01-01 {} +; cp -a live saved`;
@@ -39,22 +38,18 @@ describe("a restored folder beside its volume", () => {
   ];
   for (const [name, script, want, settledMs = Infinity] of rows) {
     it(name, async () => {
-      const cwd = mkdtempSync(join(tmpdir(), "skep-compare-"));
-      try {
-        execFileSync("sh", ["-ec", `${setUp}; ${script}`], { cwd });
-        const { signal } = new AbortController();
-        const { sameFiles, changed, wrong } = await compareFolders(
-          join(cwd, "saved"),
-          join(cwd, "live"),
-          { settledMs, signal },
-        );
-        assert.deepEqual(
-          { same: sameFiles, changed: changed.first, wrong: wrong.first },
-          { changed: [], wrong: [], ...want },
-        );
-      } finally {
-        rmSync(cwd, { recursive: true });
-      }
+      const cwd = tempFolder("compare");
+      execFileSync("sh", ["-ec", `${setUp}; ${script}`], { cwd });
+      const { signal } = new AbortController();
+      const { sameFiles, changed, wrong } = await compareFolders(
+        join(cwd, "saved"),
+        join(cwd, "live"),
+        { settledMs, signal },
+      );
+      assert.deepEqual(
+        { same: sameFiles, changed: changed.first, wrong: wrong.first },
+        { changed: [], wrong: [], ...want },
+      );
     });
   }
 });

@@ -12,7 +12,6 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isClusterError } from "../../../../src/base/errors.ts";
 import { mount, mountFlags, unmount } from "../../../../src/base/kernel/linux.ts";
@@ -23,6 +22,7 @@ import { anonymousLabel, anonymousVolumeName } from "../../../../src/worker/volu
 import type { VolumeUser } from "../../../../src/worker/volumes/volume-users.ts";
 import { Volumes } from "../../../../src/worker/volumes/volumes.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
+import { tempFolder, writeFiles } from "../../../support/folders.ts";
 
 const codec = messageCodec<MountInput, Mount>("Mount");
 
@@ -32,12 +32,11 @@ describe("Volumes", () => {
   let events: string[];
   let volumes: Volumes;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-volumes-"));
+    folder = tempFolder("volumes");
     users = [];
     events = [];
     volumes = open();
   });
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   function open(): Volumes {
     return new Volumes(
@@ -54,10 +53,7 @@ describe("Volumes", () => {
   /** An image of one layer with these files. */
   function image(files: Record<string, string>): string[] {
     const layer = mkdtempSync(join(folder, "layer"));
-    for (const [path, text] of Object.entries(files)) {
-      mkdirSync(join(layer, path, ".."), { recursive: true });
-      writeFileSync(join(layer, path), text);
-    }
+    writeFiles(layer, files);
     return [layer];
   }
 
