@@ -15,11 +15,6 @@ export interface VolumeBackupJson {
   KeptUntil?: string;
 }
 
-/** The response of POST /swarm/volumes/{name}/backup. */
-export interface BackupStartedJson {
-  ID: string;
-}
-
 /** The response of GET /swarm/volumes/{name}/backup. */
 export interface BackupStatusJson {
   /** The IDs of the backups that have not ended: the running one, and a requested one. */

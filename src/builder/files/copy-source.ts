@@ -17,6 +17,7 @@ import {
   unlinkSync,
   writeSync,
 } from "node:fs";
+import { type Owner } from "../../api/syntax/project-files/archive.ts";
 import { posix } from "node:path";
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -31,7 +32,6 @@ import {
   openFolder,
   withHostPath,
 } from "./open-folders.ts";
-import type { Owner } from "./owners.ts";
 import { resolveBytePath } from "./resolve-path.ts";
 import type { Selected } from "./select-sources.ts";
 import {

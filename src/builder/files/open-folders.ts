@@ -7,12 +7,12 @@ import {
   mkdirSync,
   openSync,
 } from "node:fs";
+import { type Owner } from "../../api/syntax/project-files/archive.ts";
 import { posix } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { ClusterError, errnoCode, errorMessage, isShortage } from "../../base/errors.ts";
 import { type BytePath, bytesOf, textOf } from "../../base/file-selection/match-source.ts";
 import { closeOpened, openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
-import type { Owner } from "./owners.ts";
 import { resolveBytePath, statInRoot } from "./resolve-path.ts";
 
 // Files are reached only by one name in an open folder. The kernel has found that folder inside its root, or by one

@@ -1,11 +1,7 @@
 import { ClusterError } from "../../base/errors.ts";
+import { type Owner } from "../../api/syntax/project-files/archive.ts";
 
 const idMax = 2 ** 32 - 2;
-
-export interface Owner {
-  readonly uid: number;
-  readonly gid: number;
-}
 
 /**
  * Pure: the owner that "user[:group]" gives to files. Unlike for a process, a user's number alone is also the group's.

@@ -180,7 +180,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     listAll: this.at("/swarm/backups").get<backup.VolumeBackupJson[], Flags<"all">>,
     list: this.at("/swarm/volumes/{name}/backups").get<backup.VolumeBackupJson[], Flags<"all">>,
     status: this.at("/swarm/volumes/{name}/backup").get<backup.BackupStatusJson>,
-    start: this.at("/swarm/volumes/{name}/backup").post<backup.BackupStartedJson>,
+    start: this.at("/swarm/volumes/{name}/backup").post<IdJson>,
     restore: this.at("/swarm/volumes/{name}/restore").post<Restoring, Restore>,
     restoreInto: this.at("/swarm/volumes/{name}/restore/{target}").post<Restoring, Restore>,
     verify: this.at("/swarm/volumes/{name}/verify").post<backup.VerifyStartedJson, Texts<"at">>,

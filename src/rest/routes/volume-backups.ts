@@ -1,10 +1,10 @@
 import {
-  type BackupStartedJson,
   type FetchedJson,
   fetchedHeader,
   type RestoreStartedJson,
   type VerifyStartedJson,
 } from "../../api/wire/volume-backup.ts";
+import { type IdJson } from "../../api/wire/common.ts";
 import type { SavedVolume } from "../../gen/skep/SavedVolume.ts";
 import {
   type BackupChoice,
@@ -57,7 +57,7 @@ async function status(request: RestRequest, { backend }: RestContext): Promise<R
 
 async function backUp(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const { backupId } = await volumeCall(backend.cluster.backUpVolume({ ref: volumeOf(request) }));
-  return ok({ ID: backupId } satisfies BackupStartedJson);
+  return ok({ ID: backupId } satisfies IdJson);
 }
 
 // The repository is read here, because that may take longer than a call to the leader may. The target is part of the
