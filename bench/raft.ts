@@ -61,8 +61,6 @@ try {
 } catch (error) {
   process.stderr.write(`the bench failed: ${errorMessage(error)}\n`);
   process.exitCode = 1;
-} finally {
-  ca.remove();
 }
 
 async function main(): Promise<void> {

@@ -6,9 +6,9 @@ import {
   docker,
   failed,
   getJson,
-  infoOf,
   nodesOf,
   skep,
+  swarmInfo,
   TestCluster,
 } from "../support/cluster/test-cluster.ts";
 import { projectRoot, type TestDaemon } from "../support/cluster/test-daemon.ts";
@@ -96,8 +96,8 @@ describe("the shop during an upgrade from 0.2.0", function () {
 
   it("has a manager's data refused by 0.2.0, and takes the node back as a worker", async () => {
     await database.restartAs(released);
-    const { Swarm } = await infoOf(database);
-    assert.match(Swarm.Error, /member\.json has format 2, which a newer version .* wrote/);
+    const membership = await swarmInfo(database);
+    assert.match(membership.Error, /member\.json has format 2, which a newer version .* wrote/);
     await replace(database, projectRoot);
 
     const manager = must(others[0], "a manager");

@@ -129,7 +129,6 @@ describe("BuildKit's API", function () {
   it("serves clients over TLS", async () => {
     const authority = new TestCa("cluster");
     const own = authority.identity("node", "manager", "cluster", ["127.0.0.1"]);
-    authority.remove();
     const tls = { ca: own.rootCaPem, cert: own.certificatePem, key: own.privateKeyPem };
     const port = await bench.server.listen({ kind: "tcp", host: "127.0.0.1", port: 0, tls });
     dial = () => connectTls({ ...tls, host: "127.0.0.1", port });

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { debArchive } from "../../src/cli/hosts/package/deb-archive.ts";
 import { downloadFiles } from "../../src/cli/hosts/package/download.ts";
+import { tempFolder } from "../support/folders.ts";
 
 describe("the making of the package, on a machine without npm, zstd and dpkg", function () {
   this.timeout(30_000);
@@ -16,13 +16,12 @@ describe("the making of the package, on a machine without npm, zstd and dpkg", f
   let folder: string;
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "skep-make-"));
+    folder = tempFolder("make");
     process.env = { PATH: folder, XDG_CACHE_HOME: folder };
   });
 
   afterEach(() => {
     process.env = env;
-    rmSync(folder, { recursive: true });
   });
 
   it("writes an archive that dpkg reads", async () => {

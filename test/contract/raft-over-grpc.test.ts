@@ -44,7 +44,6 @@ describe("raft with gRPC and LevelDB", () => {
       channels.stop();
       await server.stop(0);
     }
-    ca.remove();
   });
 
   async function host(raftId: number): Promise<Host> {

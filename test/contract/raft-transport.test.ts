@@ -58,8 +58,6 @@ describe("the raft transport over gRPC", function () {
     for (const close of closing.splice(0).reverse()) await close();
   });
 
-  after(() => ca.remove());
-
   async function host(raftId: number) {
     const identity = fixedIdentity(ca.identity(`node${raftId}`, "manager"));
     const server = new RpcServer({ identity, log });

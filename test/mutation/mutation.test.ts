@@ -1,10 +1,10 @@
 import { strict as assert } from "node:assert";
-import { existsSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { must } from "../../src/base/assert.ts";
+import { projectRoot } from "../support/cluster/test-daemon.ts";
 import { coreMutants } from "./core-mutants.ts";
 import { type Finding, look } from "./finders.ts";
 import type { Finder, Mutant } from "./mutant.ts";
@@ -30,7 +30,6 @@ const isSurvey = process.env["MUTATION_ALL"] === "1";
 describe("mutants of raft", function () {
   this.timeout(0);
   const dist = join(dirname(fileURLToPath(import.meta.url)), "../..");
-  const root = rootOf(dist);
   const results = new Map<string, Promise<readonly Finding[]>>();
   const folders: string[] = [];
 
@@ -38,14 +37,14 @@ describe("mutants of raft", function () {
     for (let copy = 0; copy < copies; copy += 1) {
       const folder = await mkdtemp(join(tmpdir(), "skep-mutants-"));
       folders.push(folder);
-      await copyTree(dist, root, folder);
+      await copyTree(dist, projectRoot, folder);
     }
   });
 
   after(() => Promise.all(folders.map(removeTree)));
 
   it("are the only failures: the unchanged code passes", async () => {
-    const findings = await look(allFinders, must(folders[0], "copy"), root);
+    const findings = await look(allFinders, must(folders[0], "copy"), projectRoot);
     const found = findings.filter((finding) => finding.found !== undefined);
     assert.deepEqual(found, []);
     startAll();
@@ -71,7 +70,7 @@ describe("mutants of raft", function () {
   async function tryMutant(mutant: Mutant, folder: string): Promise<readonly Finding[]> {
     const undo = await applyMutant(folder, mutant);
     try {
-      return await look(isSurvey ? allFinders : mutant.foundBy, folder, root);
+      return await look(isSurvey ? allFinders : mutant.foundBy, folder, projectRoot);
     } finally {
       await undo();
     }
@@ -100,10 +99,4 @@ function describeFindings(findings: readonly Finding[]): string {
     return finder === "simulation" && seed !== undefined ? [`${finder} (${seed})`] : [finder];
   });
   return names.length === 0 ? "detected by nothing" : `detected by ${names.join(", ")}`;
-}
-
-function rootOf(dist: string): string {
-  let folder = dist;
-  while (!existsSync(join(folder, "package.json"))) folder = dirname(folder);
-  return folder;
 }

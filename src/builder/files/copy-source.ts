@@ -17,8 +17,8 @@ import {
   unlinkSync,
   writeSync,
 } from "node:fs";
-import { type Owner } from "../../api/syntax/project-files/archive.ts";
 import { posix } from "node:path";
+import type { Owner } from "../../api/syntax/project-files/archive.ts";
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { type BytePath, textOf } from "../../base/file-selection/match-source.ts";

@@ -7,9 +7,9 @@ import {
   mkdirSync,
   openSync,
 } from "node:fs";
-import { type Owner } from "../../api/syntax/project-files/archive.ts";
 import { posix } from "node:path";
 import { getSystemErrorMap } from "node:util";
+import type { Owner } from "../../api/syntax/project-files/archive.ts";
 import { ClusterError, errnoCode, errorMessage, isShortage } from "../../base/errors.ts";
 import { type BytePath, bytesOf, textOf } from "../../base/file-selection/match-source.ts";
 import { closeOpened, openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";

@@ -1,5 +1,5 @@
+import type { Owner } from "../../api/syntax/project-files/archive.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { type Owner } from "../../api/syntax/project-files/archive.ts";
 
 const idMax = 2 ** 32 - 2;
 

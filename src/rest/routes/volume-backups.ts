@@ -1,10 +1,10 @@
+import type { IdJson } from "../../api/wire/common.ts";
 import {
   type FetchedJson,
   fetchedHeader,
   type RestoreStartedJson,
   type VerifyStartedJson,
 } from "../../api/wire/volume-backup.ts";
-import { type IdJson } from "../../api/wire/common.ts";
 import type { SavedVolume } from "../../gen/skep/SavedVolume.ts";
 import {
   type BackupChoice,

@@ -85,7 +85,6 @@ describe("rpc over mutual TLS", () => {
   after(async () => {
     for (const pool of pools) pool.stop();
     await server.stop(100);
-    ca.remove();
   });
 
   function poolOf(identity: TlsIdentity | IdentitySource): ChannelPool {
@@ -145,7 +144,6 @@ describe("rpc over mutual TLS", () => {
     await assert.rejects(check(named), (error) => isClusterError(error, "UNAUTHENTICATED"));
     const otherCa = new TestCa("cluster-a");
     const rooted = otherCa.identity("stranger2", "manager");
-    otherCa.remove();
     const forged = poolOf({ ...rooted, rootCaPem: ca.rootPem });
     await assert.rejects(check(forged), (error) => isClusterError(error, "UNAUTHENTICATED"));
     await assert.rejects(check(poolOf(rooted)), (error) => isClusterError(error, "UNAVAILABLE"));

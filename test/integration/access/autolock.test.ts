@@ -7,12 +7,12 @@ import {
   docker,
   failed,
   httpGet,
-  infoOf,
   joinSwarm,
   nodeIdOf,
   nodesOf,
   pidsOf,
   skep,
+  swarmInfo,
   TestCluster,
   tasksOf,
 } from "../../support/cluster/test-cluster.ts";
@@ -71,8 +71,8 @@ describe(`autolock${hasDocker ? "" : " (without the stock docker CLI: there is n
   it("leaves a restarted manager locked, with Docker's message, while its containers keep running", async () => {
     const before = pidsOf(await cluster.containersOf("web", [second]));
     await restart(second);
-    assert.equal((await infoOf(second)).LocalNodeState, "locked");
-    assert.equal((await infoOf(second)).ControlAvailable, false);
+    assert.equal((await swarmInfo(second)).LocalNodeState, "locked");
+    assert.equal((await swarmInfo(second)).ControlAvailable, false);
     const calls = [
       { method: "GET", path: "/nodes", status: 503, want: lockedText },
       { method: "GET", path: "/swarm/unlockkey", status: 503, want: lockedText },
@@ -158,7 +158,7 @@ describe(`autolock${hasDocker ? "" : " (without the stock docker CLI: there is n
     await Promise.all(cluster.managers.map((daemon) => daemon.stop("SIGKILL")));
     await Promise.all(cluster.managers.map((daemon) => daemon.start()));
     for (const daemon of cluster.managers) {
-      assert.equal((await infoOf(daemon)).LocalNodeState, "locked");
+      assert.equal((await swarmInfo(daemon)).LocalNodeState, "locked");
       await unlocked(daemon, key);
     }
     await untilReady();
@@ -176,7 +176,7 @@ describe(`autolock${hasDocker ? "" : " (without the stock docker CLI: there is n
     await until("its files are open", 20_000, () => !isLocked(spare));
     await spare.stop();
     await spare.start();
-    assert.equal((await infoOf(spare)).LocalNodeState, "active");
+    assert.equal((await swarmInfo(spare)).LocalNodeState, "active");
   });
 
   it("unlocks all files when it is turned off, and lets only root read them", async () => {
@@ -194,7 +194,7 @@ describe(`autolock${hasDocker ? "" : " (without the stock docker CLI: there is n
     );
     await restart(third);
     await untilReady();
-    assert.equal((await infoOf(third)).LocalNodeState, "active");
+    assert.equal((await swarmInfo(third)).LocalNodeState, "active");
   });
 
   it("can be turned on by init, and lets a locked manager leave with --force", async () => {
@@ -211,7 +211,7 @@ describe(`autolock${hasDocker ? "" : " (without the stock docker CLI: there is n
     await restart(alone);
     assert.match(failed("leave", await runCli(alone, "swarm", "leave")), /encrypted and locked/);
     await cli(alone, "swarm", "leave", "--force");
-    assert.equal((await infoOf(alone)).LocalNodeState, "inactive");
+    assert.equal((await swarmInfo(alone)).LocalNodeState, "inactive");
   });
 
   function secretPath(): string {
@@ -233,13 +233,6 @@ async function restart(daemon: TestDaemon): Promise<void> {
   await daemon.start();
 }
 
-async function infoOf(
-  daemon: TestDaemon,
-): Promise<{ LocalNodeState: string; ControlAvailable: boolean }> {
-  const info = await infoOf(daemon);
-  return info.Swarm;
-}
-
 function runCli(daemon: TestDaemon, ...args: string[]) {
   return hasDocker ? daemon.docker(...args) : daemon.skep(...args);
 }
@@ -257,7 +250,7 @@ async function unlock(daemon: TestDaemon, key: string) {
 async function unlocked(daemon: TestDaemon, key: string): Promise<void> {
   const { exitCode, stdout, stderr } = await unlock(daemon, key);
   assert.equal(exitCode, 0, stdout + stderr);
-  assert.equal((await infoOf(daemon)).LocalNodeState, "active");
+  assert.equal((await swarmInfo(daemon)).LocalNodeState, "active");
 }
 
 function certificate(daemon: TestDaemon, name: string): string {

@@ -7,10 +7,10 @@ import { createRootCa } from "../../../src/ca/issuing/root-ca.ts";
 import { createKeyAndCsr } from "../../../src/ca/x509/csr.ts";
 import {
   getJson,
-  infoOf,
   joinSwarm,
   nodeIdOf,
   skep,
+  swarmInfo,
   TestCluster,
 } from "../../support/cluster/test-cluster.ts";
 import { until } from "../../support/until.ts";
@@ -55,8 +55,8 @@ describe("a node whose certificate expired while it was down", function () {
     writeFileSync(join(folder, "swarm-node.key"), privateKeyPem);
     await worker.start();
     const said = await until("why nobody serves it", 15_000, async () => {
-      const { Swarm } = await infoOf(worker);
-      return Swarm.LocalNodeState === "error" ? Swarm.Error : undefined;
+      const membership = await swarmInfo(worker);
+      return membership.LocalNodeState === "error" ? membership.Error : undefined;
     });
     assert.match(said, /leave and join again/);
   });

@@ -46,7 +46,6 @@ describe("an external CA", function () {
 
   after(async () => {
     signer?.kill();
-    ca?.remove();
     await cluster?.destroy();
   });
 

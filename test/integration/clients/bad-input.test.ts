@@ -9,10 +9,10 @@ import { must } from "../../../src/base/assert.ts";
 import {
   failed,
   getJson,
-  infoOf,
   serviceOf,
   skep,
   sorted,
+  swarmInfo,
   TestCluster,
   tasksOf,
 } from "../../support/cluster/test-cluster.ts";
@@ -93,8 +93,8 @@ describe("bad input", function () {
       it(`refuses ${name}`, async () => {
         const [method, path, body] = await given();
         expectAnswer(await spare.api(method, path, body), want);
-        const state = await infoOf(spare);
-        assert.equal(state.Swarm.LocalNodeState, "inactive");
+        const state = await swarmInfo(spare);
+        assert.equal(state.LocalNodeState, "inactive");
         assert.equal((await getJson<NodeJson[]>(cluster.first, "/nodes")).length, 2);
       });
     }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { NodeJson } from "../../../src/api/wire/node.ts";
 import type { SwarmJson } from "../../../src/api/wire/swarm.ts";
 import { must } from "../../../src/base/assert.ts";
-import { docker, getJson, infoOf, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { docker, getJson, nodeIdOf, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { wordsOf } from "../../support/programs/command-steps.ts";
@@ -137,7 +137,7 @@ describe(`wrong values that only the daemon can refuse${dockerNote}`, function (
     cluster = await TestCluster.create({ managers: 1, spares: 1, images: [webImage("1")] });
     const create = "service create -d --name web --no-resolve-image --replicas 0 skep-web:1";
     await docker(cluster.first, ...create.split(" "));
-    nodeId = (await infoOf(cluster.first)).Swarm.NodeID;
+    nodeId = await nodeIdOf(cluster.first);
   });
 
   after(() => cluster?.destroy());

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { must } from "../../../src/base/assert.ts";
-import { infoOf, pidsOf, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { pidsOf, swarmInfo, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { onSmallDisk, type SmallDisk } from "../../support/raft/consensus-faults.ts";
@@ -57,9 +57,9 @@ for (const size of [3, 5]) {
           await progressOn(load, rest);
           // Restart the daemon as systemd would, while the disk is still full.
           await victim.start();
-          const { Swarm } = await infoOf(victim);
-          assert.equal(Swarm.LocalNodeState, "error");
-          assert.match(Swarm.Error, /No space left on device; this is tried again/i);
+          const membership = await swarmInfo(victim);
+          assert.equal(membership.LocalNodeState, "error");
+          assert.match(membership.Error, /No space left on device; this is tried again/i);
           disk.free();
           await progressOn(load, [victim]);
         });

@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, mkdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
-import { infoOf, skep } from "../../support/cluster/test-cluster.ts";
+import { skep, swarmInfo } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 
@@ -44,7 +44,7 @@ describe(`a host after a power failure${title}`, function () {
     renameSync(`${disk}-after`, disk);
     await runCommand("mount", ["-o", "loop", disk, swarm]);
     await daemon.start();
-    const { Swarm } = await infoOf(daemon);
-    assert.deepEqual([Swarm.LocalNodeState, Swarm.Error], ["active", ""]);
+    const membership = await swarmInfo(daemon);
+    assert.deepEqual([membership.LocalNodeState, membership.Error], ["active", ""]);
   });
 });

@@ -16,13 +16,13 @@ import {
   failed,
   getJson,
   httpGet,
-  infoOf,
   joinSwarm,
   nodeIdOf,
   nodesOf,
   pidsOf,
   skep,
   sorted,
+  swarmInfo,
   TestCluster,
 } from "../../support/cluster/test-cluster.ts";
 import { binaries, type TestDaemon } from "../../support/cluster/test-daemon.ts";
@@ -104,8 +104,8 @@ describe("a new cluster forced from one manager", function () {
       "what ran on nodes that are left runs on",
     );
     await until("the worker knows the new address", 10_000, async () => {
-      const { Swarm } = await infoOf(worker);
-      return String(Swarm.RemoteManagers.map(({ Addr }) => Addr)) === `${newIp}:2377`;
+      const membership = await swarmInfo(worker);
+      return String(membership.RemoteManagers?.map(({ Addr }) => Addr)) === `${newIp}:2377`;
     });
   });
 
@@ -113,8 +113,8 @@ describe("a new cluster forced from one manager", function () {
     for (const daemon of lost) await daemon.start();
     for (const daemon of lost) {
       const info = await until("it says that it is out", 15_000, async () => {
-        const { Swarm } = await infoOf(daemon);
-        return Swarm.LocalNodeState === "error" ? Swarm : undefined;
+        const membership = await swarmInfo(daemon);
+        return membership.LocalNodeState === "error" ? membership : undefined;
       });
       assert.match(info.Error, leftBehind);
       assert.equal(info.ControlAvailable, false);
@@ -158,8 +158,8 @@ describe("a new cluster forced from one manager", function () {
     };
     writeFileSync(path, JSON.stringify({ ...state, listenAddress: "192.0.2.1:2377" }));
     await survivor.start();
-    const { Swarm } = await infoOf(survivor);
-    assert.equal(Swarm.LocalNodeState, "error");
+    const membership = await swarmInfo(survivor);
+    assert.equal(membership.LocalNodeState, "error");
     const listen = ["--listen-addr", `${newIp}:2377`];
     await skep(survivor, "swarm", "init", "--force-new-cluster", ...listen);
     await cluster.converged("web", 7, { by: survivor });
@@ -260,8 +260,8 @@ describe("backup and restore", function () {
     writeFileSync(otherKey, `SKBAK-1-${"A".repeat(43)}\n`);
     const wrong = await spare.skep("swarm", "restore", file, "--key-file", otherKey);
     assert.match(failed("another key", wrong), /the key does not belong to this backup/);
-    const { Swarm } = await infoOf(spare);
-    assert.equal(Swarm.LocalNodeState, "inactive");
+    const membership = await swarmInfo(spare);
+    assert.equal(membership.LocalNodeState, "inactive");
     assert.equal(existsSync(join(spare.host.stateDir, "d/swarm/member.json")), false);
     const member = await cluster.first.skep("swarm", "restore", file, "--key-file", keyFile);
     assert.match(failed("in a swarm", member), /This node is already part of a swarm/);
@@ -318,8 +318,8 @@ describe("backup and restore", function () {
     });
     await first.stop("SIGKILL");
     await first.start();
-    const { Swarm } = await infoOf(first);
-    assert.equal(Swarm.LocalNodeState, "locked");
+    const membership = await swarmInfo(first);
+    assert.equal(membership.LocalNodeState, "locked");
     const { status } = await first.api("POST", "/swarm/unlock", { UnlockKey: unlockKey });
     assert.equal(status, 200);
     await cluster.converged("web", 5);
@@ -421,9 +421,9 @@ describe("adding and removing managers", function () {
     renameSync(older, raft);
     await third.start();
     await until("it says what to do", 20_000, async () => {
-      const { Swarm } = await infoOf(third);
+      const membership = await swarmInfo(third);
       return /older copy of its data must have been restored; demote and remove this node/.test(
-        Swarm.Error,
+        membership.Error,
       );
     });
     assert.match(await skep(first, "config", "ls"), /later/);
@@ -454,9 +454,9 @@ describe("adding and removing managers", function () {
     });
     await third.start();
     await until("it came back as a worker", 20_000, async () => {
-      const { Swarm } = await infoOf(third);
+      const membership = await swarmInfo(third);
       const node = await nodeOf(thirdId);
-      return !Swarm.ControlAvailable && node?.Status.State === "ready";
+      return !membership.ControlAvailable && node?.Status.State === "ready";
     });
     await reachable(2);
   });
@@ -517,8 +517,8 @@ describe("adding and removing managers", function () {
     assert.ok(nodes.some(({ ID }) => ID === id));
     await skep(leader, "node", "rm", "--force", id);
     const info = await until("it knows", 15_000, async () => {
-      const { Swarm } = await infoOf(removed);
-      return Swarm.LocalNodeState === "error" ? Swarm : undefined;
+      const membership = await swarmInfo(removed);
+      return membership.LocalNodeState === "error" ? membership : undefined;
     });
     assert.match(info.Error, /was removed from the cluster.*swarm leave --force/s);
     await skep(removed, "swarm", "leave", "--force");

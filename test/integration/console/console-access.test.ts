@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { WebSocket } from "ws";
@@ -13,6 +12,7 @@ import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { ConsoleProcess } from "../../support/console/console-process.ts";
 import { assertAccessible, TestBrowser, visit } from "../../support/console/test-browser.ts";
+import { freePort } from "../../support/networks/free-port.ts";
 import { until } from "../../support/until.ts";
 
 describe("access to the console", function () {
@@ -159,12 +159,4 @@ function isLive(page: Page): Promise<void> {
 
 function tokenOf(page: Page): Promise<string> {
   return page.evaluate('localStorage.getItem("skep-token")');
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), "close");
-  return port;
 }

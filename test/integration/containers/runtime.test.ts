@@ -10,6 +10,7 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
 import { ContainerRuntime } from "../../../src/runtime/container-runtime.ts";
 import type { ContainerSpec, ExecSpec } from "../../../src/runtime/container-spec.ts";
+import { plainSpec } from "../../support/images/oci-fixtures.ts";
 import { writeTestRootfs } from "../../support/images/test-image.ts";
 
 describe("container runtime with runc and conmon", function () {
@@ -28,25 +29,14 @@ describe("container runtime with runc and conmon", function () {
     });
 
   const aSpec = (id: string, script: string, more: Partial<ContainerSpec> = {}): ContainerSpec => ({
+    ...plainSpec,
     id,
     name: id,
     layerPaths: [join(root, "layer")],
     args: ["/bin/sh", "-c", script],
     env: ["PATH=/bin", "COLOUR=blue"],
     cwd: "/",
-    user: "",
-    groups: [],
-    hostname: "box",
-    tty: false,
-    openStdin: false,
-    readOnly: false,
-    init: false,
-    mounts: [],
-    files: [],
     resources: { memoryBytes: 32 * 2 ** 20, pids: 50 },
-    capabilities: { add: [], drop: [] },
-    sysctls: {},
-    ulimits: [],
     etcFiles: {
       hosts: "127.0.0.1 localhost\n",
       resolvConf: "nameserver 127.0.0.11\n",

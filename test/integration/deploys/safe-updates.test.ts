@@ -31,10 +31,7 @@ describe("updates that cannot make things worse", function () {
     });
   });
 
-  after(async function () {
-    this.timeout(60_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   const words = (line: string) => line.trim().split(/ +/);
   const run = (line: string, ...more: string[]) => skep(cluster.first, ...words(line), ...more);

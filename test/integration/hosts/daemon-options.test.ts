@@ -20,10 +20,10 @@ import { supportsFastPath } from "../../../src/overlay/fast-path/loaded-programs
 import { getJson } from "../../support/cluster/test-cluster.ts";
 import { binaries, TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
+import { call } from "../../support/cluster/troubled-nodes.ts";
 import { buildTestImage } from "../../support/images/test-image.ts";
 import {
   answers,
-  call,
   inspect,
   isClosed,
   peerImage,

@@ -11,7 +11,13 @@ import {
 } from "node:fs";
 import { join, relative } from "node:path";
 import { must } from "../../../src/base/assert.ts";
-import { failed, infoOf, pidsOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import {
+  failed,
+  pidsOf,
+  skep,
+  swarmInfo,
+  TestCluster,
+} from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { swarmFiles } from "../../support/released/state-files.ts";
@@ -166,11 +172,6 @@ describe("damaged state files of a daemon", function () {
     assert.equal((await swarmInfo(daemon)).LocalNodeState, "active");
   });
 });
-
-async function swarmInfo(daemon: TestDaemon): Promise<{ LocalNodeState: string; Error: string }> {
-  const info = await infoOf(daemon);
-  return info.Swarm;
-}
 
 function swarmOf(daemon: TestDaemon): string {
   return join(daemon.host.stateDir, "d", "swarm");

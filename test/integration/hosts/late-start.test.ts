@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
-import { failed, infoOf, pidsOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import {
+  failed,
+  pidsOf,
+  skep,
+  swarmInfo,
+  TestCluster,
+} from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { until } from "../../support/until.ts";
@@ -25,7 +31,7 @@ describe("a manager whose listen address appears after its daemon has started", 
 
   const address = (change: "add" | "del"): Promise<string> =>
     daemon.host.exec(["ip", "addr", change, `${daemon.host.ip}/24`, "dev", "eth0"]);
-  const swarm = async () => (await infoOf(daemon)).Swarm;
+  const swarm = () => swarmInfo(daemon);
 
   async function startsWithoutAddress(): Promise<void> {
     await daemon.stop("SIGKILL");

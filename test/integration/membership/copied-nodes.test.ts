@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
-import { getJson, infoOf, nodeIdOf, nodesOf } from "../../support/cluster/test-cluster.ts";
+import { getJson, nodeIdOf, nodesOf, swarmInfo } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import {
@@ -22,7 +22,6 @@ describe("a machine with a copy of a node's data root", function () {
   let worker: TestDaemon;
   let copy: TestDaemon;
 
-  const swarmOf = async (daemon: TestDaemon) => (await infoOf(daemon)).Swarm;
   const containersOf = async (daemon: TestDaemon) =>
     (await getJson<unknown[]>(daemon, "/containers/json")).length;
 
@@ -36,13 +35,13 @@ describe("a machine with a copy of a node's data root", function () {
   }
 
   async function assertRefused(original: TestDaemon): Promise<void> {
-    const reason = await until("a refusal", patienceMs, async () => (await swarmOf(copy)).Error);
+    const reason = await until("a refusal", patienceMs, async () => (await swarmInfo(copy)).Error);
     assert.ok(
       reason.includes(`already running at ${original.host.ip}, and this machine has a copy`),
       reason,
     );
-    assert.equal((await swarmOf(copy)).LocalNodeState, "error");
-    assert.deepEqual(await swarmOf(original).then(({ Error: text }) => text), "");
+    assert.equal((await swarmInfo(copy)).LocalNodeState, "error");
+    assert.deepEqual(await swarmInfo(original).then(({ Error: text }) => text), "");
   }
 
   before(async () => {
@@ -87,7 +86,7 @@ describe("a machine with a copy of a node's data root", function () {
     await worker.host.die();
     await copy.start();
     await until("a task on the copy", patienceMs, async () => (await containersOf(copy)) === 1);
-    assert.deepEqual([await nodeIdOf(copy), (await swarmOf(copy)).Error], [nodeId, ""]);
+    assert.deepEqual([await nodeIdOf(copy), (await swarmInfo(copy)).Error], [nodeId, ""]);
   });
 
   it("stops its tasks and keeps their containers if the node has moved while it was cut off", async () => {
@@ -99,8 +98,8 @@ describe("a machine with a copy of a node's data root", function () {
     assert.equal(await containersOf(cutOff), 1);
     await cutOff.host.heal();
     await until("the first one's end", patienceMs, async () => (await containersOf(cutOff)) === 0);
-    assert.match((await swarmOf(cutOff)).Error, /already running at .* so it runs no tasks/);
+    assert.match((await swarmInfo(cutOff)).Error, /already running at .* so it runs no tasks/);
     assert.notDeepEqual(await getJson<unknown[]>(cutOff, "/containers/json?all=1"), []);
-    assert.deepEqual([await containersOf(successor), (await swarmOf(successor)).Error], [1, ""]);
+    assert.deepEqual([await containersOf(successor), (await swarmInfo(successor)).Error], [1, ""]);
   });
 });

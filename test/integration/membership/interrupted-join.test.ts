@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { sleep, systemClock } from "../../../src/base/clock.ts";
 import { runCommand } from "../../../src/base/command.ts";
-import { infoOf, joinSwarm, nodesOf, skep } from "../../support/cluster/test-cluster.ts";
+import { joinSwarm, nodesOf, skep, swarmInfo } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { until } from "../../support/until.ts";
@@ -47,9 +47,9 @@ describe("a daemon that is killed while it joins a swarm", function () {
     await daemon.stop("SIGKILL");
     await entering;
     await daemon.start();
-    const { Swarm } = await infoOf(daemon);
-    assert.match(Swarm.LocalNodeState, /^(in)?active$/);
-    if (Swarm.LocalNodeState === "inactive") await enter();
+    const membership = await swarmInfo(daemon);
+    assert.match(membership.LocalNodeState, /^(in)?active$/);
+    if (membership.LocalNodeState === "inactive") await enter();
   }
 
   for (const ms of moments) {

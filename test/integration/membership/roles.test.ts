@@ -3,11 +3,11 @@ import type { NodeJson } from "../../../src/api/wire/node.ts";
 import { must } from "../../../src/base/assert.ts";
 import {
   failed,
-  infoOf,
   nodeIdOf,
   nodesOf,
   pidsOf,
   skep,
+  swarmInfo,
   TestCluster,
 } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
@@ -109,8 +109,8 @@ describe("roles and availability of nodes", function () {
     const refused = failed("node rm", await cluster.first.skep("node", "rm", workerId));
     assert.match(refused, /is not down and can't be removed/);
     await skep(worker, "swarm", "leave");
-    const info = await infoOf(worker);
-    assert.equal(info.Swarm.LocalNodeState, "inactive");
+    const info = await swarmInfo(worker);
+    assert.equal(info.LocalNodeState, "inactive");
     await until(
       "the node is down",
       20_000,

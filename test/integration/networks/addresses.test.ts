@@ -6,10 +6,10 @@ import { must } from "../../../src/base/assert.ts";
 import {
   getJson,
   httpGet,
-  infoOf,
   nodesOf,
   serviceOf,
   skep,
+  swarmInfo,
   tasksOf,
 } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
@@ -126,12 +126,12 @@ describe("integration: the addresses of a node", function () {
       assert.equal(said.exitCode, 1);
       assert.match(said.stderr, /will continue in the background.*10\.77\.0\.1 .*port 2377\/tcp/);
     }
-    const { Swarm } = await infoOf(second);
-    assert.equal(Swarm.LocalNodeState, "pending");
-    assert.match(Swarm.Error, /firewall on the way allows 2377\/tcp/);
+    const membership = await swarmInfo(second);
+    assert.equal(membership.LocalNodeState, "pending");
+    assert.match(membership.Error, /firewall on the way allows 2377\/tcp/);
     assert.match((await second.skep(...join)).stderr, /already part of a swarm/);
     await skep(third, "swarm", "leave");
-    assert.equal((await infoOf(third)).Swarm.LocalNodeState, "inactive");
+    assert.equal((await swarmInfo(third)).LocalNodeState, "inactive");
     await first.host.exec(["nft", "delete", "table", "ip", "closed"]);
     await first.host.heal();
     await bothReady();
@@ -154,8 +154,8 @@ describe("integration: the addresses of a node", function () {
       const token = (await skep(first, "swarm", "join-token", "-q", "worker")).trim();
       const join = await second.skep("swarm", "join", "--token", token, first.host.ip);
       assert.match(join.stderr, /port 4789\/udp .* held by python3 \(.*--data-path-port/);
-      const { Swarm } = await infoOf(second);
-      assert.equal(Swarm.LocalNodeState, "inactive");
+      const membership = await swarmInfo(second);
+      assert.equal(membership.LocalNodeState, "inactive");
       assert.equal((await nodesOf(first)).length, 1);
 
       await skep(first, "swarm", "leave", "--force");

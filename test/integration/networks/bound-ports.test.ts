@@ -11,10 +11,10 @@ import {
 } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
+import { call } from "../../support/cluster/troubled-nodes.ts";
 import { buildTestImage } from "../../support/images/test-image.ts";
 import {
   answers,
-  call,
   inspect,
   isClosed,
   peerImage,

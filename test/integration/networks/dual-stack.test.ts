@@ -5,10 +5,10 @@ import { addressOf } from "../../../src/base/ip.ts";
 import { getJson, serviceOf, skep, tasksOf } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
+import { call } from "../../support/cluster/troubled-nodes.ts";
 import {
   advertiseRouter,
   answers,
-  call,
   inspect,
   peerImage,
   runPeer,
@@ -362,12 +362,12 @@ print(sender.recv(99).decode(), caller.makefile().read())`;
     );
   });
 
-  function createNetwork(Name: string, fields: object, ...subnets: string[]): Promise<void> {
+  function createNetwork(Name: string, fields: object, ...subnets: string[]): Promise<unknown> {
     const IPAM = { Config: subnets.map((Subnet) => ({ Subnet })) };
     return call(manager, "POST", "/networks/create", { Name, IPAM, ...fields });
   }
 
-  function createService(Name: string, Target: string, Ports: object[] = []): Promise<void> {
+  function createService(Name: string, Target: string, Ports: object[] = []): Promise<unknown> {
     return call(manager, "POST", "/services/create", {
       Name,
       Mode: { Global: {} },

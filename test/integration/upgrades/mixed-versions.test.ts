@@ -5,10 +5,10 @@ import { must } from "../../../src/base/assert.ts";
 import { skepVersion } from "../../../src/base/version.ts";
 import {
   failed,
-  getJson,
   joinSwarm,
   nodesOf,
   skep,
+  swarmInfo,
   TestCluster,
   tasksOf,
 } from "../../support/cluster/test-cluster.ts";
@@ -65,7 +65,7 @@ describe("a cluster of mixed versions", function () {
 
   it("keeps tasks from a worker that lacks what they need, until it is upgraded", async () => {
     await skep(manager, "node", "demote", "h2");
-    await until("the demotion", waitMs, async () => !(await swarmOf(other)).ControlAvailable);
+    await until("the demotion", waitMs, async () => !(await swarmInfo(other)).ControlAvailable);
     await until("the features", waitMs, async () => {
       const args = ["network", "create", "--ipv6", "--attachable", "six"];
       return (await manager.skep(...args)).exitCode === 0;
@@ -93,7 +93,7 @@ describe("a cluster of mixed versions", function () {
     const before = await cluster.containersOf("all", [manager, other]);
     for (const daemon of [other, manager]) {
       await daemon.restartAs(oldest);
-      assert.match((await swarmOf(daemon)).Error, /cannot read the node's task store/);
+      assert.match((await swarmInfo(daemon)).Error, /cannot read the node's task store/);
       await daemon.restartAs(previous);
       await seenWith(daemon, "0.2.0");
       await daemon.restartAs(projectRoot);
@@ -118,7 +118,7 @@ describe("a cluster of mixed versions", function () {
 
     await spare.restartAs(previous);
 
-    await until("the demotion", waitMs, async () => !(await swarmOf(spare)).ControlAvailable);
+    await until("the demotion", waitMs, async () => !(await swarmInfo(spare)).ControlAvailable);
     const status = ["node", "inspect", "--format", "{{.Spec.Role}}: {{.Status.Message}}", "h3"];
     assert.match(await skep(manager, ...status), /^worker: .*demoted: the swarm uses volumes/);
   });
@@ -169,8 +169,3 @@ describe("a cluster of mixed versions", function () {
     );
   }
 });
-
-async function swarmOf(daemon: TestDaemon): Promise<{ ControlAvailable: boolean; Error: string }> {
-  type Info = { Swarm: { ControlAvailable: boolean; Error: string } };
-  return (await getJson<Info>(daemon, "/info")).Swarm;
-}

@@ -30,10 +30,7 @@ describe("a volume stays with its task", function () {
     cluster = await TestCluster.create({ managers: 1, workers: 2, images });
   });
 
-  after(async function () {
-    this.timeout(60_000);
-    await cluster?.destroy();
-  });
+  after(() => cluster?.destroy());
 
   const words = (line: string) => line.trim().split(/ +/);
   const run = (line: string) => skep(cluster.first, ...words(line));

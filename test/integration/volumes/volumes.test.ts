@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { VolumeJson } from "../../../src/api/wire/volume.ts";
 import { must } from "../../../src/base/assert.ts";
 import { parseMountTable } from "../../../src/base/kernel/mount-table.ts";
 import {
@@ -26,12 +27,6 @@ const image: TestImageOptions = {
     { name: "data/sub/deep", content: "deep\n" },
   ],
 };
-
-interface VolumeRow {
-  readonly Name: string;
-  readonly Mountpoint: string;
-  readonly Labels: Record<string, string> | null;
-}
 
 describe("volumes and mounts of services", function () {
   this.timeout(60_000);
@@ -85,11 +80,11 @@ describe("volumes and mounts of services", function () {
     });
   };
 
-  const volumes = async (): Promise<VolumeRow[]> =>
-    (await getJson<{ Volumes: VolumeRow[] }>(cluster.first, "/volumes")).Volumes;
+  const volumes = async (): Promise<VolumeJson[]> =>
+    (await getJson<{ Volumes: VolumeJson[] }>(cluster.first, "/volumes")).Volumes;
 
-  const volume = async (name: string): Promise<VolumeRow> =>
-    await getJson<VolumeRow>(cluster.first, `/volumes/${name}`);
+  const volume = async (name: string): Promise<VolumeJson> =>
+    await getJson<VolumeJson>(cluster.first, `/volumes/${name}`);
 
   const removeVolume = async (name: string): Promise<void> => {
     await until(`volume ${name} removed`, 15_000, async () => {

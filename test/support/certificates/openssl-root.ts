@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { RootCaPem } from "../../../src/ca/issuing/root-ca.ts";
+import { tempFolder } from "../folders.ts";
 
 /** Kinds of keys, as arguments of openssl's `-newkey`. */
 export const opensslKeys = {
@@ -27,18 +27,17 @@ export interface OpensslRootOptions {
 export function opensslRoot(options: OpensslRootOptions = {}): RootCaPem {
   const { key = "p256", subject = "/CN=corporate", days = 30 } = options;
   const { extensions = ["basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign"] } = options;
-  return inFolder((folder) => {
-    const extra = extensions.flatMap((text) => ["-addext", text]);
-    const args = ["req", "-x509", "-newkey", ...opensslKeys[key], "-nodes", "-keyout", "k"];
-    // Without a separate configuration openssl would add the extensions of the system's configuration.
-    writeFileSync(join(folder, "c"), "[req]\ndistinguished_name=dn\n[dn]\n");
-    const all = [...args, "-config", "c", "-out", "c.pem", "-subj", subject, ...extra];
-    openssl(folder, ...all, ...["-days", String(days)]);
-    return {
-      certificatePem: readFileSync(join(folder, "c.pem"), "utf8"),
-      privateKeyPem: readFileSync(join(folder, "k"), "utf8"),
-    };
-  });
+  const folder = tempFolder("openssl");
+  const extra = extensions.flatMap((text) => ["-addext", text]);
+  const args = ["req", "-x509", "-newkey", ...opensslKeys[key], "-nodes", "-keyout", "k"];
+  // Without a separate configuration openssl would add the extensions of the system's configuration.
+  writeFileSync(join(folder, "c"), "[req]\ndistinguished_name=dn\n[dn]\n");
+  const all = [...args, "-config", "c", "-out", "c.pem", "-subj", subject, ...extra];
+  openssl(folder, ...all, ...["-days", String(days)]);
+  return {
+    certificatePem: readFileSync(join(folder, "c.pem"), "utf8"),
+    privateKeyPem: readFileSync(join(folder, "k"), "utf8"),
+  };
 }
 
 /** Verifies the chain with openssl. The result is openssl's message if the chain does not lead to one of the roots. */
@@ -48,27 +47,17 @@ export function opensslVerify(
   atMs: number = Date.now(),
 ): string {
   const [leaf = "", ...others] = chain;
-  return inFolder((folder) => {
-    writeFileSync(join(folder, "leaf"), leaf);
-    writeFileSync(join(folder, "roots"), roots);
-    writeFileSync(join(folder, "others"), others.join(""));
-    const untrusted = others.length > 0 ? ["-untrusted", "others"] : [];
-    const time = ["-attime", String(Math.floor(atMs / 1000))];
-    try {
-      openssl(folder, "verify", ...time, "-CAfile", "roots", ...untrusted, "leaf");
-      return "OK";
-    } catch (error) {
-      return String(error);
-    }
-  });
-}
-
-function inFolder<T>(work: (folder: string) => T): T {
-  const folder = mkdtempSync(join(tmpdir(), "skep-openssl-"));
+  const folder = tempFolder("openssl");
+  writeFileSync(join(folder, "leaf"), leaf);
+  writeFileSync(join(folder, "roots"), roots);
+  writeFileSync(join(folder, "others"), others.join(""));
+  const untrusted = others.length > 0 ? ["-untrusted", "others"] : [];
+  const time = ["-attime", String(Math.floor(atMs / 1000))];
   try {
-    return work(folder);
-  } finally {
-    rmSync(folder, { recursive: true });
+    openssl(folder, "verify", ...time, "-CAfile", "roots", ...untrusted, "leaf");
+    return "OK";
+  } catch (error) {
+    return String(error);
   }
 }
 

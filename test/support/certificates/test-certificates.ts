@@ -1,19 +1,19 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
 import { type NodeRoleName, organizationalUnits } from "../../../src/rpc/roles.ts";
+import { tempFolder } from "../folders.ts";
+import { opensslKeys } from "./openssl-root.ts";
 
 /** The root of a test cluster, which creates identities by the openssl program. */
 export class TestCa {
   readonly clusterId: string;
   readonly rootPem: string;
-  readonly #folder: string;
+  readonly #folder = tempFolder("test-ca");
 
   constructor(clusterId: string) {
     this.clusterId = clusterId;
-    this.#folder = mkdtempSync(join(tmpdir(), "skep-test-ca-"));
     this.#openssl(
       "req",
       "-x509",
@@ -59,10 +59,6 @@ export class TestCa {
     };
   }
 
-  remove(): void {
-    rmSync(this.#folder, { recursive: true, force: true });
-  }
-
   #openssl(...args: string[]): void {
     execFileSync("openssl", args, { cwd: this.#folder, stdio: ["ignore", "ignore", "pipe"] });
   }
@@ -73,13 +69,5 @@ export class TestCa {
 }
 
 function newKey(name: string): string[] {
-  return [
-    "-newkey",
-    "ec",
-    "-pkeyopt",
-    "ec_paramgen_curve:P-256",
-    "-nodes",
-    "-keyout",
-    `${name}.key`,
-  ];
+  return ["-newkey", ...opensslKeys.p256, "-nodes", "-keyout", `${name}.key`];
 }

@@ -1,5 +1,3 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "../../../src/base/log.ts";
 import { exitCodeOf } from "../../../src/cli/exit-code.ts";
@@ -18,6 +16,7 @@ import { FakeBackend } from "../fakes/fake-backend.ts";
 import { FakeClock } from "../fakes/fake-clock.ts";
 import { createMemoryStore, type MemoryStore } from "../fakes/memory-proposer.ts";
 import { aSession, silence } from "../fakes/session.ts";
+import { tempFolder } from "../folders.ts";
 import { seededRandom } from "../seeded-random.ts";
 
 /** The result of a command line. */
@@ -38,7 +37,7 @@ export class ControlDaemon {
   /** The real control API with the fake node. */
   readonly served: Backend;
   readonly metrics: ClusterMetrics;
-  readonly #folder = mkdtempSync(join(tmpdir(), "skep-control-"));
+  readonly #folder = tempFolder("control");
   readonly #server: RestServer;
 
   private constructor(clock: FakeClock) {
@@ -79,7 +78,6 @@ export class ControlDaemon {
 
   async stop(): Promise<void> {
     await this.#server.stop(0);
-    rmSync(this.#folder, { recursive: true, force: true });
   }
 
   get address(): string {

@@ -42,4 +42,3 @@ const words = results.map((one) => (one.status === "fulfilled" ? "answered" : St
 process.stdout.write(words.join("\n"));
 pool.stop();
 await server.stop(100);
-ca.remove();

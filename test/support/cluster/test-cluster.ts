@@ -235,13 +235,13 @@ export async function nodesOf(daemon: TestDaemon): Promise<NodeJson[]> {
   return await getJson<NodeJson[]>(daemon, "/nodes");
 }
 
-export async function infoOf(daemon: TestDaemon): Promise<InfoJson> {
-  return await getJson<InfoJson>(daemon, "/info");
+export async function swarmInfo(daemon: TestDaemon): Promise<InfoJson["Swarm"]> {
+  return (await getJson<InfoJson>(daemon, "/info")).Swarm;
 }
 
 /** The node id of this daemon. */
 export async function nodeIdOf(daemon: TestDaemon): Promise<string> {
-  return (await infoOf(daemon)).Swarm.NodeID;
+  return (await swarmInfo(daemon)).NodeID;
 }
 
 export async function serviceOf(daemon: TestDaemon, name: string): Promise<ServiceJson> {

@@ -1,4 +1,5 @@
 import { Duplex, PassThrough, Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import type { Caller } from "../../../src/rest/access/caller.ts";
 import { commonHeaders, type RestApp } from "../../../src/rest/app.ts";
 
@@ -54,12 +55,12 @@ export async function inject(app: RestApp, request: InjectRequest): Promise<Inje
         ...reply.headers,
       });
     case "stream":
-      return response(reply.status, reply.contentType, await collect(reply.chunks), {
+      return response(reply.status, reply.contentType, await buffer(reply.chunks), {
         ...reply.headers,
       });
     case "upgrade": {
       const output = new PassThrough();
-      const collected = collect(output);
+      const collected = buffer(output);
       const pipe = Duplex.from({ readable: Readable.from([]), writable: output });
       await reply.serve(pipe, signal);
       pipe.end();
@@ -72,12 +73,6 @@ function bodyBytes(body: unknown): Buffer | undefined {
   if (body === undefined) return undefined;
   if (body instanceof Uint8Array) return Buffer.from(body);
   return Buffer.from(typeof body === "string" ? body : JSON.stringify(body));
-}
-
-async function collect(chunks: AsyncIterable<Uint8Array | string>): Promise<Buffer> {
-  const parts: Buffer[] = [];
-  for await (const chunk of chunks) parts.push(Buffer.from(chunk));
-  return Buffer.concat(parts);
 }
 
 function response(

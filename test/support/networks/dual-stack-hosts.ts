@@ -6,6 +6,7 @@ import { runCommand } from "../../../src/base/command.ts";
 import { getJson, httpGet, joinSwarm, skep } from "../cluster/test-cluster.ts";
 import { TestDaemon } from "../cluster/test-daemon.ts";
 import type { TestHost, TestNetwork } from "../cluster/test-hosts.ts";
+import { call } from "../cluster/troubled-nodes.ts";
 import { buildTestImage } from "../images/test-image.ts";
 import { until } from "../until.ts";
 
@@ -50,17 +51,6 @@ export async function startDualStackHosts({ hosts }: TestNetwork): Promise<DualS
   await skep(manager, "swarm", "init", "--advertise-addr", manager.host.ip);
   await joinSwarm(worker, "worker", manager);
   return { manager, worker, outside };
-}
-
-/** Makes a call of the Engine API. Rejects with the daemon's message unless it succeeds. */
-export async function call(
-  daemon: TestDaemon,
-  method: string,
-  path: string,
-  body?: object,
-): Promise<void> {
-  const answer = await daemon.api(method, path, body);
-  assert.ok(answer.status < 300, JSON.stringify(answer.body));
 }
 
 /** Starts a container of `peerImage` with these settings by network. Resolves with its process id. */

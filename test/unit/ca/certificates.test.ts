@@ -20,6 +20,7 @@ import {
 } from "../../../src/ca/x509/der-writer.ts";
 import { decodePem, encodePem } from "../../../src/ca/x509/pem.ts";
 import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
+import { opensslKeys } from "../../support/certificates/openssl-root.ts";
 import { tempFolder } from "../../support/folders.ts";
 
 const nowMs = Date.UTC(2026, 0, 15, 12);
@@ -90,17 +91,7 @@ describe("certificates", () => {
     const folder = tempFolder("ca");
     execFileSync(
       "openssl",
-      [
-        "req",
-        "-new",
-        "-newkey",
-        "ec",
-        "-pkeyopt",
-        "ec_paramgen_curve:P-256",
-        "-nodes",
-        "-keyout",
-        "k",
-      ].concat([
+      ["req", "-new", "-newkey", ...opensslKeys.p256, "-nodes", "-keyout", "k"].concat([
         "-out",
         "r",
         "-subj",

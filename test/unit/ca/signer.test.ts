@@ -73,7 +73,6 @@ describe("an external CA (cfssl)", () => {
   after(async () => {
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
-    tls.remove();
   });
   beforeEach(() => {
     asked = [];

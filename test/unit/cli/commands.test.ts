@@ -1,30 +1,24 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { CommanderError } from "commander";
-import { silentLogger } from "../../../src/base/log.ts";
 import { complete } from "../../../src/cli/completion/complete.ts";
 import { makeProgram, withHelpLast } from "../../../src/cli/program.ts";
 import { pinImage } from "../../../src/cli/service/pin-image.ts";
 import { problemText, type Session } from "../../../src/cli/session.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { ApiError } from "../../../src/client/routes/api-error.ts";
-import { RestApp } from "../../../src/rest/app.ts";
-import { RestServer } from "../../../src/rest/server.ts";
-import { FakeBackend } from "../../support/fakes/fake-backend.ts";
+import type { RestServer } from "../../../src/rest/server.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { aSession, silence } from "../../support/fakes/session.ts";
 import { tempFolder } from "../../support/folders.ts";
-import { seededRandom } from "../../support/seeded-random.ts";
+import { serveFakeBackend } from "../rest/support.ts";
 
 describe("the commands of skep", () => {
   const folder = tempFolder("cli");
   let server: RestServer;
 
   before(async () => {
-    const deps = { clock: new FakeClock(), random: seededRandom(1), log: silentLogger };
-    const backend = new FakeBackend(deps);
-    server = new RestServer({ app: new RestApp({ backend, ...deps }), ...deps });
-    await server.listen({ kind: "unix", path: join(folder, "s") });
+    ({ server } = await serveFakeBackend(join(folder, "s")));
   });
 
   after(() => server.stop(0));

@@ -1,18 +1,15 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { silentLogger } from "../../../src/base/log.ts";
 import { addTypedKeys, readSecret } from "../../../src/cli/input/read-secret.ts";
 import { problemText } from "../../../src/cli/session.ts";
 import { parseAutolock, unlock } from "../../../src/cli/swarm/swarm-unlock.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
-import { RestApp } from "../../../src/rest/app.ts";
-import { RestServer } from "../../../src/rest/server.ts";
-import { FakeBackend } from "../../support/fakes/fake-backend.ts";
-import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import type { RestServer } from "../../../src/rest/server.ts";
+import type { FakeBackend } from "../../support/fakes/fake-backend.ts";
 import { aSession } from "../../support/fakes/session.ts";
 import { tempFolder } from "../../support/folders.ts";
-import { seededRandom } from "../../support/seeded-random.ts";
+import { serveFakeBackend } from "../rest/support.ts";
 
 describe("skep swarm unlock", () => {
   let folder: string;
@@ -21,10 +18,7 @@ describe("skep swarm unlock", () => {
 
   beforeEach(async () => {
     folder = tempFolder("unlock");
-    const deps = { clock: new FakeClock(), random: seededRandom(1), log: silentLogger };
-    backend = new FakeBackend(deps);
-    server = new RestServer({ app: new RestApp({ backend, ...deps }), ...deps });
-    await server.listen({ kind: "unix", path: join(folder, "s") });
+    ({ server, backend } = await serveFakeBackend(join(folder, "s")));
   });
 
   afterEach(() => server.stop(0));

@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { MemberState } from "../../../src/daemon/cluster/member-file.ts";
 import { StateDir } from "../../../src/daemon/config/state-dir.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 const state: MemberState = {
   formatVersion: 1,
@@ -20,11 +18,9 @@ describe("the member file", () => {
   let dir: StateDir;
 
   beforeEach(async () => {
-    dir = new StateDir(mkdtempSync(join(tmpdir(), "skep-state-")));
+    dir = new StateDir(tempFolder("state"));
     await dir.prepare();
   });
-
-  afterEach(() => rmSync(dir.root, { recursive: true, force: true }));
 
   it("holds the last change, also when two are written at the same time", async () => {
     for (let raftId = 1; raftId <= 50; raftId += 1) {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { lstat, mkdir, readdir, readFile, readlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { ContentStore } from "../../../src/image/content-store.ts";
@@ -230,11 +231,7 @@ describe("layers and content", () => {
 
   it("detects the compression by content, and reports damaged data", async () => {
     const text = Buffer.from("text ".repeat(1000));
-    const read = async (bytes: Buffer) => {
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of decompress(Readable.from([bytes]))) chunks.push(chunk);
-      return Buffer.concat(chunks);
-    };
+    const read = (bytes: Buffer) => buffer(decompress(Readable.from([bytes])));
     assert.deepEqual(await read(text), text);
     assert.deepEqual(await read(gzipSync(text)), text);
     await assert.rejects(read(gzipSync(text).subarray(0, 40)), (error) =>

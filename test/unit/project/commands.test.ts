@@ -2,19 +2,17 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CommanderError } from "commander";
-import { silentLogger } from "../../../src/base/log.ts";
 import { exitCodeOf } from "../../../src/cli/exit-code.ts";
 import { makeProgram } from "../../../src/cli/program.ts";
 import { problemText } from "../../../src/cli/session.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
-import { RestApp } from "../../../src/rest/app.ts";
-import { RestServer } from "../../../src/rest/server.ts";
-import { FakeBackend } from "../../support/fakes/fake-backend.ts";
+import type { RestServer } from "../../../src/rest/server.ts";
+import type { FakeBackend } from "../../support/fakes/fake-backend.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { aSession, silence } from "../../support/fakes/session.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { composeFolder } from "../../support/projects/compose-files.ts";
-import { seededRandom } from "../../support/seeded-random.ts";
+import { serveFakeBackend } from "../rest/support.ts";
 
 const compose = `
 services:
@@ -36,10 +34,7 @@ describe("the commands of skep stack", () => {
   const exitCodeBefore = process.exitCode;
 
   before(async () => {
-    const deps = { clock: new FakeClock(), random: seededRandom(1), log: silentLogger };
-    backend = new FakeBackend(deps);
-    server = new RestServer({ app: new RestApp({ backend, ...deps }), ...deps });
-    await server.listen({ kind: "unix", path: join(folder, "s") });
+    ({ server, backend } = await serveFakeBackend(join(folder, "s")));
     backend.cluster.refusals.set("refused_db", "port 80 is taken");
     writeFileSync(join(folder, "key.txt"), "data");
     writeFileSync(join(folder, "a.yml"), compose);

@@ -1,5 +1,6 @@
 import { silentLogger } from "../../../src/base/log.ts";
 import { RestApp } from "../../../src/rest/app.ts";
+import { RestServer } from "../../../src/rest/server.ts";
 import { FakeBackend } from "../../support/fakes/fake-backend.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { type InjectRequest, type InjectResponse, inject } from "../../support/fakes/inject.ts";
@@ -30,4 +31,12 @@ export function restBench(): RestBench {
     request: (method, path, body, options) =>
       inject(app, { method, path, ...(body === undefined ? {} : { body }), ...options }),
   };
+}
+
+/** Serves the API of a new `restBench` on a unix socket. */
+export async function serveFakeBackend(path: string) {
+  const { app, backend, clock } = restBench();
+  const server = new RestServer({ app, clock, log: silentLogger });
+  await server.listen({ kind: "unix", path });
+  return { server, backend };
 }

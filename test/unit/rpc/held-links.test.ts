@@ -21,7 +21,6 @@ describe("links that are held", () => {
   after(async () => {
     for (const pool of pools) pool.stop();
     await server.stop(0);
-    ca.remove();
   });
 
   /** Opens links that send a message at once. Each resolves with the answer, or with the code of its end. */

@@ -49,7 +49,6 @@ describe("open streams and links", () => {
   after(async () => {
     for (const pool of pools) pool.stop();
     await server.stop(0);
-    ca.remove();
   });
 
   async function open(nodeId: string): Promise<{ ended: Promise<unknown>[] }> {

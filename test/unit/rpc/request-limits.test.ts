@@ -78,7 +78,6 @@ describe("the size of requests", function () {
   after(async () => {
     for (const pool of pools) pool.stop();
     await server.stop(0);
-    ca.remove();
   });
 
   function poolOf(identity: TlsIdentity): ChannelPool {

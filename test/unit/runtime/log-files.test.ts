@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readSync, renameSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { LogFiles } from "../../../src/runtime/logs/log-files.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("the log files that a slow reader keeps open", () => {
-  const folder = mkdtempSync(join(tmpdir(), "skep-files-"));
+  const folder = tempFolder("files");
   const path = join(folder, "container.log");
   const lost: number[] = [];
   let files: LogFiles;
@@ -15,7 +15,6 @@ describe("the log files that a slow reader keeps open", () => {
     files = new LogFiles(path, (bytes) => lost.push(bytes));
   });
   afterEach(() => files.close());
-  after(() => rmSync(folder, { recursive: true, force: true }));
 
   const replace = (content: string, bytes?: number) => {
     writeFileSync(`${path}.tmp`, content);

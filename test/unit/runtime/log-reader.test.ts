@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import {
   appendFileSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readlinkSync,
   renameSync,
@@ -10,14 +9,14 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { LogEntry } from "../../../src/runtime/logs/log-parser.ts";
 import { type LogOptions, readLog } from "../../../src/runtime/logs/log-reader.ts";
 import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
+import { tempFolder } from "../../support/folders.ts";
 
 describe("reading a log that is replaced when it is full", () => {
-  const root = mkdtempSync(join(tmpdir(), "skep-log-"));
+  const root = tempFolder("log");
   const folder = join(root, "container");
   const path = join(folder, "container.log");
   const logs: AsyncGenerator<LogEntry, void>[] = [];
@@ -37,7 +36,6 @@ describe("reading a log that is replaced when it is full", () => {
     rmSync(folder, { recursive: true, force: true });
     assert.deepEqual(left, [], "files were left open");
   });
-  after(() => rmSync(root, { recursive: true, force: true }));
 
   const lines = (...texts: string[]) =>
     texts.map((text) => `2026-11-21T06:57:14.797810109+00:00 stdout F ${text}\n`).join("");

@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -15,6 +13,7 @@ import { ContainerTasks } from "../../../src/worker/executor/container-task.ts";
 import { aTask } from "../../support/fakes/builders.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { aConfig } from "../../support/fakes/standalone-fixtures.ts";
+import { tempFolder } from "../../support/folders.ts";
 import { buildSmallImage } from "../../support/images/test-image.ts";
 
 describe("the creation of a container", () => {
@@ -23,7 +22,7 @@ describe("the creation of a container", () => {
   /** The layers that the runtime lists as used. */
   let used: readonly string[];
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "skep-making-"));
+    folder = tempFolder("making");
     used = [];
     images = await ImageStore.open({
       root: join(folder, "images"),
@@ -35,7 +34,6 @@ describe("the creation of a container", () => {
   });
   afterEach(async () => {
     await images.collectGarbage();
-    await rm(folder, { recursive: true, force: true });
   });
 
   /** The image goes while volumes are made ready. */

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../../src/base/assert.ts";
 import { errorMessage } from "../../../../src/base/errors.ts";
@@ -11,6 +10,7 @@ import { placedModel } from "../../../../src/project/folders/placed-model.ts";
 import { type Placement, planFolders } from "../../../../src/project/folders/plan-folders.ts";
 import { readStack } from "../../../../src/project/meaning/read-stack.ts";
 import { serviceSpecOf } from "../../../../src/project/specs/stack-service.ts";
+import { tempFolder } from "../../../support/folders.ts";
 
 /** One deploy. Each mount has a service of its own. */
 interface Deploy {
@@ -304,9 +304,8 @@ describe("what the mounts of a project become", function () {
   this.timeout(30_000);
   let top: string;
   beforeEach(() => {
-    top = mkdtempSync(join(tmpdir(), "skep-folders-"));
+    top = tempFolder("folders");
   });
-  afterEach(() => rmSync(top, { recursive: true }));
 
   for (const [name, deploys, want] of rows) {
     it(name, () => {
