@@ -16,8 +16,8 @@ import {
   untilTasks,
 } from "../../support/cluster/troubled-nodes.ts";
 import { packTar } from "../../support/images/test-image.ts";
-import { TestShare } from "../../support/runner/test-share.ts";
 import { until } from "../../support/until.ts";
+import { TestShare } from "../../support/volumes/test-share.ts";
 
 describe("a sole manager with paths on a file server", function () {
   this.timeout(180_000);
