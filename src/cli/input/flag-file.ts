@@ -70,10 +70,10 @@ export async function checkFlagFile(
   use: "read" | "written",
 ): Promise<void> {
   try {
-    if (use === "read") await access(path, constants.R_OK);
-    else await access(dirname(path), constants.W_OK);
     const found = await stat(path).catch(() => undefined);
     if (found?.isDirectory()) throw new Error("it is a directory");
+    if (use === "read") await access(path, constants.R_OK);
+    else await access(dirname(path), constants.W_OK);
   } catch (error) {
     throw fileError(flag, path, use, error);
   }
