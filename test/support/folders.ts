@@ -3,23 +3,26 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
+  readdirSync, rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
-const made: string[] = [];
+const prefix = `skep-u${process.getuid?.()}-`;
+// The names have their maker's process id, so that the folders of a killed run go too.
 process.on("exit", () => {
-  for (const folder of made) rmSync(folder, { recursive: true, force: true });
+  for (const name of readdirSync(tmpdir()).filter((entry) => entry.startsWith(prefix))) {
+    const maker = Number.parseInt(name.slice(prefix.length), 10);
+    if (maker === process.pid || hasEnded(maker))
+      rmSync(join(tmpdir(), name), { recursive: true, force: true });
+  }
 });
 
 /** A new folder that is removed when this process exits. Not for tests that mount something in it. */
 export function tempFolder(name: string): string {
-  const folder = mkdtempSync(join(tmpdir(), `skep-${name}-`));
-  made.push(folder);
-  return folder;
+  return mkdtempSync(join(tmpdir(), `${prefix}${process.pid}-${name}-`));
 }
 
 /** Writes texts by their paths below `folder`, and returns `folder`. */
@@ -38,4 +41,12 @@ export function everyFile(folder: string): string {
     .filter((path) => statSync(path).isFile())
     .map((path) => readFileSync(path, "latin1"))
     .join("\n");
+}
+
+function hasEnded(pid: number): boolean {
+  try {
+    return !process.kill(pid, 0);
+  } catch {
+    return true;
+  }
 }
