@@ -77,7 +77,7 @@ export function failsRequests({ fault }: Program): boolean {
 // would then watch them for long enough to see their fault.
 function visitorsOf({ id, spec }: Task, status: number): Visit[] {
   const page = status === 500 ? "GET /" : "";
-  const tab = /^(ok:1$|late-)/.test(spec?.container?.image ?? "") ? "" : "GET /api/v1";
+  const tab = /^(ok:1$|late-)/.test(spec?.container?.image ?? "") ? page : "GET /api/v1";
   return Object.entries({ ann: page, bob: page, tab, scanner: "POST /xmlrpc.php" }).map(
     ([client, failedRequest]) => ({ taskId: id, client, failedRequest, answers: 5 }),
   );
