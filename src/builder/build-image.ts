@@ -1,7 +1,7 @@
 import { must } from "../base/assert.ts";
 import { ClusterError } from "../base/errors.ts";
 import { familiarTag, parseReference } from "../image/reference.ts";
-import { isFormerBuildKey } from "../model/images/build-request.ts";
+import { isFormerBuildKey, type KeyedImage } from "../model/images/build-request.ts";
 import { imageKey } from "../model/images/image-key.ts";
 import { type Base, BaseImages, platformOf } from "./bases/base-images.ts";
 import { configDocument, treeOfImage } from "./cache/tree.ts";
@@ -12,6 +12,7 @@ import {
   findEqual,
   findUnchanged,
   isInDoubt,
+  isOfStack,
   markReleaseTags,
   type PreparedBuild,
   takeKnownImage,
@@ -35,10 +36,14 @@ export async function buildImage(deps: BuildDeps): Promise<string> {
     pull,
     login: inputs.login,
     isInDoubt: (base) => isInDoubt(base, request),
+    isOfStack: (name, id) => isOfStack(name, id, deploy?.known),
   });
+  // A damaged image is built again, and that build must not go back to an older base either.
+  const ifWhole = (image: KeyedImage | undefined) =>
+    image && !images.isDamaged(imageKey(image.reference).digest) ? image : undefined;
 
   let build = await prepare(baseImages, deps);
-  let known = await findUnchanged(build, deps);
+  let known = ifWhole(await findUnchanged(build, deps));
   if (
     known === undefined &&
     !deploy?.isDryRun &&
@@ -47,12 +52,11 @@ export async function buildImage(deps: BuildDeps): Promise<string> {
     await baseImages.refresh();
     // A newer base may have other variables and triggers.
     build = await prepare(baseImages, deps);
-    known = await findUnchanged(build, deps);
+    known = ifWhole(await findUnchanged(build, deps));
     if (known === undefined) checkNoneGoesBack(build, request);
   }
-  known ??= findEqual(build, request);
-  if (known !== undefined && !images.isDamaged(imageKey(known.reference).digest))
-    return await takeKnownImage(known, deps);
+  known ??= ifWhole(findEqual(build, request));
+  if (known !== undefined) return await takeKnownImage(known, deps);
   if (deploy?.isDryRun) return "";
   if (deploy) await markReleaseTags(deploy, images);
   return await runAndStore(build, tags, deps);

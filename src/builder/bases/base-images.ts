@@ -1,7 +1,7 @@
 import { anySignal } from "../../base/async/any-signal.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Image, OnProgress } from "../../image/image.ts";
 import type { StoredLayer, TagOrigin } from "../../image/image-index.ts";
 import type { ImageStore } from "../../image/image-store.ts";
@@ -54,9 +54,11 @@ export interface BaseImageDeps {
     "find" | "isDamaged" | "pull" | "hold" | "resolveDigest" | "storedImages"
   >;
   readonly findInSwarm: FindInSwarm;
-  readonly pulledBases: PulledBases;
+  readonly pulledBases: Pick<PulledBases, "get" | "set">;
   /** Whether the stack was last built on another image of this name, which another node may have made. */
   readonly isInDoubt: (base: Base) => boolean;
+  /** Whether one of the stack's services was built as this image, under this name. */
+  readonly isOfStack: (name: string, id: string) => boolean;
   /** `--pull` */
   readonly pull: boolean;
   readonly login: BuildSource["login"];
@@ -71,6 +73,8 @@ export interface BaseImageDeps {
 export class BaseImages {
   readonly #deps: BaseImageDeps;
   readonly #found = new Map<string, Base>();
+  /** The registries that have not answered in time, so that a build waits for each only once. */
+  readonly #timeouts = new Map<string, ClusterError>();
 
   constructor(deps: BaseImageDeps) {
     this.#deps = deps;
@@ -116,7 +120,7 @@ export class BaseImages {
     if (fits(base.image, wanted.platform)) return found;
     const misfit = `image ${base.image.repoTags[0] ?? name} is for ${base.image.architecture}, not for ${platformText(wanted.platform)}`;
     if (hasPlatform && isDigest(name)) throw new ClusterError("FAILED_PRECONDITION", misfit);
-    if (hasPlatform || (base.isPulled && (await this.#isOffered(wanted))))
+    if (hasPlatform || (base.isPulled && (await this.#isOffered(wanted, misfit))))
       return await this.#pull(wanted, false);
     await onOutput(`[Warning] ${misfit}\n`);
     return { ...found, mayBeStale: false };
@@ -124,10 +128,13 @@ export class BaseImages {
 
   // What the node's own name means, unless a build has pulled it since, or for a better platform.
   async #onNode(wanted: Wanted): Promise<Base | undefined> {
-    const { images, pulledBases } = this.#deps;
+    const { images, pulledBases, isOfStack } = this.#deps;
     const pulled = await pulledBases.get(baseKeyOf(wanted));
     const named = images.find(wanted.name);
     const origin = this.#originOf(wanted.name);
+    // What the stack builds itself stays its base after a push, whatever others push later.
+    if (named && origin?.isPushed && isOfStack(wanted.name, named.id))
+      return this.#held({ ...wanted, image: named, isPulled: false, mayBeStale: false });
     const isNamedBetter =
       named && fits(named, wanted.platform) && (origin?.atMs ?? 0) > (pulled?.atMs ?? 0);
     const newer = pulled && !isNamedBetter ? images.find(pulled.id) : undefined;
@@ -153,18 +160,31 @@ export class BaseImages {
   }
 
   // An image that exists only for another platform may still have files to copy, or run in an emulator.
-  async #isOffered({ name, platform }: Wanted): Promise<boolean> {
-    return (await this.#look(name)).platforms.some((one) => fits(one, platform));
+  async #isOffered({ name, platform }: Wanted, misfit: string): Promise<boolean> {
+    const { platforms } = await this.#look(name).catch((cause: unknown) => {
+      this.#deps.signal.throwIfAborted();
+      const message = `${misfit}, and its registry cannot be asked for another: ${errorMessage(cause)}; try again, or name its platform with FROM --platform`;
+      throw new ClusterError("UNAVAILABLE", message, { cause });
+    });
+    return platforms.some((one) => fits(one, platform));
   }
 
   async #look(name: string): ReturnType<ImageStore["resolveDigest"]> {
     const { images, login, clock, signal } = this.#deps;
-    const auth = await login(parseReference(name).registry);
+    const { registry } = parseReference(name);
+    const timeout = this.#timeouts.get(registry);
+    if (timeout !== undefined) throw timeout;
+    const auth = await login(registry);
     const over = new AbortController();
     const asked = images.resolveDigest(name, auth, anySignal(signal, over.signal));
-    return await withDeadline(clock, lookTimeoutMs, "the registry", asked).finally(() =>
-      over.abort(),
-    );
+    try {
+      return await withDeadline(clock, lookTimeoutMs, "the registry", asked);
+    } catch (error) {
+      if (isClusterError(error, "DEADLINE_EXCEEDED")) this.#timeouts.set(registry, error);
+      throw error;
+    } finally {
+      over.abort();
+    }
   }
 
   async #pull({ name, platform }: Wanted, mayTag: boolean): Promise<Base> {

@@ -101,6 +101,11 @@ export function isInDoubt(base: Base, { deploy }: BuildRequest): boolean {
   return latest !== "same" && !known.some(hasTag(base.name));
 }
 
+/** Pure: see `BaseImageDeps`. */
+export function isOfStack(name: string, id: string, known: readonly KeyedImage[] = []): boolean {
+  return known.filter(hasTag(name)).some(({ reference }) => imageKey(reference).digest === id);
+}
+
 /** Pure: throws FAILED_PRECONDITION if a base, which its registry has not confirmed, would take the image back. */
 export function checkNoneGoesBack({ bases }: PreparedBuild, request: BuildRequest): void {
   // With a new tag for each deploy, nothing says which of the stack's images this one follows.
