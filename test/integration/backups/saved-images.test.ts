@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { imageFile } from "../../../src/manager/repository/image-snapshots.ts";
-import { joinSwarm, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { getJson, joinSwarm, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { loadRandomImage } from "../../support/images/image-hosts.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
@@ -133,7 +133,15 @@ describe("images in the repository", function () {
     );
 
     mkdirSync(at("by-hand"));
-    await restic("restore", "--no-lock", "latest", "--tag=skep-image", `--target=${at("by-hand")}`);
+    // The latest of all may be that of the mounted file, which only a restore of the swarm reads.
+    const { Id } = await getJson<{ Id: string }>(worker, "/images/app:2/json");
+    await restic(
+      "restore",
+      "--no-lock",
+      "latest",
+      `--tag=skep-image,id=${Id}`,
+      `--target=${at("by-hand")}`,
+    );
     assert.match(await run(manager, `load -i ${at("by-hand/image.tar")}`), /Loaded image ID/);
   });
 });
