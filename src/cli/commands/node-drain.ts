@@ -57,7 +57,7 @@ export function addNodeDrain(
       if (stopBlocked && !(await daemonHas(session.client, "stopping-drains"))) {
         throw new Error("--stop-blocked needs skepd 0.4.0 or later");
       }
-      await warnOfLocalData(session, (await getNode(session, name)).ID, name);
+      await warnOfLocalData(session, (await getNode(session, name)).ID, name, { mayRefuse: true });
       const { ID, Spec, Version } = await getNode(session, name);
       const Labels = { ...Spec.Labels, [drainLabel.key]: drainLabel.value };
       const body = { ...Spec, Availability: "drain" as const, ...(stopBlocked && { Labels }) };

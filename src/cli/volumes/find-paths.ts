@@ -1,4 +1,7 @@
+import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
+import { taskReason } from "../../api/wire/reasons.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import type { FoundPaths } from "../../project/folders/host-paths.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
@@ -24,11 +27,15 @@ export async function findPaths(session: Session, given: readonly string[]): Pro
   return found;
 }
 
-/** Before a drain: warns of the tasks that write to the node's own disk through bind mounts. */
+/**
+ * Before a drain: warns of the tasks that write to the node's own disk through bind mounts. Data that an upgrade would
+ * save is a warning too, or with `mayRefuse` an error.
+ */
 export async function warnOfLocalData(
   session: Session,
   nodeId: string,
   name: string,
+  { mayRefuse } = { mayRefuse: false },
 ): Promise<void> {
   const filters = filterQuery([], { node: [nodeId], "desired-state": ["running"] });
   const tasks = await session.client.tasks.list({ filters });
@@ -45,11 +52,25 @@ export async function warnOfLocalData(
     writes.map(({ path }) => path),
   );
   const local = writes.filter(({ path }) => found.get(path)?.LocalNodeIDs.includes(nodeId));
-  if (local.length === 0) return;
+  const unkept = tasks.filter(hasUnkeptData);
+  if (local.length + unkept.length === 0) return;
   const { services } = await objectNames(session);
+  if (unkept.length > 0) {
+    const whose = unkept.map((task) => taskLabel(task, services)).join(", ");
+    const loss = `a drain of ${name} loses the data in the unmounted VOLUMEs of ${whose}`;
+    const ways = `first upgrade the managers and ${name}, which needs no drain; or give it up with \`skep node update --availability drain ${name}\``;
+    if (mayRefuse) throw new Error(`${loss}: ${ways}`);
+    session.warn(loss);
+  }
   for (const { task, path } of local) {
     session.warn(
       `${taskLabel(task, services)} writes to ${path} on ${name}, and that data does not follow it to another node`,
     );
   }
+}
+
+// Managers warn of the VOLUME of a task of `skep deploy` only while they or its node are older than 0.5.0.
+function hasUnkeptData(task: TaskJson): boolean {
+  const isOfCompose = task.Spec.ContainerSpec?.Labels?.[composeServiceLabel] !== undefined;
+  return isOfCompose && Boolean(task.Slot) && taskReason(task) === "warning";
 }

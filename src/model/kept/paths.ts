@@ -43,6 +43,16 @@ export function keptNameOf({ stack, key, slot }: Keeper, path: string): string {
   return keptVolumeName(stack, key, path, slot);
 }
 
+/** The name for a container's data if other data has the wanted one. */
+export function spareNameOf(wanted: string, containerId: string): string {
+  return `${wanted}.${containerId.slice(0, 12)}`;
+}
+
+/** The reverse of `spareNameOf`; undefined for the usual name of a kept volume. */
+export function wantedNameOf(spare: string): string | undefined {
+  return /^(.+)\.[0-9a-f]{12}$/.exec(spare)?.[1];
+}
+
 /** Pure: the folders that are kept: mounts without a name, and each VOLUME that nothing is mounted at. */
 export function keptFoldersOf(
   spec: TaskSpec | null,

@@ -1,6 +1,6 @@
-import { chmod, chown, mkdir, readdir, readFile, rename, stat } from "node:fs/promises";
+import { chmod, chown, lstat, mkdir, readdir, readFile, rename, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { removeDurably, writeFileAtomic } from "../../base/atomic-file.ts";
+import { removeDurably, renameDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { runCommand } from "../../base/command.ts";
 import { syncFileSystemOf } from "../../base/kernel/sync-file-system.ts";
 import { ifPresent } from "../volumes/copies/files.ts";
@@ -15,6 +15,8 @@ export interface Taker {
   /** Tells it from other places. */
   readonly id: string;
   readonly folder: string;
+  /** Where the task mounts something else, relative to the folder. */
+  readonly mountPoints: readonly string[];
   /** A temporary folder on the same mount. */
   readonly staging: string;
 }
@@ -25,7 +27,7 @@ export interface Taker {
  */
 export async function handOn(
   dataPath: string,
-  { id, folder, staging }: Taker,
+  { id, folder, mountPoints, staging }: Taker,
   begin: () => void,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -33,7 +35,7 @@ export async function handOn(
   if (mark === `done ${id}`) return false;
   const tidy = () => runCommand("rm", ["-rf", "--one-file-system", "--", staging], { timeoutMs });
   await tidy();
-  if (mark !== `begun ${id}` && !(await hasNoFiles(folder))) return false;
+  if (mark !== `begun ${id}` && !(await hasNoFiles(folder, mountPoints))) return false;
   begin();
   const [fresh, former] = [join(staging, "new"), join(staging, "old")];
   try {
@@ -42,8 +44,10 @@ export async function handOn(
       timeoutMs,
       signal,
     });
+    const names = await readdir(fresh);
+    if (mark !== `begun ${id}`) await setAside(folder, names);
     await writeFileAtomic(markPath(dataPath), `begun ${id}`);
-    for (const name of await readdir(fresh)) {
+    for (const name of names) {
       await ifPresent(rename(join(folder, name), join(former, name)));
       await rename(join(fresh, name), join(folder, name));
     }
@@ -66,6 +70,16 @@ export async function endHanding(dataPath: string, { id }: Taker): Promise<void>
 /** For data that a task uses again: the next empty taker gets it. */
 export async function forgetHanding(dataPath: string): Promise<void> {
   if ((await readMark(dataPath))?.startsWith("done ")) await removeDurably(markPath(dataPath));
+}
+
+// A taker may have files such as `.env`, which must not be lost to those with the same names.
+async function setAside(folder: string, names: readonly string[]): Promise<void> {
+  for (const name of names.filter((one) => one.startsWith("."))) {
+    const path = join(folder, name);
+    const stats = await ifPresent(lstat(path));
+    if (stats?.size && !stats.isDirectory())
+      await renameDurably(path, `${path}.replaced-${stats.ino}`);
+  }
 }
 
 function readMark(dataPath: string): Promise<string | undefined> {

@@ -2,6 +2,7 @@ import { dirname, join } from "node:path";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { mountPointsOf, pathsInside } from "../../model/kept/mount-points.ts";
 import {
   type Keeper,
   keeperOf,
@@ -53,8 +54,10 @@ export class KeptFolders {
   /** The request with a named volume for each kept folder. */
   async prepare(task: Task, request: PrepareMounts): Promise<PrepareMounts> {
     const keeper = keeperOf(task);
-    if (keeper !== undefined) await this.#inherit(task, keeper);
-    return { ...request, mounts: withKeptMounts(task, request, this.#deps.volumes.copies) };
+    if (keeper === undefined) return request;
+    await this.#inherit(task, keeper);
+    const mounts = withKeptMounts(task, request, this.#deps.volumes.copies);
+    return { ...request, mounts, mountPoints: mountPointsOf(task.spec, request.mounts) };
   }
 
   /** Copies kept data into new mounts. Returns whether the prepared container must be created again to see its data. */
@@ -140,6 +143,7 @@ export class KeptFolders {
       const taker = {
         id: join(to?.id ?? mount.source, subpath),
         folder: part?.path ?? prepared.source,
+        mountPoints: pathsInside(prepared.target, mountPointsOf(task.spec, request.mounts)),
         staging: to
           ? join(dirname(to.dataPath), "fill")
           : join(prepared.source, `.skep-fill-${from.id}`),

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { renameDurably } from "../../base/atomic-file.ts";
 import type { Logger } from "../../base/log.ts";
-import { type Keeper, keptNameOf } from "../../model/kept/paths.ts";
+import { type Keeper, keptNameOf, spareNameOf } from "../../model/kept/paths.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { anonymousVolumeName } from "../volumes/volume.ts";
 import { readRecord, writeRecord } from "../volumes/volume-records.ts";
@@ -28,7 +28,7 @@ export async function nameVolume(
   const [anonymous, wanted] = [anonymousVolumeName(containerId, path), keptNameOf(keeper, path)];
   const copyId = anonymous.slice(0, 25);
   const from = join(copies.root, anonymous);
-  const spare = `${wanted}.${containerId.slice(0, 12)}`;
+  const spare = spareNameOf(wanted, containerId);
   const move = async (): Promise<void> => {
     const record = await readRecord(from);
     if (record === undefined) return;

@@ -5,12 +5,13 @@ import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { pathAnswers, tellingWait, type Waiter } from "../../base/user-paths/path-answers.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
+import { pathsInside } from "../../model/kept/mount-points.ts";
 import { checkPolicy } from "../../model/volumes/volume-policy.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { bindSourceOf, checkBindSource } from "./bind-source.ts";
 import { claimAdopted } from "./copies/adoption-mark.ts";
 import type { Copies } from "./copies/copies.ts";
-import { giveFiles } from "./copies/untouched.ts";
+import { giveFiles, noteMountPoints } from "./copies/untouched.ts";
 import { isMountPoint } from "./driver-mount.ts";
 import { checkStandaloneUse } from "./guards.ts";
 import type { PlannedMount, PlannedVolume } from "./plan-mounts.ts";
@@ -41,6 +42,8 @@ export interface PrepareMounts {
   readonly mounts: readonly Mount[];
   /** The paths of the image's VOLUME instructions. */
   readonly imageVolumes: readonly string[];
+  /** Set for tasks with kept volumes. The paths of all their mounts, secrets and configs. */
+  readonly mountPoints?: readonly string[];
   /** The driver of volumes whose mount names none. */
   readonly volumeDriver?: string | undefined;
   /** Set for tasks, which wait for a file server for as long as it takes. */
@@ -191,6 +194,8 @@ export class MountPreparer {
       };
       const isAlone = subpath !== "" || this.#deps.users.runningWith(name).length === 0;
       const isKept = keptPathIn(mount.labels) !== undefined && !needsMount(volume);
+      const inside = pathsInside(target, request.mountPoints ?? []);
+      if (isKept) await noteMountPoints(volume.mountpoint, inside);
       await (isKept && isAlone ? giveFiles(volume.mountpoint, give) : give());
       this.#deps.users.markGiven(containerId, name);
       this.#deps.onVolume("mount", name, {

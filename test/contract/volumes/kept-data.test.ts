@@ -3,13 +3,22 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { endHanding, handOn } from "../../../src/worker/kept/hand-on.ts";
-import { giveFiles, isUntouched } from "../../../src/worker/volumes/copies/untouched.ts";
+import {
+  giveFiles,
+  isUntouched,
+  noteMountPoints,
+} from "../../../src/worker/volumes/copies/untouched.ts";
 
 describe("the data of a kept volume", function () {
   this.timeout(120_000);
   let root = "";
   const at = (path: string) => join(root, path);
-  const taker = () => ({ id: "new", folder: at("new"), staging: at("staging") });
+  const taker = () => ({
+    id: "new",
+    folder: at("new"),
+    mountPoints: ["sub/conf"],
+    staging: at("staging"),
+  });
   const copy = () => handOn(at("_data"), taker(), () => {}, new AbortController().signal);
   beforeEach(async () => {
     root = mkdtempSync(join(tmpdir(), "skep-kept-"));
@@ -41,6 +50,27 @@ describe("the data of a kept volume", function () {
     await endHanding(at("_data"), taker());
     rmSync(at("new/sub/file"));
     assert.equal(await copy(), false);
+  });
+
+  it("does not begin with a mount point, until that is written", async () => {
+    await noteMountPoints(at("_data"), ["conf", "sub/file"]);
+    await noteMountPoints(at("_data"), ["later"]);
+    writeFileSync(at("_data/conf"), "");
+    assert.equal(await isUntouched(at("_data")), true);
+    writeFileSync(at("_data/conf"), "x");
+    assert.equal(await isUntouched(at("_data")), false);
+  });
+
+  it("is copied into a mount in which a file is mounted, and destroys no hidden file there", async () => {
+    writeFileSync(at("new/sub/conf"), "");
+    writeFileSync(at("new/.env"), "own");
+    writeFileSync(at("_data/.env"), "kept");
+    assert.deepEqual([await copy(), await copy()], [true, true]);
+    const hidden = readdirSync(at("new")).filter((name) => name.startsWith(".env"));
+    assert.deepEqual(
+      hidden.map((name) => readFileSync(at(`new/${name}`), "utf8")),
+      ["kept", "own"],
+    );
   });
 
   it("is not copied into a mount with files", async () => {

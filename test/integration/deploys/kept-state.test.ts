@@ -8,11 +8,11 @@ import { DeployProject } from "../../support/projects/deploy-project.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
-const fileWith = (target: string) => `
+const fileWith = (target: string, more = "") => `
 services:
   db:
     image: skep-test
-    volumes: ["rows:${target}", ./settings.json:/settings.json, ./unwritten.conf:/unwritten.conf]
+    volumes: ["rows:${target}", ./settings.json:/settings.json, ./unwritten.conf:/unwritten.conf${more}]
     deploy: { update_config: { monitor: 1s }, rollback_config: { monitor: 1s }, restart_policy: { delay: 100ms } }
 volumes: { rows: }
 `;
@@ -72,6 +72,15 @@ describe("a database of 0.4.0 whose volume is mounted above its image's VOLUME",
   });
   after(async () => await cluster?.destroy());
 
+  it("is not drained away from its data", async () => {
+    const { daemon } = await container();
+    cluster.first.build = projectRoot;
+    assert.match(
+      await shop.skep(`node drain h${cluster.members.indexOf(daemon) + 1}`, 1),
+      /loses the data in the unmounted VOLUMEs of shop_db\.1.*first upgrade/,
+    );
+  });
+
   it("gets volumes for what it has written, and neither the upgrade nor a deploy restarts it", async () => {
     const { pid } = await container();
     await Promise.all(cluster.members.map((daemon) => daemon.restartAs(projectRoot)));
@@ -94,7 +103,9 @@ describe("a database of 0.4.0 whose volume is mounted above its image's VOLUME",
   });
 
   it("keeps them when the volume is mounted at the right path, and in a rollback of that", async () => {
-    shop.write({ "compose.yaml": fileWith("/db/data") });
+    // The mount points of these files are no data.
+    const inside = ", ./a.conf:/db/data/a.conf:ro, ./a.conf:/unused/a.conf:ro";
+    shop.write({ "a.conf": "a\n", "compose.yaml": fileWith("/db/data", inside) });
     assert.match(await shop.skep(deploy), /is copied into its new mount/);
     await writeAndCheck("mounted");
     await untilVolumes(ofFile, "shop_rows");

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { writeFileAtomic } from "../../../base/atomic-file.ts";
 
 // A kept volume has no data until a task writes a file. The file `given` beside the data has a line for each file that
-// came from the image or the project. In any doubt a volume has data.
+// came from the image or the project. The file `covered` has one for each mount point. In any doubt a volume has data.
 
 /** A volume with more files and folders counts as data, so that a look at it stays cheap. */
 const entriesMax = 256;
@@ -11,7 +11,7 @@ const entriesMax = 256;
 /** Whether the folder has only the files that the node has put there, as they were. */
 export async function isUntouched(dataPath: string): Promise<boolean> {
   const given = await readGiven(dataPath);
-  const found = await listFiles(dataPath, given.size);
+  const found = await listFiles(dataPath, given.size, await readCovered(dataPath, given));
   return found?.size === given.size && [...found].every(([path, one]) => given.get(path) === one);
 }
 
@@ -19,17 +19,25 @@ export async function isUntouched(dataPath: string): Promise<boolean> {
 export async function giveFiles(dataPath: string, give: () => Promise<void>): Promise<void> {
   const wasUntouched = await isUntouched(dataPath);
   await give();
-  const found = wasUntouched ? await listFiles(dataPath, entriesMax) : undefined;
-  if (found === undefined) return;
+  if (!wasUntouched) return;
   const given = await readGiven(dataPath);
+  const found = await listFiles(dataPath, entriesMax, await readCovered(dataPath, given));
+  if (found === undefined) return;
   if (found.size === given.size && [...found.keys()].every((path) => given.has(path))) return;
   const lines = [...found].map(([path, stamp]) => `${given.get(path) ?? stamp} ${path}\n`);
   await writeFileAtomic(givenPath(dataPath), lines.join(""));
 }
 
-/** Whether the folder has only folders. Files at its top whose names begin with a dot do not count. */
-export async function hasNoFiles(folder: string): Promise<boolean> {
-  const found = await listFiles(folder, entriesMax);
+/** From now on, empty files at these relative paths do not count as data. */
+export async function noteMountPoints(dataPath: string, paths: readonly string[]): Promise<void> {
+  const known = await readCovered(dataPath, new Map());
+  const all = [...new Set([...known, ...paths])].slice(0, entriesMax);
+  if (all.length > known.length) await writeFileAtomic(coveredPath(dataPath), all.join("\n"));
+}
+
+/** Whether the folder has only folders and mount points. Files at its top whose names begin with a dot do not count. */
+export async function hasNoFiles(folder: string, mountPoints: readonly string[]): Promise<boolean> {
+  const found = await listFiles(folder, entriesMax, mountPoints);
   return found !== undefined && [...found.keys()].every((path) => /^\.[^/]*$/.test(path));
 }
 
@@ -39,8 +47,18 @@ async function readGiven(dataPath: string): Promise<Map<string, string>> {
   return new Map(lines.map(([, stamp = "", path = ""]) => [path, stamp]));
 }
 
+// The mount points at which the image has no file.
+async function readCovered(dataPath: string, given: Map<string, string>): Promise<string[]> {
+  const text = await readFile(coveredPath(dataPath), "utf8").catch(() => "");
+  return text.split("\n").filter((path) => path !== "" && !given.has(path));
+}
+
 // The size and time of each file; undefined if there are too many, or the folder changes meanwhile.
-async function listFiles(root: string, filesMax: number): Promise<Map<string, string> | undefined> {
+async function listFiles(
+  root: string,
+  filesMax: number,
+  mountPoints: readonly string[],
+): Promise<Map<string, string> | undefined> {
   const files = new Map<string, string>();
   const folders = [""];
   try {
@@ -50,7 +68,7 @@ async function listFiles(root: string, filesMax: number): Promise<Map<string, st
         if (entry.isDirectory()) folders.push(path);
         else if (!entry.isSocket()) {
           const { size, mtimeMs } = await lstat(join(root, path));
-          files.set(path, `${size}:${mtimeMs}`);
+          if (size > 0 || !mountPoints.includes(path)) files.set(path, `${size}:${mtimeMs}`);
         }
         if (files.size > filesMax || files.size + folders.length > entriesMax) return undefined;
       }
@@ -59,6 +77,10 @@ async function listFiles(root: string, filesMax: number): Promise<Map<string, st
     return undefined;
   }
   return files;
+}
+
+function coveredPath(dataPath: string): string {
+  return join(dirname(dataPath), "covered");
 }
 
 function givenPath(dataPath: string): string {

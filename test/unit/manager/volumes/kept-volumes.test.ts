@@ -3,10 +3,11 @@ import { keptVolumeName } from "../../../../src/api/syntax/kept-volume.ts";
 import { must } from "../../../../src/base/assert.ts";
 import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
+import { spareVolumeProblems } from "../../../../src/manager/problems/spare-volumes.ts";
 import { updateConfigOf } from "../../../../src/model/defaults.ts";
 import { defaultHostnameOf } from "../../../../src/model/kept/hostnames.ts";
 import { isInService } from "../../../../src/model/kept/kept-volumes.ts";
-import { keeperOf } from "../../../../src/model/kept/paths.ts";
+import { keeperOf, spareNameOf } from "../../../../src/model/kept/paths.ts";
 import { aNode } from "../../../support/fakes/builders.ts";
 import { VolumeCluster, withSpec, withState } from "../../../support/volumes/volume-cluster.ts";
 
@@ -200,6 +201,17 @@ describe("what a service with Compose's meaning keeps", function () {
       assert.equal(must(cluster.view.get("volume", name), name).labels["skep.backup"], row.want);
     });
   }
+
+  it("is a problem under a spare name, until that is mounted", async () => {
+    await deploy();
+    const source = spareNameOf(name, "ab".repeat(32));
+    await write("n1");
+    await write("n1", source);
+    const problems = () => spareVolumeProblems(cluster.view).map((one) => [one.name, one.stack]);
+    assert.deepEqual(problems(), [[source, "shop"]]);
+    await deploy({ mounts: [{ ...mountAt("/db/data"), source }] });
+    assert.deepEqual(problems(), []);
+  });
 
   it("is nothing with Swarm's meaning", async () => {
     await write("n3");
