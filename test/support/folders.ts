@@ -3,7 +3,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
-  readdirSync, rmSync,
+  rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
