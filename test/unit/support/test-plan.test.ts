@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { sorted } from "../../support/cluster/test-cluster.ts";
 import { projectRoot } from "../../support/cluster/test-daemon.ts";
+import { lackOf, needs } from "../../support/runner/portable.ts";
 import {
   backgroundOf,
   chooseFiles,
@@ -47,6 +48,26 @@ describe("the plan of the tests", () => {
       [],
     );
   });
+
+  it("names only files that exist among those with needs", () => {
+    const isStale = (start: string) => !all.some(({ path }) => path.startsWith(start));
+    assert.deepEqual(Object.values(needs).flat().filter(isStale), []);
+  });
+
+  for (const [path, has, want] of [
+    ["unit/tidy.test.js", [], undefined],
+    ["contract/restic.test.js", ["/proc", "restic"], "root"],
+    ["contract/restic.test.js", ["root", "restic"], "/proc"],
+    ["contract/restic.test.js", ["root", "/proc"], "restic"],
+    ["contract/restic.test.js", ["root", "/proc", "restic"], undefined],
+    ["app/moves.test.js", ["root", "/proc"], "what the targets of make set up"],
+  ] as const) {
+    it(`finds that a machine with [${has}] lacks ${want ?? "nothing"} for ${path}`, () => {
+      const hasProgram = (name: string) => has.some((one) => one === name);
+      const machine = { isRoot: hasProgram("root"), hasProc: hasProgram("/proc"), hasProgram };
+      assert.equal(lackOf(path, machine), want);
+    });
+  }
 
   it("leaves only slow unit tests out of the quick ones", () => {
     const quick = pathsFor("quick");
