@@ -10,11 +10,12 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
-const prefix = `skep-u${process.getuid?.()}-`;
+const user = `u${process.getuid?.()}`;
+const ownFolder = new RegExp(`^skep-.*-${user}p(\\d+)-\\w{6}$`);
 // The names have their maker's process id, so that the folders of a killed run go too.
 process.on("exit", () => {
-  for (const name of readdirSync(tmpdir()).filter((entry) => entry.startsWith(prefix))) {
-    const maker = Number.parseInt(name.slice(prefix.length), 10);
+  for (const name of readdirSync(tmpdir()).filter((entry) => ownFolder.test(entry))) {
+    const maker = Number(ownFolder.exec(name)?.[1]);
     if (maker === process.pid || hasEnded(maker))
       rmSync(join(tmpdir(), name), { recursive: true, force: true });
   }
@@ -22,7 +23,7 @@ process.on("exit", () => {
 
 /** A new folder that is removed when this process exits. Not for tests that mount something in it. */
 export function tempFolder(name: string): string {
-  return mkdtempSync(join(tmpdir(), `${prefix}${process.pid}-${name}-`));
+  return mkdtempSync(join(tmpdir(), `skep-${name}-${user}p${process.pid}-`));
 }
 
 /** Writes texts by their paths below `folder`, and returns `folder`. */
