@@ -15,7 +15,7 @@ import { until } from "../support/until.ts";
 const commandMs = 600_000;
 const waitMs = 180_000;
 /** Test hosts share this machine's files and processes, so a command such as `poweroff` must never be typed. */
-const harmless = /^(skep|curl|ssh-keyscan|head|echo|sed|cd|rm web\/)/;
+const harmless = /^(skep|curl|ssh-keyscan|head|echo|perl|cd|rm web\/)/;
 /** These only look, so a reader repeats them until the swarm has got there. */
 const looking = /^(skep (status|node ls|route ls)$|curl (?!.*--data))/;
 /** Problems of backups only name this command, which has their cause. */
