@@ -70,7 +70,8 @@ export function answerCalls(answer: (name: string, args: unknown[]) => Promise<u
       (value) => process.send?.({ id, value }),
       (error: unknown) => {
         const cause = error instanceof Error ? error.cause : undefined;
-        const more = cause === undefined ? "" : `: ${errorMessage(cause)}`;
+        const isTold = cause === undefined || errorMessage(error).endsWith(errorMessage(cause));
+        const more = isTold ? "" : `: ${errorMessage(cause)}`;
         process.send?.({ id, error: `${errorMessage(error)}${more}` });
       },
     );
