@@ -11,7 +11,8 @@ const secondsBySuite: Readonly<Record<string, number>> = {
   seeds: 90,
   host: 660,
 };
-const integrationSeconds = { usual: 10, slow: 22 };
+const integrationSeconds = { usual: 10, slow: 22, slowest: 120 };
+const slowestFiles = /\/(node-add|package-npm|power-cuts|volume-faults)\.test\.js$/;
 /** The emulated machines take most of that third, so only one commit in so many gets them by chance. */
 const commitsPerHostRun = 6;
 const hostPaths = /^(packaging\/|test\/host\/|scripts\/\w+-package|src\/cli\/hosts\/)/;
@@ -73,6 +74,7 @@ export function chooseForCi(
 
 export function secondsOf(paths: readonly string[]): number {
   return paths.reduce((sum, path) => {
+    if (slowestFiles.test(path)) return sum + integrationSeconds.slowest;
     const isSlow = slowFiles.some((name) => path === `integration/${name}.test.js`);
     return (
       sum + (secondsBySuite[suiteOf(path).name] ?? integrationSeconds[isSlow ? "slow" : "usual"])
