@@ -4,7 +4,7 @@ import { assert } from "../../src/base/assert.ts";
 import type { Mutant } from "./mutant.ts";
 
 /** These folders load the changed code and so are copied. All others are linked. */
-const copied = ["src/raft", "test/support", "test/unit/raft", "test/mutation"];
+const copied = ["src/raft", "test/support", "test/simulator", "test/unit/raft", "test/mutation"];
 
 /** Copies the compiled code to `folder`, where src/raft can be changed. */
 export async function copyTree(dist: string, root: string, folder: string): Promise<void> {
