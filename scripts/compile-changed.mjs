@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { build } from "esbuild";
 
 const { include, exclude } = JSON.parse(readFileSync("tsconfig.json", "utf8"));
-export const sourceFolders = [...include, "proto"];
 
 export async function compileChanged() {
   if (newest(["package.json", ...filesIn("proto")]) > changedAt("src/gen/version.ts")) npmRun("generate");
@@ -35,6 +34,10 @@ export async function compileChanged() {
 export function bundleChanged() {
   const sources = ["dist/src", "packaging", ...exclude].flatMap(filesIn);
   if (newest(sources) > changedAt("dist/skep/package/downloads.json")) npmRun("bundle");
+}
+
+export function lastEditMs() {
+  return newest([...include, "proto"].flatMap(filesIn));
 }
 
 export function outputOf(source) {

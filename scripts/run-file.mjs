@@ -1,9 +1,10 @@
 // Runs single test files without a whole build.
 // Usage: run-file.mjs FILE.test.ts … [--watch] [OPTIONS OF MOCHA]
 import { spawnSync } from "node:child_process";
-import { existsSync, watch } from "node:fs";
+import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
-import { bundleChanged, compileChanged, outputOf, sourceFolders } from "./compile-changed.mjs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { bundleChanged, compileChanged, lastEditMs, outputOf } from "./compile-changed.mjs";
 
 const words = process.argv.slice(2);
 const isFile = (word) => word.endsWith(".test.ts");
@@ -17,7 +18,7 @@ if (files.length === 0 || missing !== undefined) {
   process.exit(2);
 }
 
-if (words.includes("--watch")) runAfterEachEdit();
+if (words.includes("--watch")) await runAfterEachEdit();
 else process.exitCode = await run();
 
 async function run() {
@@ -38,15 +39,12 @@ async function run() {
   return status ?? 1;
 }
 
-function runAfterEachEdit() {
-  let runs = Promise.resolve();
-  let timer;
-  const runSoon = () => {
-    clearTimeout(timer);
-    timer = setTimeout(() => {
-      runs = runs.then(run).then(() => console.log("Waiting for an edit. Ctrl-C ends."));
-    }, 100);
-  };
-  for (const folder of sourceFolders) watch(folder, { recursive: true }, runSoon);
-  runSoon();
+// Node 20's recursive fs.watch loses a file that an editor saves by renaming, so this polls.
+async function runAfterEachEdit() {
+  for (;;) {
+    const seenMs = lastEditMs();
+    await run();
+    console.log("Waiting for an edit. Ctrl-C ends.");
+    while (lastEditMs() === seenMs) await sleep(500);
+  }
 }
