@@ -5,6 +5,7 @@ import { errnoCode, errorMessage } from "../../../base/errors.ts";
 import { sendRequest } from "../../../base/http/send-request.ts";
 import { formatHostPort } from "../../../base/ip.ts";
 import type { Random } from "../../../base/random.ts";
+import { hostResolvers } from "../dns/host-resolvers.ts";
 import { type Finding, judgeAddresses, judgeFindings, type Obstacle } from "./judge-name.ts";
 
 export interface NameCheck {
@@ -82,6 +83,7 @@ export async function askAddress(
 // private authority may know a name from such a file as well.
 async function addressesOf(host: string, isPublic: boolean): Promise<string[]> {
   const resolver = new Resolver({ timeout: timeoutMs / 2, tries: 2 });
+  resolver.setServers(await hostResolvers());
   const answers = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)]);
   const found = answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
   if (found.length === 0 && !isPublic) {

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { Resolver } from "node:dns";
 import { type Clock, sleep } from "../../../base/clock.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { DnsRecord } from "../../../gen/skep/DnsRecord.ts";
@@ -7,6 +6,7 @@ import type { DnsSpec } from "../../../gen/skep/DnsSpec.ts";
 import { describeHookFailure, type RunHook } from "../../common/hook.ts";
 import { AcmeFailure } from "../acme/acme-failure.ts";
 import { askServer } from "./ask-server.ts";
+import { hostResolvers } from "./host-resolvers.ts";
 import { findPlace, findText, type Lookup, type Place } from "./zone.ts";
 
 export interface DnsDeps {
@@ -56,7 +56,7 @@ export class DnsProof {
     const { clock, askServer: ask = askServer } = this.#deps;
     const { host, record: former } = this.#proven;
     const lookup: Lookup = {
-      resolvers: resolver === "" ? new Resolver().getServers() : [resolver],
+      resolvers: resolver === "" ? await hostResolvers() : [resolver],
       ask: (question) => ask(question, clock, this.#signal),
     };
     const place = await findPlace(challengeNameOf(host), lookup);
