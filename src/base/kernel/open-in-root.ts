@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
 import koffi from "koffi";
 import { ClusterError } from "../errors.ts";
 
@@ -10,7 +10,8 @@ const resolveInRoot = 0x10;
 const resolveNoMagicLinks = 0x02;
 const openNonBlocking = 0o4000;
 const openCloseOnExec = 0o2000000;
-const openDirectory = 0o200000;
+/** The kernel gives up on a path through ".." whenever anything on the host is renamed or mounted meanwhile. */
+const attemptsMax = 10_000;
 
 /** O_PATH: the file can be of any type, and cannot be read. */
 export const openPathOnly = 0o10000000;
@@ -27,7 +28,7 @@ const syscall4 = libc.func(
  * undefined when there is no such file. Throws INVALID_ARGUMENT when the path cannot be resolved.
  */
 export function openInRoot(root: string, path: string | Buffer, flags = 0): number | undefined {
-  const folder: number = openFolder(root, openPathOnly | openDirectory | openCloseOnExec);
+  const folder: number = openFolder(root, openPathOnly | constants.O_DIRECTORY | openCloseOnExec);
   if (folder < 0) throw new ClusterError("INTERNAL", `cannot open folder ${root}`);
   try {
     const how = Buffer.alloc(24);
@@ -35,10 +36,14 @@ export function openInRoot(root: string, path: string | Buffer, flags = 0): numb
     const nonBlocking = (flags & openPathOnly) === 0 ? openNonBlocking : 0;
     how.writeBigUInt64LE(BigInt(flags | nonBlocking | openCloseOnExec), 0);
     how.writeBigUInt64LE(BigInt(resolveInRoot | resolveNoMagicLinks), 16);
-    const fd = Number(syscall4(sysOpenat2, folder, cString(path), how, how.length));
-    if (fd >= 0) return fd;
-    const errno = koffi.errno();
-    if (errno === koffi.os.errno["ENOENT"] || errno === koffi.os.errno["ENOTDIR"]) return undefined;
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const fd = Number(syscall4(sysOpenat2, folder, cString(path), how, how.length));
+      if (fd >= 0) return fd;
+      const errno = koffi.errno();
+      if (errno === koffi.os.errno["ENOENT"] || errno === koffi.os.errno["ENOTDIR"])
+        return undefined;
+      if (errno !== koffi.os.errno["EAGAIN"]) break;
+    }
     throw new ClusterError("INVALID_ARGUMENT", `cannot open ${path} in the container's root`);
   } finally {
     closeFd(folder);

@@ -29,6 +29,8 @@ profile ${defaultApparmorProfile} flags=(attach_disconnected,mediate_deleted) {
   ptrace (read, readby, tracedby),
   ptrace (trace) peer=${own},
 
+  # seccomp forbids this family too, but cannot see it in socketcall(2).
+  audit deny network alg,
   audit deny mount,
   audit deny pivot_root,
   audit deny /proc/{acpi,bus,fs,irq,scsi,sys}/** w,

@@ -43,7 +43,7 @@ sync_file_range syncfs sysinfo tee tgkill time timer_create timer_delete timer_g
 timer_gettime timer_gettime64 timer_settime timer_settime64 timerfd_create timerfd_gettime
 timerfd_gettime64 timerfd_settime timerfd_settime64 times tkill truncate truncate64 ugetrlimit umask
 uname unlink unlinkat utime utimensat utimensat_time64 utimes vfork vmsplice wait4 waitid waitpid
-write writev ptrace process_vm_readv process_vm_writev`);
+write writev ptrace process_vm_readv process_vm_writev listmount statmount uretprobe`);
 
 /** Additionally allowed on each architecture. The keys are the names that Node uses. */
 export const architectureSyscalls: Readonly<Record<string, readonly string[]>> = {
@@ -56,9 +56,9 @@ export const architectureSyscalls: Readonly<Record<string, readonly string[]>> =
 /** Additionally allowed with each capability. */
 export const capabilitySyscalls: Readonly<Record<string, readonly string[]>> = {
   CAP_DAC_READ_SEARCH: words("open_by_handle_at"),
-  CAP_SYS_ADMIN: words(`bpf clone clone3 fanotify_init fsconfig fsmount fsopen fspick listmount
+  CAP_SYS_ADMIN: words(`bpf clone clone3 fanotify_init fsconfig fsmount fsopen fspick
     lookup_dcookie lsm_get_self_attr lsm_list_modules lsm_set_self_attr mount mount_setattr move_mount
-    open_tree perf_event_open quotactl quotactl_fd setdomainname sethostname setns statmount syslog
+    open_tree perf_event_open quotactl quotactl_fd setdomainname sethostname setns syslog
     umount umount2 unshare`),
   CAP_SYS_BOOT: words("reboot"),
   CAP_SYS_CHROOT: words("chroot"),

@@ -36,6 +36,7 @@ export const needs: Readonly<Record<string, readonly string[]>> = {
   "/proc": [
     ...asRoot,
     "contract/base/freed-memory",
+    "contract/base/open-in-root",
     "contract/rpc/rpc",
     "contract/volumes/",
     "unit/base/young-garbage",
