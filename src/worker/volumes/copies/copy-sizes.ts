@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import type { Clock } from "../../../base/clock.ts";
 import { tryCommand } from "../../../base/command.ts";
 import type { Copy } from "./copy.ts";
@@ -8,6 +9,8 @@ const measureTimeoutMs = 3_600_000;
 /** More measurements wait for the next call. Several run at once, so that a large volume does not delay small ones. */
 const runningMax = 4;
 const shrinkEveryMs = 60_000;
+/** Ubuntu 26.04 keeps GNU's program here. Its `du` is that of uutils 0.8, whose `--time` can miss a change. */
+const gnuDu = "/usr/bin/gnudu";
 
 /** The size that the node reports for a copy. */
 export interface ReportedSize {
@@ -107,5 +110,6 @@ export class CopySizes {
 // The exit code is 1 if a file vanishes meanwhile, and the sum is still printed.
 async function runDu(path: string, ...flags: string[]): Promise<string> {
   const args = ["-skx", ...flags, "--", `${path}/.`];
-  return (await tryCommand("du", args, { timeoutMs: measureTimeoutMs })).stdout;
+  return (await tryCommand(existsSync(gnuDu) ? gnuDu : "du", args, { timeoutMs: measureTimeoutMs }))
+    .stdout;
 }
