@@ -7,9 +7,11 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { restartPolicyOf, updateConfigOf } from "../../model/defaults.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
 import { updateReasonOf } from "../../model/reasons.ts";
+import { routesOf } from "../../model/routes/service-routes.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { hasFailed } from "../failures/task-failure.ts";
 import { excusedSlots } from "../orchestrator/release-terms.ts";
 import { byAge, createdAtMs, endedByItself } from "../orchestrator/task-facts.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
@@ -178,16 +180,19 @@ function judgeProgress(
   );
   if (nowMs < untilMs) return { kind: "working", untilMs, note };
   const count = `${ready} of ${wanted} tasks are ready`;
-  const message = `service ${nameOf(service)} has made no progress for ${timeoutMs / 1000} s: ${note || count}`;
   const blamed = standing.troubled ?? tasksSince(view, service, wait).at(-1);
+  const message = `service ${nameOf(service)} has made no progress for ${timeoutMs / 1000} s: ${note || count}${helperAdvice(blamed)}`;
   return { kind: "failed", message, taskId: blamed?.id ?? "" };
 }
 
 function judgeFailure(service: Service, { givenUp }: Standing, task: Task, wait: Wait): Verdict {
-  const mayPass = givenUp === undefined && task.status?.state !== "REJECTED";
+  // Without `restart`, its file does not count on further attempts.
+  const isHelper =
+    mayBeHelper(task) && !task.spec?.restart && !service.spec?.endpoint?.ports.length;
+  const mayPass = givenUp === undefined && task.status?.state !== "REJECTED" && !isHelper;
   const untilMs = mayPass ? (wait.patientUntilMs?.() ?? 0) : 0;
   if (wait.nowMs >= untilMs) return taskFailure(service, task);
-  const note = `${endText(task)}; it is restarted while the other services set themselves up`;
+  const note = `${endText(task)}; it is restarted while the other services set themselves up${helperAdvice(task)}`;
   return { kind: "working", untilMs, note };
 }
 
@@ -218,8 +223,23 @@ function updateFailure(view: StoreView, service: Service, wait: Wait): Verdict {
 }
 
 function taskFailure(service: Service, task: Task): Verdict {
-  const message = `${titleOf(service)} failed: task ${task.id}: ${endText(task)}`;
+  const message = `${titleOf(service)} failed: task ${task.id}: ${endText(task)}${helperAdvice(task)}`;
   return { kind: "failed", message, taskId: task.id };
+}
+
+// A service with a route has failed when it ends, whatever its restart policy is.
+function mayBeHelper(task: Task): boolean {
+  return (
+    task.status?.state === "COMPLETE" &&
+    hasFailed(task) &&
+    routesOf(task.serviceAnnotations?.labels).length === 0
+  );
+}
+
+function helperAdvice(task: Task | undefined): string {
+  if (task === undefined || !mayBeHelper(task)) return "";
+  const instead = task.spec?.restart ? " in place of its restart policy" : "";
+  return `; if it is meant to end, give it restart: "no"${instead}`;
 }
 
 function tasksSince(view: StoreView, { id }: Service, { sinceMs }: Wait): Task[] {
