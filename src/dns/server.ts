@@ -3,6 +3,7 @@ import type { Clock, Timer } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import { Forwarder } from "./handlers/forward.ts";
+import { serverAddresses } from "./named-servers.ts";
 import { SandboxResolver } from "./sandbox-resolver.ts";
 import { hasRedirect, redirectPorts } from "./sockets/port-redirect.ts";
 import { openResolverSockets } from "./sockets/resolver-sockets.ts";
@@ -71,7 +72,10 @@ export class DnsServer {
     const forwarder =
       upstreams.length === 0
         ? this.#forwarder
-        : new Forwarder({ ...this.#deps, upstreams: () => upstreams }, namespacePath);
+        : new Forwarder(
+            { ...this.#deps, upstreams: () => serverAddresses(upstreams, zone) },
+            namespacePath,
+          );
     await this.#mutex.run(containerId, async () => {
       await this.#remove(containerId);
       const sockets = await openResolverSockets(

@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import {
   type Hook,
   hasNoNetwork,
@@ -48,6 +49,10 @@ const syntax: Readonly<Record<OptionKey, Syntax>> = {
     (text) => text.split(",").every(parseDeviceRule),
     "a list of rules such as c 188:* rwm",
   ],
+  dns: [
+    (text) => text.split(",").every((one) => isIP(one) !== 0 || /^\w[\w.-]{0,252}$/.test(one)),
+    "a list of addresses and names of services",
+  ],
 };
 
 const optionKeys = Object.keys(syntax) as readonly OptionKey[];
@@ -70,6 +75,14 @@ export function hasOptions(spec: Spec): boolean {
 /** A task of `service run` has no hooks, because they are about the service's own program. */
 export function hooksOf(spec: Spec, key: "post_start" | "pre_stop"): readonly Hook[] {
   return spec?.oneOff ? [] : (readList(optionOf(spec, key) ?? "[]", isHook) ?? []);
+}
+
+/** The task's own name servers: addresses, and names of services on its networks. */
+export function nameServersOf(spec: Spec): string[] {
+  return [
+    ...(optionOf(spec, "dns")?.split(",") ?? []),
+    ...(spec?.container?.dns?.nameservers ?? []),
+  ];
 }
 
 export function throttlesOf(spec: Spec): readonly Throttle[] | undefined {

@@ -23,6 +23,7 @@ export const optionLabels = {
   userns_mode: "io.skep.userns",
   blkio_config: "io.skep.block-io",
   device_cgroup_rules: "io.skep.device-rules",
+  dns: "io.skep.dns",
 } as const;
 
 export type OptionKey = keyof typeof optionLabels;

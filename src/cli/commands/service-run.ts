@@ -3,13 +3,18 @@ import { ClusterError } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { withTool } from "../deploy/run-tool.ts";
+import { defaultTimeout } from "../deploy/stack-releases.ts";
 import type { ProjectFlags } from "../project/open-project.ts";
 import { checkExecOptions, consoleSizeOf, copyStreams, type ExecOptions } from "../relay/exec.ts";
 import { withClientValue } from "../service/items.ts";
 import { collect, type OpenSession, problemText, type Session } from "../session.ts";
+import { escapeControlInLines } from "../text/escape-control.ts";
+import { deploy, withImageFlags } from "./deploy.ts";
 
 interface RunOptions extends ExecOptions, ProjectFlags {
   entrypoint?: string;
+  deps: boolean;
+  resolveImage: string;
   withRegistryAuth?: boolean;
 }
 
@@ -19,8 +24,7 @@ const lostExitCode = 255;
 
 /** Adds `skep service run` */
 export function addServiceRun(service: Command, open: OpenSession): void {
-  service
-    .command("run")
+  withImageFlags(service.command("run"))
     .description(
       "Run a command in a new task with a service's image, secrets and networks, and remove it afterwards",
     )
@@ -35,9 +39,10 @@ export function addServiceRun(service: Command, open: OpenSession): void {
     .option("-u, --user <user>", "run as user[:group]")
     .option("-w, --workdir <path>", "working directory")
     .option(
-      "--with-registry-auth",
-      "send the registry credentials for a service of an inactive profile",
+      "--no-deps",
+      "for a service that is not deployed: do not deploy its missing dependencies",
     )
+    .option("--rm", "remove the task afterwards, which happens in any case")
     .passThroughOptions()
     .action(async (name: string, words: string[], options: RunOptions) => {
       checkExecOptions(options);
@@ -48,10 +53,22 @@ export function addServiceRun(service: Command, open: OpenSession): void {
       const given = options.entrypoint === undefined ? [] : [options.entrypoint];
       const [entrypoint, args] = options.entrypoint === "" ? [command, []] : [given, command];
       const session = open();
-      process.exitCode = await withTool(session, name, options, (service) =>
-        run(session, service, entrypoint, args, options),
+      process.exitCode = await withTool(
+        session,
+        name,
+        options,
+        (service) => run(session, service, entrypoint, args, options),
+        options.deps ? (missing) => deployFirst(session, missing, options) : undefined,
       ).catch(refused);
     });
+}
+
+// Standard output belongs to the command.
+async function deployFirst(session: Session, services: readonly string[], options: RunOptions) {
+  const print = (text: string) => void process.stderr.write(`${escapeControlInLines(text)}\n`);
+  print(`Deploying its dependencies first: ${services.join(", ")}`);
+  const flags = { ...options, deps: false, waitTimeout: defaultTimeout };
+  await deploy({ ...session, print, terminal: false }, flags, services);
 }
 
 // With the CLI's usual exit code 1, a script could not tell a refusal from a command that has failed.

@@ -4,6 +4,7 @@ import { must } from "../../base/assert.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { toolModel } from "../../project/meaning/tool-model.ts";
 import { scopedName } from "../../project/names.ts";
+import { chooseServices } from "../../project/plan/choose-services.ts";
 import { withImageNames } from "../../project/plan/plan-builds.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
 import { makePlan } from "../plan/make-plan.ts";
@@ -13,21 +14,25 @@ import { parseFiles } from "../project/read-files.ts";
 import { readUp } from "../project/read-up.ts";
 import { deployStack } from "../rollout/deploy-stack.ts";
 import { problemText, type Session } from "../session.ts";
-import { readState } from "../stacks/stack-state.ts";
+import { readState, servicesOf } from "../stacks/stack-state.ts";
 import { buildImages } from "./build-images.ts";
 
 /**
- * Calls `run` with the name of a service. If `name` is a *tool*, a service of the project that has a profile and is not
- * deployed, the cluster has a service without tasks for it meanwhile. That makes no release, so no rollback meets it.
+ * Calls `run` with the name of a service. If `name` is a *tool*, a service of the project that is not deployed, the cluster
+ * has a service without tasks for it meanwhile. That makes no release, so no rollback meets it. `deploy` first gets the
+ * services that the tool depends on and the cluster lacks.
  */
 export async function withTool<T>(
   session: Session,
   name: string,
   flags: ProjectFlags & { readonly withRegistryAuth?: boolean },
   run: (service: string) => Promise<T>,
+  deploy?: (services: readonly string[]) => Promise<void>,
 ): Promise<T> {
   const tool = await findTool(session, name, flags);
   if (tool === undefined) return await run(name);
+  const missing = deploy ? await missingDependencies(session, tool.project, tool.key) : [];
+  if (missing.length > 0) await deploy?.(missing);
   // Standard output belongs to the command.
   const silent = { ...session, print: () => {} };
   const plan = await planTool(silent, tool.project, tool.key);
@@ -64,9 +69,22 @@ async function findTool({ client }: Session, name: string, flags: ProjectFlags) 
   const project = (await lacks(name)) ? await openProject(flags).catch(() => undefined) : undefined;
   if (project === undefined) return undefined;
   const fullName = (key: string) => scopedName(project.stack, fittedKey(project.stack, key));
-  const withProfile = parseFiles(project, "up").model.up?.inactive.keys() ?? [];
-  const key = [...withProfile].find((one) => one === name || fullName(one) === name);
+  const { up } = parseFiles(project, "up").model;
+  const keys = [...(up?.inactive.keys() ?? []), ...(up?.services.keys() ?? [])];
+  const key = keys.find((one) => one === name || fullName(one) === name);
   return key !== undefined && (await lacks(fullName(key))) ? { project, key } : undefined;
+}
+
+async function missingDependencies(session: Session, project: Project, key: string) {
+  const { stack } = project;
+  const [{ model }, present] = await Promise.all([
+    readUp(session, project, {}, [key]),
+    servicesOf(session, stack),
+  ]);
+  return chooseServices({ stack, services: [], releases: [] }, model, [key])
+    .model.services.map(({ name }) => name)
+    .filter((name) => name !== fittedKey(stack, key))
+    .filter((name) => !present.some(({ Spec }) => Spec.Name === scopedName(stack, name)));
 }
 
 async function planTool(session: Session, project: Project, key: string): Promise<StackPlan> {
@@ -74,13 +92,7 @@ async function planTool(session: Session, project: Project, key: string): Promis
   const { model } = await readUp(session, project, {}, [key]);
   const state = await readState(session, stack);
   const isTool = ({ name }: { readonly name: string }) => name === fittedKey(stack, key);
-  const { dependsOn, fields } = must(model.services.find(isTool), "the tool");
-  for (const { service } of dependsOn) {
-    if (state.services.some(({ Spec }) => Spec.Name === scopedName(stack, service))) continue;
-    throw new Error(
-      `service ${key} depends on ${service}, which is not deployed; run \`skep deploy ${service}\` first`,
-    );
-  }
+  const { fields } = must(model.services.find(isTool), "the tool");
   // Other services decide with the tool what a folder becomes, and one of them may build its image.
   const placed = await placeFolders(session, stack, model, { quiet: true });
   const services = withImageNames(stack, placed).services.filter(

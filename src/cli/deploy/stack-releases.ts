@@ -26,7 +26,7 @@ import { shownDiff, type ValueFlags, withValueFlag } from "./shown-values.ts";
 
 /** The exit code of diffs and dry runs when something differs. */
 export const changesExitCode = 2;
-const defaultTimeout = "10m";
+export const defaultTimeout = "10m";
 
 /** The flags that `deploy` and `stack rollback` share. */
 export interface ReleaseFlags extends ValueFlags, WaitFlags {

@@ -96,6 +96,7 @@ async function nodesOf({ client }: Session): Promise<Pick<UpContext, "nodes" | "
       hostname: Description.Hostname ?? "",
       architecture: Description.Platform?.Architecture ?? "",
       allowsDevices: Description.Offers?.AllowsDevices ?? false,
+      version: Description.Engine?.EngineVersion?.split("+skep.")[1] ?? "",
     })),
   };
 }

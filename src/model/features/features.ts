@@ -23,7 +23,7 @@ import { usesProjectFiles } from "../project-files.ts";
 import { hasNewerSettings } from "../routes/proxy-nodes.ts";
 import { hasNewerOptions } from "../routes/route-options.ts";
 import { routesOf } from "../routes/service-routes.ts";
-import { hasOptions } from "../task-options.ts";
+import { hasOptions, optionOf } from "../task-options.ts";
 import { policyOf } from "../volumes/volume-policy.ts";
 
 /** A feature, and how to tell that something uses it. Managers need every feature that is in use. */
@@ -177,6 +177,11 @@ const rows = {
     title: "network_mode none, hooks, cpu_shares and other options of Compose",
     since: "0.4.0",
     task: hasOptions,
+  },
+  "named-dns": {
+    title: "services as name servers",
+    since: "0.5.0",
+    task: (spec) => optionOf(spec, "dns") !== undefined,
   },
   "stop-delay": {
     title: "--stop-delay",

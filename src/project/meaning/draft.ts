@@ -26,6 +26,7 @@ export interface UpContext {
     readonly hostname: string;
     readonly architecture: string;
     readonly allowsDevices?: boolean;
+    readonly version?: string;
   }[];
   /** Managers before 0.4.0, which would ignore options in labels, and remove the services that a release leaves out. */
   readonly oldManagers: readonly string[];

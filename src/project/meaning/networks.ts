@@ -20,7 +20,7 @@ export function rewriteNetworks(drafts: readonly Draft[], written: Readonly<Netw
       if (alias === target) continue;
       draft.refuse(
         "external_links",
-        `${target} cannot get the name ${alias} from here; give it that alias on a common network`,
+        `${target} cannot get the name ${alias} from here; give it that alias on a common network, and remove this entry`,
       );
     }
   }

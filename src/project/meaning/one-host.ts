@@ -1,5 +1,6 @@
 import { child, textOf } from "../load/tree.ts";
 import type { Draft, UpContext } from "./draft.ts";
+import { checkFixedAddresses } from "./fixed-addresses.ts";
 
 /** Reports what relies on all containers having one host, and would silently fail on a cluster. */
 export function checkOneHost(drafts: readonly Draft[], { nodes }: UpContext): void {
@@ -8,7 +9,7 @@ export function checkOneHost(drafts: readonly Draft[], { nodes }: UpContext): vo
     if (/^(service|container):/.test(textOf(child(draft.service.tree, "pid")) ?? "")) {
       draft.refuse(
         "pid",
-        "tasks cannot share their processes; use pid: host, or run both programs in one container",
+        "tasks cannot share their processes; use pid: host for both and keep them on one node, or run both programs in one container",
       );
     }
   }
@@ -66,27 +67,6 @@ function checkHostNetwork(drafts: readonly Draft[], pin: string): void {
   }
 }
 
-// The decoder warns that the address is ignored. That is not enough if something connects to it.
-function checkFixedAddresses(draft: Draft, drafts: readonly Draft[]): void {
-  for (const network of Object.keys(draft.fields.networks ?? {})) {
-    const address = textOf(
-      child(child(child(draft.service.tree, "networks"), network), "ipv4_address"),
-    );
-    const user =
-      address &&
-      drafts.find((one) =>
-        settingsOf(one)
-          .split(/[^\d.]+/)
-          .includes(address),
-      );
-    if (!user) continue;
-    draft.refuse(
-      "networks",
-      `tasks have no fixed addresses, but ${user.name} uses ${address}; let it use the name ${draft.name}`,
-    );
-  }
-}
-
 // Traefik, caddy-docker-proxy and nginx-proxy look for these.
 function isFoundByProxy({ fields }: Draft): boolean {
   const hasRule = (labels: Readonly<Record<string, string>> = {}) =>
@@ -116,10 +96,8 @@ function shareNode(drafts: readonly Draft[]): boolean {
   );
 }
 
-function settingsOf({
-  fields: { command, entrypoint, environment, dns, extra_hosts },
-}: Draft): string {
-  return JSON.stringify([command, entrypoint, environment, dns, extra_hosts]);
+function settingsOf({ fields: { command, entrypoint, environment } }: Draft): string {
+  return JSON.stringify([command, entrypoint, environment]);
 }
 
 function namesOf(drafts: readonly Draft[]): string {

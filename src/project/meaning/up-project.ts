@@ -19,6 +19,7 @@ import { type UpFields, upService } from "./decode-up.ts";
 import { Draft, isEarlier, presentSpec, type UpContext } from "./draft.ts";
 import { withoutExtensions } from "./extensions.ts";
 import { withFittedNames } from "./fit-names.ts";
+import { rewriteNameServers } from "./fixed-addresses.ts";
 import { addAlias, networksOf, rewriteNetworks } from "./networks.ts";
 import { checkOneHost } from "./one-host.ts";
 import { sourcesOf, withoutInactive } from "./profiles.ts";
@@ -47,6 +48,7 @@ export function decodeUpProject(
   for (const draft of drafts) {
     checkBoundVolumes(draft, volumes, surroundings.variables("PWD"));
     rewriteRestart(draft, drafts);
+    rewriteNameServers(draft, drafts, context);
     rewriteContainer(draft, context, surroundings);
     if (fittedKey(context.stack, draft.name) !== draft.name)
       addAlias(draft, draft.name, networksOf(draft));

@@ -6,6 +6,7 @@ const sections = ["networks", "volumes", "secrets", "configs"] as const;
 
 /** Pure: reports contradictions in networks, volumes, secrets and configs. */
 export function checkObjects(project: Project, tree: MapTree, problems: Problems): void {
+  checkIpv6Subnets(project, tree, problems);
   for (const section of sections) {
     for (const [name, fields] of Object.entries(project[section])) {
       const entry = entryOf(tree, section, name);
@@ -36,6 +37,17 @@ export function checkObjects(project: Project, tree: MapTree, problems: Problems
         }
       }
     }
+  }
+}
+
+function checkIpv6Subnets({ networks }: Project, tree: MapTree, problems: Problems): void {
+  for (const [name, { enable_ipv6, ipam }] of Object.entries(networks)) {
+    const unused = ipam?.config?.find(({ subnet }) => subnet?.includes(":"));
+    if (enable_ipv6 !== undefined || unused === undefined) continue;
+    problems.warn(
+      entryOf(tree, "networks", name)?.keyLocation ?? tree.location,
+      `networks.${name}: the subnet ${unused.subnet} is used only with enable_ipv6: true`,
+    );
   }
 }
 

@@ -64,6 +64,10 @@ function usedNetworks({ services }: StackModel): string[] {
 
 function networkRequest(stack: string, key: string, fields: NetworkFields): NetworkRequest {
   const { driver = "overlay", driver_opts = {}, internal, attachable, enable_ipv6, ipam } = fields;
+  // Files list both subnets, and switch IPv6 by a variable.
+  const subnets = (ipam?.config ?? []).filter(
+    ({ subnet }) => enable_ipv6 || !subnet?.includes(":"),
+  );
   return {
     Name: objectName(stack, key, fields),
     Driver: driver,
@@ -77,7 +81,7 @@ function networkRequest(stack: string, key: string, fields: NetworkFields): Netw
       : {
           IPAM: {
             Driver: ipam.driver ?? "default",
-            Config: (ipam.config ?? []).map(({ subnet = "", gateway, ip_range }) => ({
+            Config: subnets.map(({ subnet = "", gateway, ip_range }) => ({
               Subnet: subnet,
               ...defined({ Gateway: gateway, IPRange: ip_range }),
             })),

@@ -12,6 +12,7 @@ import type { TaskLinks } from "../../local-networks/task-links.ts";
 import { drainPeriodMs } from "../../model/networks/balancer-labels.ts";
 import { routedPorts } from "../../model/routes/service-routes.ts";
 import { taskName } from "../../model/task-name.ts";
+import { nameServersOf } from "../../model/task-options.ts";
 import { durationMs } from "../../model/time.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { drainConnections } from "../../overlay/flows/drain.ts";
@@ -151,8 +152,7 @@ export class TaskNetworking {
 
   async #serveNames(task: Task, containerId: string, namespacePath: string): Promise<void> {
     const zone = () => this.#zoneOf(task, containerId);
-    const upstreams = task.spec?.container?.dns?.nameservers;
-    await this.#deps.dns.addSandbox(containerId, namespacePath, zone, upstreams);
+    await this.#deps.dns.addSandbox(containerId, namespacePath, zone, nameServersOf(task.spec));
   }
 
   /** Resolves when the task's networks carry traffic. Throws FAILED_PRECONDITION if one is missing for 30 s. */

@@ -206,7 +206,7 @@ describe("the meaning of docker compose up", () => {
       [{ a: socket, b: site }, /would not find b; give each of a, b/],
       [{ a: socket, b: "environment: [VIRTUAL_HOST=a.test]" }, /would not find b/],
       [
-        { a: "networks: {default: {ipv4_address: 10.1.0.2}}", b: "dns: 10.1.0.2" },
+        { a: "networks: {default: {ipv4_address: 10.1.0.2}}", b: "command: ping 10.1.0.2" },
         /b uses 10.1.0.2/,
       ],
       [{ a: "", b: "", c: "links: ['a:db']", d: "links: ['b:db']" }, /db would name both b and a/],

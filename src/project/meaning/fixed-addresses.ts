@@ -1,0 +1,74 @@
+import { isIP } from "node:net";
+import { child, textOf } from "../load/tree.ts";
+import type { Draft, UpContext } from "./draft.ts";
+import { networksOf } from "./networks.ts";
+
+/**
+ * Lets `dns` name a service of the project, by its key or by the fixed address that it would have with Compose. The list
+ * then goes into a label, because Docker's clients can read only addresses in the API's field.
+ */
+export function rewriteNameServers(
+  draft: Draft,
+  drafts: readonly Draft[],
+  { nodes }: UpContext,
+): void {
+  const servers = (draft.fields.dns ?? []).map(
+    (text) => drafts.find((one) => fixedAddressesOf(one).includes(text))?.name ?? text,
+  );
+  const names = servers.filter((text) => isIP(text) === 0);
+  if (names.length === 0 || !draft.takes("dns")) return;
+  for (const name of names) {
+    const server = drafts.find((one) => one.name === name);
+    if (server === undefined)
+      draft.error(
+        "dns",
+        `there is no service ${name}; write an IP address, or a service of this project`,
+      );
+    else if (!overlaysOf(draft).some((key) => overlaysOf(server).includes(key)))
+      draft.error(
+        "dns",
+        `it cannot reach ${name}; give both a common network, and no network_mode`,
+      );
+  }
+  const old = nodes.filter(({ version = "" }) => /^0\.[0-4]\./.test(version));
+  if (old.length > 0) {
+    const hostnames = old.map(({ hostname }) => hostname).join(", ");
+    draft.error("dns", `a service as name server needs Skep 0.5.0; upgrade ${hostnames} first`);
+  }
+  delete draft.fields.dns;
+  draft.setOption("dns", servers.join());
+}
+
+/** The decoder warns that a fixed address is ignored. That is not enough if something connects to it. */
+export function checkFixedAddresses(draft: Draft, drafts: readonly Draft[]): void {
+  for (const address of fixedAddressesOf(draft)) {
+    const has = (...values: unknown[]) =>
+      JSON.stringify(values)
+        .split(/[^\d.]+/)
+        .includes(address);
+    for (const { name, fields } of drafts) {
+      const refuse = (way: string) =>
+        draft.refuse(
+          "networks",
+          `tasks have no fixed addresses, but ${name} uses ${address}; ${way}`,
+        );
+      if (has(fields.command, fields.entrypoint, fields.environment))
+        refuse(`let it use the name ${draft.name}`);
+      if (has(fields.extra_hosts))
+        refuse(
+          `move that name from its extra_hosts to the aliases of ${draft.name} on their network`,
+        );
+    }
+  }
+}
+
+function fixedAddressesOf({ fields, service }: Draft): string[] {
+  const networks = child(service.tree, "networks");
+  return Object.keys(fields.networks ?? {}).flatMap(
+    (key) => textOf(child(child(networks, key), "ipv4_address")) || [],
+  );
+}
+
+function overlaysOf(draft: Draft): string[] {
+  return ["host", "none"].includes(draft.up.network_mode ?? "") ? [] : networksOf(draft);
+}
