@@ -56,9 +56,9 @@ function report(error: unknown): number {
   return exitCodeOf(error);
 }
 
-function openSession({ host, tls }: Endpoint, interrupted: AbortSignal): Session {
+function openSession(endpoint: Endpoint, interrupted: AbortSignal): Session {
   return {
-    client: new ApiClient(host, tls),
+    client: ApiClient.of(endpoint),
     print: (text, isRaw) => void process.stdout.write(`${isRaw ? text : escapeOutput(text)}\n`),
     warn: (text) => void process.stderr.write(`WARNING: ${escapeControlInLines(text)}\n`),
     terminal: process.stdout.isTTY === true,

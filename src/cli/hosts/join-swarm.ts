@@ -1,3 +1,4 @@
+import { sshIn, sshLabel } from "../../api/syntax/ssh-label.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { formatHostPort } from "../../base/ip.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
@@ -7,7 +8,7 @@ import { checkPorts } from "./closed-ports.ts";
 import { persistently } from "./each-host.ts";
 import { ask, type ExaminedHost, readDaemon } from "./examine-hosts.ts";
 import { hostText } from "./host-flags.ts";
-import { isWorking, sshIn, sshLabel } from "./upgrade-order.ts";
+import { isWorking } from "./upgrade-order.ts";
 
 const readyMsMax = 120_000;
 

@@ -1,13 +1,9 @@
-import type { Labels } from "../../api/syntax/service-labels.ts";
+import { sshIn } from "../../api/syntax/ssh-label.ts";
 
 // The decisions of `node upgrade`. All functions are pure.
 import type { NodeJson } from "../../api/wire/node.ts";
 import { hostText } from "./host-flags.ts";
 import { isOlder, nodeVersion } from "./versions.ts";
-
-/** The label of a node that has its ssh:// address. */
-export const sshLabel = "skep.ssh";
-export const sshIn = (labels: Labels) => labels[sshLabel];
 
 export function nameOf({ Description, ID }: NodeJson): string {
   return Description.Hostname ?? ID;

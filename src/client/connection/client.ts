@@ -8,7 +8,7 @@ import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { Api, type Ref } from "../routes/api.ts";
 import { ApiError } from "../routes/api-error.ts";
 import { type Extras, type Query, type RequestParts, withQuery } from "../routes/caller.ts";
-import { type Address, parseAddress, type TlsSettings } from "./endpoint.ts";
+import { type Address, type Endpoint, parseAddress, type TlsSettings } from "./endpoint.ts";
 import { openTransport } from "./open-transport.ts";
 import { permissionDeniedText } from "./permission-denied.ts";
 import type { Transport } from "./transport.ts";
@@ -22,6 +22,7 @@ export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
   readonly #address: Address;
   readonly #tls: TlsSettings | undefined;
   #transport: Transport | undefined;
+  #endpoint: Endpoint | undefined;
 
   /** Takes the parts of an Endpoint, and a transport if not the usual one. Throws INVALID_ARGUMENT for a malformed `host`. */
   constructor(host: string, tls?: TlsSettings, transport?: Transport) {
@@ -30,6 +31,18 @@ export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
     this.#address = parseAddress(host);
     this.#tls = tls;
     this.#host = host;
+  }
+
+  /** The client of a command. That of a stored context is `ApiClient.of({ ...context, context: name })`. */
+  static of(endpoint: Endpoint): ApiClient {
+    const client = new ApiClient(endpoint.host, endpoint.tls);
+    client.#endpoint = endpoint;
+    return client;
+  }
+
+  /** Where this client leads. If it has a `cluster`, no other swarm may be founded under its context. */
+  get endpoint(): Endpoint {
+    return this.#endpoint ?? { host: this.#host, tls: this.#tls };
   }
 
   get host(): string {

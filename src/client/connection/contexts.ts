@@ -122,10 +122,11 @@ export function chooseEndpoint(
   const chosen = contextOf(stored, name);
   if (chosen !== undefined) {
     const own = chosen.tls;
+    const named = { host: chosen.host, context: name, cluster: chosen.cluster };
     if (own === undefined)
-      return { host: chosen.host, tls: chooseTls(flags, { ...env, DOCKER_TLS_VERIFY: "" }) };
+      return { ...named, tls: chooseTls(flags, { ...env, DOCKER_TLS_VERIFY: "" }) };
     const { tlscacert: ca = own.ca, tlscert: cert = own.cert, tlskey: key = own.key } = flags;
-    return { host: chosen.host, tls: { ca, cert, key, verify: flags.tlsverify ?? own.verify } };
+    return { ...named, tls: { ca, cert, key, verify: flags.tlsverify ?? own.verify } };
   }
   const isNamed = flags.context !== undefined || Boolean(env["SKEP_CONTEXT"]);
   return { host: (isNamed ? undefined : env["DOCKER_HOST"]) || defaultHost(), tls };

@@ -8,6 +8,24 @@ export interface Endpoint {
   readonly host: string;
   /** Only tcp:// uses it. */
   readonly tls?: TlsSettings | undefined;
+  /** The name of the context that this comes from. What a client learns is stored there. */
+  readonly context?: string | undefined;
+  /** Absent until a manager has answered. With it, a client accepts no other swarm. */
+  readonly cluster?: KnownCluster | undefined;
+}
+
+/** What a client has learned of its cluster. */
+export interface KnownCluster {
+  readonly id: string;
+  readonly managers: readonly KnownManager[];
+}
+
+export interface KnownManager {
+  readonly nodeId: string;
+  /** Its addresses for this user, the most promising first. */
+  readonly hosts: readonly string[];
+  /** Whether the other managers had lost it. */
+  readonly isDown: boolean;
 }
 
 /** The paths of a client's PEM files. Without `ca`, the public CAs are trusted. */
