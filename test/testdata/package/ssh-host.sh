@@ -1,5 +1,6 @@
 # Makes a test host look like a Debian server with sshd, and becomes that sshd. It must run in mount and UTS namespaces
-# of its own. apt, dpkg and sudo are real, and change only this host's /usr, /etc and /var. systemctl is a stand-in.
+# of its own. apt, dpkg and sudo are real, and change only this host's /usr, /etc and /var. systemctl is a stand-in,
+# whose reboot only leaves a file for test/support/cluster/ssh-server.ts. The machine's systemd is hidden with its /run.
 # Usage: ssh-host.sh FOLDER NAME ADDRESS CGROUP PUBLIC-KEY INSTALLED-PACKAGE…
 set -eu
 folder=$1 name=$2 address=$3 cgroup=$4 key=$5
@@ -14,6 +15,8 @@ done
 mkdir -p /run/skep-proxy "$folder/run/skep-proxy" "$folder/run/sshd" "$folder/run/systemd/system"
 mount --bind /run/skep-proxy "$folder/run/skep-proxy"
 mount --rbind "$folder/run" /run
+cat /proc/sys/kernel/random/uuid >/run/boot_id
+mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
 hostname "$name"
 echo "127.0.0.1 localhost $name" >/etc/hosts
 
@@ -26,7 +29,11 @@ for package in "$@"; do
   touch "/var/lib/dpkg/info/$package.list"
 done >/var/lib/dpkg/status
 echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/fast
-rm -rf /usr/sbin/policy-rc.d /usr/bin/systemctl /etc/skep /var/lib/skep /usr/local/bin/skep
+if [ ! -e "$folder/booted" ]; then
+  rm -rf /usr/sbin/policy-rc.d /usr/bin/systemctl /etc/skep /var/lib/skep /usr/local/bin/skep
+  useradd --no-user-group --home-dir / --password "$(openssl passwd -5 open-sesame)" admin
+  touch "$folder/booted"
+fi
 
 cat >/usr/bin/systemctl <<END
 #!/bin/sh
@@ -34,6 +41,9 @@ pid=\$(cat $folder/pid 2>/dev/null)
 runs() { grep -qs '^State:.[^Z]' "/proc/\${pid:-none}/status"; }
 case " \$* " in
   *" is-enabled "*) echo enabled; exit ;;
+  *" reboot "*) touch /run/rebooting; exit ;;
+  *" is-system-running "*) if [ -e /run/rebooting ]; then echo stopping; exit 1; fi; echo running; exit ;;
+  *" halt-skepd "*) if runs; then kill "\$pid"; fi; while runs; do sleep 0.1; done; exit ;;
   *" start "*) if runs; then exit; fi ;;
   *" restart "*) if runs; then kill "\$pid"; fi; while runs; do sleep 0.1; done ;;
   *) exit ;;
@@ -44,7 +54,6 @@ until [ "\$(cat $folder/pid 2>/dev/null)" = \$! ] || ! kill -0 \$!; do sleep 0.1
 END
 chmod 755 /usr/bin/systemctl
 
-useradd --no-user-group --home-dir / --password "$(openssl passwd -5 open-sesame)" admin
 echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin
 cp "$key" /etc/ssh/test_keys
 chmod 644 /etc/ssh/test_keys
