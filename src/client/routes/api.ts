@@ -24,6 +24,7 @@ import type { SwarmJson, SwarmSpecJson, UnlockKeyJson } from "../../api/wire/swa
 import type { AcmeJson, AcmeSetJson, SiteCaJson } from "../../api/wire/swarm-acme.ts";
 import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.ts";
 import type { RestoredSwarmJson } from "../../api/wire/swarm-backup.ts";
+import type { SwarmCheckJson, SwarmCheckQuery } from "../../api/wire/swarm-check.ts";
 import type * as repo from "../../api/wire/swarm-repository.ts";
 import type { InfoJson, VersionInfoJson } from "../../api/wire/system.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
@@ -56,6 +57,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     restore: this.at("/swarm/restore").post<RestoredSwarmJson, Addresses & { upload: Upload }>,
     adopt: this.at("/swarm/adopt").postStream<Stream, { name: string; secrets: boolean }>,
     problems: this.at("/swarm/problems").get<problem.ProblemsJson>,
+    check: this.at("/swarm/check").get<SwarmCheckJson, SwarmCheckQuery>,
     metrics: this.at("/swarm/metrics").get<ClusterMetricsJson, MetricsQuery>,
     paths: this.at("/swarm/paths").get<volume.FoundPathJson[], Filtered>,
   };
