@@ -52,6 +52,10 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
       load: async () => (await import("./commands/context.ts")).addContextCommands,
     },
     {
+      words: { user: "Manage who may use the swarm, and for what" },
+      load: async () => (await import("./users/user-commands.ts")).addUserCommands,
+    },
+    {
       words: { access: "Make certificates for the API, and show your rights" },
       load: async () => (await import("./access/access-commands.ts")).addAccessCommands,
     },

@@ -43,6 +43,7 @@ export class Daemon {
   readonly #log: Logger;
   #closeMetrics: () => Promise<void> = async () => {};
   #stopCollector = (): void => {};
+  #stopUsers = async (): Promise<void> => {};
 
   private constructor(
     config: DaemonConfig,
@@ -88,6 +89,13 @@ export class Daemon {
     // This takes a process for each such container, so the start goes on meanwhile.
     const remounted = renewMountedSockets(socketPathsOf(config), host.runtime, log);
     const metrics = config.metricsAddress === "" ? undefined : metricsOf(view, host, events);
+    const { users, ...access } = openAccess(config, {
+      view,
+      listen: (path) => rest.listen({ kind: "unix", path, isForKeys: true }),
+      clock,
+      disk: host.disk,
+      log: log.child({ module: "access" }),
+    });
     const { certificates, raftLog } = stateDir;
     const swarm: ClusterMembership = new ClusterMembership({
       config,
@@ -96,6 +104,7 @@ export class Daemon {
       host,
       events,
       view,
+      users,
       onRaftFailed: (error) => void exitAfterRaftFailure(error, host.disk, log),
       carryOutDiskOrder: (order) => backend.node.carryOutDiskOrder(order),
       serveBuild: (build, pipes) => backend.node.buildSessions.serveSent(build, pipes),
@@ -124,12 +133,7 @@ export class Daemon {
       random,
       log,
     });
-    const access = openAccess(config.access, {
-      clock,
-      disk: host.disk,
-      log: log.child({ module: "access" }),
-    });
-    const rest = new RestServer({
+    const rest: RestServer = new RestServer({
       app: new RestApp({
         ...access,
         backend,
@@ -149,6 +153,8 @@ export class Daemon {
     host.dns.resume();
     // A proxy should be able to see each change that the API accepts.
     await awaitRenewal(remounted, clock, log);
+    users.start();
+    daemon.#stopUsers = () => users.stop();
     await serveApi(rest, sockets);
     if (metrics !== undefined) {
       daemon.#closeMetrics = await serveMetrics(config.metricsAddress, metrics);
@@ -178,6 +184,7 @@ export class Daemon {
   /** Stops the daemon. Containers and their networks keep running. */
   async stop(): Promise<void> {
     this.#stopCollector();
+    await this.#stopUsers();
     await this.#closeMetrics();
     await this.#rest.betweenPolls();
     await this.#rest.stop();

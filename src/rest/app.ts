@@ -6,7 +6,7 @@ import type { Random } from "../base/random.ts";
 import { dockerVersion } from "../base/version.ts";
 import { type Audit, audited } from "./access/audit.ts";
 import type { Caller } from "./access/caller.ts";
-import { Gate, type ReadPolicy } from "./access/gate.ts";
+import { Gate, type RightSources } from "./access/gate.ts";
 import type { Backend } from "./backend.ts";
 import { DockerDeploys } from "./docker-deploys.ts";
 import { ExecRegistry } from "./exec-registry.ts";
@@ -31,14 +31,14 @@ export interface AppRequest {
   readonly caller: Caller;
 }
 
-export interface AppDeps {
+export interface AppDeps extends RightSources {
   readonly backend: Backend;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** Turns roles on. */
-  readonly readPolicy?: ReadPolicy | undefined;
   readonly audit?: Audit | undefined;
+  /** While this is false, requests are spared the work for `audit`. */
+  readonly isAudited?: () => boolean;
   /** Returns the text for an error that is this node's fault, such as a full disk, and undefined for others. */
   readonly explainFault?: ((error: unknown) => Promise<string | undefined>) | undefined;
 }
@@ -56,13 +56,13 @@ export class RestApp {
   readonly #context: RestContext;
   readonly #router = new Router(allRoutes);
   readonly #gate: Gate;
-  readonly #audit: Audit | undefined;
+  readonly #audit: () => Audit | undefined;
   readonly #explainFault: AppDeps["explainFault"];
 
-  constructor({ readPolicy, audit, explainFault, ...deps }: AppDeps) {
+  constructor({ readPolicy, readUsers, audit, isAudited, explainFault, ...deps }: AppDeps) {
     this.#explainFault = explainFault;
-    this.#gate = new Gate(readPolicy, deps.clock);
-    this.#audit = audit;
+    this.#gate = new Gate({ readPolicy, readUsers }, deps.clock);
+    this.#audit = () => (isAudited?.() === false ? undefined : audit);
     this.#context = {
       ...deps,
       execs: new ExecRegistry(),
@@ -74,7 +74,7 @@ export class RestApp {
   /** Never rejects. Errors become replies with Docker's JSON body. */
   async handle(request: AppRequest): Promise<Reply> {
     try {
-      return await this.#dispatch(request);
+      return await this.#dispatch({ ...request, caller: this.#gate.named(request.caller) });
     } catch (error) {
       const shown = fromLocal(error);
       const isUnexpected = shown.status === 500 && shown !== error;
@@ -101,7 +101,7 @@ export class RestApp {
       body: request.body,
       signal: request.signal,
     };
-    const [{ route }, { caller }, audit] = [found, request, this.#audit];
+    const [{ route }, { caller }, audit] = [found, request, this.#audit()];
     const serve = (served: RestRequest) => this.#serve(caller, route, served);
     if (audit === undefined) return serve(restRequest);
     return audited({ audit, caller, route, request: restRequest, context: this.#context }, serve);

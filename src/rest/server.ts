@@ -28,6 +28,8 @@ export type ListenAddress =
       readonly path: string;
       /** From `listenAt`, if the socket exists already. */
       readonly fd?: number | undefined;
+      /** Its connections have only the rights of the ssh key that they name. */
+      readonly isForKeys?: boolean;
     }
   | {
       readonly kind: "tcp";
@@ -65,6 +67,8 @@ export class RestServer {
    */
   async listen(address: ListenAddress): Promise<number> {
     const server = this.#createServer(address);
+    if (address.kind === "unix" && address.isForKeys)
+      server.prependListener("connection", (socket) => this.#callers.awaitKey(socket));
     server.on("clientError", answerMalformed);
     server.on("request", (request, response) => void this.#onRequest(request, response));
     server.on("upgrade", (request, socket, head) => void this.#onUpgrade(request, socket, head));

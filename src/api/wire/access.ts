@@ -1,4 +1,4 @@
-/** POST with `user` and `from` in the query: all later requests of the connection have only this user's rights. */
+/** POST with `user` or `key`, and `from`, in the query: all later requests of the connection have only this user's rights. */
 export const assumeUserPath = "/access/assume";
 
 /** The response of GET /access/whoami, which is not part of Docker's API. */

@@ -16,12 +16,14 @@ export function addSystemGroup(program: Command, open: OpenSession): void {
   system
     .command("dial-stdio")
     .description("Connect standard input and output to the daemon, for clients of ssh:// hosts")
-    .option("--user <name>", "allow only what the daemon's access file allows this user")
-    .action(async ({ user }: { user?: string }) => {
+    .option("--user <name>", "allow only what this user may do")
+    .option("--key <fingerprint>", "the same for the user who has this ssh key; skepd sets it")
+    .action(async ({ user, key }: { user?: string; key?: string }) => {
       if (user !== undefined) checkUserName("--user", user);
       const from = process.env["SSH_CONNECTION"]?.split(" ")[0] ?? "";
       const prepare = async (connection: Duplex): Promise<void> => {
-        if (user !== undefined) await assumeUser(connection, user, from);
+        if (user !== undefined) await assumeUser(connection, { user }, from);
+        else if (key !== undefined) await assumeUser(connection, { key }, from);
       };
       const { client, interrupted } = open();
       await client.relay(process.stdin, process.stdout, interrupted, prepare);

@@ -265,6 +265,16 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep access client-cert alice",
     "skep access client-cert --days 30 --out ci-certs ci",
   ],
+  "user add": [
+    "skep user add alice --key alice.pub admin",
+    "skep user add ci --key ci.pub deploy=shop route=shop.example.com secret=db_password",
+  ],
+  "user ls": ["skep user ls"],
+  "user update": [
+    "skep user update ci --grant 'deploy=shop-pr-*'",
+    "skep user update alice --key new.pub",
+  ],
+  "user rm": ["skep user rm alice"],
   "access whoami": ["skep access whoami"],
   "context create": [
     "skep context create test --host unix:///run/test/skep.sock",

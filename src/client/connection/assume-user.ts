@@ -6,8 +6,12 @@ import { ClusterError } from "../../base/errors.ts";
  * Limits a new connection to the rights of a user. Nothing of the client may be relayed before it resolves. `from` is
  * the client's address, for the audit log.
  */
-export function assumeUser(connection: Duplex, user: string, from: string): Promise<void> {
-  const query = new URLSearchParams({ user, from });
+export function assumeUser(
+  connection: Duplex,
+  who: { user: string } | { key: string },
+  from: string,
+): Promise<void> {
+  const query = new URLSearchParams({ ...who, from });
   connection.write(
     `POST ${assumeUserPath}?${query} HTTP/1.1\r\nHost: skep\r\nContent-Length: 0\r\n\r\n`,
   );
@@ -22,7 +26,9 @@ export function assumeUser(connection: Duplex, user: string, from: string): Prom
         reject(
           new ClusterError(
             "FAILED_PRECONDITION",
-            "the daemon does not accept --user; connect to the unix socket of a current skepd",
+            "user" in who
+              ? "the daemon does not accept --user; connect to the unix socket of a current skepd"
+              : "the daemon accepts --key only at the socket of its users' account",
           ),
         );
     };

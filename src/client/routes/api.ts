@@ -28,6 +28,7 @@ import type { SwarmCheckJson, SwarmCheckQuery } from "../../api/wire/swarm-check
 import type * as repo from "../../api/wire/swarm-repository.ts";
 import type { InfoJson, VersionInfoJson } from "../../api/wire/system.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
+import type { UserChangeJson, UsersJson } from "../../api/wire/user.ts";
 import type { VolumeJson } from "../../api/wire/volume.ts";
 import type * as backup from "../../api/wire/volume-backup.ts";
 import { Caller } from "./caller.ts";
@@ -73,6 +74,12 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     list: this.at("/swarm/addresses").get<AddressJson[]>,
     add: this.at("/swarm/addresses").send<AddressJson, AddressSpecJson>,
     remove: this.at("/swarm/addresses/{name}").delete<void>,
+  };
+  readonly users = {
+    list: this.at("/swarm/users").get<UsersJson>,
+    create: this.at("/swarm/users/{name}/create").send<void, UserChangeJson>,
+    update: this.at("/swarm/users/{name}/update").send<void, UserChangeJson>,
+    remove: this.at("/swarm/users/{name}").delete<void>,
   };
   readonly webhook = {
     inspect: this.at("/swarm/webhook").get<problem.WebhookJson>,

@@ -1,16 +1,20 @@
 import { lstatSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
-import { errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { silentLogger } from "../../base/log.ts";
 import type { AppDeps } from "../../rest/app.ts";
 import { badOption } from "../config/option-checks.ts";
 import { followAccessFile } from "./access-file.ts";
 import { type AuditLogDeps, auditLog } from "./audit-log.ts";
+import { SshAccount } from "./ssh-account.ts";
+import { SwarmUsers, type SwarmUsersDeps } from "./swarm-users.ts";
 
-/** The paths of the access file and the audit log. Each feature is off without its path. */
+/** The paths that concern rights. The audit log also begins with the swarm's first user. */
 export interface AccessOptions {
   readonly accessFile: string | undefined;
   readonly auditLog: string | undefined;
+  /** The home of the users' ssh account. Only the package names it, so no other daemon touches a host's account. */
+  readonly sshHome: string | undefined;
 }
 
 /** Reads --access-file and --audit-log. A value that is no path is an error, so that it cannot turn roles off. */
@@ -27,7 +31,14 @@ export function readAccessOptions(
   if (log !== undefined && lstatSync(log, { throwIfNoEntry: false })?.isFile() === false) {
     throw badOption("audit-log", log, "a regular file");
   }
-  return { accessFile, auditLog: log ?? (accessFile && join(dataRoot, "audit.log")) };
+  const sshHome = process.env["SKEP_SSH_HOME"] || undefined;
+  // It becomes part of a command in authorized_keys.
+  if (sshHome !== undefined && !/^\/[\w./-]+$/.test(sshHome))
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
+      "SKEP_SSH_HOME must be an absolute path of letters, digits and _ . / -",
+    );
+  return { accessFile, sshHome, auditLog: log ?? (accessFile && join(dataRoot, "audit.log")) };
 }
 
 /** A broken access file fails --validate, but not the start, because tasks and the unix socket do not depend on it. */
@@ -43,11 +54,22 @@ export function accessWarnings({ accessFile }: AccessOptions, validateOnly: bool
 
 /** Creates the parts that the options turn on. */
 export function openAccess(
-  options: AccessOptions,
-  deps: AuditLogDeps,
-): Pick<AppDeps, "readPolicy" | "audit"> {
+  { access: options, dataRoot }: { access: AccessOptions; dataRoot: string },
+  deps: AuditLogDeps & Pick<SwarmUsersDeps, "view"> & { listen(path: string): Promise<unknown> },
+): Pick<AppDeps, "readPolicy" | "readUsers" | "audit" | "isAudited"> & { users: SwarmUsers } {
+  const readPolicy = options.accessFile
+    ? followAccessFile(options.accessFile, deps.log)
+    : undefined;
+  const account = new SshAccount(options.sshHome, deps.listen);
+  const namesFile = join(dataRoot, "user-names");
+  const users = new SwarmUsers({ ...deps, namesFile, account, readPolicy });
+  const isAudited = () => options.auditLog !== undefined || users.hasHadUsers;
+  const write = auditLog(options.auditLog ?? join(dataRoot, "audit.log"), deps);
   return {
-    readPolicy: options.accessFile ? followAccessFile(options.accessFile, deps.log) : undefined,
-    audit: options.auditLog ? auditLog(options.auditLog, deps) : undefined,
+    users,
+    readPolicy,
+    readUsers: () => users.known(),
+    isAudited,
+    audit: (entry) => (isAudited() ? write(entry) : undefined),
   };
 }

@@ -304,6 +304,7 @@ export class ClusterMembership {
     this.#member = undefined;
     this.#error = "";
     this.#deps.view.left();
+    this.#deps.users.forget();
   }
 
   #addresses(advertise: string, listen: string, dataPath: string): StoredAddresses {

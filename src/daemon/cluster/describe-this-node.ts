@@ -16,6 +16,7 @@ export function describeThisNode(node: {
   readonly identity: Pick<CurrentIdentity, "trust">;
   readonly dataPathAddress: string;
   readonly isShuttingDown: boolean;
+  readonly login: NodeDescription["login"];
   readonly lackingControllers: readonly string[];
   readonly shortages: readonly Shortage[];
   readonly offers: NodeOffers;
@@ -34,5 +35,5 @@ export function describeThisNode(node: {
     volumeDrivers: volumeDriverNames(config.execRoot),
     trust: identity.trust(),
   });
-  return { ...description, offers: node.offers };
+  return { ...description, ...(node.login && { login: node.login }), offers: node.offers };
 }

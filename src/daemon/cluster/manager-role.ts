@@ -104,6 +104,7 @@ export class ManagerRole {
         onRefused: this.#node.onRefused,
       },
     );
+    this.#deps.users.follow(this.#host.manager.store, () => this.#node.worker()?.describeAgain());
     this.#host.manager.store.subscribe((events) => {
       if (events.some(({ table }) => table === "cluster")) this.#node.followFeatures();
     });
@@ -123,6 +124,7 @@ export class ManagerRole {
   // Clears the id first, because a manager with an id cannot start without its log. If the daemon ends in between,
   // the next call deletes the rest.
   async #forgetRaft(): Promise<void> {
+    this.#deps.users.forget();
     await this.#node.record.change({ raftId: 0 });
     await this.#deps.stateDir.clearRaft();
     await this.#deps.vault.becomeWorker();

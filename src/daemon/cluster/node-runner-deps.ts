@@ -3,6 +3,7 @@ import type { Logger } from "../../base/log.ts";
 import type { Meter } from "../../base/meter.ts";
 import type { Random } from "../../base/random.ts";
 import type { WorkerDeps } from "../../worker/worker-options.ts";
+import type { SwarmUsers } from "../access/swarm-users.ts";
 import type { LocalEvents } from "../api/local-events.ts";
 import type { DaemonConfig } from "../config/config.ts";
 import type { StateDir } from "../config/state-dir.ts";
@@ -13,6 +14,7 @@ import type { KeyVault } from "../keys/key-vault.ts";
 export interface NodeRunnerDeps {
   readonly config: DaemonConfig;
   readonly stateDir: StateDir;
+  readonly users: Pick<SwarmUsers, "follow" | "forget" | "report">;
   readonly vault: KeyVault;
   readonly host: HostParts;
   readonly events: LocalEvents;

@@ -283,6 +283,7 @@ export class NodeRunner {
             dataPathAddress: this.state.dataPathAddress,
             isShuttingDown: this.#isShuttingDown,
             lackingControllers: host.runtime.host.lackingControllers,
+            login: this.#deps.users.report,
             shortages: host.pressure.shortages,
             offers: nodeOffers(this.#deps.config, host.runtime),
           }),

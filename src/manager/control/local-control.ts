@@ -21,6 +21,7 @@ import { withServiceNotes } from "./service-notes.ts";
 import { serviceMethods } from "./services.ts";
 import { stopServiceMethods } from "./stop-service.ts";
 import { taskMethods } from "./tasks.ts";
+import { userMethods } from "./users.ts";
 import { volumeMethods } from "./volumes.ts";
 
 /** Creates the control methods on this manager's store. Only the leader's results are current. */
@@ -39,6 +40,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...secretMethods(deps),
     ...configMethods(deps),
     ...addressMethods(deps),
+    ...userMethods(deps),
     ...certificateMethods(deps),
     ...clusterMethods(deps),
     ...repositoryMethods(deps),

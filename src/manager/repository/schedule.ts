@@ -66,6 +66,7 @@ export function digestOf(view: StoreView): string {
   for (const { reference, id } of savedImagesOf(view)) lines.push(`${reference} ${id}`);
   if (cluster?.acme) lines.push(`${cluster.acme.thumbprint} ${JSON.stringify(cluster.acme.spec)}`);
   for (const { ip, hook } of cluster?.floating?.addresses ?? []) lines.push(`${ip} ${hook}`);
+  if (cluster?.users) lines.push(cluster.users.changeId);
   if (cluster?.siteCa) lines.push(cluster.siteCa.certificate);
   for (const { id, acme } of view.all("certificate")) {
     if (acme?.issued) lines.push(`${id} ${timestampMs(acme.issued.validFrom)}`);

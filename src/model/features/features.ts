@@ -115,6 +115,7 @@ const rows = {
     since: "0.4.0",
     cluster: ({ spec }) => encryptsAll(spec),
   },
+  users: { title: "users of the swarm", since: "0.5.0", cluster: ({ users }) => Boolean(users) },
   "stopping-drains": { title: "node drain --stop-blocked", since: "0.4.0" },
   "floating-addresses": {
     title: "floating addresses",

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { isIP, type Socket } from "node:net";
 import { type PeerCertificate, TLSSocket } from "node:tls";
+import { isFingerprint } from "../../api/syntax/users/public-keys.ts";
 import { assumeUserPath, isUserName, userNameRule } from "../../api/wire/access.ts";
 import { readPeerUid } from "../../base/kernel/peer-user.ts";
 import { descriptorOf } from "../../base/kernel/socket-options.ts";
@@ -11,6 +12,8 @@ export interface Caller {
   /** "socket" stands for unix sockets and loopback ports without TLS, to which no roles apply. */
   readonly via: "socket" | "tls" | "ssh";
   readonly user: string;
+  /** For a login at the users' account: the fingerprint of its key, or "" until the connection has named it. */
+  readonly key?: string;
   /** An IP address, or "local". */
   readonly from: string;
   /** The end of the certificate's validity, which a connection may outlast. */
@@ -28,20 +31,32 @@ export class Callers {
     return caller;
   }
 
+  /** Takes all rights from a new connection of the users' account. */
+  awaitKey(socket: Socket): void {
+    this.#known.set(socket, { ...identify(socket), via: "ssh", key: "" });
+  }
+
   /**
-   * Answers the request by which `skep system dial-stdio --user` gives up its rights. Undefined for other requests,
+   * Answers the request by which `skep system dial-stdio` names its user or key. Undefined for other requests,
    * and for connections that already have a user: they can never get another one.
    */
   assume({ method, url = "", socket }: IncomingMessage): Reply | undefined {
     if (method !== "POST" || !url.startsWith(`${assumeUserPath}?`)) return undefined;
     const caller = this.of(socket);
-    if (caller.via !== "socket") return undefined;
     const query = new URLSearchParams(url.slice(assumeUserPath.length));
-    const [user, from] = [query.get("user") ?? "", query.get("from") ?? ""];
+    const [user = "", key = "", ip = ""] = ["user", "key", "from"].map(
+      (one) => query.get(one) ?? "",
+    );
+    const from = isIP(ip) ? ip : "local";
+    if (caller.key === "" && isFingerprint(key)) {
+      this.#known.set(socket, { ...caller, user: key, key, from });
+      return empty(204);
+    }
+    if (caller.via !== "socket") return undefined;
     if (!isUserName(user)) {
       return { kind: "json", status: 400, body: { message: `a user's name has ${userNameRule}` } };
     }
-    this.#known.set(socket, { ...caller, via: "ssh", user, from: isIP(from) ? from : "local" });
+    this.#known.set(socket, { ...caller, via: "ssh", user, from });
     return empty(204);
   }
 }

@@ -1,5 +1,7 @@
+import { covers } from "../../api/syntax/users/rights.ts";
 import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
+import { notManagerError } from "../http/http-error.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import type { Caller } from "./caller.ts";
 import { lacks, Refusal } from "./refusal.ts";
@@ -7,91 +9,113 @@ import { deployedStacks, type Policy, type Rights } from "./rights.ts";
 import { levelOf } from "./route-levels.ts";
 import { Deployer } from "./stack/deployer.ts";
 import { stackBackend } from "./stack/stack-backend.ts";
+import { type KnownUsers, ownerOfKey, standingOf } from "./standing.ts";
 
 /** Returns the current content of the access file. Throws when it cannot be read. */
 export type ReadPolicy = () => Policy;
 
-const allRights: Rights = new Set(["admin"]);
+/** Where rights come from. Both are read for each request. */
+export interface RightSources {
+  readonly readPolicy?: ReadPolicy | undefined;
+  readonly readUsers?: (() => KnownUsers) | undefined;
+}
+
 const recheckMs = 1000;
+const noUsers: KnownUsers = { users: [], names: new Set(), isCutOff: false };
+/** With these routes, users can see what is wrong with a manager that is cut off. */
+const diagnosing = ["/info", "/version", "/access/whoami", "/swarm/problems"];
 
 /** Decides which requests a caller may make. */
 export class Gate {
   readonly #readPolicy: ReadPolicy | undefined;
+  readonly #readUsers: () => KnownUsers;
   readonly #clock: Clock;
 
-  /** Without `readPolicy`, roles are off. */
-  constructor(readPolicy: ReadPolicy | undefined, clock: Clock) {
+  constructor({ readPolicy, readUsers = () => noUsers }: RightSources, clock: Clock) {
     this.#readPolicy = readPolicy;
+    this.#readUsers = readUsers;
     this.#clock = clock;
+  }
+
+  /** Gives a caller the name of the user who has its key now. An ssh login may be older than that user. */
+  named(caller: Caller): Caller {
+    const owner = caller.key && ownerOfKey(this.#readUsers().users, caller.key);
+    return owner ? { ...caller, user: owner.name } : caller;
   }
 
   /** Returns the context in which the route runs for this caller, or throws a Refusal. */
   admit(caller: Caller, route: Route, request: RestRequest, whole: RestContext): RestContext {
     const { user, via } = caller;
-    const contextWith = (rights: Rights): RestContext => ({
+    const contextWith = (rights: Iterable<string>): RestContext => ({
       ...whole,
       identity: { User: user, Via: via, Rights: [...rights] },
     });
-    if (via === "socket" || (via === "tls" && !this.#readPolicy)) return contextWith(allRights);
+    if (via === "socket") return contextWith(["admin"]);
     const level = levelOf(route);
     if (level === "open") return whole;
-    const policy = this.#policy();
-    const rights = this.#rightsOf(caller, policy);
+    const look = () => this.#look(caller, route, whole);
+    const { rights, source, everybody } = look();
+    this.#watch(caller, () => stillHas(look, rights), request.signal);
     const context = contextWith(rights);
-    this.#watch(caller, rights, request.signal);
+    if (rights.has("admin")) return context;
+    // A build names its stack, of which only a right with * may tell so far.
+    const named = request.query.getAll("stack").filter((one) => covers(rights, `deploy=${one}`));
+    const stacks = [...everybody.flatMap(deployedStacks), ...named.slice(0, 1)];
+    const deployer = new Deployer(user, rights, stacks, source);
     const isReading = level === "view" || level === "read";
-    if (rights.has("admin") || (isReading && rights.has("read"))) return context;
-    if ((level === "view" || level === "deploy") && deployedStacks(rights).length > 0) {
-      const deployer = new Deployer(user, rights, [...policy.values()].flatMap(deployedStacks));
+    if (isReading && rights.has("read")) return context;
+    if ((level === "view" || level === "deploy") && deployedStacks(rights).length > 0)
       return { ...context, backend: stackBackend(whole.backend, deployer) };
-    }
-    const hint = policy.has(user) ? "" : "; the daemon's access file does not list this name";
+    const hint = source === "none" ? "; the daemon's access file does not list this name" : "";
     throw lacks(user, {
       right: isReading ? "read" : level === "deploy" ? "deploy=STACK" : "admin",
       action: `call ${request.method} ${request.path}${hint}`,
     });
   }
 
-  #policy(): Policy {
-    if (this.#readPolicy === undefined) {
-      throw new Refusal(
-        "this ssh key has a role, but roles are off; start skepd with --access-file",
-      );
-    }
+  #look(caller: Caller, { pattern }: Route, { backend }: RestContext) {
+    const [known, policy] = [this.#readUsers(), this.#policyFor(caller)];
+    if (this.#clock.now() > (caller.untilMs ?? Infinity))
+      throw new Refusal(`the certificate of ${caller.user} has expired; ask for a new one`);
+    const isCutOff = known.isCutOff && !diagnosing.includes(pattern);
+    const notManager = notManagerError(backend.node.swarmState());
+    return {
+      ...standingOf(caller, { ...known, isCutOff, policy, notManager }),
+      everybody: [...(policy?.values() ?? []), ...known.users.map(({ rights }) => rights)],
+    };
+  }
+
+  #policyFor({ key }: Caller): Policy | undefined {
     try {
-      return this.#readPolicy();
+      return this.#readPolicy?.();
     } catch (error) {
+      if (key !== undefined) return undefined; // The keys of the swarm's users get no rights from the file.
       throw new Refusal(
         `nobody has rights until the access file is corrected: ${errorMessage(error)}`,
       );
     }
   }
 
-  #rightsOf({ user, untilMs = Infinity }: Caller, policy: Policy): Rights {
-    if (this.#clock.now() <= untilMs) return policy.get(user.normalize()) ?? new Set();
-    throw new Refusal(`the certificate of ${user} has expired; ask for a new one`);
-  }
-
   // Ends logs, terminals and other long requests when their user loses a right. That must be seen twice in a row,
   // because the file may be empty for a moment while an editor saves it.
-  #watch(caller: Caller, rights: Rights, ended: AbortSignal): void {
+  #watch(caller: Caller, isAllowed: () => boolean, ended: AbortSignal): void {
     if (ended.aborted) return;
     let failures = 0;
     const check = (): void => {
-      failures = this.#stillHas(caller, rights) ? 0 : failures + 1;
+      failures = isAllowed() ? 0 : failures + 1;
       if (failures === 2) caller.disconnect();
       else timer = this.#clock.setTimer(recheckMs, check);
     };
     let timer = this.#clock.setTimer(recheckMs, check);
     ended.addEventListener("abort", () => timer.cancel(), { once: true });
   }
+}
 
-  #stillHas(caller: Caller, before: Rights): boolean {
-    try {
-      const now = this.#rightsOf(caller, this.#policy());
-      return now.has("admin") || [...before].every((right) => now.has(right));
-    } catch {
-      return false;
-    }
+function stillHas(look: () => { rights: Rights }, before: Rights): boolean {
+  try {
+    const now = look().rights;
+    return now.has("admin") || [...before].every((right) => covers(now, right));
+  } catch {
+    return false;
   }
 }

@@ -1,14 +1,12 @@
+import { parseRights } from "../../api/syntax/users/rights.ts";
 import { isUserName, userNameRule } from "../../api/wire/access.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
 
 /** The rights of one user as they are written, such as "read" and "deploy=shop". */
 export type Rights = ReadonlySet<string>;
 
 /** The rights of each user. */
 export type Policy = ReadonlyMap<string, Rights>;
-
-const rightForm =
-  /^(admin|read|deploy=[a-zA-Z0-9][\w-]*|(network|secret|config|volume)=[a-zA-Z0-9][\w.-]*|port=[1-9]\d{0,4}|route=(\*|(\*\.)?[a-z\d-]+(\.[a-z\d-]+)*))$/;
 
 /** Pure: parses lines such as "ci: read, deploy=shop". Throws INVALID_ARGUMENT with the file and the line. */
 export function parsePolicy(text: string, file: string): Policy {
@@ -23,23 +21,16 @@ export function parsePolicy(text: string, file: string): Policy {
     const user = line.slice(0, colon).trim();
     if (!isUserName(user)) throw fail(`a name has ${userNameRule}`);
     if (policy.has(user)) throw fail(`${user} is listed twice; put all rights on one line`);
-    const rights =
-      line
-        .slice(colon + 1)
-        .replaceAll(/ ?= ?/g, "=")
-        .match(/[^ ,;]+/g) ?? [];
-    const unknown = rights.find((right) => !rightForm.test(right));
-    if (unknown !== undefined) {
-      throw fail(
-        `"${unknown.slice(0, 80)}" is not a right; use admin, read, deploy=STACK, network=NAME, secret=NAME, config=NAME, volume=NAME, port=NUMBER or route=HOST in lower case`,
-      );
+    try {
+      policy.set(user, new Set(parseRights(line.slice(colon + 1))));
+    } catch (error) {
+      throw fail(errorMessage(error));
     }
-    policy.set(user, new Set(rights));
   }
   return policy;
 }
 
-/** The stacks that these rights allow to deploy. */
-export function deployedStacks(rights: Rights): string[] {
+/** The stacks that these rights allow to deploy. A name may end in *. */
+export function deployedStacks(rights: Iterable<string>): string[] {
   return [...rights].flatMap((right) => /^deploy=(.*)/.exec(right)?.[1] ?? []);
 }

@@ -42,6 +42,8 @@ type ControlMethod =
   | "ListAddresses"
   | "AddAddress"
   | "RemoveAddress"
+  | "ChangeUser"
+  | "RemoveUser"
   | "GetSiteCa"
   | "RotateSiteCa"
   | "GetCluster"

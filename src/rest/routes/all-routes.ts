@@ -32,6 +32,7 @@ import { swarmBackupRoutes } from "./swarm-backup.ts";
 import { swarmRepositoryRoutes } from "./swarm-repository.ts";
 import { systemRoutes } from "./system.ts";
 import { taskRoutes } from "./tasks.ts";
+import { userRoutes } from "./users.ts";
 import { volumeBackupRoutes } from "./volume-backups.ts";
 import { volumeRoutes } from "./volumes.ts";
 
@@ -39,6 +40,7 @@ import { volumeRoutes } from "./volumes.ts";
 export const allRoutes: readonly Route[] = [
   ...systemRoutes,
   ...accessRoutes,
+  ...userRoutes,
   ...doctorRoutes,
   ...diskRoutes,
   ...eventRoutes,

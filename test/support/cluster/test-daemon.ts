@@ -155,7 +155,8 @@ export class TestDaemon {
         "--uts",
         "sh",
         "-c",
-        'hostname "$0"; exec "$@"',
+        // Never the account or the sshd of this machine; `startUserSshd` fills this folder.
+        `hostname "$0"; export SKEP_SSH_HOME=${stateDir}/sshd/home PATH="${stateDir}/sshd/bin:$PATH"; exec "$@"`,
         name.replace(/^.*-/, ""),
         process.execPath,
         join(this.build, "bin/skepd"),

@@ -201,6 +201,8 @@ export class FakeCluster implements ClusterApi {
   readonly listAddresses: ClusterApi["listAddresses"] = async () => ({ addresses: [] });
   readonly addAddress: ClusterApi["addAddress"] = this.listAddresses;
   readonly removeAddress: ClusterApi["removeAddress"] = this.listAddresses;
+  readonly changeUser: ClusterApi["changeUser"] = async () => ({});
+  readonly removeUser: ClusterApi["removeUser"] = this.changeUser;
   readonly getAcme: ClusterApi["getAcme"] = async () => ({ acme: null });
   readonly setAcme: ClusterApi["setAcme"] = this.getAcme;
   readonly retryAcme: ClusterApi["retryAcme"] = this.getAcme;

@@ -65,5 +65,7 @@ AuthenticationMethods publickey
 KexAlgorithms curve25519-sha256
 StrictModes no
 SetEnv HOME=$folder
+Match User skep-user
+  AuthorizedKeysFile .ssh/authorized_keys
 END
 exec /usr/sbin/sshd -D

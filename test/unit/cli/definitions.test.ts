@@ -9,12 +9,14 @@ import { wordsOf } from "../../support/programs/command-steps.ts";
 /** Lists that lack one of the usual flags. */
 const withoutFlag: Readonly<Record<string, readonly string[]>> = {
   "swarm address ls": ["--filter"], // It has 16 rows at most.
+  "user ls": ["--filter"], // A team is small.
   // Users have only a few contexts.
   "context ls": ["--filter"],
 };
 /** Lists that never shorten IDs. */
 const nothingToShorten = [
   "swarm address ls",
+  "user ls",
   ...["node ls", "secret ls", "config ls", "stack ls", "context ls", "volume ls", "route ls"],
 ];
 

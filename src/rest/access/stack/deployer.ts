@@ -1,7 +1,8 @@
+import { covers } from "../../../api/syntax/users/rights.ts";
 import type { AnnotationsInput } from "../../../gen/skep/Annotations.ts";
 import { stackLabel } from "../../../model/validate/annotations.ts";
-import { lacks, type Need } from "../refusal.ts";
-import type { Rights } from "../rights.ts";
+import { lacksAll, type Need, type RightSource } from "../refusal.ts";
+import { deployedStacks, type Rights } from "../rights.ts";
 
 /** The spec of a service, network, secret or config. */
 export type Annotated = { readonly annotations?: AnnotationsInput | null } | null | undefined;
@@ -9,14 +10,23 @@ export type Annotated = { readonly annotations?: AnnotationsInput | null } | nul
 /** A user who may change the objects of some stacks. */
 export class Deployer {
   readonly user: string;
-  /** The stacks of all users in the access file. */
+  /** The stacks that the rights of any user name in full. */
   readonly listedStacks: readonly string[];
   readonly #rights: Rights;
+  readonly #source: RightSource;
+  /** Set while `missingFor` collects. */
+  #missing: Need[] | undefined;
 
-  constructor(user: string, rights: Rights, listedStacks: readonly string[]) {
+  constructor(
+    user: string,
+    rights: Rights,
+    listedStacks: readonly string[],
+    source: RightSource = "file",
+  ) {
     this.user = user;
     this.#rights = rights;
-    this.listedStacks = listedStacks;
+    this.listedStacks = listedStacks.filter((stack) => !stack.includes("*"));
+    this.#source = source;
   }
 
   get readsAll(): boolean {
@@ -24,14 +34,19 @@ export class Deployer {
   }
 
   deploys(stack: string): boolean {
-    return this.#rights.has(`deploy=${stack}`);
+    return covers(this.#rights, `deploy=${stack}`);
+  }
+
+  /** What stands before the * in rights such as "deploy=shop-pr-*". */
+  get stackPrefixes(): string[] {
+    return deployedStacks(this.#rights).flatMap((one) =>
+      one.endsWith("*") ? one.slice(0, -1) : [],
+    );
   }
 
   /** Whether a right names the host, or a wildcard above it. */
   mayRoute(host: string): boolean {
-    const labels = host.split(".");
-    const wildcards = labels.map((_, index) => ["*", ...labels.slice(index + 1)].join("."));
-    return [host, ...wildcards].some((name) => this.#rights.has(`route=${name}`));
+    return covers(this.#rights, `route=${host}`);
   }
 
   owns(spec: Annotated): boolean {
@@ -39,12 +54,31 @@ export class Deployer {
   }
 
   has(needs: readonly Need[]): boolean {
-    return needs.every(({ right }) => this.#rights.has(right));
+    return needs.every(({ right }) => covers(this.#rights, right));
   }
 
-  /** Throws a Refusal for the first right that the user lacks. */
+  /** Throws a Refusal that names the rights which the user lacks. */
   require(needs: Iterable<Need>): void {
-    for (const need of needs) if (!this.#rights.has(need.right)) throw lacks(this.user, need);
+    const missing = [...needs].filter((need) => !this.has([need]));
+    if (this.#missing !== undefined) this.#missing = this.#missing.concat(missing);
+    else if (missing.length > 0) throw lacksAll(this.user, this.#source, missing);
+  }
+
+  /**
+   * What the user would still lack for `judge` with the right to `stack`. `judge` gets a deployer that refuses nothing,
+   * so it must only read.
+   */
+  async missingFor(stack: string, judge: (deployer: Deployer) => Promise<void>): Promise<Need[]> {
+    const rights = new Set([...this.#rights, `deploy=${stack}`]);
+    const lenient = new Deployer(this.user, rights, [...this.listedStacks, stack]);
+    lenient.#missing = [];
+    try {
+      await judge(lenient);
+    } catch (error) {
+      // What a refused spec names need not exist.
+      if (lenient.#missing.length === 0) throw error;
+    }
+    return lenient.#missing;
   }
 
   /** Throws a Refusal unless the stack is one of the user's. */

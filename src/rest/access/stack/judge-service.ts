@@ -67,6 +67,7 @@ export async function judgeSpec(
   }
   const networks: NetworkAttachmentConfig[] = [];
   for (const attachment of spec.task.networks) {
+    if (attachment.target === hostNetwork) continue; // It needs "admin", and cannot be looked up.
     const network = must(
       (await cluster.getNetwork({ ref: attachment.target })).network,
       "the network",

@@ -98,7 +98,12 @@ export class StackNames {
   }
 
   #longest(name: string, separators: readonly string[]): string[] {
-    const fitting = this.#stacks.filter((stack) =>
+    // A right with * also covers stacks that have no service yet, or none any more.
+    const covered = this.#deployer.stackPrefixes.flatMap((prefix) => {
+      const ends = separators.map((one) => name.indexOf(one, prefix.length)).filter((at) => at > 0);
+      return name.startsWith(prefix) && ends.length > 0 ? name.slice(0, Math.min(...ends)) : [];
+    });
+    const fitting = [...new Set([...this.#stacks, ...covered])].filter((stack) =>
       separators.some((one) => name.toLowerCase().startsWith(stack.toLowerCase() + one)),
     );
     return fitting.filter(({ length }) => fitting.every((other) => other.length <= length));

@@ -68,7 +68,11 @@ async function judgeAndCreate(
     ? []
     : await withAdminSettings(cluster, deployer, releaseOf(planned), names);
   if (keptServices.length > 0) planned = await plan(keptServices);
-  if (!planned.isUnchanged) await judgeRelease(cluster, deployer, releaseOf(planned), names);
+  if (!planned.isUnchanged) {
+    const release = releaseOf(planned);
+    const judge = (lenient: Deployer) => judgeRelease(cluster, lenient, release, names);
+    deployer.require(await deployer.missingFor(release.stack, judge));
+  }
   const answer = await cluster.createRelease({ ...request, keptServices, basis: planned.basis });
   const notes = keptServices.map(
     (name) => `service ${name} stays as it is, with the settings that an administrator gave it`,

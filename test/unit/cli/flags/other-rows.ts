@@ -511,7 +511,25 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     },
   },
   "system doctor": { rest: [], rows: inspect },
-  "system dial-stdio": { rest: [], rows: { "--user": [bad("--user", "", "a name of up to 64")] } },
+  "system dial-stdio": {
+    rest: [],
+    rows: {
+      "--user": [bad("--user", "", "a name of up to 64")],
+      "--key": { none: "only skepd writes it, and checks it" },
+    },
+  },
+  "user add": { rest: ["ci", "read"], rows: { "--key": [bad("--key", "/does/not/exist", file)] } },
+  "user ls": { rest: [], rows: inspect },
+  "user update": {
+    rest: ["ci"],
+    rows: {
+      "--grant": [bad("--grant", "", "a right such as")],
+      "--revoke": [bad("--revoke", ",", "a right such as")],
+      "--key": [bad("--key", "/does/not/exist", file)],
+      "--key-add": [bad("--key-add", "/does/not/exist", file)],
+      "--key-rm": { none: "the leader knows the keys: see test/unit/rest/access/users.test.ts" },
+    },
+  },
   "access server-cert": {
     rest: ["west"],
     rows: {

@@ -1,0 +1,127 @@
+import { createHash } from "node:crypto";
+import { ClusterError, errorMessage } from "../../../base/errors.ts";
+
+export interface PublicKey {
+  /** The type and the base64 text. */
+  readonly key: string;
+  readonly comment: string;
+  readonly fingerprint: string;
+}
+
+/** The lengths of the fields that follow a key's type, with 0 for any (RFC 4253, 5656, 8709, and PROTOCOL.u2f). */
+const fieldsByType: ReadonlyMap<string, readonly number[]> = new Map([
+  ["ssh-ed25519", [32]],
+  ["ssh-rsa", [0, 0]],
+  ["ecdsa-sha2-nistp256", [8, 65]],
+  ["ecdsa-sha2-nistp384", [8, 97]],
+  ["ecdsa-sha2-nistp521", [8, 133]],
+  ["sk-ssh-ed25519@openssh.com", [32, 0]],
+  ["sk-ecdsa-sha2-nistp256@openssh.com", [8, 65, 0]],
+]);
+const lineLengthMax = 4096;
+const commentLengthMax = 200;
+const rsaBytesMin = 256;
+const makeAnother = "make one with `ssh-keygen -t ed25519`";
+
+/** Pure: the keys of a .pub file, of a list such as GitHub's, or of a file that PuTTY has saved. Throws INVALID_ARGUMENT. */
+export function parseKeyFile(text: string, file: string): PublicKey[] {
+  const keys = new Map<string, PublicKey>();
+  let block: string[] | undefined;
+  for (const [index, whole] of text.split("\n").entries()) {
+    // The `echo` of Windows writes its quotes too.
+    const line = whole.trim().replace(/^(["'])(.*)\1$/, "$2");
+    if (line === "" || line.startsWith("#")) continue;
+    if (line === "---- BEGIN SSH2 PUBLIC KEY ----" && block === undefined) block = [];
+    else if (block !== undefined && line !== "---- END SSH2 PUBLIC KEY ----") block.push(line);
+    else {
+      try {
+        const key = parsePublicKey(block === undefined ? line : lineOfBlock(block));
+        keys.set(key.fingerprint, key);
+        block = undefined;
+      } catch (error) {
+        throw refusal(`${file}:${index + 1}: ${errorMessage(error)}`);
+      }
+    }
+  }
+  if (block !== undefined) throw refusal(`${file} ends in the middle of a key; copy it again`);
+  if (keys.size === 0) throw refusal(`${file} has no key; name a file such as id_ed25519.pub`);
+  return [...keys.values()];
+}
+
+/** Pure: reads "TYPE BASE64 [COMMENT]". Throws INVALID_ARGUMENT. */
+export function parsePublicKey(line: string): PublicKey {
+  if (/PRIVATE KEY ?-|^PuTTY-User-Key-File/.test(line))
+    throw refusal(
+      "this is a private key, which must stay with its owner; give the public one, whose file ends in .pub and which `ssh-keygen -y -f FILE` prints",
+    );
+  if (line.length > lineLengthMax) throw refusal(`a key has at most ${lineLengthMax} characters`);
+  if (/[\p{Cc}\p{Zl}\p{Zp}]/u.test(line.replaceAll("\t", " ")))
+    throw refusal("a key and its name must not have a line break or a control character");
+  const [type = "", base64 = "", ...words] = line.trim().split(/\s+/);
+  const lengths = fieldsByType.get(type);
+  if (lengths === undefined) throw refusal(whyNoKey(type, line));
+  const blob = Buffer.from(base64, "base64");
+  const [name, ...fields] = fieldsOf(blob);
+  const isWhole =
+    unpadded(blob.toString("base64")) === unpadded(base64) &&
+    name?.toString() === type &&
+    fields.length === lengths.length &&
+    fields.every(({ length }, at) => length > 0 && [0, length].includes(lengths[at] ?? 0));
+  if (!isWhole) throw refusal("the key is damaged or cut off; copy it again, all on one line");
+  if (type === "ssh-rsa" && (fields[1]?.length ?? 0) < rsaBytesMin)
+    throw refusal(`an RSA key needs at least 2048 bits; ${makeAnother}`);
+  const comment = words.join(" ");
+  if (hasKey(comment)) throw refusal("there are two keys on this line; give each its own");
+  if (comment.length > commentLengthMax)
+    throw refusal(`the name after a key has at most ${commentLengthMax} characters`);
+  const fingerprint = `SHA256:${unpadded(createHash("sha256").update(blob).digest("base64"))}`;
+  return { key: `${type} ${blob.toString("base64")}`, comment, fingerprint };
+}
+
+export function isFingerprint(text: string): boolean {
+  return /^SHA256:[A-Za-z\d+/]{43}$/.test(text);
+}
+
+function whyNoKey(type: string, line: string): string {
+  if (type.endsWith("-cert-v01@openssh.com"))
+    return "this is an ssh certificate; give the public key for which it was made";
+  if (type === "ssh-dss") return `sshd no longer accepts DSA keys; ${makeAnother}`;
+  if (hasKey(line))
+    return "the key has options or other words before its type, which Skep would not apply; remove them";
+  if (line.includes("BEGIN PUBLIC KEY"))
+    return "this key is in PEM; convert it with `ssh-keygen -i -m PKCS8 -f FILE`";
+  return 'this is no public ssh key; a key and its name are one line without a line break, such as "ssh-ed25519 AAAA… alice@laptop"';
+}
+
+function hasKey(text: string): boolean {
+  const spaced = text.replaceAll(/\s+/g, " ");
+  return [...fieldsByType.keys()].some((type) => spaced.includes(`${type} AAAA`));
+}
+
+// RFC 4716: headers, whose lines a backslash continues, and then base64 in short lines.
+function lineOfBlock(block: readonly string[]): string {
+  const lines = block.join("\n").replaceAll("\\\n", "").split("\n");
+  const base64 = lines.filter((line) => !line.includes(":")).join("");
+  const comment = lines.find((line) => /^comment:/i.test(line))?.replaceAll(/^\w+:|"/g, "") ?? "";
+  return `${fieldsOf(Buffer.from(base64, "base64"))[0] ?? "ssh-rsa"} ${base64} ${comment}`;
+}
+
+/** None unless the fields fill the key exactly. */
+function fieldsOf(blob: Buffer): Buffer[] {
+  const fields: Buffer[] = [];
+  let at = 0;
+  while (at + 4 <= blob.length) {
+    const end = at + 4 + blob.readUInt32BE(at);
+    fields.push(blob.subarray(at + 4, end));
+    at = end;
+  }
+  return at === blob.length ? fields : [];
+}
+
+function unpadded(base64: string): string {
+  return base64.replace(/={1,2}$/, "");
+}
+
+function refusal(text: string): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", text);
+}

@@ -1,0 +1,81 @@
+import { chmod, chown, readFile, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { sshAccount } from "../../api/wire/user.ts";
+import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { runCommand } from "../../base/command.ts";
+import { errorMessage } from "../../base/errors.ts";
+import type { LoginReport } from "../../gen/skep/LoginReport.ts";
+import type { User } from "../../gen/skep/User.ts";
+import { readSshdSettings } from "./sshd-settings.ts";
+
+export type LoginFacts = Pick<LoginReport, "hostKeys" | "port" | "obstacle">;
+
+const commandMaxMs = 20_000;
+const hostKeysMax = 8;
+
+/** The home of the account with which users log in. It belongs to root, and only the account's group may enter it. */
+export class SshAccount {
+  readonly #home: string | undefined;
+  readonly #listen: (path: string) => Promise<unknown>;
+  #isListening = false;
+
+  /** `listen` serves the API at a socket whose connections have only the rights of a key. */
+  constructor(home: string | undefined, listen: (path: string) => Promise<unknown>) {
+    this.#home = home;
+    this.#listen = listen;
+  }
+
+  /** Serves the account, and lets exactly the keys of `users` log in. Without `users`, the keys stay as they are. */
+  async admit(users: readonly User[] | undefined): Promise<void> {
+    const home = this.#home;
+    if (home === undefined)
+      throw new Error(
+        `its skepd does not serve the account ${sshAccount}: install Skep's Debian package there, or set SKEP_SSH_HOME as the manual's page on access says`,
+      );
+    const { gid } = await stat(home).catch((cause: unknown) => {
+      throw new Error(`${home} is missing: run "dpkg-reconfigure skep" there`, { cause });
+    });
+    // This fails for a second daemon on the host, which so leaves the keys of the first one alone.
+    const socket = join(home, "api.sock");
+    if (!this.#isListening) await this.#listen(socket);
+    this.#isListening = true;
+    await chown(socket, 0, gid);
+    if (users === undefined) return;
+    const [path, text] = [join(home, ".ssh/authorized_keys"), authorizedKeys(users, socket)];
+    if (text === (await readFile(path, "utf8").catch(() => ""))) return;
+    await writeFileAtomic(path, text);
+    await chmod(path, 0o644); // sshd reads it as the account, whatever the daemon's umask is.
+  }
+
+  /** Asks the host's sshd for its settings, and changes none. */
+  async examine(): Promise<LoginFacts> {
+    const run = async (program: string, ...args: string[]) =>
+      (await runCommand(program, args, { timeoutMs: commandMaxMs })).stdout.trim();
+    const text = await run(
+      "sshd",
+      "-T",
+      "-C",
+      `user=${sshAccount},host=client,addr=192.0.2.1`,
+    ).catch((cause: unknown) => {
+      const why = `its sshd does not tell its settings; see that openssh-server runs there`;
+      throw new Error(`${why} (${errorMessage(cause)})`, { cause });
+    });
+    const groups = (await run("id", "-Gn", sshAccount).catch(() => sshAccount)).split(" ");
+    const { hostKeyFiles, ...facts } = readSshdSettings(text, this.#home ?? "", groups);
+    const hostKeys: string[] = [];
+    for (const path of hostKeyFiles.slice(0, hostKeysMax)) {
+      const line = await readFile(path, "utf8").catch(() => "");
+      hostKeys.push(...(/^[\w@.-]+ AAAA\S+/.exec(line) ?? []));
+    }
+    return { ...facts, hostKeys };
+  }
+}
+
+// No text of a user goes into the file, but the key as it was encoded anew. `restrict` forbids terminals and forwarding.
+function authorizedKeys(users: readonly User[], socket: string): string {
+  const command = `exec skep -H unix://${socket} system dial-stdio --key`;
+  return users
+    .flatMap(({ keys }) => keys)
+    .map(({ key, fingerprint }) => `restrict,command="${command} ${fingerprint}" ${key}\n`)
+    .join("");
+}

@@ -1,0 +1,67 @@
+import { resolve } from "node:path";
+import { sshAccount } from "../../api/wire/user.ts";
+
+/** What the host's sshd means for the users' account. */
+export interface SshdSettings {
+  readonly port: number;
+  readonly hostKeyFiles: readonly string[];
+  /** Why keys cannot log in, and what mends that; "" if nothing is known. */
+  readonly obstacle: string;
+}
+
+/** Pure: reads the output of `sshd -T`. `groups` are those of the account. */
+export function readSshdSettings(
+  text: string,
+  home: string,
+  groups: readonly string[],
+): SshdSettings {
+  const lines = text.split("\n").map((line) => line.split(" "));
+  const valuesOf = (name: string) =>
+    lines.flatMap(([key, ...values]) => (key?.toLowerCase() === name ? values : []));
+  const mends = [...mendsOf(valuesOf, home, groups)].join("; ");
+  return {
+    port: Number(/:(\d+)$/.exec(valuesOf("listenaddress")[0] ?? "")?.[1] ?? 0),
+    hostKeyFiles: valuesOf("hostkey").map((path) => path.replace(/(\.pub)?$/, ".pub")),
+    obstacle:
+      mends &&
+      `its sshd keeps the account ${sshAccount} out: in /etc/ssh/sshd_config, ${mends}; then run "systemctl reload ssh"`,
+  };
+}
+
+function* mendsOf(
+  valuesOf: (name: string) => string[],
+  home: string,
+  groups: readonly string[],
+): Iterable<string> {
+  for (const [kind, names] of Object.entries({ Users: [sshAccount], Groups: groups })) {
+    const isNamed = (pattern: string) => names.some((name) => matches(pattern, name));
+    // USER@HOST lets some clients in, or keeps only some out.
+    const allowed = valuesOf(`allow${kind.toLowerCase()}`).map((one) => one.replace(/@.*/, ""));
+    if (allowed.length > 0 && !allowed.some(isNamed)) yield `add ${sshAccount} to Allow${kind}`;
+    const denied = valuesOf(`deny${kind.toLowerCase()}`).find(isNamed);
+    if (denied !== undefined) yield `take ${denied} out of Deny${kind}`;
+  }
+  const isOwnFile = (path: string) =>
+    resolve(home, path.replace(/^~|%h/, home).replaceAll("%u", sshAccount)) ===
+    resolve(home, ".ssh/authorized_keys");
+  const needed: Readonly<Record<string, (value: string) => boolean>> = {
+    "PubkeyAuthentication yes": (value) => value === "yes",
+    "AuthenticationMethods publickey": (value) => value === "any" || value === "publickey",
+    "AuthorizedKeysFile .ssh/authorized_keys": isOwnFile,
+    "ForceCommand none": (value) => value === "none",
+    "ChrootDirectory none": (value) => value === "none",
+  };
+  const lines = Object.entries(needed).flatMap(([line, fits]) => {
+    const values = valuesOf(line.replace(/ .*/, "").toLowerCase());
+    return values.length === 0 || values.some(fits) ? [] : `"${line}"`;
+  });
+  if (lines.length > 0) yield `append the lines "Match User ${sshAccount}", ${lines.join(", ")}`;
+}
+
+function matches(pattern: string, name: string): boolean {
+  const source = pattern.replaceAll(
+    /\W/g,
+    (sign) => ({ "*": ".*", "?": "." })[sign] ?? `\\${sign}`,
+  );
+  return new RegExp(`^${source}$`).test(name);
+}

@@ -1,0 +1,89 @@
+import { sshIn } from "../../api/syntax/ssh-label.ts";
+import { isUserName, userNameRule } from "../../api/wire/access.ts";
+import type { LoginJson, UserJson, UsersJson } from "../../api/wire/user.ts";
+import { splitHostPort } from "../../base/ip.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { User } from "../../gen/skep/User.ts";
+import type { Users } from "../../gen/skep/Users.ts";
+import { isManager, requireOfNodes } from "../../model/features/availability.ts";
+import { readJson } from "../http/body.ts";
+import { badRequest } from "../http/http-error.ts";
+import { empty, ok, type Reply } from "../http/reply.ts";
+import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
+import { noFilters } from "../translate/cluster/list-filters.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
+import { plainly } from "./plain-errors.ts";
+
+/** The users of the swarm. These paths are not part of Docker's API. */
+export const userRoutes: readonly Route[] = [
+  { method: "GET", pattern: "/swarm/users", handler: list },
+  { method: "POST", pattern: "/swarm/users/{name}/create", handler: change },
+  { method: "POST", pattern: "/swarm/users/{name}/update", handler: change },
+  { method: "DELETE", pattern: "/swarm/users/{name}", handler: remove },
+].map((route) => ({ ...route, handler: plainly(route.handler), cluster: true }));
+
+async function list(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const users = (await backend.cluster.getCluster({})).cluster?.users ?? undefined;
+  const { nodes } = await backend.cluster.listNodes({ filters: noFilters });
+  const answer: UsersJson = {
+    Users: users?.users.map(userJson) ?? [],
+    Managers: nodes
+      .filter(({ spec, managerStatus }) => spec?.desiredRole === "MANAGER" && managerStatus)
+      .map((node) => loginJson(node, users))
+      .sort((a, b) => (a.Hostname < b.Hostname ? -1 : 1)),
+  };
+  return ok(answer);
+}
+
+async function change(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const [name, body] = [nameOf(request), new JsonObject(await readJson(request))];
+  // An older leader could only say that it does not know the call.
+  const { nodes } = await backend.cluster.listNodes({ filters: noFilters });
+  requireOfNodes(nodes.filter(isManager), "users", `user ${name}`);
+  await backend.cluster.changeUser({
+    name,
+    isNew: request.path.endsWith("/create"),
+    rights: body.texts("Rights"),
+    keys: body.texts("Keys"),
+    granted: body.texts("Grant"),
+    revoked: body.texts("Revoke"),
+    addedKeys: body.texts("AddKeys"),
+    removedKeys: body.texts("RemoveKeys"),
+  });
+  return empty(204);
+}
+
+async function remove(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  await backend.cluster.removeUser({ name: nameOf(request) });
+  return empty(204);
+}
+
+function nameOf(request: RestRequest): string {
+  const name = param(request, "name").normalize();
+  if (!isUserName(name)) throw badRequest(`a user's name has ${userNameRule}`);
+  return name;
+}
+
+function userJson({ name, rights, keys }: User): UserJson {
+  return {
+    Name: name,
+    Rights: rights,
+    Keys: keys.map((one) => ({ Key: one.key, Comment: one.comment, Fingerprint: one.fingerprint })),
+  };
+}
+
+function loginJson(node: Node, users: Users | undefined): LoginJson {
+  const report = node.description?.login;
+  const waiting = node.status?.state === "DOWN" ? "down" : "pending";
+  return {
+    NodeID: node.id,
+    Hostname: node.description?.hostname ?? node.id,
+    State: report?.changeId === users?.changeId ? "applied" : waiting,
+    SSH: sshIn(node.spec?.annotations?.labels) ?? "",
+    IP: splitHostPort(node.managerStatus?.addr ?? "", 2377).host,
+    Port: report?.port ?? 0,
+    HostKeys: report?.hostKeys ?? [],
+    Obstacle: report?.obstacle ?? "",
+    NamesInFile: report?.namesInFile ?? [],
+  };
+}

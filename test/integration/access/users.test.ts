@@ -1,0 +1,111 @@
+import assert from "node:assert/strict";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { must } from "../../../src/base/assert.ts";
+import { runAsClient } from "../../support/cluster/remote-access.ts";
+import { makeSshHome } from "../../support/cluster/ssh-hosts.ts";
+import { nodesOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
+import { readText, type TestHost } from "../../support/cluster/test-hosts.ts";
+import { followInvitation, startUserSshd } from "../../support/cluster/user-logins.ts";
+import { until } from "../../support/until.ts";
+
+describe("the users of a swarm, with real sshd", function () {
+  this.timeout(240_000);
+  let cluster: TestCluster;
+  let first: TestDaemon;
+  let second: TestDaemon;
+  let laptop: TestHost;
+
+  before(async () => {
+    cluster = await TestCluster.create({ managers: 1, workers: 1, images: [{}] });
+    [first, second] = [cluster.first, must(cluster.workers[0], "the worker")];
+    await Promise.all([startUserSshd(first), startUserSshd(second, { port: 2222 })]);
+    laptop = await cluster.network.addHost();
+    makeSshHome(laptop.stateDir);
+  });
+
+  after(() => cluster?.destroy());
+
+  const at = (name: string) => join(laptop.stateDir, name);
+  const urlOf = (one: TestDaemon) =>
+    `ssh://skep-user@${one.host.ip}${one === second ? ":2222" : ""}`;
+  const keysOf = ({ host }: TestDaemon) =>
+    readText(join(host.stateDir, "sshd/home/.ssh/authorized_keys"));
+  const sh = (script: string, to = first) =>
+    runAsClient(laptop, to, `export DOCKER_HOST=${urlOf(to)}; ${script}`);
+  const add = (name: string) =>
+    skep(first, "user", "add", name, "--key", at(".ssh/id_ed25519.pub"), "read");
+
+  it("lets a key in with what the command has printed, also for Docker's CLI", async () => {
+    assert.equal(followInvitation(laptop.stateDir, await add("ci")), urlOf(first));
+    assert.equal(await sh("skep access whoami"), "ci (ssh): read\nexit 0");
+    assert.match(
+      await sh("docker node ls; docker swarm join-token worker"),
+      /Leader.*ci lacks the right "admin"/s,
+    );
+    assert.match(
+      readText(join(first.host.stateDir, "d/audit.log")),
+      new RegExp(`"user":"ci","via":"ssh","from":"${laptop.ip}"`),
+    );
+  });
+
+  it("gives the key no shell, no terminal and no forwarding", async () => {
+    assert.equal(await sh("ssh $DOCKER_HOST echo shell </dev/null"), "exit 0");
+    assert.match(await sh("ssh -tt $DOCKER_HOST </dev/null"), /PTY allocation request failed/);
+    assert.match(await sh(`ssh -W ${first.host.ip}:22 $DOCKER_HOST </dev/null`), /prohibited/);
+    const direct = `skep -H unix://${first.host.stateDir}/sshd/home/api.sock`;
+    assert.match(await sh(`${direct} node ls`), /belongs to no user/);
+    assert.match(await sh(`${direct} system dial-stdio --user ci`), /does not accept --user/);
+  });
+
+  it("works on a later manager, also after its restart", async () => {
+    assert.equal(keysOf(second), "");
+    await skep(first, "node", "promote", "h2");
+    await until("the key on the new manager", 90_000, async () => keysOf(second) !== "");
+    const hosts = followInvitation(laptop.stateDir, await skep(first, "user", "update", "ci"));
+    assert.equal(hosts, `${urlOf(first)},${urlOf(second)}`);
+    await second.restartAs(second.build);
+    await until("a leader", 90_000, () => nodesOf(second).catch(() => undefined));
+    assert.match(await sh("skep node ls", second), /Leader.*exit 0$/s);
+  });
+
+  it("locks a removed user out of every manager, with open streams and an open login", async () => {
+    const shared = "ssh -S login $DOCKER_HOST";
+    const ask = `printf 'GET /access/whoami HTTP/1.0\\r\\n\\r\\n' | ${shared}`;
+    assert.match(await sh(`${shared} -M -N -f >/dev/null 2>&1; ${ask}`), /"User":"ci"/);
+    await skep(first, "node", "update", "--label-add", "an=event", "h1");
+    const streams = [first, second].map((to, index) =>
+      sh(`skep events --since 1h >events${index}`, to),
+    );
+    await until("events", 90_000, async () =>
+      [0, 1].every((index) => readText(at(`events${index}`)) !== ""),
+    );
+    await skep(first, "user", "rm", "ci");
+    for (const ended of await Promise.all(streams)) assert.match(ended, /exit 1$/);
+    assert.match(await sh(ask), /403 Forbidden.*belongs to no user/s);
+    for (const to of [first, second])
+      assert.match(await sh("ssh $DOCKER_HOST </dev/null", to), /Permission denied/);
+    await add("dana");
+    assert.match(await sh(ask), /"User":"dana"/);
+  });
+
+  it("takes the keys from a demoted manager", async () => {
+    assert.notEqual(keysOf(second), "");
+    await skep(first, "node", "demote", "h2");
+    await until("the end of the keys", 90_000, async () => keysOf(second) === "");
+  });
+
+  it("names an AllowUsers that keeps the account out, and leaves it alone", async () => {
+    const path = join(first.host.stateDir, "sshd/config");
+    appendFileSync(path, "AllowUsers root\n");
+    const config = readFileSync(path, "utf8");
+    assert.match(
+      (await first.skep("user", "update", "dana")).stderr,
+      /cannot log in at h1.*add skep-user to AllowUsers/,
+    );
+    assert.equal(readFileSync(path, "utf8"), config);
+    writeFileSync(path, config.replace("AllowUsers root", "$& skep-user"));
+    assert.equal((await first.skep("user", "update", "dana")).stderr, "");
+  });
+});
