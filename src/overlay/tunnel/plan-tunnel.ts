@@ -71,6 +71,23 @@ export function stateSeenBy(network: OverlayNetwork, state: NetworkState): Netwo
   return { ...state, endpoints };
 }
 
+/**
+ * Pure: the observed peers, as if the `connected` ones still had the endpoints that they were `given`. WireGuard answers
+ * a peer where its packets come from, and no other way leads to a node behind NAT. So that is nothing to repair.
+ */
+export function withoutRoaming(
+  observed: Peers,
+  given: Peers,
+  connected: ReadonlySet<string>,
+): Peers {
+  return new Map(
+    [...observed].map(([key, peer]) => {
+      const { endpoint } = (connected.has(key) && given.get(key)) || peer;
+      return [key, { ...peer, endpoint }];
+    }),
+  );
+}
+
 /** A call of `wg`. Secrets go into its input, because other users can read arguments. */
 export interface WgCall {
   readonly args: readonly string[];
@@ -93,7 +110,9 @@ export function planPeers(link: string, wanted: Peers, observed: Peers): WgCall[
       config += `[Peer]\nPublicKey=${key}\nPresharedKey=${presharedKey}\nEndpoint=${endpoint}\n`;
       config += `AllowedIPs=${allowedIps}\nPersistentKeepalive=${keepaliveSeconds}\n`;
     } else if (before.presharedKey !== presharedKey || before.endpoint !== endpoint) {
-      const args = ["set", link, "peer", key, "endpoint", endpoint, "preshared-key", "/dev/stdin"];
+      // WireGuard may have learned a better endpoint than the one that it was given.
+      const moved = before.endpoint === endpoint ? [] : ["endpoint", endpoint];
+      const args = ["set", link, "peer", key, ...moved, "preshared-key", "/dev/stdin"];
       calls.push({ args, input: presharedKey });
     }
   }

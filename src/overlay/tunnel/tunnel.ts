@@ -12,7 +12,12 @@ import {
   removeNamespaceFile,
 } from "../../network/kernel/namespace-file.ts";
 import { FirstHandshakes } from "./first-handshakes.ts";
-import type { DeviceSettings, Peers, TunnelState } from "./plan-tunnel.ts";
+import {
+  type DeviceSettings,
+  type Peers,
+  type TunnelState,
+  withoutRoaming,
+} from "./plan-tunnel.ts";
 import { checkHost } from "./prerequisites.ts";
 import { TunnelObstacle } from "./tunnel-obstacle.ts";
 import { WireguardDevice, type WireguardDeviceOptions } from "./wireguard-device.ts";
@@ -121,9 +126,10 @@ export class Tunnel {
     try {
       this.ensure();
       const known = this.#verify ? undefined : this.#applied;
+      const given = (this.#applied ?? wanted).peers;
       this.#verify = false;
       this.#applied = undefined;
-      const observed = known ?? (await this.#device.observe());
+      const observed = known ?? (await this.#observe(given));
       const isKept = observed !== undefined && isDeepStrictEqual(observed.device, wanted.device);
       if (!isKept) await this.#create(wanted.device);
       this.#device.watch(() => this.#restart());
@@ -143,6 +149,16 @@ export class Tunnel {
     }
   }
 
+  async #observe(given: Peers): Promise<TunnelState | undefined> {
+    const observed = await this.#device.observe();
+    if (observed === undefined || isDeepStrictEqual(observed.peers, given)) return observed;
+    return { ...observed, peers: withoutRoaming(observed.peers, given, await this.#connected()) };
+  }
+
+  async #connected(): Promise<Set<string>> {
+    return new Set(await this.#device.connectedPeers(this.#options.clock.now() - silenceMs));
+  }
+
   async #create(device: DeviceSettings): Promise<void> {
     this.#checkUnpublished(device.port);
     await this.#device.create(device);
@@ -157,8 +173,7 @@ export class Tunnel {
   }
 
   async #findSilent(peers: Peers): Promise<void> {
-    const afterMs = this.#options.clock.now() - silenceMs;
-    const connected = new Set(await this.#device.connectedPeers(afterMs));
+    const connected = await this.#connected();
     this.#silentPeers = [...peers].flatMap(([key, { allowedIps }]) =>
       connected.has(key) ? [] : addressOf(allowedIps),
     );
