@@ -46,6 +46,9 @@ function addScripts() {
   for (const name of ["docker", "haproxy-is-used"]) put(`root/usr/lib/skep/${name}`, read(`packaging/debian/${name}`));
   put("root/usr/lib/systemd/system/skepd.service", read("packaging/skepd.service"));
   put("root/usr/lib/systemd/system/haproxy.service.d/skep.conf", read("packaging/haproxy-unused.conf"));
+  const needrestart = "/etc/needrestart/conf.d/skep.conf";
+  put(`root${needrestart}`, read("packaging/needrestart.conf"));
+  put("control/conffiles", `${needrestart}\n`);
   for (const name of ["cache-cli-code.mjs", "cache-daemon-code.mjs"]) put(name, read(`scripts/${name}`));
 }
 

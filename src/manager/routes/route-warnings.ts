@@ -88,7 +88,7 @@ function grpcWarnings(view: StoreView, spec: ServiceSpec): string[] {
   });
   if (old.length === 0) return [];
   return [
-    `a call of gRPC to ${routeName(route)} can run twice if its task dies before it answers, because HAProxy is older than 3.0 on ${someOf(old)}: make the calls safe to repeat, or upgrade HAProxy and reboot; Debian 13 has 3.0`,
+    `a call of gRPC to ${routeName(route)} can run twice if its task dies before it answers, because HAProxy is older than 3.0 on ${someOf(old)}: make the calls safe to repeat, or upgrade HAProxy; Debian 13 has 3.0`,
   ];
 }
 

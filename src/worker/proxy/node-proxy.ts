@@ -93,13 +93,14 @@ export class NodeProxy {
 
   #load(): Promise<ProxyLoop> {
     this.#loading ??= import("./proxy-loop.ts").then(({ ProxyLoop }) => {
+      const reportVersion = () =>
+        void this.readVersion().then(() => this.#isStopped || this.#deps.onStatus());
       const onStatus = () => {
         this.#deps.onStatus();
         // HAProxy may have been installed since the daemon's start.
-        if (!this.#version)
-          void this.readVersion().then(() => this.#isStopped || this.#deps.onStatus());
+        if (!this.#version) reportVersion();
       };
-      this.#loop = new ProxyLoop({ ...this.#deps, onStatus });
+      this.#loop = new ProxyLoop({ ...this.#deps, onStatus, onRenewed: reportVersion });
       return this.#loop;
     });
     return this.#loading;

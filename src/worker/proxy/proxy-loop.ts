@@ -22,6 +22,7 @@ import { certificateProblem, failureProblem, noAddress, noProgram } from "./plan
 import { planWanted, type Wanted } from "./plans/wanted.ts";
 import { PortKeeper } from "./port-keeper.ts";
 import type { ProxyDeps, RunningProxy } from "./proxy-deps.ts";
+import { Renewal, type RenewalDeps } from "./renewal.ts";
 
 const checkMs = 1_000;
 /** The pause after HAProxy has failed twice in the same way. */
@@ -36,6 +37,7 @@ export class ProxyLoop {
   readonly #driver: Driver;
   readonly #ports: PortKeeper;
   readonly #enclosure: Enclosure;
+  readonly #renewal: Renewal;
   readonly #handshakes = new HandshakeSweeper();
   readonly #run = new CoalescedRun(() => this.#sync());
   #set: AssignmentSet = emptyAssignmentSet;
@@ -51,12 +53,13 @@ export class ProxyLoop {
   #hasTakenOver = false;
   #isStopped = false;
 
-  constructor(deps: ProxyDeps) {
+  constructor(deps: ProxyDeps & RenewalDeps) {
     this.#deps = deps;
     this.#master = new Master(deps.folder, deps.clock);
     this.#driver = new Driver({ ...deps, master: this.#master });
     this.#ports = new PortKeeper({ ...deps, file: join(deps.stateDir, "held-ports") });
     this.#enclosure = new Enclosure(deps.clock);
+    this.#renewal = new Renewal(deps);
   }
 
   get status(): ProxyStatus | undefined {
@@ -141,7 +144,11 @@ export class ProxyLoop {
       if (problem !== undefined) return [problem];
     } else if (set !== this.#served) await this.#update(planWanted(set, settings, this.#sockets));
     this.#served = set;
+    const { loaded } = this.#driver;
+    const reload = () => this.#reload(planWanted(set, settings, this.#sockets));
+    if (loaded !== undefined) await this.#renewal.follow(loaded.pid, reload);
     return [
+      ...this.#renewal.problems,
       ...this.#portProblems(),
       ...this.#driver.refusedHosts(set.certificate).map(certificateProblem),
     ];
@@ -194,7 +201,10 @@ export class ProxyLoop {
   }
 
   async #update(wanted: Wanted): Promise<void> {
-    if (await this.#driver.change(wanted)) return;
+    if (!(await this.#driver.change(wanted))) await this.#reload(wanted);
+  }
+
+  async #reload(wanted: Wanted): Promise<void> {
     await this.#driver.load(wanted, () => this.#master.reload());
   }
 

@@ -50,6 +50,24 @@ describe("the Debian package", function () {
     assert.match(stdout, /^Recommends:.*\brestic\b.*\brsync\b/m);
   });
 
+  it("keeps needrestart away from skepd, by its only file in /etc, which is a conffile", async () => {
+    const found = await runCommand("find", ["etc", "-type", "f", "-printf", "/%p\\n"], {
+      cwd: unpacked,
+    });
+    assert.equal(await readFile(join(scripts, "conffiles"), "utf8"), found.stdout);
+    const ignored =
+      "do shift; for $rc (@ARGV) { print $rc if grep { $rc =~ $_ } @{$nrconf{blacklist_rc}} }";
+    const settings = join(unpacked, "etc/needrestart/conf.d/skep.conf");
+    const { stdout } = await runCommand("perl", [
+      "-e",
+      ignored,
+      settings,
+      "skepd.service",
+      "ssh.service",
+    ]);
+    assert.equal(stdout, "skepd.service");
+  });
+
   it("has Node 24, on which the CLI runs without a warning", async () => {
     const node = join(unpacked, "usr/lib/skep/node");
     assert.match((await runCommand(node, ["--version"])).stdout, /^v24\./);

@@ -31,3 +31,11 @@ export function certificateProblem(host: string): HostProblem {
     remedy: "replace it; the daemon's log has the reason",
   };
 }
+
+export function renewalProblem(reason: string): HostProblem {
+  return {
+    problem: `HAProxy was updated, and the new program does not start: ${reason.slice(0, failureMax)}`,
+    effect: "The former program serves on, until it ends or a change needs a reload.",
+    remedy: "run apt-get install --reinstall haproxy",
+  };
+}
