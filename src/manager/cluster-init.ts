@@ -32,6 +32,8 @@ export interface ClusterInit {
   readonly subnetSize: number;
   /** UDP port of VXLAN; 0 = 4789. */
   readonly vxlanPort: number;
+  /** The subnets to which the first manager has routes. */
+  readonly routes?: readonly string[];
 }
 
 /** A new cluster: the identity of its first node, and the first objects of its store. */
@@ -99,6 +101,7 @@ export function makeCluster(
         addressPools: [...(init.addressPools.length > 0 ? init.addressPools : defaultAddressPools)],
         subnetSize: init.subnetSize || defaultSubnetSize,
         vxlanPort: init.vxlanPort || defaultVxlanPort,
+        ...(init.routes && { firstRoutes: { subnets: [...init.routes] } }),
       },
     },
     node: {

@@ -185,6 +185,17 @@ export class Overlay {
     return this.#parts.bridge.subnet;
   }
 
+  /** The subnets of other machines to which the host has routes, as of the last repair. */
+  get hostRoutes(): readonly string[] {
+    return this.#parts.bridge.outwardRoutes;
+  }
+
+  /** The same as of now. */
+  async readHostRoutes(): Promise<readonly string[]> {
+    await this.#parts.bridge.readRoutes();
+    return this.hostRoutes;
+  }
+
   /** Problems of this node's networks that an administrator should solve. */
   warnings(): readonly string[] {
     return this.#parts.bridge.warning === "" ? [] : [this.#parts.bridge.warning];

@@ -35,7 +35,8 @@ export async function firstManager(
   validateClusterSpec(options.spec);
   await checkManagerPorts(addresses.listenAddress, options.dataPathPort);
   if (encryptsAll(options.spec)) await checkCanEncrypt(deps);
-  const { bootstrap, state } = newCluster(options, addresses, deps);
+  const routes = await deps.host.overlay.readHostRoutes();
+  const { bootstrap, state } = newCluster({ ...options, routes }, addresses, deps);
   const { identity } = bootstrap;
   return {
     state,
@@ -70,6 +71,8 @@ export async function joinedNode(
 ): Promise<FirstStart> {
   const { stateDir, clock, random } = deps;
   const { listenAddress } = addresses;
+  // The next network may be made before the next repair.
+  await deps.host.overlay.readHostRoutes();
   const { identity, vxlanPort } = await requestMembership(
     options,
     { clock, random, listenAddress, checkEncryption: () => checkCanEncrypt(deps) },

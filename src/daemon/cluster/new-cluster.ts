@@ -7,7 +7,7 @@ import type { MemberState } from "./member-file.ts";
 
 /** Creates a cluster with this node as its first manager, and the content of the node's member file. */
 export function newCluster(
-  options: InitSwarmOptions,
+  options: InitSwarmOptions & { readonly routes: readonly string[] },
   addresses: ChosenAddresses,
   { clock, random }: { readonly clock: Clock; readonly random: Random },
 ): { readonly bootstrap: NewCluster; readonly state: MemberState } {
@@ -19,6 +19,7 @@ export function newCluster(
       addressPools: options.addressPools,
       subnetSize: options.subnetSize,
       vxlanPort: options.dataPathPort,
+      routes: options.routes,
     },
     { random, nowMs: clock.now() },
   );

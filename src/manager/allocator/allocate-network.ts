@@ -12,10 +12,16 @@ import {
   defaultIngressPrefix,
   defaultSubnetSize,
 } from "../../model/defaults.ts";
+import { routesOfNodes } from "../../model/networks/node-routes.ts";
 import { uniqueLocalSubnet } from "../../model/networks/subnets.ts";
 import type { Ledger } from "./ledger.ts";
 
 const vniOption = "com.docker.network.driver.overlay.vxlanid_list";
+/** For nodes that route all of the default pool. The pools for the networks of one node have neither of them. */
+const sparePools = ["172.16.0.0/16", "198.19.0.0/16"];
+const spareIngressPrefix = 18;
+/** In many clouds a host has a route to its own subnet, and reaches the rest of this much by its default route. */
+const cloudPrefix = 16;
 
 /** The result of an allocation, or the reason why it failed. */
 export type Outcome<T> = { readonly given: T } | Refusal;
@@ -80,7 +86,11 @@ export function planSubnets(
   const blank = { range: "", gateway: "", reserved: {} };
   if (ipv4.length === 0) {
     const avoided = taken.filter((subnet) => familyOf(subnet) === 4).map(parseSubnet);
-    const free = freeSubnet(network, cluster, [...avoided, ...addressesOfNodes(nodes)]);
+    const hosts = [...nodes];
+    const routes = hosts.some(({ description }) => description?.routes)
+      ? routesOfNodes(hosts).map(({ subnet }) => subnet)
+      : (cluster?.networkDefaults?.firstRoutes?.subnets ?? []).map(parseSubnet);
+    const free = freeSubnet(network, cluster, [...avoided, ...addressesOfNodes(hosts)], routes);
     if (free === undefined) return undefined;
     ipv4.push({ ...blank, subnet: formatSubnet(free) });
   }
@@ -93,20 +103,37 @@ export function planSubnets(
   });
 }
 
-/** Returns a subnet from the pools that overlaps with none of `taken`. */
+/** Returns a subnet from the pools that overlaps with none of `taken`, and if possible with none of `routes`. */
 function freeSubnet(
   network: Pick<Network, "spec">,
   cluster: Pick<Cluster, "networkDefaults"> | undefined,
   taken: readonly Subnet[],
+  routes: readonly Subnet[],
 ): Subnet | undefined {
+  const unrouted = [...taken, ...routes];
   const defaults = cluster?.networkDefaults;
   const pools = defaults?.addressPools.length ? defaults.addressPools : defaultAddressPools;
   const prefix = defaults?.subnetSize || defaultSubnetSize;
   // Custom pools or subnet sizes are used exactly as configured.
   if (prefix !== defaultSubnetSize || !isDeepStrictEqual(pools, defaultAddressPools)) {
-    return firstFree(pools, prefix, taken);
+    return firstFree(pools, prefix, unrouted) ?? firstFree(pools, prefix, taken);
   }
-  if (network.spec?.ingress === true) {
+  const isIngress = network.spec?.ingress === true;
+  const cloud = sizeOf(cloudPrefix);
+  const nearby = routes.map(({ base }) => ({ ...cloud, base: base - (base % cloud.size) }));
+  return (
+    defaultSubnet(isIngress, [...unrouted, ...nearby]) ??
+    defaultSubnet(isIngress, unrouted) ??
+    (routes.length > 0
+      ? firstFree(sparePools, isIngress ? spareIngressPrefix : prefix, unrouted)
+      : undefined) ??
+    defaultSubnet(isIngress, taken)
+  );
+}
+
+function defaultSubnet(isIngress: boolean, taken: readonly Subnet[]): Subnet | undefined {
+  const [pools, prefix] = [defaultAddressPools, defaultSubnetSize];
+  if (isIngress) {
     const large = lastFree(pools, defaultIngressPrefix, taken);
     if (large !== undefined) return large;
   }

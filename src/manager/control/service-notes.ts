@@ -4,6 +4,7 @@ import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
 import { privilegeWarnings } from "../../model/privileges/withheld-keys.ts";
 import { rollbackWarnings } from "../../model/rollback-settings.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { hiddenRouteWarnings } from "../allocator/hidden-routes.ts";
 import { withJobFailure } from "../orchestrator/modes/job-failure.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { awaitRouteWarnings } from "./routes.ts";
@@ -52,5 +53,9 @@ export function settingWarnings(view: StoreView, service: Service | null): strin
   const more = [rollbackWarnings, idleSettingWarnings, proxyGapWarnings].flatMap((warningsOf) =>
     spec === null ? [] : warningsOf(spec, previousSpec),
   );
-  return [...more, ...privilegeWarnings(spec, view.all("node"))];
+  return [
+    ...more,
+    ...privilegeWarnings(spec, view.all("node")),
+    ...hiddenRouteWarnings(view, service),
+  ];
 }

@@ -2,6 +2,7 @@ import { ClusterError } from "../../base/errors.ts";
 import { canonicalIp, isHostAddress } from "../../base/ip.ts";
 import type { NodeDescription, NodeDescriptionInput } from "../../gen/skep/NodeDescription.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { isRoute, nodeRoutesMax } from "../../model/networks/node-routes.ts";
 import { hostAddressesMax } from "../../model/networks/service-ports.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
 
@@ -36,6 +37,9 @@ export function checkDescription(nodeId: string, description: NodeDescription | 
   if (ips.length > hostAddressesMax || ips.some((text) => canonicalIp(text) !== text)) {
     refuse(`the host's addresses must be at most ${hostAddressesMax} IP addresses`);
   }
+  const routes = description.routes?.subnets ?? [];
+  if (routes.length > nodeRoutesMax || !routes.every(isRoute))
+    refuse(`the host's routes must be at most ${nodeRoutesMax} IPv4 subnets`);
   if ((description.wireguardPort ?? 0) > 65_535) refuse("the WireGuard port must be below 65536");
   const bytes = codec.encode(description).length;
   if (bytes > descriptionMaxBytes) {

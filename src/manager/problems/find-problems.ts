@@ -18,6 +18,7 @@ import { releaseProblems } from "./release-problems.ts";
 import { serviceProblems } from "./service-problems.ts";
 import { siteProblems } from "./site-problems.ts";
 import { spareVolumeProblems } from "./spare-volumes.ts";
+import { subnetProblems } from "./subnet-problems.ts";
 import { clearTrafficProblems, tunnelProblems } from "./traffic-problems.ts";
 import { verifyProblems } from "./verify-problems.ts";
 
@@ -36,6 +37,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield clockProblems(view);
   yield tunnelProblems(view);
   yield clearTrafficProblems(view);
+  yield* subnetProblems(view);
   yield outdatedVolumeProblems(view);
   yield spareVolumeProblems(view);
   for (const service of [...view.all("service")]) yield serviceProblems(view, service, nowMs);

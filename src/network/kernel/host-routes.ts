@@ -1,5 +1,6 @@
 import { type Cidr, parseCidr } from "../../base/cidr.ts";
 import { parseSubnet, type Subnet, subnetsOverlap } from "../../base/ip.ts";
+import { widestRoutes } from "../../model/networks/node-routes.ts";
 import { listJson } from "./commands.ts";
 import { kernelHasIpv6 } from "./ipv6-links.ts";
 
@@ -22,8 +23,19 @@ const widestPrefix = 8;
  * routes and routes over links for which `isOurs` holds are left out.
  */
 export async function hostRoutes(isOurs: (link: string) => boolean): Promise<readonly Subnet[]> {
-  const args = ["-4", "route", "show", "table", "all"];
-  return routeSubnets(await listJson<RouteInfo>(undefined, "ip", args), isOurs);
+  return routeSubnets(await listRoutes(), isOurs);
+}
+
+/** The host's IPv4 routes in all routing tables. */
+export function listRoutes(): Promise<readonly RouteInfo[]> {
+  return listJson<RouteInfo>(undefined, "ip", ["-4", "route", "show", "table", "all"]);
+}
+
+/** Pure: the subnets in which the host reaches other machines, virtual ones included. */
+export function outwardRoutes(routes: readonly RouteInfo[]): string[] {
+  const usable = routes.filter(({ type = "unicast" }) => type === "unicast" || type === "local");
+  const isInward = (link: string) => /^(lo$|sk|docker|br-[0-9a-f]{12}$|veth|cali)/.test(link);
+  return widestRoutes(routeSubnets(usable, isInward));
 }
 
 /**

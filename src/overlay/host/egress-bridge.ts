@@ -5,7 +5,12 @@ import { errorMessage } from "../../base/errors.ts";
 import { macOf, parseSubnet, subnetOf } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
 import { ipBatch, listJson, setSysctls } from "../../network/kernel/commands.ts";
-import { hostRoutes, overlappingRoute } from "../../network/kernel/host-routes.ts";
+import {
+  listRoutes,
+  outwardRoutes,
+  overlappingRoute,
+  routeSubnets,
+} from "../../network/kernel/host-routes.ts";
 import { type AddressedLink, addressesOf } from "../../network/kernel/link-info.ts";
 import { narrowOutwardMtu } from "../../network/kernel/outward-mtu.ts";
 import type { HostNames } from "../../network/names.ts";
@@ -30,6 +35,7 @@ export class EgressBridge {
   readonly #options: EgressBridgeOptions;
   #subnet = "";
   #warning = "";
+  #outwardRoutes: readonly string[] = [];
   #outwardMtu: number | undefined;
 
   constructor(options: EgressBridgeOptions) {
@@ -46,6 +52,11 @@ export class EgressBridge {
   /** See `narrowOutwardMtu`; as of the last review. */
   get outwardMtu(): number | undefined {
     return this.#outwardMtu;
+  }
+
+  /** The subnets of other machines to which the host has routes, as of the last review. */
+  get outwardRoutes(): readonly string[] {
+    return this.#outwardRoutes;
   }
 
   /** A problem that an administrator should solve, or "". */
@@ -65,7 +76,7 @@ export class EgressBridge {
     else if (configuredSubnet !== "") this.#subnet = subnetOf(configuredSubnet);
     else {
       const saved = (await this.#remembered()) || (current === "" ? "" : subnetOf(current));
-      this.#subnet = chooseEgressSubnet(saved, await this.#routes()) || saved || "172.18.0.0/16";
+      this.#subnet = chooseEgressSubnet(saved, await this.readRoutes()) || saved || "172.18.0.0/16";
     }
     if (link === undefined) {
       await ipBatch(undefined, [`link add ${names.bridge} type bridge mcast_snooping 0`]);
@@ -80,6 +91,7 @@ export class EgressBridge {
   async review(): Promise<void> {
     const { configuredSubnet, mtuMax, isUsed, log } = this.#options;
     this.#outwardMtu = await narrowOutwardMtu(mtuMax);
+    const routes = await this.readRoutes();
     if (configuredSubnet !== "" && this.#subnet !== subnetOf(configuredSubnet)) {
       if (isUsed()) {
         this.#warning = `WARNING: option --bip is not in force for tasks yet: their bridge keeps ${this.#subnet} until none of them runs on this node`;
@@ -88,7 +100,6 @@ export class EgressBridge {
       this.#subnet = subnetOf(configuredSubnet);
       await this.#show(await this.#link());
     }
-    const routes = await this.#routes();
     const hidden = overlappingRoute(this.#subnet, routes);
     const next = configuredSubnet === "" ? chooseEgressSubnet(this.#subnet, routes) : "";
     if (next !== "") await this.#remember(next);
@@ -135,12 +146,16 @@ export class EgressBridge {
     return links.find(({ ifname }) => ifname === this.#options.names.bridge);
   }
 
-  #routes() {
+  /** The routes that the bridge must not overlap. It renews `outwardRoutes` too. */
+  async readRoutes() {
     const { bridge, ingress, formerIngress, localBridgePrefix } = this.#options.names;
     // The network `bridge` has a route to all of --bip.
     const sharesSubnet = (link: string) =>
       this.#options.configuredSubnet !== "" && link.startsWith(localBridgePrefix);
-    return hostRoutes(
+    const routes = await listRoutes();
+    this.#outwardRoutes = outwardRoutes(routes);
+    return routeSubnets(
+      routes,
       (link) => [bridge, ingress, formerIngress].includes(link) || sharesSubnet(link),
     );
   }

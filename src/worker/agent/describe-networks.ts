@@ -7,14 +7,15 @@ const silentPeersMax = 20;
 
 /** The part of the node's description that is about its networks. */
 export function describeNetworks(
-  overlay: Pick<Overlay, "portHolders" | "tunnel">,
-): Pick<NodeDescription, "heldPorts" | "addresses" | "tunnelFaults"> {
+  overlay: Pick<Overlay, "portHolders" | "hostRoutes" | "tunnel">,
+): Pick<NodeDescription, "heldPorts" | "addresses" | "routes" | "tunnelFaults"> {
   const { problem } = overlay.tunnel;
   const obstacle = problem ? `${problem.problem}: ${problem.remedy}` : "";
   const silentPeers = overlay.tunnel.silentPeers.slice(0, silentPeersMax);
   return {
     heldPorts: describeHeldPorts(overlay.portHolders()),
     addresses: describeAddresses(),
+    routes: { subnets: [...overlay.hostRoutes] },
     ...((obstacle !== "" || silentPeers.length > 0) && { tunnelFaults: { obstacle, silentPeers } }),
   };
 }

@@ -1,0 +1,40 @@
+import { isIPv4 } from "node:net";
+import { formatSubnet, parseSubnet, type Subnet, subnetsOverlap } from "../../base/ip.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+
+/** A node with more routes reports the widest ones, because every manager stores them. */
+export const nodeRoutesMax = 128;
+
+/** Pure: the routes for a node's description. Those inside others are left out, so that the list rarely changes. */
+export function widestRoutes(routes: readonly Subnet[]): string[] {
+  const kept: Subnet[] = [];
+  for (const route of routes.toSorted((a, b) => a.prefix - b.prefix || a.base - b.base)) {
+    if (kept.length === nodeRoutesMax) break;
+    if (!kept.some((wider) => subnetsOverlap(wider, route))) kept.push(route);
+  }
+  return kept.map(formatSubnet);
+}
+
+/** Whether a node may report this text as a route. Anything wider than a /8 is a default route. */
+export function isRoute(text: string): boolean {
+  return isIPv4(/^(.*)\/(?:[89]|[12]\d|3[0-2])$/.exec(text)?.[1] ?? "");
+}
+
+/** A subnet outside the swarm, and the nodes that have a route to it. */
+export interface NodeRoute {
+  readonly subnet: Subnet;
+  readonly nodes: Node[];
+}
+
+/** Pure: the routes of these nodes, each once. */
+export function routesOfNodes(nodes: Iterable<Node>): NodeRoute[] {
+  const routes = new Map<string, NodeRoute>();
+  for (const node of nodes) {
+    for (const text of node.description?.routes?.subnets ?? []) {
+      const route = routes.get(text) ?? { subnet: parseSubnet(text), nodes: [] };
+      route.nodes.push(node);
+      routes.set(text, route);
+    }
+  }
+  return [...routes.values()];
+}
