@@ -18,6 +18,7 @@ import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
 import { featureRecorder } from "./features/record-features.ts";
 import { versionCollector } from "./file-versions/collector.ts";
 import { copyReconciler } from "./images/copy-reconciler.ts";
+import type { LentLogins } from "./images/lent-logins.ts";
 import { imageRecorder } from "./images/saved/record-images.ts";
 import { tagUpgrader } from "./images/tag-records.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
@@ -34,6 +35,7 @@ export interface LeaderLoopDeps {
   /** The clock of the host, if `clock` is the cluster's. */
   readonly hostClock?: Clock;
   readonly random: Random;
+  readonly lentLogins?: LentLogins;
   readonly proxies?: Proxies | undefined;
   readonly log: Logger;
   readonly answers: TaskAnswers;
@@ -60,7 +62,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const features = new ReconcileLoop(featureRecorder, deps);
   const tags = new ReconcileLoop(tagUpgrader(), deps);
   // By then the tasks of a new service have their nodes, which may fetch the image anyway.
-  const copies = new ReconcileLoop(copyReconciler(), { ...deps, debounceMs: 2_000 });
+  const copies = new ReconcileLoop(copyReconciler(deps.lentLogins), { ...deps, debounceMs: 2_000 });
   const savedImages = new ReconcileLoop(imageRecorder(), { ...deps, debounceMs: 200 });
   const releases = new ReconcileLoop(releaseReconciler(releaseWrites(), deps.answers), {
     ...deps,

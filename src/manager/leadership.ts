@@ -11,6 +11,7 @@ import { Autoscaler } from "./autoscaler/autoscaler.ts";
 import type { NewCluster } from "./cluster-init.ts";
 import { Dispatcher } from "./dispatcher/dispatcher.ts";
 import { FailureRecorder } from "./failures/failure-recorder.ts";
+import type { LentLogins } from "./images/lent-logins.ts";
 import { startLeaderLoops } from "./leader-loops.ts";
 import { LogBroker } from "./logs/log-broker.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
@@ -37,6 +38,7 @@ export interface LeadershipDeps {
   /** The clock of the host, if `clock` is the cluster's. */
   readonly hostClock?: Clock;
   readonly random: Random;
+  readonly lentLogins?: LentLogins;
   readonly proxies?: Proxies | undefined;
   readonly log: Logger;
 }

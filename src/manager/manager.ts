@@ -22,6 +22,7 @@ import { currentUnlockKey } from "./control/unlock-key.ts";
 import { LeaderNews } from "./dispatcher/leader-news.ts";
 import { EventHistory } from "./events/event-history.ts";
 import { execInTask, type RemoteProcess, type TaskCommand } from "./exec/exec-client.ts";
+import { LentLogins } from "./images/lent-logins.ts";
 import { Leadership } from "./leadership.ts";
 import type { LogBroker } from "./logs/log-broker.ts";
 import { subscribeLogs } from "./logs/log-server.ts";
@@ -49,6 +50,7 @@ const pollMs = 5;
 export class Manager {
   readonly news = new LeaderNews();
   readonly store: Store;
+  readonly lentLogins: LentLogins;
   /** The control API. It forwards requests to the leader. */
   readonly control: ControlApi;
   readonly #options: ManagerOptions;
@@ -81,7 +83,9 @@ export class Manager {
     this.#clusterClock.follow(store);
     this.store = store;
     this.#history = new EventHistory({ clock });
+    this.lentLogins = new LentLogins({ store, clock });
     this.#localControl = createControl({
+      lentLogins: this.lentLogins,
       store,
       readBarrier: () => this.#readBarrier(),
       probeOrders: () => this.#leadership?.dispatcher?.probeOrders,
@@ -223,6 +227,7 @@ export class Manager {
     }
     await this.#leadership?.stop();
     this.#removeServices();
+    this.lentLogins.stop();
     await this.#raft?.stop();
   }
 
@@ -265,6 +270,7 @@ export class Manager {
       raft,
       bootstrap,
       takeOver: taking && ((tx) => takeOver(tx, { nodeId, raftId: ownId, address, ...taking })),
+      lentLogins: this.lentLogins,
       peers: () => this.peers(),
       onLeading: () => resolveReady(),
       hostClock: this.#deps.clock,

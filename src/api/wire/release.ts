@@ -47,6 +47,12 @@ export interface ReleaseRequestJson extends ReleaseOptionsJson {
   readonly Compose?: string;
 }
 
+/** Body of POST /stacks/{name}/logins. */
+export interface LentLoginsJson {
+  /** Each image as a spec names it, with a login as in the header X-Registry-Auth. */
+  readonly Logins: readonly { readonly Image: string; readonly RegistryAuth: string }[];
+}
+
 /** Where the files of a release were. */
 export interface ProjectPlaceJson {
   readonly Folder: string;
@@ -108,6 +114,8 @@ export interface ReleaseJson {
   /** For a rollback, the number of the release whose content this one has. */
   readonly RollbackTo?: number;
   readonly IgnoresTraffic?: boolean;
+  /** Only in the answer for one release: the leader has registry logins that were lent for its stack. */
+  readonly HasLentLogins?: boolean;
   readonly Services: readonly ReleaseServiceJson[];
   readonly Networks: readonly {
     readonly ID: string;

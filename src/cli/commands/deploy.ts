@@ -65,7 +65,10 @@ export function withImageFlags(command: Command): Command {
       "when to ask the registry for image digests: always, changed or never",
       "always",
     )
-    .option("--with-registry-auth", "send the registry credentials to the nodes");
+    .option(
+      "--with-registry-auth",
+      "store your registry logins in the swarm, for pulls after the deploy",
+    );
 }
 
 /** Runs `skep deploy`. */

@@ -84,7 +84,7 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
         throw invalid("--scope", scope, "swarm, or local for a driver other than overlay");
       }
       if (configFrom === "") throw invalid("--config-from", "", "the name of a network");
-      const { Id } = await session.client.networks.create(
+      const { Id, Warning } = await session.client.networks.create(
         {
           Name: name,
           Driver: options.driver,
@@ -105,6 +105,7 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
         },
         { onWarning: session.warn },
       );
+      if (Warning) session.warn(Warning);
       session.print(Id);
     });
   network

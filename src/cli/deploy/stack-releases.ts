@@ -9,6 +9,7 @@ import { reportUnchecked } from "../plan/unchecked-images.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
 import { type OpenSession, printList, type Session, type WaitFlags } from "../session.ts";
+import { whileLending } from "../stacks/lend-logins.ts";
 import { cancelRelease, createRelease, getRelease, listReleases } from "../stacks/release-calls.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
@@ -122,7 +123,9 @@ export async function carryOut(
   if (!flags.quiet || flags.detach) session.print(`Deploying ${title}`);
   if (!flags.quiet && changes !== "") session.print(changes);
   if (flags.detach) return false;
-  const ended = await followRelease(session, release, flags.quiet ?? false);
+  const ended = await whileLending(session, release, () =>
+    followRelease(session, release, flags.quiet ?? false),
+  );
   return await reportServing(session, ended, outcome);
 }
 

@@ -3,6 +3,7 @@ import { describeStorage } from "../../api/syntax/storage-path.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
+import { stackLabel } from "../../project/names.ts";
 import { withVersions } from "../../project/plan/file-versions.ts";
 import { checkOrphans, handedPath } from "../../project/plan/handovers.ts";
 import {
@@ -13,6 +14,7 @@ import {
   startsAnew,
 } from "../../project/plan/plan-stack.ts";
 import { problemText, type Session } from "../session.ts";
+import { lendLogins } from "../stacks/lend-logins.ts";
 import { requirePortAddresses, withNamedAddresses } from "./bound-ports.ts";
 import { mayFailForGood } from "./jobs.ts";
 import { waitForService } from "./wait.ts";
@@ -133,6 +135,7 @@ async function putService(
 ): Promise<string> {
   const { name, spec, present, changes, runsAgain } = step;
   const image = spec.TaskTemplate.ContainerSpec?.Image ?? "";
+  await lendLogins(session, spec.Labels[stackLabel] ?? "", [image]);
   const headers = options.withRegistryAuth ? await registryAuthHeaders(image) : {};
   if (present === undefined) {
     session.print(`Creating service ${name}`);

@@ -7,9 +7,12 @@ import {
   type ReleaseOptionsJson,
   type ReleaseRequestJson,
 } from "../../api/wire/release.ts";
+import { hasRegistryLogins } from "../../client/connection/registry-auth.ts";
 import { ApiError, hasReason } from "../../client/routes/api-error.ts";
+import { imageOf } from "../../project/plan/resolve-images.ts";
 import { patiently } from "../patiently.ts";
 import type { Session } from "../session.ts";
+import { imagesOf, lendLogins } from "./lend-logins.ts";
 
 /** The releases of a stack without their specs, newest first. */
 export async function listReleases(session: Session, stack: string): Promise<ReleaseJson[]> {
@@ -40,6 +43,13 @@ export async function createRelease(
 ): Promise<ReleaseCreatedJson> {
   const { deploy, tryDeploy, rollBack, tryRollBack } = session.client.releases;
   const body = { ...request, RequestID: randomUUID(), Client: clientName() };
+  if (!isDryRun && (await hasRegistryLogins())) {
+    const images =
+      "Services" in body
+        ? body.Services.flatMap(({ Spec, BuildKey }) => (BuildKey ? [] : imageOf(Spec)))
+        : imagesOf((await patiently(session, () => tryRollBack(stack, body, { to }))).Release);
+    await lendLogins(session, stack, images);
+  }
   return await patiently(session, () =>
     "Services" in body
       ? (isDryRun ? tryDeploy : deploy)(stack, body)

@@ -14,6 +14,25 @@ export async function registryAuthHeaders(image: string): Promise<Record<string,
   return auth === undefined ? {} : { "X-Registry-Auth": auth };
 }
 
+/** The same header's value for each of these images that has one. A credential helper runs once for each registry. */
+export async function registryLogins(images: readonly string[]): Promise<Map<string, string>> {
+  const config = parseConfig(await readConfigText());
+  const logins = new Map<string, string>();
+  for (const server of new Set(images.map(registryOf))) {
+    const credentials = tryCredentials(config, server);
+    if (credentials === undefined) continue;
+    for (const image of images)
+      if (registryOf(image) === server) logins.set(image, encoded(credentials));
+  }
+  return logins;
+}
+
+/** Whether the user has logged in to any registry. */
+export async function hasRegistryLogins(): Promise<boolean> {
+  const { auths, credHelpers } = parseConfig(await readConfigText());
+  return Object.keys({ ...auths, ...credHelpers }).length > 0;
+}
+
 /** The request header with the credentials of all registries, for a build, which may pull from any of them. */
 export async function allCredentialsHeaders(): Promise<Record<string, string>> {
   const config = parseConfig(await readConfigText());

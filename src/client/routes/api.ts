@@ -16,6 +16,7 @@ import { privilegesDryRunPath, type WithheldKeysJson } from "../../api/wire/priv
 import type * as problem from "../../api/wire/problem.ts";
 import type { FilesFoundJson, FilesQueryJson } from "../../api/wire/project-files.ts";
 import type * as release from "../../api/wire/release.ts";
+import type { LentLoginsJson } from "../../api/wire/release.ts";
 import type * as body from "../../api/wire/requests.ts";
 import type { MaintenanceJson, RouteListJson } from "../../api/wire/route.ts";
 import type { SecretJson } from "../../api/wire/secret.ts";
@@ -151,6 +152,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     tryDeploy: this.at("/stacks/{name}/releases/dry-run").send<Released, Deploy>,
     rollBack: this.at("/stacks/{name}/rollback").send<Released, Rollback, To>,
     tryRollBack: this.at("/stacks/{name}/rollback/dry-run").send<Released, Rollback, To>,
+    lendLogins: this.at("/stacks/{name}/logins").send<void, LentLoginsJson>,
     cancel: this.at("/stacks/{name}/cancel").send<void, { Client: string }>,
     removeAll: this.at("/stacks/{name}/releases").delete<void>,
   };

@@ -18,6 +18,7 @@ import { familiarDigest, familiarTag, type Reference } from "../reference.ts";
 import { fetchListedManifest, fetchManifest } from "./fetch-manifest.ts";
 import { documentBytesMax } from "./http/response-body.ts";
 import { RegistryClient, type RegistryClientDeps } from "./registry-client.ts";
+import { isLoginRefused } from "./registry-errors.ts";
 
 export interface PullerDeps extends RegistryClientDeps, FetchStores {
   readonly log: Logger;
@@ -144,7 +145,22 @@ async function withMirrors<T>(
       );
     }
   }
-  return await work(new RegistryClient(reference, { ...common, auth, patienceMs }, deps));
+  const ask = (login: RegistryAuth | undefined) =>
+    work(new RegistryClient(reference, { ...common, auth: login, patienceMs }, deps));
+  try {
+    return await ask(auth);
+  } catch (refusal) {
+    if (!isLoginRefused(refusal)) throw refusal;
+    // Docker Hub and ghcr.io refuse an expired login even for a public image.
+    const result = await ask(undefined).catch((error: unknown) => {
+      throw isClusterError(error, "UNAUTHENTICATED", "NOT_FOUND") ? refusal : error;
+    });
+    deps.log.warn(
+      { image: familiarTag(reference) },
+      "a registry refused the login, and answered without it",
+    );
+    return result;
+  }
 }
 
 async function imageManifest(

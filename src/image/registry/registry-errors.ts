@@ -1,5 +1,5 @@
 import { defined } from "../../base/defined.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { field } from "../../base/json-field.ts";
 import { familiarName, type Reference } from "../reference.ts";
 import type { Trouble } from "./patience.ts";
@@ -7,6 +7,9 @@ import type { Trouble } from "./patience.ts";
 const reasonLengthMax = 500;
 /** Beside the usual ones, those from 520 on, with which Cloudflare reports a server that does not answer. */
 const busyStatuses = [408, 429, 500, 502, 503, 504, 520, 521, 522, 523, 524];
+
+/** An expired login gets any of these. 400 is that of OAuth 2 (RFC 6749, section 5.2). */
+const loginStatuses = [400, 401, 403];
 
 /** A request that a registry or its token server has not fulfilled. */
 export interface Refusal {
@@ -33,9 +36,15 @@ export function refusalError(refusal: Refusal): ClusterError {
   const details = defined({
     trouble,
     retryAfterMs: retryAfterMs?.toString(),
+    login: refusal.hasCredentials && loginStatuses.includes(status) ? "refused" : undefined,
     registryStatus: isFromTokenServer ? undefined : String(status),
   });
   return new ClusterError(code, `${message}${wait}`, { details });
+}
+
+/** Whether a request has failed that another login, or none, might get through. */
+export function isLoginRefused(error: unknown): boolean {
+  return isClusterError(error) && error.details["login"] === "refused";
 }
 
 /** Pure: the message in the body of a refusal, after a colon; "" when there is none. */

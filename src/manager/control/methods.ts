@@ -9,6 +9,7 @@ import type { Autoscaler } from "../autoscaler/autoscaler.ts";
 import type { DiskOrders } from "../dispatcher/disk-orders.ts";
 import type { PathQuestions } from "../dispatcher/path-questions.ts";
 import type { AddressLoop } from "../floating/address-loop.ts";
+import type { LentLogins } from "../images/lent-logins.ts";
 import type { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import type { ProbeOrders } from "../network-check/probe-orders.ts";
 
@@ -46,5 +47,6 @@ export interface ControlDeps {
   readonly metrics?: () => ClusterMetrics | undefined;
   readonly clock: Clock;
   readonly random: Random;
+  readonly lentLogins?: LentLogins;
   readonly proxies?: Proxies | undefined;
 }

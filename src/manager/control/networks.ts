@@ -7,10 +7,12 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
 import { withSwarmEncryption } from "../../model/networks/encrypted-network.ts";
 import { encryptsAll } from "../../model/networks/network-settings.ts";
+import { routesOfNodes } from "../../model/networks/node-routes.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
 import { atLeast, isTerminal } from "../../model/task-state.ts";
 import { validateNetworkSpec } from "../../model/validate/network.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { hiddenRouteText } from "../allocator/hidden-routes.ts";
 import { isPendingDelete, nameConflict, required, resolve } from "../common/resolve.ts";
 import { subjectOf, switchNetwork } from "../encryption/switch-encryption.ts";
 import { tryTunnel } from "../encryption/try-tunnel.ts";
@@ -48,7 +50,10 @@ export function networkMethods(deps: ControlDeps): NetworkMethods {
       validateNetworkSpec(wanted);
       const id = newId(random);
       await store.update((tx) => writeNewNetwork(tx, id, wanted));
-      return { network: store.view().get("network", id) ?? null };
+      const view = store.view();
+      const network = view.get("network", id) ?? null;
+      const warning = network && hiddenRouteText(view, network, routesOfNodes(view.all("node")));
+      return { network, ...(warning && { warning }) };
     },
     async updateNetwork({ ref, encrypted }) {
       await readBarrier();

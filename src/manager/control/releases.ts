@@ -17,7 +17,12 @@ import { releaseWrites } from "./release-writes.ts";
 
 type ReleaseMethods = Pick<
   ControlMethods,
-  "createRelease" | "listReleases" | "cancelRelease" | "removeReleases" | "listBuiltImages"
+  | "createRelease"
+  | "listReleases"
+  | "lendLogins"
+  | "cancelRelease"
+  | "removeReleases"
+  | "listBuiltImages"
 >;
 
 /** Control methods for the releases of stacks. */
@@ -58,7 +63,16 @@ export function releaseMethods(deps: ControlDeps): ReleaseMethods {
       if (number === 0) return { releases: releases.map(shown), progress: [] };
       const release = findRelease(releases, stack, number);
       const progress = release === releases[0] ? progressOf(release, view, clock.now()) : [];
-      return { releases: [shown(release)], progress };
+      return {
+        releases: [shown(release)],
+        progress,
+        hasLentLogins: deps.lentLogins?.has(stack) ?? false,
+      };
+    },
+    async lendLogins({ stack, logins }) {
+      await readBarrier();
+      deps.lentLogins?.lend(stack, logins);
+      return {};
     },
     async cancelRelease({ stack, user }) {
       return await store.update((tx) => {

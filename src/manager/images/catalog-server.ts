@@ -8,13 +8,16 @@ import type { StoreView } from "../../store/store-view.ts";
 import { notLeader } from "../common/not-leader.ts";
 import { Holdings } from "./holdings.ts";
 import { checkReader, ImageCatalog } from "./image-catalog.ts";
+import type { LentLogins } from "./lent-logins.ts";
 import { neededImages } from "./needed-images.ts";
+import { pullLogin } from "./pull-login.ts";
 import { resolveTag } from "./resolve-tag.ts";
 import { locateSaved, type OfferSaved } from "./saved/locate-saved.ts";
 
 /** The manager on which the catalog runs. */
 export interface CatalogHost {
   readonly store: { view(): StoreView };
+  readonly lentLogins: LentLogins;
   isLeader(): boolean;
   leaderAddress(): string | undefined;
 }
@@ -50,7 +53,10 @@ export function catalogHandlers(
     async locateImage(request, context) {
       const nodeId = callerOf(context);
       const located = catalog.locate(view(), nodeId, request);
-      return locateSaved(view(), { ...request, nodeId }, located, offerSaved);
+      const answer = locateSaved(view(), { ...request, nodeId }, located, offerSaved);
+      if (request.isInquiry || (answer.isClusterOnly && !answer.isUntrusted)) return answer;
+      const { lentLogins } = must(manager(), "the manager");
+      return { ...answer, registryAuth: pullLogin(view(), lentLogins, nodeId, request.reference) };
     },
     async abandonFetch({ digest }, context) {
       catalog.abandon(callerOf(context), digest);

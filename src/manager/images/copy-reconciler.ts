@@ -1,12 +1,14 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { archiveImageOf, archiveImages } from "../../model/project-files.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { changeNode } from "../common/change-node.ts";
 import { Holdings } from "./holdings.ts";
-import { ownImagesNamed, planCopies } from "./second-copies.ts";
+import type { LentLogins } from "./lent-logins.ts";
+import { copiedImages, planCopies, planFirstCopy } from "./second-copies.ts";
 
 /** The key that stands for all others, so that an event of a node costs little. */
 const everything = "";
@@ -15,7 +17,7 @@ const everything = "";
  * Keeps the orders by which nodes fetch second copies of images. Its keys are the images as the specs of services name
  * them. An order ends when two nodes have the image, and the catalog then keeps both copies from being pruned.
  */
-export function copyReconciler(): Reconciler {
+export function copyReconciler(logins?: Pick<LentLogins, "find">): Reconciler {
   const holdings = new Holdings();
   return {
     name: "image copies",
@@ -31,10 +33,13 @@ export function copyReconciler(): Reconciler {
       const context = { view, holdings, nowMs };
       const services = [...view.all("service")].filter((service) => imageOf(service) === key);
       const isNeeded = services.length > 0 || archiveImages(view).includes(key);
-      const plans = (isNeeded ? ownImagesNamed(context, key) : []).map((own) => ({
-        reference: own.reference,
-        ...planCopies(context, own, services),
+      const plans = (isNeeded ? copiedImages(context, key) : []).map((image) => ({
+        reference: image.reference,
+        ...planCopies(context, image, services),
       }));
+      const lenders = services.filter(({ spec }) => logins?.find(stackOfSpec(spec), key));
+      if (plans.length === 0 && lenders.length > 0)
+        plans.push({ reference: key, ...planFirstCopy(context, key, lenders) });
       const changes = [...view.all("node")].flatMap((node) => {
         const wanted = plans.find(({ nodeIds }) => nodeIds.includes(node.id))?.reference;
         const present = node.imageOrders.find(({ image }) => image === key)?.reference;

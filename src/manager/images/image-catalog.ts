@@ -13,7 +13,8 @@ import { upcomingImages } from "../common/upcoming-images.ts";
 import { orderFor } from "../volumes/orders.ts";
 import { FetchTable } from "./fetch-table.ts";
 import { architectureOf, canServe, Holdings, hostnameOf, namesOf } from "./holdings.ts";
-import { copiesWanted, ownImagesOf } from "./second-copies.ts";
+import { pulledDigestFor } from "./pulled-images.ts";
+import { copiedImages, copiesWanted } from "./second-copies.ts";
 import { tagClaims } from "./tag-claims.ts";
 
 /** How long a node has to delete a released image and report that. Afterwards its copy counts again. */
@@ -38,7 +39,8 @@ export class ImageCatalog {
     const key = imageKey(request.reference);
     const architecture = architectureOf(view.get("node", nodeId));
     const find = (name: string) => this.#holdings.find(view.all("node"), name);
-    const claims = tagClaims({ view, holdings: this.#holdings, nowMs: this.#clock.now() }, key.tag);
+    const context = { view, holdings: this.#holdings, nowMs: this.#clock.now() };
+    const claims = tagClaims(context, key.tag);
     const claim = claims.find(({ node }) => architectureOf(node) === architecture) ?? claims[0];
     const digest = key.digest || request.digest || (claim?.digest ?? "");
     const holdings = find(digest || key.tag).filter(
@@ -51,8 +53,10 @@ export class ImageCatalog {
     const holders =
       digest === "" || request.isInquiry ? [] : holdings.filter(({ node }) => canServe(node));
     const sources = this.#fetches.assign(view, { ...request, nodeId, digest, holders });
+    const pulledDigest = digest === "" && pulledDigestFor(context, nodeId, key.tag);
     return {
       digest,
+      ...(pulledDigest && { pulledDigest }),
       sources: sources.map(({ id, description }) => ({
         nodeId: id,
         address: description?.images?.address ?? "",
@@ -70,7 +74,7 @@ export class ImageCatalog {
 
   /**
    * Returns the name of a service that needs this node's copy of an image, now or for a rollback. Unless a user has
-   * named the image, that includes the second copy of one that no registry has. Otherwise it returns
+   * named the image, that includes the second copy of one that a service uses. Otherwise it returns
    * "" and stops counting the copy, so that nodes which prune at the same time do not rely on each other.
    */
   release(view: StoreView, nodeId: string, image: HeldImage, isNamed = false): string {
@@ -93,7 +97,10 @@ export class ImageCatalog {
       const isUser = keys.some(({ digest, tag }) => lostNames.has(digest || tag));
       const isSecondCopy =
         keys.slice(0, 1).some(({ digest, tag }) => scarceNames.has(digest || tag)) &&
-        ownImagesOf(context, service).some((own) => own.image.id === image.id);
+        !service.pendingDelete &&
+        copiedImages(context, spec?.task?.container?.image ?? "").some(({ name }) =>
+          scarceNames.has(name),
+        );
       if (isUser || isSecondCopy) return spec?.annotations?.name || id;
     }
     for (const release of view.all("release")) {

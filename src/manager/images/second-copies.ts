@@ -3,14 +3,17 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { matchesConstraints, parseConstraint } from "../../model/constraint.ts";
 import { imageKey } from "../../model/images/image-key.ts";
+import { normalizeArchitecture } from "../../model/platform.ts";
 import { shortagesOf } from "../../model/pressure.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { architectureOf, canServe } from "./holdings.ts";
+import { maySeeLogin } from "./pull-login.ts";
+import { pulledHoldings } from "./pulled-images.ts";
 import { type TagContext, tagClaims } from "./tag-claims.ts";
 
-/** So many nodes have an image that a service uses and no registry has. */
+/** So many nodes have an image that a service uses. Its registry may be gone, or the login expired, when one is lost. */
 export const copiesWanted = 2;
 /** When a node has not got the image after this time, another one tries too. */
 const patienceMs = 2 * 60_000;
@@ -26,6 +29,16 @@ export interface OwnImage {
   readonly image: HeldImage;
 }
 
+/** An image of which two nodes shall have a copy. */
+export interface CopiedImage {
+  /** By which a node fetches it. */
+  readonly reference: string;
+  /** Its id, digest or tag in the inventories of nodes. */
+  readonly name: string;
+  readonly architecture: string;
+  readonly isPulled: boolean;
+}
+
 export interface CopyPlan {
   /** The nodes that shall be fetching the image. */
   readonly nodeIds: readonly string[];
@@ -34,13 +47,29 @@ export interface CopyPlan {
 
 type Context = TagContext & { readonly view: Pick<StoreView, "tasksOfService"> };
 
-/** Pure: the images of a service that no registry has. A tag that is not pinned may mean one for each architecture. */
-export function ownImagesOf(context: TagContext, { spec, pendingDelete }: Service): OwnImage[] {
-  const reference = spec?.task?.container?.image ?? "";
-  return pendingDelete || reference === "" ? [] : ownImagesNamed(context, reference);
+/** Pure: what a reference means on the nodes that have it. It may mean one image for each architecture. */
+export function copiedImages(context: TagContext, reference: string): CopiedImage[] {
+  const own = ownImagesNamed(context, reference);
+  if (own.length > 0)
+    return own.map((one) => ({
+      reference: one.reference,
+      name: one.image.id,
+      architecture: one.image.architecture,
+      isPulled: false,
+    }));
+  const { tag, digest } = imageKey(reference);
+  const architectures = new Set(
+    pulledHoldings(context, reference).map(({ image }) => image.architecture),
+  );
+  return [...architectures].map((architecture) => ({
+    reference,
+    name: digest || tag,
+    architecture,
+    isPulled: true,
+  }));
 }
 
-/** Pure: the same for one reference. */
+/** Pure: those of them that no registry has. */
 export function ownImagesNamed(context: TagContext, reference: string): OwnImage[] {
   const { tag, digest } = imageKey(reference);
   if (digest !== "") {
@@ -57,18 +86,53 @@ export function ownImagesNamed(context: TagContext, reference: string): OwnImage
 /** Pure: which nodes must fetch an image of these services, so that it outlives the loss of one node. */
 export function planCopies(
   context: Context,
-  { reference, image }: OwnImage,
+  copied: CopiedImage,
   services: readonly Service[],
 ): CopyPlan {
-  const { view, holdings, nowMs } = context;
+  const { view, holdings } = context;
   const holders = holdings
-    .find(view.all("node"), image.id)
+    .find(view.all("node"), copied.name)
+    .filter(({ image }) => !copied.isPulled || image.architecture === copied.architecture)
     .map(({ node }) => node)
     .filter(({ status }) => status?.state !== "DOWN");
   if (holders.length >= copiesWanted || !holders.some(canServe)) return { nodeIds: [] };
   const others = [...view.all("node")].filter(
-    (node) => !holders.includes(node) && canKeep(node, image),
+    (node) => !holders.includes(node) && canKeep(node, copied),
   );
+  return planOrders(context, copied.reference, services, { holders, others });
+}
+
+/** Pure: which node pulls an image that none has while its login is lent. A scheduled job needs it only later. */
+export function planFirstCopy(
+  context: Context,
+  reference: string,
+  services: readonly Service[],
+): CopyPlan {
+  const fits = (node: Node, service: Service): boolean => {
+    const named = (service.spec?.task?.placement?.platforms ?? []).map((one) =>
+      normalizeArchitecture(one.architecture),
+    );
+    const architectures = named.length > 0 ? named : [""];
+    return (
+      maySeeLogin(node, service) &&
+      architectures.some((architecture) => canKeep(node, { architecture, isPulled: true }))
+    );
+  };
+  const others = [...context.view.all("node")].filter((node) =>
+    services.some((one) => fits(node, one)),
+  );
+  const plan = planOrders(context, reference, services, { holders: [], others });
+  // No event says that the login has ended.
+  return { wakeAtMs: context.nowMs + patienceMs, ...plan };
+}
+
+function planOrders(
+  context: Context,
+  reference: string,
+  services: readonly Service[],
+  { holders, others }: { readonly holders: readonly Node[]; readonly others: readonly Node[] },
+): CopyPlan {
+  const { nowMs } = context;
   const orderedAtMs = (node: Node) =>
     node.imageOrders.find((order) => order.reference === reference)?.atMs;
   const ordered = others.filter((node) => orderedAtMs(node) !== undefined);
@@ -88,8 +152,10 @@ export function planCopies(
   return { nodeIds: [...kept, best.id], wakeAtMs: nowMs + patienceMs };
 }
 
-function canKeep(node: Node, image: HeldImage): boolean {
+function canKeep(node: Node, image: Pick<CopiedImage, "architecture" | "isPulled">): boolean {
   return (
+    // What a registry has too is not worth the last of a node's resources.
+    !(image.isPulled && shortagesOf(node).length > 0) &&
     node.status?.state !== "DOWN" &&
     node.description?.images?.takesOrders === true &&
     ["", architectureOf(node)].includes(image.architecture)

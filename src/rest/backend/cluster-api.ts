@@ -60,6 +60,7 @@ type ControlMethod =
   | "DryRun"
   | "CreateRelease"
   | "ListReleases"
+  | "LendLogins"
   | "CancelRelease"
   | "RemoveReleases"
   | "ListBuiltImages"

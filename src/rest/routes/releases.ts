@@ -4,6 +4,7 @@ import { isClusterError } from "../../base/errors.ts";
 import { field } from "../../base/json-field.ts";
 import type { CreateReleaseRequestInput } from "../../gen/skep/CreateReleaseRequest.ts";
 import type { ReleaseStepInput } from "../../gen/skep/ReleaseStep.ts";
+import { parseRegistryAuth } from "../../model/images/registry-auth.ts";
 import { readJson, readOptionalJson } from "../http/body.ts";
 import { badRequest, fromLocal, HttpError } from "../http/http-error.ts";
 import { queryFlag, queryInteger } from "../http/query.ts";
@@ -44,6 +45,7 @@ const handlers: readonly (readonly [method: string, pattern: string, handler: Ha
     "/stacks/{name}/files/dry-run",
     (call, context) => findFiles(stackOf(call), call, context),
   ],
+  ["POST", "/stacks/{name}/logins", lendLogins],
   ["POST", "/stacks/{name}/cancel", cancel],
   ["DELETE", "/stacks/{name}/releases", remove],
 ];
@@ -65,7 +67,7 @@ async function list(request: RestRequest, { backend }: RestContext): Promise<Rep
 async function inspect(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   const text = param(request, "number");
   if (!/^[1-9]\d{0,14}$/.test(text)) throw badRequest(`"${text}" is not the number of a release`);
-  const { releases, progress } = await backend.cluster.listReleases({
+  const { releases, hasLentLogins, progress } = await backend.cluster.listReleases({
     stack: stackOf(request),
     number: Number(text),
     isBrief: queryFlag(request.query, "brief"),
@@ -73,6 +75,7 @@ async function inspect(request: RestRequest, { backend }: RestContext): Promise<
   return ok({
     ...releaseJson(must(releases[0], "the release")),
     Progress: progress.map(progressJson),
+    ...(hasLentLogins && { HasLentLogins: true }),
   });
 }
 
@@ -152,6 +155,17 @@ async function create(
     Warnings: [...new Set([...warnings, ...answer.warnings, ...held])],
   };
   return isDryRun || answer.isUnchanged ? ok(json) : created(json);
+}
+
+async function lendLogins(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const logins = new JsonObject((await readOptionalJson(request)) ?? {})
+    .objects("Logins", (one) => ({
+      reference: one.text("Image"),
+      registryAuth: one.text("RegistryAuth"),
+    }))
+    .filter(({ registryAuth }) => parseRegistryAuth(registryAuth) !== undefined);
+  await backend.cluster.lendLogins({ stack: stackOf(request), logins });
+  return empty(204);
 }
 
 async function cancel(request: RestRequest, { backend, identity }: RestContext): Promise<Reply> {

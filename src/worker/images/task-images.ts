@@ -20,6 +20,7 @@ import { IncomingImage } from "../../image/peers/incoming-image.ts";
 import { originOf } from "../../image/peers/tag-origin.ts";
 import { familiarDigest, parseReference } from "../../image/reference.ts";
 import { briefPatienceMs, transferPatienceMs } from "../../image/registry/patience.ts";
+import { isLoginRefused } from "../../image/registry/registry-errors.ts";
 import { SharedWork } from "../../image/shared-work.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import type { UnaryApi } from "../../rpc/api.ts";
@@ -42,6 +43,11 @@ interface Wanted {
   readonly auth: string | undefined;
   readonly signal: AbortSignal;
   readonly onProgress: OnProgress;
+}
+
+interface Logins {
+  readonly lent: string | undefined;
+  readonly stored: string | undefined;
 }
 
 /** Gets the images of tasks: from this node, else from other nodes, else from their registries. */
@@ -111,16 +117,14 @@ export class TaskImages {
   async #fetch(wanted: Wanted): Promise<Image> {
     const { images, catalog, log } = this.#deps;
     const { reference, auth, signal, onProgress } = wanted;
-    const pull = (name: string) => images.pull(name, { auth, signal, onProgress, isForTask: true });
-    let located = await this.#locate({ reference });
-    if (located?.digest === "" && located.holders.length > 0) {
-      const { digest } = await images.resolveDigest(reference, auth, signal, transferPatienceMs);
-      located = await this.#locate({ reference, digest });
-    } else if (located?.isUntrusted) {
-      const soon = AbortSignal.any([signal, AbortSignal.timeout(briefPatienceMs)]);
-      const found = await images.resolveDigest(reference, auth, soon).catch(() => undefined);
-      if (found !== undefined) located = await this.#locate({ reference, digest: found.digest });
-    }
+    const first = await this.#locate({ reference });
+    const logins = { lent: first?.registryAuth || undefined, stored: auth };
+    const pull = (name: string) =>
+      withLogin(logins, (login) =>
+        images.pull(name, { auth: login, signal, onProgress, isForTask: true }),
+      );
+    const meant = first && (await this.#askRegistry(wanted, first, logins));
+    const located = meant ? await this.#locate({ reference, digest: meant }) : first;
     if (!located?.digest) return await pull(reference);
     const { digest } = located;
     const pinned = imageKey(reference).digest === "" ? `${reference}@${digest}` : reference;
@@ -140,6 +144,35 @@ export class TaskImages {
     // The registry's tag may mean another image than the cluster's.
     const { id } = await pull(pinned);
     return await this.#add(reference, located, mustFind(images.storedImages(), id));
+  }
+
+  /** The digest of a tag that other nodes have, if the leader's answer leaves that to the registry. */
+  async #askRegistry(
+    { reference, signal }: Wanted,
+    { digest, holders, isUntrusted, pulledDigest }: LocateImageResponse,
+    logins: Logins,
+  ): Promise<string | undefined> {
+    const { images, log } = this.#deps;
+    const resolve = async (until: AbortSignal, patienceMs: number) =>
+      (
+        await withLogin(logins, (login) =>
+          images.resolveDigest(reference, login, until, patienceMs),
+        )
+      ).digest;
+    if (digest === "" && holders.length > 0) {
+      return await resolve(signal, transferPatienceMs).catch((error: unknown) => {
+        if (!pulledDigest || signal.aborted) throw error;
+        const fields = { image: reference, err: errorMessage(error) };
+        log.warn(
+          fields,
+          "a registry does not resolve a tag; taking the image that another node has pulled",
+        );
+        return pulledDigest;
+      });
+    }
+    if (!isUntrusted) return undefined;
+    const soon = AbortSignal.any([signal, AbortSignal.timeout(briefPatienceMs)]);
+    return await resolve(soon, briefPatienceMs).catch(() => undefined);
   }
 
   /** Undefined when the leader runs a version that does not share images. */
@@ -210,5 +243,18 @@ export class TaskImages {
   #kindOf(tag: string): TagOrigin["kind"] | undefined {
     const image = this.#deps.images.storedImages().find(({ tags }) => tags.includes(tag));
     return image === undefined ? undefined : originOf(image, tag).kind;
+  }
+}
+
+// The lent login is the fresher one, but the stored one may have more rights.
+async function withLogin<T>(
+  { lent, stored }: Logins,
+  ask: (login: string | undefined) => Promise<T>,
+): Promise<T> {
+  try {
+    return await ask(lent ?? stored);
+  } catch (error) {
+    if (!lent || !stored || lent === stored || !isLoginRefused(error)) throw error;
+    return await ask(stored);
   }
 }

@@ -65,6 +65,19 @@ describe("a registry", function () {
     assert.equal(store.find(image.id)?.repoTags.length, 2);
   });
 
+  for (const status of [400, 401, 403]) {
+    it(`is asked for a public image without the login that it has refused with ${status}`, async () => {
+      const { name } = await serve(({ url, headers: { host, authorization } }, answer) => {
+        if (url?.startsWith("/token"))
+          return answer.writeHead(authorization ? status : 200).end('{"token":"guest"}');
+        const challenge = { "www-authenticate": `Bearer realm="http://${host}/token"` };
+        return authorization !== "Bearer guest" && answer.writeHead(401, challenge).end();
+      });
+      assert.equal((await store.resolveDigest(name, ann)).digest, sha256(image.index));
+      assert.equal((await store.pull(name, { auth: ann })).id, image.id);
+    });
+  }
+
   const isLayer = ({ url = "" }: IncomingMessage) => url.endsWith(sha256(image.layer));
 
   describe("that is busy", () => {

@@ -221,6 +221,7 @@ export class FakeCluster implements ClusterApi {
   readonly pruneVolumes: ClusterApi["pruneVolumes"] = async () => ({ copies: [] });
 
   readonly createRelease: ClusterApi["createRelease"] = noReleases;
+  readonly lendLogins: ClusterApi["lendLogins"] = noReleases;
   readonly cancelRelease: ClusterApi["cancelRelease"] = noReleases;
   readonly listReleases: ClusterApi["listReleases"] = async () => ({ releases: [], progress: [] });
   readonly removeReleases: ClusterApi["removeReleases"] = async () => ({});

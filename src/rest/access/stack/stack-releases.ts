@@ -32,6 +32,7 @@ export function stackReleases(cluster: ClusterApi, deployer: Deployer): Partial<
       const { images } = await cluster.listBuiltImages(own(request));
       return { images: images.map(withPlainKey) };
     },
+    lendLogins: async (request) => cluster.lendLogins(own(request)),
     cancelRelease: async (request) => cluster.cancelRelease(own(request)),
     removeReleases: async (request) => cluster.removeReleases(own(request)),
     async createRelease(given) {

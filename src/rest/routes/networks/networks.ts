@@ -117,8 +117,8 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
   }
   const refusal = notManagerError(node.swarmState());
   if (refusal !== undefined) throw refusal;
-  const { network } = await clusterCall(cluster.createNetwork({ spec }));
-  return created({ Id: must(network, "the created network").id, Warning: "" });
+  const { network, warning } = await clusterCall(cluster.createNetwork({ spec }));
+  return created({ Id: must(network, "the created network").id, Warning: warning ?? "" });
 }
 
 // Not part of Docker's API, whose networks never change.

@@ -4,9 +4,11 @@ import type { Node } from "../../../../src/gen/skep/Node.ts";
 import type { TaskSpecInput } from "../../../../src/gen/skep/TaskSpec.ts";
 import { copyReconciler } from "../../../../src/manager/images/copy-reconciler.ts";
 import { checkReader, ImageCatalog } from "../../../../src/manager/images/image-catalog.ts";
+import { LentLogins } from "../../../../src/manager/images/lent-logins.ts";
+import { pullLogin } from "../../../../src/manager/images/pull-login.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
-import { copied, down, made, node } from "./nodes.ts";
+import { copied, down, made, node, pulled } from "./nodes.ts";
 
 const minuteMs = 60_000;
 const maker = node("w0", [made("a", 1)]);
@@ -16,7 +18,8 @@ function clusterOf(nodes: Node[], image = "app:1@a", more: TaskSpecInput = {}) {
   const service = aService({ spec: aServiceSpec({ task: { container: { image }, ...more } }) });
   seed("node", ...nodes);
   seed("service", service);
-  const reconciler = copyReconciler();
+  const logins = new LentLogins({ store, clock });
+  const reconciler = copyReconciler(logins);
   /** Reconciles, and returns all orders. */
   async function orders(laterMs = 0): Promise<string> {
     const context = { nowMs: clock.now() + laterMs, newId: () => "" };
@@ -31,7 +34,7 @@ function clusterOf(nodes: Node[], image = "app:1@a", more: TaskSpecInput = {}) {
   }
   const change = (id: string, fields: Partial<Node>) =>
     store.update((tx) => tx.update("node", { ...must(tx.get("node", id), id), ...fields }));
-  return { store, seed, clock, service, orders, change };
+  return { store, seed, clock, service, orders, change, logins };
 }
 
 describe("the second copy of a service's image", () => {
@@ -61,10 +64,17 @@ describe("the second copy of a service's image", () => {
     ],
     ["is enough", [maker, node("m", [copied("a", 1)]), node("w1")], ""],
     [
-      "is not made of a registry's image",
+      "is made of a registry's image too",
       [node("w0", [{ id: "a", digests: ["d"] }]), node("m")],
-      "",
+      "m app:1@d",
       "app:1@d",
+    ],
+    ["is made of a pulled tag", [node("w0", [pulled("a", 1, "d")]), node("m")], "m app:1", "app:1"],
+    [
+      "of a pulled image spares a full disk",
+      [node("w0", [pulled("a", 1, "d")]), full],
+      "",
+      "app:1",
     ],
     ["is not made of an unused image", [maker, node("m")], "", "other"],
     [
@@ -110,6 +120,33 @@ describe("the second copy of a service's image", () => {
     assert.equal(await orders(), "");
   });
 
+  it("of a pulled image is not pruned", () => {
+    const nodes = ["w0", "w1"].map((id) => node(id, [{ id: "a", digests: ["d"] }]));
+    const { store, clock } = clusterOf(nodes, "app:1@d");
+    const image = must(nodes[0]?.description?.images?.images[0], "the image");
+    assert.equal(new ImageCatalog(clock).release(store.view(), "w0", image), "web");
+  });
+
+  for (const [holder, reader, want] of [
+    ["m1", "w", "d"],
+    ["m1", "m", "d"],
+    ["w1", "w", "d"],
+    ["w1", "m", undefined],
+  ] as const) {
+    it(`of a tag on ${holder} ${want ? "stands" : "does not stand"} in for the registry on ${reader}`, async () => {
+      const { store, clock, orders } = clusterOf(
+        [node(holder, [pulled("a", 1, "d")]), node(reader)],
+        "app:1",
+      );
+      await orders();
+      const request = { reference: "app:1", digest: "", failedNodeIds: [], isInquiry: false };
+      assert.equal(
+        new ImageCatalog(clock).locate(store.view(), reader, request).pulledDigest,
+        want,
+      );
+    });
+  }
+
   it("stays when all nodes prune together, unless a user names it", () => {
     const { store, clock } = clusterOf([
       maker,
@@ -122,5 +159,37 @@ describe("the second copy of a service's image", () => {
       catalog.release(store.view(), id, image, isNamed);
     assert.deepEqual([release("w0"), release("w1"), release("w2")], ["", "web", "web"]);
     assert.deepEqual([release("w1", true), release("w2", true)], ["", "web"]);
+  });
+});
+
+describe("a lent login", () => {
+  const login = { reference: "app:1@d", registryAuth: "secret" };
+
+  it("serves one image of its stack, on nodes that may run it, until it ends", async () => {
+    const placement = { constraints: ["node.id==w2"] };
+    const { store, clock, logins, orders } = clusterOf([node("w1"), node("w2")], "app:1@d", {
+      placement,
+    });
+    const seen = async () => [
+      await orders(),
+      ...["w1", "w2"].map((id) => pullLogin(store.view(), logins, id, "app:1@d")),
+    ];
+    logins.lend("other", [login]);
+    logins.lend("", [{ ...login, reference: "app:2@e" }]);
+    assert.deepEqual(await seen(), ["", "", ""]);
+    logins.lend("", [login]);
+    assert.deepEqual(await seen(), ["w2 app:1@d", "", "secret"]);
+    await clock.advance(16 * minuteMs);
+    assert.deepEqual(await seen(), ["", "", ""]);
+  });
+
+  it("is refused if it is too large, and the former one stays", () => {
+    const { logins } = clusterOf([]);
+    logins.lend("shop", [login]);
+    assert.throws(
+      () => logins.lend("shop", [{ ...login, registryAuth: "x".repeat(2 ** 20) }]),
+      /1 MiB/,
+    );
+    assert.equal(logins.find("shop", login.reference), "secret");
   });
 });

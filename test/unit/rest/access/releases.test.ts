@@ -111,6 +111,7 @@ describe("the releases of a deployer", () => {
       deploy,
       "POST /stacks/shop/rollback",
       "POST /stacks/shop/cancel",
+      "POST /stacks/shop/logins",
       "DELETE /stacks/shop/releases",
     ]) {
       assert.equal(await api.missingRight("eu", line, {}), "deploy=shop");
