@@ -15,7 +15,7 @@ interface Attempt {
 }
 
 export interface FirstHandshakesDeps {
-  readonly device: Pick<WireguardDevice, "changePeers" | "connectedPeers">;
+  readonly device: Pick<WireguardDevice, "changePeers" | "connectedPeers" | "peers">;
   readonly clock: Pick<Clock, "monotonic">;
   readonly log: Logger;
 }
@@ -68,7 +68,12 @@ export class FirstHandshakes {
       }
     }
     if (others.size === peers.size) return;
+    // A peer behind NAT that has been heard meanwhile can only be reached where its message came from.
+    const learned = await device.peers();
+    const again = new Map(
+      [...peers].map(([key, peer]) => [key, others.get(key) ?? learned.get(key) ?? peer]),
+    );
     await device.changePeers(others, peers);
-    await device.changePeers(peers, others);
+    await device.changePeers(again, others);
   }
 }

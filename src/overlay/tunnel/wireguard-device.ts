@@ -78,6 +78,12 @@ export class WireguardDevice {
     }
   }
 
+  /** The peers with the endpoints that WireGuard has learned. */
+  async peers(): Promise<Peers> {
+    const { namespace, link } = this.#options;
+    return parseDump((await runIn(namespace, "wg", ["show", link, "dump"])).stdout).peers;
+  }
+
   /** The public keys of the peers with which a handshake has succeeded after this time. */
   async connectedPeers(afterMs = 0): Promise<string[]> {
     const { namespace, link } = this.#options;

@@ -7,6 +7,7 @@ describe("the first handshake with a peer", () => {
   const peers: Peers = new Map([
     ["key", { presharedKey: "", endpoint: "192.0.2.2:51820", allowedIps: "100.64.0.2/32" }],
   ]);
+  const learned = "198.51.100.7:40000";
   const cases = [
     {
       name: "is left alone if it succeeds",
@@ -45,8 +46,11 @@ describe("the first handshake with a peer", () => {
       const retriesMs: number[] = [];
       const device = {
         connectedPeers: async () => (nowMs >= connectsMs ? ["key"] : []),
+        peers: async () =>
+          new Map([...peers].map(([key, peer]) => [key, { ...peer, endpoint: learned }])),
         async changePeers(wanted: Peers, observed: Peers) {
-          if (wanted.has("key") && !observed.has("key")) retriesMs.push(nowMs);
+          if (wanted.get("key")?.endpoint === learned && !observed.has("key"))
+            retriesMs.push(nowMs);
         },
       };
       const handshakes = new FirstHandshakes({
