@@ -18,6 +18,7 @@ import { checkReboot } from "./reboot.ts";
 import { checkRouting } from "./routing.ts";
 import { checkSites, checkSitesAfterRestart } from "./sites.ts";
 import { checkSteering } from "./steering.ts";
+import { checkAccountRemoved, checkUsers } from "./users.ts";
 import { checkVolumes } from "./volumes.ts";
 import { checkWalls } from "./walls.ts";
 
@@ -58,6 +59,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
   });
 
   describe("in a new cluster", () => {
+    checkUsers(theHosts);
     checkContainers(theHosts);
     checkLiftedLimits(() => theHosts().debian12);
     // Backups need the whole processor of the manager, so they come before it has tasks to watch.
@@ -97,6 +99,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
 
   describe("during the removal from Debian 13", () => {
     checkRemoval(theHosts);
+    checkAccountRemoved(theHosts);
     checkUserRemap(() => theHosts().debian12);
   });
 });

@@ -1,3 +1,6 @@
+import type { NetworkCreateJson } from "./requests.ts";
+import type { ServiceSpecJson } from "./service.ts";
+
 /** The account with which the swarm's users log in at a manager's sshd. packaging/debian knows this name too. */
 export const sshAccount = "skep-user";
 
@@ -42,4 +45,16 @@ export interface UserChangeJson {
   readonly AddKeys?: readonly string[];
   /** Fingerprints or comments. */
   readonly RemoveKeys?: readonly string[];
+}
+
+/** The body of POST /stacks/{name}/rights/dry-run: what a deploy is about to do. */
+export interface DeployIntentJson {
+  /** The query of each build. */
+  readonly Builds: readonly string[];
+  readonly Changed: readonly ServiceSpecJson[];
+  readonly Unchanged: readonly ServiceSpecJson[];
+  readonly Networks: readonly NetworkCreateJson[];
+  /** The names of those that the project defines. */
+  readonly Secrets: readonly string[];
+  readonly Configs: readonly string[];
 }

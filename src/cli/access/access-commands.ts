@@ -45,8 +45,10 @@ export function addAccessCommands(program: Command, open: OpenSession): void {
       const session = open();
       await issueClient(resolve(dir), resolve(out), checkUserName("<user>", user), parseDays(days));
       session.print(`Created ca.pem, cert.pem and key.pem in ${resolve(out)}.`);
-      session.print(`Add a line such as "${user}: read" to the daemon's --access-file.`);
-      session.print("A daemon without that option gives all rights to every certificate.");
+      session.print(`Give ${user} rights with "skep user add", or in the daemon's --access-file.`);
+      session.print(
+        "A daemon without that option gives all rights to the names that it does not know.",
+      );
     });
   access
     .command("whoami")

@@ -6,9 +6,10 @@ import { chooseServices } from "../../project/plan/choose-services.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
 import { type BuiltImage, resolveChoices } from "../../project/plan/resolve-images.ts";
 import { parseChoice } from "../../project/values/values.ts";
-import { type BuildFlags, buildImages } from "../deploy/build-images.ts";
+import type { BuildFlags } from "../deploy/build-images.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import { printCluster } from "../deploy/first-deploy.ts";
+import { RightsCheck } from "../deploy/missing-rights.ts";
 import {
   carryOut,
   type ReleaseFlags,
@@ -77,6 +78,16 @@ export async function deploy(
   flags: DeployFlags,
   named: readonly string[] = [],
 ): Promise<void> {
+  const rights = new RightsCheck(session, flags);
+  await deployProject(session, flags, named, rights).catch((error) => rights.explain(error, named));
+}
+
+async function deployProject(
+  session: DiffSession,
+  flags: DeployFlags,
+  named: readonly string[],
+  rights: RightsCheck,
+): Promise<void> {
   session.setUnfinished?.("nothing was deployed");
   const Timeout = timeoutOf(flags);
   const when = parseChoice("--resolve-image", flags.resolveImage, resolveChoices);
@@ -84,6 +95,7 @@ export async function deploy(
     ...flags,
     file: [...(flags.file ?? []), ...(flags.composeFile ?? [])],
   });
+  rights.begin(project);
   const { stack, folder, sources, unreadOverride } = project;
   const { model, warnings, lines, untouched } = await readUp(session, project, flags, named);
   for (const line of flags.quiet ? [] : lines) session.print(line);
@@ -109,7 +121,7 @@ export async function deploy(
     isPruning: Prune === "all",
     withDependencies: flags.deps ?? true,
   });
-  const built = await buildImages(session, stack, chosen.model, flags, {
+  const built = await rights.build(running, chosen.model, {
     parallelMax,
     whole: placed,
   });

@@ -143,7 +143,7 @@ async function buildOne(
       [target, secrets[source]?.data ?? Buffer.alloc(0)] as const,
   );
   const call = {
-    query: queryOf(stack, planned, flags),
+    query: buildQueryOf(stack, planned, flags),
     headers: await secretsHeaders(contents),
     directory: context,
     dockerfilePath: inline ? undefined : resolve(context, dockerfile),
@@ -166,7 +166,8 @@ async function buildOne(
   return { id: aux.ID, key: aux.BuildKey ?? "", architecture: aux.Architecture ?? "" };
 }
 
-function queryOf(
+/** The settings of a build, as its request has them. */
+export function buildQueryOf(
   stack: string,
   { images, settings }: PlannedBuild,
   flags: BuildFlags,

@@ -29,7 +29,7 @@ import type { SwarmCheckJson, SwarmCheckQuery } from "../../api/wire/swarm-check
 import type * as repo from "../../api/wire/swarm-repository.ts";
 import type { InfoJson, VersionInfoJson } from "../../api/wire/system.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import type { UserChangeJson, UsersJson } from "../../api/wire/user.ts";
+import type { DeployIntentJson, UserChangeJson, UsersJson } from "../../api/wire/user.ts";
 import type { VolumeJson } from "../../api/wire/volume.ts";
 import type * as backup from "../../api/wire/volume-backup.ts";
 import { Caller } from "./caller.ts";
@@ -138,6 +138,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
   };
   readonly stacks = {
     logs: this.at("/stacks/{name}/logs").getStream<Stream, LogQuery>,
+    checkRights: this.at("/stacks/{name}/rights/dry-run").send<void, DeployIntentJson>,
     findFiles: this.at("/stacks/{name}/files/dry-run").send<FilesFoundJson, FilesQueryJson>,
     storeFiles: this.at("/stacks/{name}/files").postStream<
       Stream,

@@ -8,6 +8,7 @@ import { lacks, Refusal } from "./refusal.ts";
 import { deployedStacks, type Policy, type Rights } from "./rights.ts";
 import { levelOf } from "./route-levels.ts";
 import { Deployer } from "./stack/deployer.ts";
+import { judgeIntent } from "./stack/judge-intent.ts";
 import { stackBackend } from "./stack/stack-backend.ts";
 import { type KnownUsers, ownerOfKey, standingOf } from "./standing.ts";
 
@@ -56,12 +57,15 @@ export class Gate {
     const look = () => this.#look(caller, route, whole);
     const { rights, source, everybody } = look();
     this.#watch(caller, () => stillHas(look, rights), request.signal);
-    const context = contextWith(rights);
-    if (rights.has("admin")) return context;
+    if (rights.has("admin")) return contextWith(rights);
     // A build names its stack, of which only a right with * may tell so far.
     const named = request.query.getAll("stack").filter((one) => covers(rights, `deploy=${one}`));
     const stacks = [...everybody.flatMap(deployedStacks), ...named.slice(0, 1)];
     const deployer = new Deployer(user, rights, stacks, source);
+    const context: RestContext = {
+      ...contextWith(rights),
+      judgeIntent: (intent) => judgeIntent(whole.backend.cluster, deployer, intent),
+    };
     const isReading = level === "view" || level === "read";
     if (isReading && rights.has("read")) return context;
     if ((level === "view" || level === "deploy") && deployedStacks(rights).length > 0)

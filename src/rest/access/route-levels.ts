@@ -42,6 +42,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         ],
         ...[...stackObjects, "/tasks", "/nodes"].flatMap((list) => [list, `${list}/{id}`]),
       ],
+      POST: ["/stacks/{name}/rights/dry-run"],
     },
   ],
   [

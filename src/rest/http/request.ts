@@ -3,6 +3,7 @@ import type { WhoAmIJson } from "../../api/wire/access.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
+import type { Intent } from "../backend/deploy-intent.ts";
 import type { Backend } from "../backend.ts";
 import type { DockerDeploys } from "../docker-deploys.ts";
 import type { ExecRegistry } from "../exec-registry.ts";
@@ -40,6 +41,8 @@ export interface RestContext {
   readonly runs: RunRegistry;
   readonly dockerDeploys: DockerDeploys;
   readonly identity?: WhoAmIJson;
+  /** Refuses a deploy for which the caller lacks rights. Administrators do not have it. */
+  readonly judgeIntent?: (intent: Intent) => Promise<void>;
 }
 
 export type Handler = (request: RestRequest, context: RestContext) => Promise<Reply>;

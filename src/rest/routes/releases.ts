@@ -28,6 +28,7 @@ import { admitService, labelWarnings } from "../translate/fields/admit-labels.ts
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { readNetworkSpec } from "../translate/networks/network.ts";
 import { addressLabelWarnings } from "../translate/services/port-addresses.ts";
+import { checkRights } from "./deploy-rights.ts";
 import { findFiles, storeFiles } from "./project-files.ts";
 import { readSpec } from "./services.ts";
 
@@ -37,6 +38,11 @@ const handlers: readonly (readonly [method: string, pattern: string, handler: Ha
   ["GET", "/stacks/{name}/releases/{number}", inspect],
   ["POST", "/stacks/{name}/releases", deploy],
   ["POST", "/stacks/{name}/releases/dry-run", deploy],
+  [
+    "POST",
+    "/stacks/{name}/rights/dry-run",
+    (call, context) => checkRights(stackOf(call), call, context),
+  ],
   ["POST", "/stacks/{name}/rollback", rollback],
   ["POST", "/stacks/{name}/rollback/dry-run", rollback],
   ["POST", "/stacks/{name}/files", (call, context) => storeFiles(stackOf(call), call, context)],

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/base/log.ts";
 import type { AuditEntry } from "../../../../src/rest/access/audit.ts";
 import type { Caller } from "../../../../src/rest/access/caller.ts";
+import type { RightSources } from "../../../../src/rest/access/gate.ts";
 import { parsePolicy } from "../../../../src/rest/access/rights.ts";
 import { RestApp } from "../../../../src/rest/app.ts";
 import type { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
@@ -17,11 +18,12 @@ export class GuardedApi {
   accessFile: string;
   readonly #app: RestApp;
 
-  constructor({ served }: ControlDaemon, accessFile: string) {
+  constructor({ served }: ControlDaemon, accessFile: string, sources: RightSources = {}) {
     this.accessFile = accessFile;
     this.#app = new RestApp({
       ...{ backend: served, clock: this.clock, random: seededRandom(1), log: silentLogger },
       readPolicy: () => parsePolicy(`${this.accessFile}\nroot: admin`, "access"),
+      ...sources,
       audit: (entry) => this.entries.push(entry),
     });
   }

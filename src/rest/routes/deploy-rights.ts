@@ -1,0 +1,33 @@
+import { readOptionalJson } from "../http/body.ts";
+import { badRequest } from "../http/http-error.ts";
+import { empty, type Reply } from "../http/reply.ts";
+import type { RestContext, RestRequest } from "../http/request.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
+import { readBuildRequest } from "../translate/images/build-request.ts";
+import { readNetworkSpec } from "../translate/networks/network.ts";
+import { readServiceSpec } from "../translate/services/service-spec.ts";
+
+/** Each object is compared with all of the cluster, so a request with more is refused. */
+const objectsMax = 2000;
+
+/** POST /stacks/{name}/rights/dry-run: 204, or a refusal that names all rights which the deploy would lack. */
+export async function checkRights(
+  stack: string,
+  request: RestRequest,
+  { judgeIntent }: RestContext,
+): Promise<Reply> {
+  const body = new JsonObject((await readOptionalJson(request)) ?? {});
+  const lists = {
+    builds: body
+      .texts("Builds")
+      .map((text) => readBuildRequest({ query: new URLSearchParams(text) })),
+    changed: body.list("Changed", readServiceSpec),
+    unchanged: body.list("Unchanged", readServiceSpec),
+    networks: body.objects("Networks", readNetworkSpec),
+  };
+  const files = { secret: body.texts("Secrets"), config: body.texts("Configs") };
+  if (Object.values({ ...lists, ...files }).flat().length > objectsMax)
+    throw badRequest(`the rights for at most ${objectsMax} objects are checked at once`);
+  await judgeIntent?.({ stack, files, ...lists });
+  return empty(204);
+}
