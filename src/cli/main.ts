@@ -8,6 +8,8 @@ import { escapeControl, escapeControlInLines, escapeOutput } from "./text/escape
 
 const completionMs = 2_000;
 let unfinished: string | undefined;
+/** All sessions of a command share it, and with it one login. */
+let client: ApiClient | undefined;
 
 // The bundle is a script, which cannot have a top-level await (docs/decisions/0019).
 void main(process.argv.slice(2));
@@ -57,10 +59,14 @@ function report(error: unknown): number {
 }
 
 function openSession(endpoint: Endpoint, interrupted: AbortSignal): Session {
+  const teller = (title: string) => (text: string) =>
+    void process.stderr.write(`${title}: ${escapeControlInLines(text)}\n`);
+  const warn = teller("WARNING");
+  client ??= ApiClient.of(endpoint, { warn, note: teller("Note"), interrupted });
   return {
-    client: ApiClient.of(endpoint),
+    client,
     print: (text, isRaw) => void process.stdout.write(`${isRaw ? text : escapeOutput(text)}\n`),
-    warn: (text) => void process.stderr.write(`WARNING: ${escapeControlInLines(text)}\n`),
+    warn,
     terminal: process.stdout.isTTY === true,
     columns: process.stdout.columns || 80, // It is 0 on terminals without a size.
     interrupted,

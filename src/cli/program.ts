@@ -4,6 +4,7 @@ import { chooseEndpoint, contextsPath, readContexts } from "../client/connection
 import type { Endpoint } from "../client/connection/endpoint.ts";
 import { invalid } from "../project/values/values.ts";
 import { CliCommand } from "./command.ts";
+import { scopeOf } from "./command-scope.ts";
 import { dockerOnlyCommand, hintForDockerCommand } from "./help/docker-commands.ts";
 import { addExamples } from "./help/examples.ts";
 import type { OpenSession } from "./session.ts";
@@ -165,9 +166,13 @@ export async function makeProgram(
   argv: readonly string[],
   open: (endpoint: Endpoint) => ReturnType<OpenSession>,
 ): Promise<Command> {
+  let scope: Endpoint["scope"];
   const program = new CliCommand("skep")
     .description("Manage a Skep cluster")
-    .option("-H, --host <socket>", "address of the daemon (default: $SKEP_HOST or $DOCKER_HOST)")
+    .option(
+      "-H, --host <socket>",
+      "address of the daemon, or of several managers with commas (default: $SKEP_HOST or $DOCKER_HOST)",
+    )
     .option("-c, --context <name>", "context that names the daemon (default: $SKEP_CONTEXT)")
     .option("--tlsverify", "use TLS and verify the daemon (default: $DOCKER_TLS_VERIFY)")
     .option("--tls", "use TLS without verifying the daemon")
@@ -180,10 +185,13 @@ export async function makeProgram(
     .version(`skep ${skepVersion}`, "-v, --version", "show the version of this command")
     .enablePositionalOptions()
     .showSuggestionAfterError()
-    .hook("preAction", (_, command) => checkArguments(command))
+    .hook("preAction", (_, command) => {
+      checkArguments(command);
+      scope = scopeOf(command);
+    })
     .exitOverride();
   const chosen = firstWord(argv);
-  const openSession = (): ReturnType<OpenSession> => open(endpointOf(program));
+  const openSession = (): ReturnType<OpenSession> => open({ ...endpointOf(program), scope });
   for (const [purpose, groups] of Object.entries(groupsByPurpose)) {
     program.commandsGroup(purpose);
     for (const group of groups) {

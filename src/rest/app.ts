@@ -1,5 +1,7 @@
-import type { Readable } from "node:stream";
+import { Readable } from "node:stream";
 import { reasonHeader } from "../api/syntax/reasons/kinds.ts";
+import type { BeaconJson } from "../api/wire/link.ts";
+import { must } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
@@ -51,6 +53,18 @@ export const commonHeaders: Readonly<Record<string, string>> = {
   Server: `Docker/${dockerVersion} (linux)`,
 };
 
+/** Only those who may make this request learn the managers from a beacon. */
+const listing: RestRequest = {
+  method: "GET",
+  path: "/nodes",
+  params: {},
+  query: new URLSearchParams(),
+  headers: {},
+  apiVersion: apiVersionMax,
+  body: Readable.from([]),
+  signal: AbortSignal.abort(),
+};
+
 /** The Docker Engine API as a function from requests to replies. It does not depend on sockets. */
 export class RestApp {
   readonly #context: RestContext;
@@ -80,6 +94,18 @@ export class RestApp {
       const isUnexpected = shown.status === 500 && shown !== error;
       const fault = isUnexpected ? await this.#explainFault?.(error) : undefined;
       return this.#errorReply(request, fault ? new HttpError(500, fault) : shown, error);
+    }
+  }
+
+  /** What a remote client is told of this node. */
+  beacon(caller: Caller): BeaconJson {
+    const beacon = this.#context.backend.node.beacon();
+    const { route } = must(this.#router.find("GET", listing.path), "the route of the nodes");
+    try {
+      this.#gate.admit(caller, route, listing, this.#context);
+      return beacon;
+    } catch {
+      return { ...beacon, Managers: [] };
     }
   }
 

@@ -1,3 +1,4 @@
+import type { BeaconJson } from "../api/wire/link.ts";
 import type { ClusterSpec } from "../gen/skep/ClusterSpec.ts";
 import type { DiskOrder } from "../gen/skep/DiskOrder.ts";
 import type { DiskReport } from "../gen/skep/DiskReport.ts";
@@ -96,6 +97,8 @@ export interface LocalNode {
   examineHost(): Promise<HostReportData>;
   /** Must be fast, because every request to a cluster route calls it. */
   swarmState(): SwarmStateData;
+  /** Must be fast too. */
+  beacon(): BeaconJson;
   /**
    * Resolves with the node's ID. Throws FAILED_PRECONDITION when the node is already in a swarm; INVALID_ARGUMENT for
    * invalid addresses.

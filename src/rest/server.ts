@@ -9,6 +9,7 @@ import {
 } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type Duplex, Readable } from "node:stream";
+import { linkPath, linkProtocol } from "../api/wire/link.ts";
 import { anySignal } from "../base/async/any-signal.ts";
 import type { Clock } from "../base/clock.ts";
 import { ClusterError, isClusterError } from "../base/errors.ts";
@@ -19,6 +20,7 @@ import { Callers } from "./access/caller.ts";
 import { commonHeaders, type RestApp } from "./app.ts";
 import { writeReply, writeUpgrade } from "./http/write-reply.ts";
 import { ProxyPolls } from "./proxy-polls.ts";
+import { serveLink } from "./serve-link.ts";
 import { type ApiTls, createTlsServer } from "./tls-server.ts";
 
 /** An address that the server listens on. */
@@ -53,6 +55,9 @@ export class RestServer {
   /** Connections that the HTTP servers may not know: upgraded ones, and those of TLS, during the handshake. */
   readonly #rawSockets = new Set<Duplex>();
   readonly #callers = new Callers();
+  /** For each channel of a link, the function that tells its client of a new role or new managers. */
+  readonly #announcers = new WeakMap<Duplex, () => void>();
+  #channelServer: Server | undefined;
   readonly #polls: ProxyPolls;
   readonly #stopping = new AbortController();
 
@@ -66,17 +71,9 @@ export class RestServer {
    * there. Resolves with the TCP port, or 0 for unix sockets.
    */
   async listen(address: ListenAddress): Promise<number> {
-    const server = this.#createServer(address);
+    const server = this.#serving(this.#createServer(address));
     if (address.kind === "unix" && address.isForKeys)
       server.prependListener("connection", (socket) => this.#callers.awaitKey(socket));
-    server.on("clientError", answerMalformed);
-    server.on("request", (request, response) => void this.#onRequest(request, response));
-    server.on("upgrade", (request, socket, head) => void this.#onUpgrade(request, socket, head));
-    // Requests for logs, events and waits have no time limit.
-    server.requestTimeout = 0;
-    server.headersTimeout = 30_000;
-    // Like dockerd. With a timeout, a client could reuse a connection at the moment the server closes it.
-    server.keepAliveTimeout = 0;
     if (address.kind === "unix")
       server.listen({ fd: address.fd ?? (await listenAt(address.path)) });
     else server.listen(address.port, address.host);
@@ -112,6 +109,33 @@ export class RestServer {
     this.#servers.length = 0;
   }
 
+  #serving(server: Server): Server {
+    server.on("clientError", answerMalformed);
+    server.on("request", (request, response) => void this.#onRequest(request, response));
+    server.on("upgrade", (request, socket, head) => void this.#onUpgrade(request, socket, head));
+    // Requests for logs, events and waits have no time limit.
+    server.requestTimeout = 0;
+    server.headersTimeout = 30_000;
+    // Like dockerd. With a timeout, a client could reuse a connection at the moment the server closes it.
+    server.keepAliveTimeout = 0;
+    return server;
+  }
+
+  #serveLink({ socket }: IncomingMessage, head: Buffer, stopping: AbortSignal): void {
+    const caller = this.#callers.of(socket);
+    serveLink(socket, head, {
+      clock: this.#deps.clock,
+      stopping,
+      beacon: () => this.#deps.app.beacon(caller),
+      serve: (channel, announce) => {
+        this.#callers.inherit(channel, caller);
+        this.#announcers.set(channel, announce);
+        this.#channelServer ??= this.#serving(createServer({ maxHeaderSize: headerBytesMax }));
+        this.#channelServer.emit("connection", channel);
+      },
+    });
+  }
+
   #createServer(address: ListenAddress): Server {
     const options = { maxHeaderSize: headerBytesMax };
     if (address.kind === "unix" || address.tls === undefined) return createServer(options);
@@ -144,6 +168,7 @@ export class RestServer {
           signal,
         }));
       if (disconnected.signal.aborted) return;
+      this.#announcers.get(request.socket)?.();
       await writeReply(reply, response, commonHeaders, signal, this.#deps.log);
     } catch (error) {
       this.#deps.log.warn({ err: error }, "response could not be written");
@@ -172,6 +197,8 @@ export class RestServer {
     });
     const signal = anySignal(disconnected.signal, this.#stopping.signal);
     try {
+      const wantsLink = request.url === linkPath && request.headers.upgrade === linkProtocol;
+      if (wantsLink && !this.#announcers.has(socket)) return this.#serveLink(request, head, signal);
       const body = await readUpgradeBody(request, socket, head);
       const reply = await this.#deps.app.handle({
         method: request.method ?? "POST",

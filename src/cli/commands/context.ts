@@ -11,6 +11,7 @@ import {
   writeContexts,
 } from "../../client/connection/contexts.ts";
 import type { Endpoint } from "../../client/connection/endpoint.ts";
+import { hostsToTry } from "../../client/connection/known-cluster.ts";
 import { invalid } from "../../project/values/values.ts";
 import { parseDockerEndpoint } from "../input/docker-endpoint.ts";
 import { addInspect } from "../output/inspect.ts";
@@ -81,10 +82,15 @@ export function addContextCommands(program: Command, open: OpenSession): void {
         ...known,
       };
       const table = (options.format ?? "table").startsWith("table");
-      const rows = Object.entries(all).map(([name, { host, description }]) => {
+      const rows = Object.entries(all).map(([name, one]) => {
         const used = name === current;
         const shown = table && used && options.quiet !== true ? `${name} *` : name;
-        return [shown, description, host, String(used)];
+        return [
+          shown,
+          one.description,
+          one.host.includes(",") ? one.host : (hostsToTry(one)[0] ?? ""),
+          String(used),
+        ];
       });
       printList(open(), columns, rows, options);
     });
@@ -104,13 +110,22 @@ export function addContextCommands(program: Command, open: OpenSession): void {
     description: "Show details of contexts",
     argument: "<context...>",
     get: async (_session, name) => {
-      const { host, description, tls } = contextOf(readContexts(path), name) ?? {
+      const { host, description, tls, cluster } = contextOf(readContexts(path), name) ?? {
         host: defaultHost(),
         description: "",
       };
       return {
         Name: name,
         Metadata: { Description: description },
+        ...(cluster && {
+          Cluster: {
+            ID: cluster.id,
+            Managers: cluster.managers.map(({ nodeId, hosts }) => ({
+              NodeID: nodeId,
+              Hosts: hosts,
+            })),
+          },
+        }),
         Endpoints: {
           docker: {
             Host: host,

@@ -5,6 +5,7 @@ import { ClusterError } from "../../base/errors.ts";
 import { ApiError, hasReason } from "../../client/routes/api-error.ts";
 import { invalid, parseChoice, parseCount, parseDuration } from "../../project/values/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
+import { refuseSecondSwarm } from "../swarm/second-swarm.ts";
 import { addAcmeCommands } from "../swarm/swarm-acme.ts";
 import { addAddressCommands } from "../swarm/swarm-address.ts";
 import { addBackupCommand } from "../swarm/swarm-backup.ts";
@@ -197,6 +198,7 @@ async function init(session: Session, options: InitOptions): Promise<void> {
       "--force-new-cluster keeps the swarm's settings: give --encrypted and --data-path-from to `skep swarm update` afterwards";
     throw new ClusterError("INVALID_ARGUMENT", text);
   }
+  if (!options.forceNewCluster) refuseSecondSwarm(session);
   await requireNetworkFlags(session, options);
   const nodeId = await withAddressHint(
     session.client.swarm.init(body, { onWarning: session.warn }),

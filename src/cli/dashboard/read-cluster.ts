@@ -32,13 +32,13 @@ export async function readCluster(
   const timer = setTimeout(() => cancel.abort(), deadlineMs);
   try {
     let { daemon } = before;
-    if (daemon === undefined || before.problem !== undefined) {
+    if (daemon?.host !== client.host || before.problem !== undefined) {
       const info = await client.system.info({ signal });
       const problem = swarmProblem(info);
       if (problem !== undefined) return { ...before, problem };
       daemon = { host: client.host, name: info.Name, nodeId: info.Swarm.NodeID };
     }
-    // One request after the other needs only one connection, which saves logins over ssh.
+    // One request after the other needs only one connection, which is cheaper with a daemon before 0.5.0.
     const nodes = await client.nodes.list({ signal });
     const services = await client.services.list({ status: true, signal });
     return { daemon, nodes, services, tasks: await client.tasks.list({ signal }) };

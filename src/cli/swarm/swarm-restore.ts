@@ -12,6 +12,7 @@ import { checkFlagFile, readFlagBytes } from "../input/flag-file.ts";
 import { readSecret } from "../input/read-secret.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
+import { refuseTwinSwarm } from "./second-swarm.ts";
 import { addServerFlags, type ServerOptions, serverFields } from "./swarm-repository.ts";
 
 export const dataPathHelp = "address for the traffic between containers: ip|interface";
@@ -67,6 +68,7 @@ export function addRestoreCommand(swarm: Command, open: OpenSession): void {
     }
     const session = open();
     if (options.list === true) return await list(session, options);
+    await refuseTwinSwarm(session);
     const restored = await (file === undefined
       ? fromRepository(session, options)
       : fromFile(session, file, options));

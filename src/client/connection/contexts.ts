@@ -1,13 +1,19 @@
 import { existsSync, readFileSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
+import { mkdir, realpath, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { defaultSocket } from "../../base/default-socket.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
-import { chooseTls, type Endpoint, parseAddress, type TlsFlags } from "./endpoint.ts";
+import {
+  chooseTls,
+  type Endpoint,
+  type KnownCluster,
+  splitHosts,
+  type TlsFlags,
+} from "./endpoint.ts";
 
-/** A named connection to a daemon. */
-export interface Context extends Endpoint {
+/** A named connection to a daemon, and to the other managers of its cluster. */
+export interface Context extends Pick<Endpoint, "host" | "tls" | "cluster"> {
   readonly description: string;
 }
 
@@ -48,6 +54,28 @@ export async function writeContexts(path: string, contexts: Contexts): Promise<v
   await writeFileAtomic(path, `${JSON.stringify(contexts, null, 2)}\n`, 0o600);
 }
 
+/** Stores what a client has learned, unless its context has been replaced meanwhile. Never rejects. */
+export async function rememberCluster(
+  path: string,
+  { context: name, host, cluster: before }: Endpoint,
+  cluster: KnownCluster | undefined,
+): Promise<void> {
+  if (name === undefined) return;
+  try {
+    const [file, { uid }] = await Promise.all([realpath(path), stat(path)]);
+    // Under sudo, the new file would belong to root.
+    if (uid !== (process.getuid?.() ?? uid)) return;
+    const contexts = readContexts(file);
+    const stored = contextOf(contexts, name);
+    const ids = [undefined, before?.id, cluster?.id];
+    if (stored?.host !== host || !ids.includes(stored.cluster?.id)) return;
+    const known = { ...contexts.known, [name]: { ...stored, cluster } };
+    await writeContexts(file, { ...contexts, known });
+  } catch {
+    // With a home that cannot be written, each command learns for itself.
+  }
+}
+
 /** Pure: adds a context. Throws INVALID_ARGUMENT for a wrong name or address, ALREADY_EXISTS for a name in use. */
 export function withContext(contexts: Contexts, name: string, context: Context): Contexts {
   if (!nameForm.test(name) || name === defaultContext) {
@@ -62,7 +90,7 @@ export function withContext(contexts: Contexts, name: string, context: Context):
       `context "${name}" already exists; remove it first with "skep context rm ${name}"`,
     );
   }
-  parseAddress(context.host); // throws if it is malformed
+  splitHosts(context.host); // throws if it is malformed
   return { ...contexts, known: { ...contexts.known, [name]: context } };
 }
 
@@ -115,21 +143,32 @@ export function chooseEndpoint(
     throw new ClusterError("INVALID_ARGUMENT", "--host and --context cannot be used together");
   }
   const tls = chooseTls(flags, env);
-  if (flags.host !== undefined) return { host: flags.host, tls };
-  if (flags.context === undefined && env["SKEP_HOST"]) return { host: env["SKEP_HOST"], tls };
+  const id = env["SKEP_CLUSTER"]?.trim();
+  const pinned = id ? { cluster: { id, managers: [] } } : {};
+  if (flags.host !== undefined) return { host: flags.host, tls, ...pinned };
+  if (flags.context === undefined && env["SKEP_HOST"])
+    return { host: env["SKEP_HOST"], tls, ...pinned };
   const stored = contexts();
   const name = flags.context ?? (env["SKEP_CONTEXT"] || stored.current);
   const chosen = contextOf(stored, name);
   if (chosen !== undefined) {
     const own = chosen.tls;
-    const named = { host: chosen.host, context: name, cluster: chosen.cluster };
+    const notice = env["SKEP_QUIET_CONTEXT"]
+      ? undefined
+      : overrideNotice(name, chosen.host, env["DOCKER_HOST"]);
+    const named = { host: chosen.host, context: name, cluster: chosen.cluster, notice };
     if (own === undefined)
       return { ...named, tls: chooseTls(flags, { ...env, DOCKER_TLS_VERIFY: "" }) };
     const { tlscacert: ca = own.ca, tlscert: cert = own.cert, tlskey: key = own.key } = flags;
     return { ...named, tls: { ca, cert, key, verify: flags.tlsverify ?? own.verify } };
   }
   const isNamed = flags.context !== undefined || Boolean(env["SKEP_CONTEXT"]);
-  return { host: (isNamed ? undefined : env["DOCKER_HOST"]) || defaultHost(), tls };
+  return { host: (isNamed ? undefined : env["DOCKER_HOST"]) || defaultHost(), tls, ...pinned };
+}
+
+function overrideNotice(name: string, host: string, variable = ""): string | undefined {
+  if (variable === "" || variable === host) return undefined;
+  return `context ${name} is used, and DOCKER_HOST (${variable}) is not; -H or SKEP_HOST overrides the context, and SKEP_QUIET_CONTEXT=1 hides this note`;
 }
 
 /** The address of this machine's daemon. */

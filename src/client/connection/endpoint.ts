@@ -4,7 +4,7 @@ import { ClusterError } from "../../base/errors.ts";
 
 /** How to reach a daemon. */
 export interface Endpoint {
-  /** unix:///path, tcp://ip:port or ssh://[user@]host[:port][/socket] */
+  /** unix:///path, tcp://ip:port or ssh://[user@]host[:port][/socket], or several with commas between them. */
   readonly host: string;
   /** Only tcp:// uses it. */
   readonly tls?: TlsSettings | undefined;
@@ -12,6 +12,10 @@ export interface Endpoint {
   readonly context?: string | undefined;
   /** Absent until a manager has answered. With it, a client accepts no other swarm. */
   readonly cluster?: KnownCluster | undefined;
+  /** "host" never leaves `host`, and "node" stays there while it is in the swarm. Otherwise any manager will do. */
+  readonly scope?: "host" | "node" | undefined;
+  /** What the user is told of this choice before the first request. */
+  readonly notice?: string | undefined;
 }
 
 /** What a client has learned of its cluster. */
@@ -63,11 +67,25 @@ export type Address =
 const sshForm =
   /^ssh:\/\/(?:(\w[\w.@-]*)@)?(\w[\w.-]*|\[[\da-fA-F:.]+\])(?::(\d+))?(?:\/|(\/[\w./+@-]+))?$/;
 
-/** Pure: splits the host of an endpoint. Throws INVALID_ARGUMENT. */
+const hostsMax = 16;
+
+/** Pure: the addresses of a list. Throws INVALID_ARGUMENT. */
+export function splitHosts(text: string): string[] {
+  // The path of a socket may have a comma.
+  const hosts = [...new Set(text.trim().split(/\s*,\s*(?=\w+:\/\/)/))];
+  for (const host of hosts) parseAddress(host);
+  if (hosts.length <= hostsMax) return hosts;
+  throw new ClusterError(
+    "INVALID_ARGUMENT",
+    `name at most ${hostsMax} hosts; the managers are enough`,
+  );
+}
+
+/** Pure: splits one address. Throws INVALID_ARGUMENT. */
 export function parseAddress(text: string): Address {
   if (/^unix:\/\/\/./.test(text)) return { kind: "unix", path: text.slice("unix://".length) };
   const bare = (host: string): string => host.replace(/^\[(.*)\]$/, "$1");
-  const [, tcpHost, tcpPort] = /^tcp:\/\/(.+):(\d+)$/.exec(text) ?? [];
+  const [, tcpHost, tcpPort] = /^tcp:\/\/([^,]+):(\d+)$/.exec(text) ?? [];
   if (tcpHost !== undefined && Number(tcpPort) <= 65535) {
     return { kind: "tcp", host: bare(tcpHost), port: Number(tcpPort) };
   }

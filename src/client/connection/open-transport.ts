@@ -5,8 +5,10 @@ import type { Transport } from "./transport.ts";
 export async function openTransport(
   address: Address,
   tls: TlsSettings | undefined,
+  isMuted = false,
 ): Promise<Transport> {
-  if (address.kind === "ssh") return (await import("./ssh-transport.ts")).sshTransport(address);
+  if (address.kind === "ssh")
+    return (await import("./ssh-transport.ts")).sshTransport(address, isMuted);
   if (address.kind === "tcp" && tls !== undefined) {
     return (await import("./tls-transport.ts")).tlsTransport(address.host, address.port, tls);
   }
@@ -20,7 +22,7 @@ export async function openTransport(
   const options = { ...dialOptions, host: address.host, port: address.port };
   return {
     options,
-    dial: () => connect(options),
+    dial: () => connect(options).setNoDelay(),
     advice: ({ message }) =>
       /hang up|ECONNRESET|Parse Error/.test(message)
         ? "If it expects TLS, add --tlsverify."

@@ -4,19 +4,30 @@ import { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { errnoCode } from "../../base/errors.ts";
 import type { SshAddress } from "./endpoint.ts";
+import { sharingOptions, stopSharing } from "./shared-login.ts";
 import type { Transport } from "./transport.ts";
 
 /** By default, sshd begins to drop connections when ten are logging in. */
 const connectionsMax = 8;
 const errorCharactersMax = 4096;
+const lastWordsMs = 1000;
 
-/** Connects through the user's `ssh`, so that its configuration, agent and known hosts apply. */
-export function sshTransport(address: SshAddress): Transport {
-  return transportBySsh([
-    ...["-T", "-o", "ConnectTimeout=30", ...sshDestination(address), "skep"],
+/** Connects through the user's `ssh`, so that its configuration, agent and known hosts apply. If muted, it fails instead of asking. */
+export function sshTransport(address: SshAddress, isMuted = false): Transport {
+  const destination = sshDestination(address);
+  const sharing = sharingOptions(destination, process.env);
+  const settings = ["ConnectTimeout=30", "ServerAliveInterval=5", "ServerAliveCountMax=4"];
+  if (isMuted) settings.push("BatchMode=yes");
+  const transport = transportBySsh([
+    ...["-T", ...settings.flatMap((one) => ["-o", one]), ...sharing, ...destination, "skep"],
     ...(address.path === undefined ? [] : ["--host", `unix://${address.path}`]),
     ...["system", "dial-stdio"],
   ]);
+  // A login keeps the groups that it began with, so one that could not use Skep must not outlast the remedy.
+  const onError = (error: Error): void => {
+    if (/EACCES|permission denied|not found/.test(String(error))) stopSharing(sharing, destination);
+  };
+  return { ...transport, dial: () => transport.dial().on("error", onError) };
 }
 
 /** The arguments of `ssh` that name the host. Only the remote command may follow them. */
@@ -68,6 +79,8 @@ class SshConnection extends Duplex {
     child.stdin.on("error", () => {}); // The exit of ssh tells more than a broken pipe.
     if (preface !== "") child.stdin.write(preface);
     child.on("error", (error) => this.destroy(error));
+    // The jump host's ssh of a shared login keeps the pipe for errors open.
+    child.on("exit", () => setTimeout(() => child.stderr.destroy(), lastWordsMs).unref());
     child.on("close", (code, signal) => {
       if (code === 0) this.push(null);
       else this.destroy(new Error(message.trim() || `ssh ended with ${code ?? signal}`));

@@ -1,4 +1,6 @@
+import { X509Certificate } from "node:crypto";
 import { Agent } from "node:https";
+import { isIP } from "node:net";
 import { type ConnectionOptions, connect } from "node:tls";
 import { dialOptions } from "../../base/dial-options.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
@@ -11,7 +13,7 @@ export function tlsTransport(host: string, port: number, settings: TlsSettings):
   const secure = { ...readTlsSettings(settings), ...dialOptions };
   return {
     options: { protocol: "https:", host, port, agent: new Agent({ ...secure, keepAlive: true }) },
-    dial: () => connect({ ...secure, host, port }),
+    dial: () => connect({ ...secure, host, port, servername: isIP(host) ? "" : host }).setNoDelay(),
     advice: (error) => {
       const code = errnoCode(error) ?? "";
       if (code === "EPROTO") return "Was it started with --tlsverify?";
@@ -25,6 +27,19 @@ export function tlsTransport(host: string, port: number, settings: TlsSettings):
       return `Its certificate must be valid for ${host} and signed by ${settings.ca ?? "a public CA"}.`;
     },
   };
+}
+
+const warningMs = 14 * 86_400_000;
+
+/** A warning if the client's certificate expires within two weeks. Throws INVALID_ARGUMENT. */
+export function expiryWarning(settings: TlsSettings, nowMs: number): string | undefined {
+  const { cert } = readTlsSettings(settings);
+  if (cert === undefined) return undefined;
+  const { validTo, subject } = new X509Certificate(cert);
+  const leftMs = Date.parse(validTo) - nowMs;
+  if (leftMs < 0 || leftMs > warningMs) return undefined;
+  const name = /^CN=(.*)$/m.exec(subject)?.[1] ?? "NAME";
+  return `your client certificate ${settings.cert} expires on ${validTo}; "skep access client-cert ${name} --out FOLDER" makes a new one on the host that has the API's CA`;
 }
 
 /** Reads and checks the files. Throws INVALID_ARGUMENT. */

@@ -10,3 +10,9 @@ export interface Transport {
   /** The likely cause of an error, as a sentence, if the transport knows one. */
   advice?(error: Error): string | undefined;
 }
+
+/** A daemon's address, with the transport that leads there. */
+export interface Way {
+  readonly host: string;
+  readonly transport: Transport;
+}

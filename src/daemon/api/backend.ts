@@ -23,6 +23,7 @@ import { serviceDefinition } from "../../rpc/load-proto.ts";
 import type { StandaloneContainers } from "../../worker/containers/standalone-containers.ts";
 import { addressProblemsOf } from "../cluster/address-problems.ts";
 import { makeBackup } from "../cluster/backup.ts";
+import { beaconOf } from "../cluster/beacon.ts";
 import type { ClusterMembership } from "../cluster/cluster-membership.ts";
 import { clearTrafficOf } from "../cluster/cluster-traffic.ts";
 import type { DaemonConfig } from "../config/config.ts";
@@ -158,6 +159,7 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
       }),
     version: () => versionData(),
     swarmState: () => swarm.state(),
+    beacon: () => beaconOf(swarm.member(), swarm.state()),
     initSwarm: (options) => swarm.init(options),
     joinSwarm: (options, signal) => swarm.join(options, signal),
     swarmWarnings: () => swarm.warnings(),

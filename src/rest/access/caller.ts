@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { isIP, type Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { type PeerCertificate, TLSSocket } from "node:tls";
 import { isFingerprint } from "../../api/syntax/users/public-keys.ts";
 import { assumeUserPath, isUserName, userNameRule } from "../../api/wire/access.ts";
@@ -23,7 +24,7 @@ export interface Caller {
 
 /** Knows the caller of each open connection. */
 export class Callers {
-  readonly #known = new WeakMap<Socket, Caller>();
+  readonly #known = new WeakMap<Duplex, Caller>();
 
   of(socket: Socket): Caller {
     const caller = this.#known.get(socket) ?? identify(socket);
@@ -34,6 +35,11 @@ export class Callers {
   /** Takes all rights from a new connection of the users' account. */
   awaitKey(socket: Socket): void {
     this.#known.set(socket, { ...identify(socket), via: "ssh", key: "" });
+  }
+
+  /** A channel has the caller of the connection that carries it. */
+  inherit(channel: Duplex, caller: Caller): void {
+    this.#known.set(channel, caller);
   }
 
   /**

@@ -106,6 +106,13 @@ describe("the API from another machine", function () {
     });
   }
 
+  it("warns a client whose certificate expires within two weeks", async () => {
+    assert.match(
+      await sh(`skep ${as("soon")} ps`),
+      /^WARNING: .*soon\/cert.pem expires on .*exit 0$/s,
+    );
+  });
+
   // Effect of dockerd: tlsverify, tlscacert, tlscert, tlskey
   it("refuses a server's certificate from a client, and logs why", async () => {
     assert.match(await sh(`docker ${as("server")} ps`), /exit 1$/);

@@ -16,7 +16,7 @@ export function runAsClient(laptop: TestHost, daemon: TestDaemon, script: string
   ]);
 }
 
-/** Creates the folders server, good, expired and foreign, each with ca.pem, cert.pem and key.pem. */
+/** Creates the folders server, good, soon, expired and foreign, each with ca.pem, cert.pem and key.pem. */
 export function writeApiCertificates(folder: string, serverIp: string): void {
   const script = `
     request="openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
@@ -27,7 +27,8 @@ export function writeApiCertificates(folder: string, serverIp: string): void {
         openssl x509 -req -CA $2.pem -CAkey $2.key -days $3 -extfile extensions -out $1/cert.pem
     }
     issue server ca 1 'serverAuth\\nsubjectAltName=IP:${serverIp}'
-    issue good ca 1 clientAuth
+    issue good ca 30 clientAuth
+    issue soon ca 3 clientAuth
     issue expired ca -1 clientAuth
     issue foreign other 1 clientAuth`;
   execFileSync("sh", ["-ec", script], { cwd: folder, stdio: "pipe" });

@@ -48,8 +48,8 @@ export async function startSshHost(host: TestHost, home: string): Promise<HostSh
 }
 
 /** Without a context, `node add` asks the laptop's own daemon, which must not be one of this machine. */
-export function noOwnDaemon(home: string): { DOCKER_HOST: string } {
-  return { DOCKER_HOST: `unix://${home}/none.sock` };
+export function noOwnDaemon(home: string): { DOCKER_HOST: string; SKEP_QUIET_CONTEXT: string } {
+  return { DOCKER_HOST: `unix://${home}/none.sock`, SKEP_QUIET_CONTEXT: "1" };
 }
 
 /** Downloads the package's Node, which a test host cannot. Resolves with the variable that leads a laptop to it. */

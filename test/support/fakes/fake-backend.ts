@@ -3,6 +3,7 @@ import { BoundedQueue } from "../../../src/base/async/bounded-queue.ts";
 import type { Clock } from "../../../src/base/clock.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import type { Random } from "../../../src/base/random.ts";
+import { noBeacon } from "../../../src/client/connection/older-beacon.ts";
 import { emptyDiskReport } from "../../../src/model/disk-report.ts";
 import type { ContainerData } from "../../../src/rest/backend/containers.ts";
 import type { HostReportData } from "../../../src/rest/backend/host-report.ts";
@@ -53,6 +54,7 @@ export class FakeBackend implements Backend {
       version: () => fakeVersion,
       examineHost: async () => this.hostReport,
       swarmState: () => this.swarm,
+      beacon: () => noBeacon,
       initSwarm: async ({ advertiseAddress }) => {
         this.calls.push(`init ${advertiseAddress}`);
         this.swarm = {

@@ -3,8 +3,8 @@ import { PassThrough, Readable } from "node:stream";
 import { readInput } from "../../../src/cli/commands/secrets-and-configs.ts";
 import { hintForDockerCommand } from "../../../src/cli/help/docker-commands.ts";
 import type { SecretInput } from "../../../src/cli/input/read-secret.ts";
-import { withOwnCommands } from "../../../src/client/connection/client.ts";
 import { permissionDeniedFor } from "../../../src/client/connection/permission-denied.ts";
+import { withOwnCommands } from "../../../src/client/connection/response-error.ts";
 
 describe("error messages of skep", () => {
   it("suggest skep commands where the API suggests docker's", () => {

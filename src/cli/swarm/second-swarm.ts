@@ -1,0 +1,27 @@
+import { ClusterError } from "../../base/errors.ts";
+import { ApiClient } from "../../client/connection/client.ts";
+import type { Session } from "../session.ts";
+
+/** Before `swarm init`: throws FAILED_PRECONDITION if the command's context names a swarm already. */
+export function refuseSecondSwarm({ client }: Session): void {
+  const { context, cluster, host } = client.endpoint;
+  if (cluster === undefined) return;
+  const forget = context ? `run "skep context rm --force ${context}"` : "unset SKEP_CLUSTER";
+  const lines = [
+    `${context ? `context ${context}` : "SKEP_CLUSTER"} names the swarm ${cluster.id}, so no other one is founded under it.`,
+    `"skep node add ${host.startsWith("ssh:") ? host : "ssh://USER@HOST"}" brings a host that was installed anew back into that swarm.`,
+    `If the swarm is gone for good, ${forget}, and then "skep -H ${host} swarm init".`,
+  ];
+  throw new ClusterError("FAILED_PRECONDITION", lines.join("\n"));
+}
+
+/** Before `swarm restore`: throws FAILED_PRECONDITION if the context's swarm still works on other hosts. */
+export async function refuseTwinSwarm({ client, interrupted }: Session): Promise<void> {
+  const { cluster, host } = client.endpoint;
+  if (cluster === undefined) return;
+  const swarm = ApiClient.of({ ...client.endpoint, scope: undefined }, { interrupted });
+  const nodes = await swarm.nodes.list().catch(() => undefined);
+  if (nodes === undefined || swarm.host === host) return;
+  const text = `the swarm ${cluster.id} still works at ${swarm.host}, and a restore would found a second one beside it.\n"skep node add" brings a host back into it. If you do want a copy, run "skep -H ${host} swarm restore …".`;
+  throw new ClusterError("FAILED_PRECONDITION", text);
+}

@@ -1,0 +1,87 @@
+import { type Clock, systemClock } from "../../base/clock.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { contextsPath, rememberCluster } from "./contexts.ts";
+import { type Endpoint, parseAddress, splitHosts } from "./endpoint.ts";
+import type { Failover, FailoverDeps, Request } from "./failover.ts";
+import { openTransport } from "./open-transport.ts";
+import type { Transport, Way } from "./transport.ts";
+
+/** What a client has of the command that uses it. */
+export interface Surroundings {
+  readonly warn?: (text: string) => void;
+  /** Gets the notice of the endpoint. */
+  readonly note?: (text: string) => void;
+  readonly interrupted?: AbortSignal;
+  readonly clock?: Clock;
+}
+
+interface ConnectorDeps extends Surroundings {
+  readonly transport?: Transport | undefined;
+  /** Without it, all connections are plain ones. */
+  readonly apiOf?: FailoverDeps["apiOf"];
+}
+
+/** Takes requests to a local daemon by plain connections, and to others through a Failover, which is loaded for that. */
+export class Connector {
+  readonly #endpoint: Endpoint;
+  readonly #hosts: readonly string[];
+  readonly #deps: ConnectorDeps;
+  #prepared: Promise<void> | undefined;
+  #transport: Promise<Transport> | undefined;
+  #failover: Failover | undefined;
+
+  /** Throws INVALID_ARGUMENT. */
+  constructor(endpoint: Endpoint, deps: ConnectorDeps) {
+    this.#endpoint = endpoint;
+    this.#hosts = splitHosts(endpoint.host);
+    this.#deps = deps;
+    if (endpoint.scope === "host" && this.#hosts.length > 1) {
+      const text = `this command acts on one host, but ${this.#hosts.length} are named; choose one, as in "skep -H ${this.host} …"`;
+      throw new ClusterError("INVALID_ARGUMENT", text);
+    }
+  }
+
+  get endpoint(): Endpoint {
+    return this.#failover?.hosts.endpoint ?? this.#endpoint;
+  }
+
+  get host(): string {
+    return this.#failover?.hosts.current?.host ?? this.#hosts[0] ?? "";
+  }
+
+  get hasChannels(): boolean {
+    return this.#failover !== undefined && !this.#failover.hosts.current?.isOlder;
+  }
+
+  async run<T>(request: Request<T>): Promise<T> {
+    this.#prepared ??= this.#prepare();
+    await this.#prepared;
+    return await (this.#failover?.run(request) ?? request.send(await this.plainWay()));
+  }
+
+  async plainWay(): Promise<Way> {
+    const { host } = this;
+    if (this.#deps.transport) return { host, transport: this.#deps.transport };
+    this.#transport ??= openTransport(parseAddress(host), this.#endpoint.tls);
+    return { host, transport: await this.#transport };
+  }
+
+  async #prepare(): Promise<void> {
+    const { apiOf, note, interrupted, warn = () => {}, clock = systemClock } = this.#deps;
+    if (apiOf === undefined) return;
+    const { tls, context, cluster, notice } = this.#endpoint;
+    if (notice) note?.(notice);
+    const kinds = this.#hosts.map((host) => parseAddress(host).kind);
+    if (tls && kinds.includes("tcp")) {
+      const warning = (await import("./tls-transport.ts")).expiryWarning(tls, clock.now());
+      if (warning) warn(warning);
+    }
+    const isLocal = kinds[0] === "unix" || (kinds[0] === "tcp" && !tls && !context);
+    if (isLocal && kinds.length === 1 && !cluster) return;
+    this.#failover = new (await import("./failover.ts")).Failover(this.#endpoint, {
+      ...{ clock, interrupted, warn, apiOf },
+      hasTerminal: process.stderr.isTTY === true,
+      remember: (...learned) => rememberCluster(contextsPath(process.env), ...learned),
+    });
+  }
+}

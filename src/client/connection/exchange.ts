@@ -1,0 +1,85 @@
+import { type ClientRequest, request as httpRequest, type IncomingMessage } from "node:http";
+import type { Duplex, Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { errnoCode } from "../../base/errors.ts";
+import { type RequestParts, withQuery } from "../routes/caller.ts";
+import { apiError } from "./response-error.ts";
+import type { Way } from "./transport.ts";
+import { unreachable } from "./unreachable.ts";
+
+/** Sends one request to one daemon, and resolves when the response begins. */
+export function exchange(
+  way: Way,
+  method: string,
+  path: string,
+  { query, body, upload, headers, signal }: RequestParts<Readable>,
+): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    const call = request(way, method, withQuery(path, query), {
+      ...(body === undefined ? {} : { "Content-Type": "application/json" }),
+      ...headers,
+    });
+    if (signal?.aborted === true) call.destroy();
+    signal?.addEventListener("abort", () => void call.destroy(), { once: true });
+    call.on("error", (error) => reject(unreachable(way, error)));
+    call.on("response", (answer) => {
+      // Without this, Node keeps the rest of a refused upload until the daemon closes the idle connection.
+      answer.on("close", () => {
+        if (upload === undefined || call.writableFinished) return;
+        upload.destroy();
+        call.destroy();
+      });
+      // Node only says "aborted". The reader of the response gets this same error.
+      answer.on("error", (error) => {
+        if (signal?.aborted === true) error.message = "interrupted";
+        else if (errnoCode(error) === "ECONNRESET")
+          error.message = `the connection to the Skep daemon at ${way.host} ended before its answer was complete`;
+      });
+      resolve(answer);
+    });
+    upload?.on("error", (error) => call.destroy(error));
+    if (upload !== undefined) upload.pipe(call);
+    else call.end(body === undefined ? undefined : JSON.stringify(body));
+  });
+}
+
+/** Upgrades a POST with the body `text` to a raw two-way connection. */
+export function upgrade(
+  way: Way,
+  path: string,
+  protocol: string,
+  text: string,
+  signal?: AbortSignal,
+): Promise<Duplex> {
+  return new Promise((resolve, reject) => {
+    const call = request(way, "POST", path, {
+      Connection: "Upgrade",
+      Upgrade: protocol,
+      "Content-Type": "application/json",
+      "Content-Length": String(Buffer.byteLength(text)),
+    });
+    const onAbort = (): void => void call.destroy();
+    signal?.addEventListener("abort", onAbort, { once: true });
+    call.on("error", (error) =>
+      reject(signal?.aborted ? new Error("interrupted") : unreachable(way, error)),
+    );
+    call.on("upgrade", (_answer, socket, head) => {
+      signal?.removeEventListener("abort", onAbort);
+      if (head.length > 0) socket.unshift(head);
+      resolve(socket);
+    });
+    call.on("response", (answer) => {
+      buffer(answer).then((bytes) => reject(apiError(answer, bytes)), reject);
+    });
+    call.end(text);
+  });
+}
+
+function request(
+  { transport }: Way,
+  method: string,
+  path: string,
+  headers: Record<string, string>,
+): ClientRequest {
+  return httpRequest({ ...transport.options, method, path, headers });
+}

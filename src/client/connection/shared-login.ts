@@ -1,0 +1,74 @@
+import { spawn, spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { lstatSync, mkdirSync } from "node:fs";
+import { ClusterError } from "../../base/errors.ts";
+
+type Env = Readonly<Record<string, string | undefined>>;
+
+/** A socket's path has at most 103 bytes on macOS, and ssh appends 17 while it makes the socket. */
+const pathBytesMax = 103 - 17;
+const nameLength = 24;
+const askMsMax = 10_000;
+
+/** The options of `ssh` by which commands share one login. None where that is impossible, or the user has arranged it. */
+export function sharingOptions(destination: readonly string[], env: Env): string[] {
+  const seconds = persistSeconds(env);
+  // Windows has no user ids, and its OpenSSH cannot share a login.
+  const uid = process.getuid?.();
+  if (uid === undefined || seconds === 0) return [];
+  const { status, stdout } = spawnSync("ssh", ["-G", ...destination], {
+    encoding: "utf8",
+    timeout: askMsMax,
+  });
+  if (status !== 0 || /^controlpath /m.test(stdout)) return [];
+  const folder = controlFolders(env, uid).find((one) => makePrivate(one, uid));
+  if (folder === undefined) return [];
+  // Jobs of CI may share an account but not their keys, so other settings or keys get another login.
+  const keys = [...stdout.matchAll(/^identityfile (.*)/gm)].map(([, path = ""]) =>
+    stampOf(path.replace(/^~/, env["HOME"] ?? "")),
+  );
+  const identity = JSON.stringify([stdout, keys, env["HOME"], env["SSH_AUTH_SOCK"]]);
+  const name = createHash("sha256").update(identity).digest("hex").slice(0, nameLength);
+  const settings = ["ControlMaster=auto", `ControlPath=${folder}/${name}`];
+  return [...settings, `ControlPersist=${seconds}`].flatMap((one) => ["-o", one]);
+}
+
+/** Makes the next command log in anew. Those that use the login go on. */
+export function stopSharing(options: readonly string[], destination: readonly string[]): void {
+  if (options.length === 0) return;
+  const args = [...options, "-O", "stop", ...destination];
+  spawn("ssh", args, { stdio: "ignore", timeout: askMsMax }).on("error", () => {});
+}
+
+/** Pure: the folders for the sockets, best first, whose paths are short enough and mean nothing special to ssh. */
+export function controlFolders(env: Env, uid: number): string[] {
+  return [env["XDG_RUNTIME_DIR"], env["TMPDIR"], "/tmp"]
+    .flatMap((parent) => (parent ? `${parent.replace(/\/$/, "")}/skep-ssh-${uid}` : []))
+    .filter((path) => /^\/[\w./-]+$/.test(path) && path.length + 1 + nameLength <= pathBytesMax);
+}
+
+function persistSeconds(env: Env): number {
+  const text = env["SKEP_SSH_PERSIST"] || "120";
+  if (/^\d{1,5}$/.test(text)) return Number(text);
+  const message = `SKEP_SSH_PERSIST is "${text}", but must be a number of seconds up to 99999, or 0 to share no login`;
+  throw new ClusterError("INVALID_ARGUMENT", message);
+}
+
+// Another user may have made the folder first, and would then get the commands.
+function makePrivate(folder: string, uid: number): boolean {
+  try {
+    mkdirSync(folder, { mode: 0o700, recursive: true });
+    const stats = lstatSync(folder);
+    return stats.isDirectory() && stats.uid === uid && (stats.mode & 0o777) === 0o700;
+  } catch {
+    return false;
+  }
+}
+
+function stampOf(path: string): number {
+  try {
+    return lstatSync(path).mtimeMs;
+  } catch {
+    return 0;
+  }
+}
