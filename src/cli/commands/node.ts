@@ -5,6 +5,7 @@ import type { TaskJson } from "../../api/wire/task.ts";
 import { defined } from "../../base/defined.ts";
 import { invalid, parseChoice, parseLabels } from "../../project/values/values.ts";
 import { addHostCommands } from "../hosts/host-commands.ts";
+import { addNodeDrain, reportVolumes } from "../hosts/node-drain.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { addInspect } from "../output/inspect.ts";
 import { prettyNode } from "../output/pretty-node.ts";
@@ -20,7 +21,6 @@ import {
   withListFlags,
 } from "../session.ts";
 import { warnOfLocalData } from "../volumes/find-paths.ts";
-import { addNodeDrain, reportVolumes } from "./node-drain.ts";
 
 interface UpdateOptions {
   availability?: NodeSpecJson["Availability"];
