@@ -49,7 +49,11 @@ describe("the access file and the audit log", () => {
 
   it("checks the options", () => {
     const read = (value: unknown) => readAccessOptions(new Map([["access-file", value]]), "/data");
-    assert.deepEqual(read(undefined), { accessFile: undefined, auditLog: undefined });
+    assert.deepEqual(read(undefined), {
+      accessFile: undefined,
+      auditLog: undefined,
+      sshHome: undefined,
+    });
     for (const value of ["", "access", true, [path]])
       assert.throws(() => read(value), /absolute path/);
     chmodSync(path, 0o666);
