@@ -56,10 +56,10 @@ export async function buildImage(deps: BuildDeps): Promise<string> {
     if (known === undefined) checkNoneGoesBack(build, request);
   }
   known ??= ifWhole(findEqual(build, request));
-  if (known !== undefined) return await takeKnownImage(known, deps);
-  if (deploy?.isDryRun) return "";
-  if (deploy) await markReleaseTags(deploy, images);
-  return await runAndStore(build, tags, deps);
+  if (known === undefined && deploy?.isDryRun) return "";
+  const id = await (known ? takeKnownImage(known, deps) : runAndStore(build, tags, deps));
+  if (deploy && !deploy.isDryRun) await markReleaseTags({ id, tags }, deploy, images);
+  return id;
 }
 
 /** Plans the build with its base images, and fetches the files that it reads. */

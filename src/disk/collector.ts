@@ -5,6 +5,7 @@ import type { Logger } from "../base/log.ts";
 import type { StoredImage } from "../image/image-index.ts";
 import { isSpare } from "../image/spare-images.ts";
 import type { Builder } from "../model/images/build-request.ts";
+import { dropLeftOverTags, settleFreshBuilds } from "./deploy-tags.ts";
 import {
   type CollectorOptions,
   cacheMarkFactor,
@@ -66,6 +67,7 @@ export class Collector {
   /** Removes what is due. Never rejects. */
   async check(): Promise<void> {
     await this.#mutex.run("removal", async () => {
+      await this.#logged(() => settleFreshBuilds(this.#deps));
       await this.#logged(() => this.#makeRoom());
       const nowMs = this.#deps.clock.monotonic();
       if (this.#options.ageMs === 0 || nowMs < this.#sweepAtMs) return;
@@ -82,6 +84,7 @@ export class Collector {
         this.#deps.images.storedImages().filter(isChosen),
         this.#deps,
       );
+      await this.#dropTags(Infinity);
       return await this.#remove((image) => ids.has(image.id) && isChosen(image), "prune");
     });
   }
@@ -131,6 +134,12 @@ export class Collector {
     const beforeMs = clock.now() - this.#options.ageMs;
     const isOld = (image: StoredImage) => (image.usedAtMs ?? Infinity) <= beforeMs;
     await this.#remove((image) => ids.has(image.id) && isSpare(image) && isOld(image), "age");
+    await this.#dropTags(beforeMs);
+  }
+
+  async #dropTags(beforeMs: number): Promise<void> {
+    for (const { id, name } of await dropLeftOverTags(this.#deps, beforeMs))
+      this.#deps.events.emit("image", "untag", id, { name });
   }
 
   async #removeOldCache(): Promise<void> {
@@ -144,7 +153,11 @@ export class Collector {
     reason: string,
   ): Promise<StoredImage[]> {
     const { images, events, log } = this.#deps;
-    const removed = await images.upkeep.remove((image) => !this.#isStopped && isUnwanted(image));
+    // A build whose tags a later one has taken has no release to wait for.
+    const isFresh = ({ id, tags }: StoredImage) => tags.length > 0 && images.upkeep.fresh.has(id);
+    const removed = await images.upkeep.remove(
+      (image) => !this.#isStopped && !isFresh(image) && isUnwanted(image),
+    );
     for (const { id, tags, digests } of removed) {
       for (const name of [...tags, ...digests]) events.emit("image", "untag", id, { name });
       events.emit("image", "delete", id);

@@ -1,4 +1,5 @@
 import { ClusterError, errorMessage, isClusterError } from "../base/errors.ts";
+import type { FindNeededImagesResponse } from "../gen/skep/FindNeededImagesResponse.ts";
 import type { StoredImage } from "../image/image-index.ts";
 import type { ImageStore } from "../image/image-store.ts";
 import { imageKey } from "../model/images/image-key.ts";
@@ -47,23 +48,26 @@ export async function unneededImages(
 ): Promise<Set<string>> {
   const ids = new Set(candidates.map(({ id }) => id));
   if (ids.size === 0) return ids;
-  if (deps.isMember()) for (const id of await neededInSwarm(ids, deps)) ids.delete(id);
+  if (deps.isMember()) for (const id of (await neededInSwarm(ids, deps)).ids) ids.delete(id);
   for (const id of await imagesOfContainers(deps)) ids.delete(id);
   return ids;
 }
 
-async function neededInSwarm(
+/** Asks the leader which of the images are needed, and which of their tags are not. Throws UNAVAILABLE. */
+export async function neededInSwarm(
   ids: ReadonlySet<string>,
   deps: UnneededImagesDeps,
-): Promise<string[]> {
+): Promise<FindNeededImagesResponse> {
   const sharing = deps.sharing();
   try {
     if (sharing === undefined) throw new Error("the node has no leader");
     const held = sharing.heldImages().filter(({ id }) => ids.has(id));
-    const needed: string[] = [];
+    const needed: FindNeededImagesResponse = { ids: [], unusedTags: [] };
     for (let at = 0; at < held.length; at += imagesPerCall) {
       const images = held.slice(at, at + imagesPerCall);
-      needed.push(...(await sharing.catalog.findNeededImages({ images })).ids);
+      const answer = await sharing.catalog.findNeededImages({ images });
+      needed.ids.push(...answer.ids);
+      needed.unusedTags.push(...answer.unusedTags);
     }
     return needed;
   } catch (cause) {

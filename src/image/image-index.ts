@@ -27,6 +27,8 @@ export interface TagOrigin {
   readonly isForTask?: boolean;
   /** Whether a deploy made the tag, so that it is needed only as long as its release. */
   readonly isForRelease?: boolean;
+  /** The stack of that deploy. Versions before 0.5.0 do not record it. */
+  readonly stack?: string;
 }
 
 /** A manifest list of which all platforms are stored. */

@@ -1,5 +1,6 @@
 import type { Clock } from "../base/clock.ts";
 import { DiskSizes, type DiskSizesDeps, type ImageSizes } from "./disk-sizes.ts";
+import { FreshBuilds } from "./fresh-builds.ts";
 import type { GarbageCollector } from "./garbage-collector.ts";
 import type { StoredImage } from "./image-index.ts";
 import type { ImageList } from "./image-list.ts";
@@ -13,6 +14,7 @@ export interface ImageUpkeepDeps extends DiskSizesDeps {
 
 /** What the store offers to those who free its disk: when images were used, their sizes, and their removal. */
 export class ImageUpkeep {
+  readonly fresh: FreshBuilds;
   readonly #deps: ImageUpkeepDeps;
   readonly #sizes: DiskSizes;
   /** The ids of the images that were used since the last `recordUse`. */
@@ -22,6 +24,7 @@ export class ImageUpkeep {
 
   constructor(deps: ImageUpkeepDeps) {
     this.#deps = deps;
+    this.fresh = new FreshBuilds(deps.clock);
     this.#sizes = new DiskSizes(deps);
   }
 

@@ -24,9 +24,29 @@ export function withLostTags(
 }
 
 /** Pure: the image, with a tag that no longer keeps it from being collected. */
-export function withReleaseTag(image: StoredImage, tag: string): StoredImage {
-  const origin = { ...originOf(image, tag), isForRelease: true };
+export function withReleaseTag(image: StoredImage, tag: string, stack: string): StoredImage {
+  const origin = { ...originOf(image, tag), isForRelease: true, stack };
   return { ...image, isSpare: true, tagOrigins: { ...image.tagOrigins, [tag]: origin } };
+}
+
+/**
+ * Pure: the tags from before `beforeMs` that removed stacks have left on an image which others still have. A stack keeps
+ * all its tags of an image while it uses one.
+ */
+export function leftOverTags(
+  image: StoredImage,
+  unused: ReadonlySet<string>,
+  beforeMs: number,
+): string[] {
+  const stacks = image.tags.flatMap((tag) =>
+    unused.has(tag) ? [] : (originOf(image, tag).stack ?? []),
+  );
+  const left = image.tags.filter((tag) => {
+    const { kind, stack, atMs } = originOf(image, tag);
+    const isSpent = stack === undefined ? kind === "copied" : !stacks.includes(stack);
+    return unused.has(tag) && isSpent && atMs <= beforeMs;
+  });
+  return left.length < image.tags.length ? left : [];
 }
 
 function hasOwnTag(image: StoredImage): boolean {

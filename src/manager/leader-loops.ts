@@ -12,9 +12,11 @@ import { rotationReconciler } from "./ca/ca-rotation.ts";
 import { AcmeLoop } from "./certificates/acme/acme-loop.ts";
 import { CertificateReconciler } from "./certificates/certificate-reconciler.ts";
 import type { RunHook } from "./common/hook.ts";
+import { removals } from "./control/expiries.ts";
 import { networkReaper } from "./control/network-reaper.ts";
 import { releaseWrites } from "./control/release-writes.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
+import { endReconciler } from "./expiry/end-reconciler.ts";
 import { featureRecorder } from "./features/record-features.ts";
 import { versionCollector } from "./file-versions/collector.ts";
 import { copyReconciler } from "./images/copy-reconciler.ts";
@@ -58,6 +60,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const acme = new AcmeLoop(byHostClock);
   const volumes = new ReconcileLoop(volumeReconciler, deps);
   const backups = new ReconcileLoop(backupReconciler, deps);
+  const ends = new ReconcileLoop(endReconciler(removals), deps);
   const verify = new ReconcileLoop(verifyReconciler, deps);
   const features = new ReconcileLoop(featureRecorder, deps);
   const tags = new ReconcileLoop(tagUpgrader(), deps);
@@ -75,6 +78,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   releases.start();
   volumes.start();
   backups.start();
+  ends.start();
   verify.start();
   scheduler.start();
   reaper.start();
@@ -102,6 +106,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         releases.stop(),
         volumes.stop(),
         backups.stop(),
+        ends.stop(),
         verify.stop(),
         scheduler.stop(),
         allocator.stop(),

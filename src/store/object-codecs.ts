@@ -11,6 +11,7 @@ export const objectCodecs: { readonly [T in TableName]: MessageCodec<InputOf[T],
   secret: messageCodec("Secret"),
   config: messageCodec("Config"),
   certificate: messageCodec("SiteCertificate"),
+  expiry: messageCodec("StackExpiry"),
   volume: messageCodec("Volume"),
   release: messageCodec("Release"),
 };
@@ -27,6 +28,7 @@ export const objectField: Readonly<Record<TableName, number>> = {
   secret: 8,
   config: 9,
   volume: 10,
+  expiry: 13,
   certificate: 14,
   release: 15,
 };

@@ -6,6 +6,7 @@ import type { Release, ReleaseInput } from "../gen/skep/Release.ts";
 import type { Secret, SecretInput } from "../gen/skep/Secret.ts";
 import type { Service, ServiceInput } from "../gen/skep/Service.ts";
 import type { SiteCertificate, SiteCertificateInput } from "../gen/skep/SiteCertificate.ts";
+import type { StackExpiry, StackExpiryInput } from "../gen/skep/StackExpiry.ts";
 import type { Task, TaskInput } from "../gen/skep/Task.ts";
 import type { Volume, VolumeInput } from "../gen/skep/Volume.ts";
 
@@ -19,6 +20,7 @@ export interface ObjectOf {
   secret: Secret;
   config: Config;
   certificate: SiteCertificate;
+  expiry: StackExpiry;
   volume: Volume;
   release: Release;
 }
@@ -33,6 +35,7 @@ export interface InputOf {
   secret: SecretInput;
   config: ConfigInput;
   certificate: SiteCertificateInput;
+  expiry: StackExpiryInput;
   volume: VolumeInput;
   release: ReleaseInput;
 }
@@ -50,6 +53,7 @@ export const tableNames = [
   "certificate",
   "service",
   "task",
+  "expiry",
   "volume",
   "release",
 ] as const satisfies readonly TableName[];

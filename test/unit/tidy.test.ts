@@ -106,7 +106,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["autoscaler", "repository"],
     ["file-versions", "volumes"],
     ["backups", "exec", "routes", "images"],
-    ["one-off", "floating", "users"],
+    ["expiry", "one-off", "floating", "users"],
     ["dispatcher"],
     ["failures"],
     ["standing"],

@@ -68,3 +68,10 @@ export interface FetchedJson extends Pick<VolumeBackupJson, "ID" | "Time"> {
   Folder: boolean;
   Mode: number;
 }
+
+/** The answer of DELETE /swarm/volumes/{name}/backups. */
+export interface ForgottenJson {
+  readonly Forgotten: number;
+  /** The backups of the swarm from which this one was restored. That one may still need them. */
+  readonly Kept: number;
+}

@@ -1,4 +1,5 @@
 import { ClusterError, isClusterError } from "../../base/errors.ts";
+import type { FreshBuild } from "../../image/fresh-builds.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { originOf } from "../../image/peers/tag-origin.ts";
 import { withReleaseTag } from "../../image/spare-images.ts";
@@ -18,7 +19,7 @@ import { digestRead, type FileOperations } from "../files/file-operations.ts";
 import { buildKeyOf, compareBase, isSameButForPulls } from "./build-key.ts";
 import { downloads, formerKeyOf } from "./former-key.ts";
 
-type DeployImages = Pick<ImageStore, "storedImages" | "find" | "tag" | "update">;
+type DeployImages = Pick<ImageStore, "storedImages" | "find" | "tag" | "update" | "upkeep">;
 
 export interface DeployDeps {
   readonly request: BuildRequest;
@@ -138,17 +139,24 @@ export async function takeKnownImage(
   return id;
 }
 
-/**
- * Lets the images of earlier deploys go when their releases do, even if each has a tag of its own. A new image is not
- * marked so at once, because nothing needs it until its release is made.
- */
-export async function markReleaseTags({ known }: DeployBuild, images: DeployImages): Promise<void> {
-  for (const { tag, digest } of known.map(({ reference }) => imageKey(reference))) {
+/** Lets the image of a deploy go when its releases do, also if it has tags. */
+export async function markReleaseTags(
+  built: FreshBuild,
+  { stack, known }: DeployBuild,
+  images: DeployImages,
+): Promise<void> {
+  images.upkeep.fresh.add(built);
+  // Versions before 0.5.0 have left the latest images of a stack unmarked.
+  const earlier = known.map(({ reference }) => imageKey(reference));
+  for (const { tag, digest } of [
+    ...built.tags.map((one) => ({ tag: one, digest: built.id })),
+    ...earlier,
+  ]) {
     const local = images.storedImages().find((image) => image.id === digest);
     if (!local?.tags.includes(tag)) continue;
     const { kind, isForRelease } = originOf(local, tag);
     if (kind === "made" && !isForRelease)
-      await images.update(digest, (one) => withReleaseTag(one, tag));
+      await images.update(digest, (one) => withReleaseTag(one, tag, stack));
   }
 }
 

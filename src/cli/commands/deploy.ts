@@ -24,12 +24,14 @@ import { gitCommitOf, placeOf } from "../project/git-commit.ts";
 import { openProject, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { readUp, type UpFlags, withUpFlags } from "../project/read-up.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
+import { checkExpiry, checkLifetime, expiryText } from "../stacks/expiries.ts";
 import { checkNoneUnderWay, createRelease, listReleases } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
 import { checkEncrypted } from "../swarm/swarm-networks.ts";
 
 interface DeployFlags extends ReleaseFlags, BuildFlags, ProjectFlags, UpFlags {
   readonly composeFile?: readonly string[];
+  readonly expires?: string;
   readonly resolveImage: string;
   readonly ignoreTraffic?: boolean;
   readonly withRegistryAuth?: boolean;
@@ -41,6 +43,10 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
     withImageFlags(withBuildFlags(withUpFlags(withProjectFlags(program.command("deploy")))))
       .description("Build and deploy the project in this folder, and go back if that fails")
       .argument("[service...]", "deploy only these services, and those that they depend on")
+      .option(
+        "--expires <time>",
+        "remove this new stack and its own volumes after a time such as 3d; on later deploys, begin the time anew, or end it with never",
+      )
       .option(
         "--ignore-traffic",
         "keep this release even if it answers requests with errors, and skip canaries",
@@ -89,6 +95,7 @@ async function deployProject(
   rights: RightsCheck,
 ): Promise<void> {
   session.setUnfinished?.("nothing was deployed");
+  checkLifetime(flags.expires);
   const Timeout = timeoutOf(flags);
   const when = parseChoice("--resolve-image", flags.resolveImage, resolveChoices);
   const project = await openProject({
@@ -97,6 +104,7 @@ async function deployProject(
   });
   rights.begin(project);
   const { stack, folder, sources, unreadOverride } = project;
+  if (flags.expires) await checkExpiry(session, stack, flags.expires);
   const { model, warnings, lines, untouched } = await readUp(session, project, flags, named);
   for (const line of flags.quiet ? [] : lines) session.print(line);
   for (const warning of warnings) session.warn(warning);
@@ -138,6 +146,7 @@ async function deployProject(
     Prune,
     Untouched: [...untouched, ...chosen.untouched],
     Timeout,
+    ...(flags.expires && { Expires: flags.expires }),
     ...(flags.ignoreTraffic && { IgnoreTraffic: true }),
   };
   if (session.interrupted.aborted) throw new Interrupted("interrupted: nothing was deployed");
@@ -146,6 +155,7 @@ async function deployProject(
   const created = await createRelease(session, stack, request, { isDryRun: flags.dryRun ?? false });
   if (flags.ignoreTraffic && !created.Unchanged && !created.Release.IgnoresTraffic)
     session.warn("--ignore-traffic has no effect until the managers run Skep 0.5.0");
+  if (flags.expires && !flags.dryRun) session.print(expiryText(stack, flags.expires));
   if (plan.toEncrypt && !flags.dryRun) await checkEncrypted(session, plan.toEncrypt);
   if (!created.Unchanged) await warnOfArchitectures(session, built.images);
   if (await carryOut(session, created, flags, { plan, untouched: request.Untouched }))

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import type { ExpiryJson } from "../../api/wire/expiry.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { checkStackName, stackLabel } from "../../project/names.ts";
 import { invalid, splitPair } from "../../project/values/values.ts";
@@ -13,7 +14,9 @@ import {
   printList,
   withListFlags,
 } from "../session.ts";
-import { checkFormat, formatHelp } from "../text/list.ts";
+import { expiriesIfKnown } from "../stacks/expiries.ts";
+import { type Column, checkFormat, formatHelp } from "../text/list.ts";
+import { timeText } from "../volumes/back-up-volume.ts";
 import { printServices } from "./service.ts";
 
 const columns = [
@@ -39,11 +42,16 @@ export function addStackLists(stack: Command, open: OpenSession): void {
       const session = open();
       const parts = nameParts(options.filter);
       const filters = filterQuery([], { label: [stackLabel] });
-      const services = await session.client.services.list({ filters });
-      const rows = stackRows(services).filter(([name = ""]) =>
+      const [services, expiries] = await Promise.all([
+        session.client.services.list({ filters }),
+        expiriesIfKnown(session),
+      ]);
+      const rows = stackRows(services, expiries).filter(([name = ""]) =>
         parts.every((part) => name.includes(part)),
       );
-      printList(session, columns, rows, options);
+      const expires: Column =
+        expiries.length > 0 ? ["EXPIRES", "Expires"] : ["EXPIRES", "Expires", "hidden"];
+      printList(session, [...columns, expires], rows, options);
     });
   const ofServices = withListFlags(stack.command("services"), "services")
     .description("List the services of a stack")
@@ -85,16 +93,19 @@ function nameParts(filters: readonly string[] = []): string[] {
   });
 }
 
-/** Pure: one row for each stack, with its number of services. */
-function stackRows(services: readonly ServiceJson[]): string[][] {
-  const counts = new Map<string, number>();
+/** Pure: one row for each stack, with its number of services and its expiry. */
+function stackRows(services: readonly ServiceJson[], expiries: readonly ExpiryJson[]): string[][] {
+  const counts = new Map(expiries.map(({ Stack }) => [Stack, 0]));
+  const ends = new Map(
+    expiries.map((one) => [one.Stack, one.Ending ? "being removed" : timeText(one.ExpiresAt)]),
+  );
   for (const { Spec } of services) {
     const name = Spec.Labels[stackLabel] ?? "";
     if (name !== "") counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   return [...counts]
     .sort(([a], [b]) => a.localeCompare(b, "en", { numeric: true }))
-    .map(([name, count]) => [name, String(count), "Swarm"]);
+    .map(([name, count]) => [name, String(count), "Swarm", ends.get(name) ?? ""]);
 }
 
 function stackFilters(name: string, filters: readonly string[] = []): string | undefined {

@@ -6,6 +6,7 @@ import { pause } from "../pause.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { hasEnded } from "../rollout/judge.ts";
 import { filterQuery, type OpenSession, problemText, type Session } from "../session.ts";
+import { endStack, expiriesIfKnown } from "../stacks/expiries.ts";
 import { removeReleases } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
 import { escapeControl } from "../text/escape-control.ts";
@@ -20,14 +21,18 @@ export function addStackRemoval(stack: Command, open: OpenSession): void {
     .alias("remove")
     .alias("down")
     .description(
-      "Remove stacks with their services, secrets, configs, networks and releases; volumes are kept",
+      "Remove stacks with their services, secrets, configs, networks and releases; volumes are kept unless you add --volumes",
     )
     .argument("[stack...]")
     .option("--force", "without a name, remove the stack of the compose file in this folder")
+    .option("--volumes", "also delete the stack's own volumes and its variables, and wait for that")
     .option("-d, --detach", "do not wait until the tasks have ended", true)
     .option("--no-detach", "wait for the result; the same as --detach=false")
     .action(
-      async (names: string[], options: { detach: boolean; force?: boolean } & ProjectFlags) => {
+      async (
+        names: string[],
+        options: { detach: boolean; force?: boolean; volumes?: boolean } & ProjectFlags,
+      ) => {
         const session = open();
         const problems: string[] = [];
         for (const given of names.length > 0 ? names : [undefined]) {
@@ -39,7 +44,8 @@ export function addStackRemoval(stack: Command, open: OpenSession): void {
               `nothing was removed; to remove this project's stack, run \`skep stack rm ${name}\`, or add --force`,
             );
           }
-          problems.push(...(await removeStack(session, name, options.detach)));
+          if (options.volumes) await removeWithVolumes(session, name);
+          else problems.push(...(await removeStack(session, name, options.detach)));
         }
         if (problems.length > 0) throw new Error(problems.join("\n"));
       },
@@ -54,11 +60,7 @@ export async function removeStack(
 ): Promise<string[]> {
   // A release that is being deployed would create services again.
   await removeReleases(session, name);
-  const filters = filterQuery([], { label: [`${stackLabel}=${name}`] });
-  const services = await servicesOf(session, name);
-  const secrets = await session.client.secrets.list({ filters });
-  const configs = await session.client.configs.list({ filters });
-  const networks = await session.client.networks.list({ filters });
+  const { services, secrets, configs, networks } = await objectsOf(session, name);
   if (services.length + secrets.length + configs.length + networks.length === 0) {
     session.print(`Nothing found in stack: ${name}`);
     return [];
@@ -84,8 +86,55 @@ export async function removeStack(
     session.print(
       "The next deploy finds the data again; `skep volume rm --cluster VOLUME` deletes it.",
     );
+  if (kept.size > 0 && (await expiriesIfKnown(session)).some(({ Stack }) => Stack === name))
+    session.print("The stack's own volumes still expire; `skep stack ls` says when.");
   if (!detach) await waitForEnd(session, name);
   return problems;
+}
+
+// The leader does the work, so that it also ends if this command does not.
+async function removeWithVolumes(session: Session, name: string): Promise<void> {
+  const users = (await servicesOf(session, name)).map(({ Spec }) => Spec.Name);
+  const mounted = users.length === 0 ? [] : await volumesIfKnown(session, { service: users });
+  const before = await partsOf(session, name, mounted);
+  await endStack(session, name);
+  const after = await partsOf(session, name, mounted);
+  if (before.size === 0) session.print(`Nothing found in stack: ${name}`);
+  for (const part of before) session.print(`${after.has(part) ? "Keeping" : "Removed"} ${part}`);
+  if (after.size > 0)
+    session.print(
+      "What is kept is external, older than the stack, or shared with others; `skep volume rm --cluster VOLUME` deletes such a volume.",
+    );
+}
+
+/** What the stack has, as in "volume shop_data". A node that is down deletes its copies when it returns. */
+async function partsOf(
+  session: Session,
+  name: string,
+  mounted: readonly { ID: string }[],
+): Promise<Set<string>> {
+  const { services, secrets, configs, networks } = await objectsOf(session, name);
+  const volumes = (await volumesIfKnown(session, {})).filter(
+    ({ ID, Labels, State }) =>
+      State !== "removing" && (Labels[stackLabel] === name || mounted.some((one) => one.ID === ID)),
+  );
+  return new Set([
+    ...services.map(({ Spec }) => `service ${Spec.Name}`),
+    ...secrets.map(({ Spec }) => `secret ${Spec.Name}`),
+    ...configs.map(({ Spec }) => `config ${Spec.Name}`),
+    ...networks.map(({ Name }) => `network ${Name}`),
+    ...volumes.map(({ ID }) => `volume ${ID}`),
+  ]);
+}
+
+async function objectsOf(session: Session, name: string) {
+  const filters = filterQuery([], { label: [`${stackLabel}=${name}`] });
+  return {
+    services: await servicesOf(session, name),
+    secrets: await session.client.secrets.list({ filters }),
+    configs: await session.client.configs.list({ filters }),
+    networks: await session.client.networks.list({ filters }),
+  };
 }
 
 type Noun = "service" | "secret" | "config" | "network";

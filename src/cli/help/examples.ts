@@ -4,6 +4,7 @@ import type { Command } from "commander";
 export const examples: Readonly<Record<string, readonly string[]>> = {
   deploy: [
     "skep deploy",
+    "skep deploy -p shop-pr-7 --expires 3d",
     "skep -c production deploy -f compose.yaml -f production.yaml",
     "skep deploy --dry-run",
   ],
@@ -152,7 +153,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "stack logs": ["skep stack logs -f", "skep stack logs --since 1h web db", "skep stack logs shop"],
   "stack stop": ["skep stack stop", "skep stack stop worker", "skep stack stop -p staging"],
   "stack start": ["skep stack start", "skep stack start staging"],
-  "stack rm": ["skep stack rm shop"],
+  "stack rm": ["skep stack rm shop", "skep stack rm --volumes shop-pr-7"],
   "stack ls": ["skep stack ls", "skep stack ls -q --filter name=shop"],
   "stack services": ["skep stack services shop"],
   "stack ps": ["skep stack ps --filter desired-state=running shop"],
@@ -214,6 +215,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   "volume cp": ["skep volume cp ./pictures/. uploads:/2024", "skep volume cp shop_db:/dump.sql ."],
   "volume fetch": ["skep volume fetch shop_data uploads/logo.png"],
+  "volume forget": ["skep volume forget shop_data --yes"],
   "volume verify": ["skep volume verify shop_data"],
   "volume move": ["skep volume move shop_db host3"],
   "volume use": [

@@ -3,13 +3,14 @@ import type { OpenSession, WaitFlags } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
 import { backUpVolume } from "./back-up-volume.ts";
 import { fetchPath } from "./fetch-path.ts";
+import { forgetBackups } from "./forget-backups.ts";
 import { type ListBackupsOptions, listBackups } from "./list-backups.ts";
 import { type RestoreOptions, restoreVolumes } from "./restore-volumes.ts";
 import { type VerifyOptions, verifyVolume } from "./verify-volume.ts";
 
 const atHelp = "a backup's ID, or the last one up to a time, a date or an age";
 
-/** Adds `skep volume backup`, `backups`, `restore`, `fetch` and `verify`, which docker does not have. */
+/** Adds `skep volume backup`, `backups`, `restore`, `forget`, `fetch` and `verify`, which docker does not have. */
 export function addBackupCommands(volume: Command, open: OpenSession): void {
   volume
     .command("backup")
@@ -47,6 +48,12 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
     .action((name: string | undefined, options: RestoreOptions) =>
       restoreVolumes(open(), name, options),
     );
+  volume
+    .command("forget")
+    .description("Delete all backups of a volume that has been deleted")
+    .argument("<volume>")
+    .option("-y, --yes", "delete them; without it, they are only counted")
+    .action((name: string, options: { yes?: boolean }) => forgetBackups(open(), name, options));
   addReadingCommands(volume, open);
 }
 

@@ -28,7 +28,8 @@ export function knowingRestores<T>(call: Promise<T>): Promise<T> {
   return knowing(call, "this request", "0.4.0");
 }
 
-async function knowing<T>(call: Promise<T>, what: string, version: string): Promise<T> {
+/** The same for any route, which `version` has brought. */
+export async function knowing<T>(call: Promise<T>, what: string, version: string): Promise<T> {
   try {
     return await call;
   } catch (error) {

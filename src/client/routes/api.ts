@@ -5,6 +5,7 @@ import type { ConfigJson } from "../../api/wire/config.ts";
 import type { ContainerSummaryJson } from "../../api/wire/container.ts";
 import type { NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
+import type { ExpiryJson } from "../../api/wire/expiry.ts";
 import type { FileVersionJson } from "../../api/wire/file-version.ts";
 import type { HostReportJson } from "../../api/wire/host-report.ts";
 import type * as image from "../../api/wire/image.ts";
@@ -137,6 +138,8 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     forward: this.at("/tasks/{id}/forward").post<Created, { port: number }>,
   };
   readonly stacks = {
+    expiries: this.at("/expiries").get<ExpiryJson[]>,
+    end: this.at("/stacks/{name}").delete<void, Flags<"volumes">>,
     logs: this.at("/stacks/{name}/logs").getStream<Stream, LogQuery>,
     checkRights: this.at("/stacks/{name}/rights/dry-run").send<void, DeployIntentJson>,
     findFiles: this.at("/stacks/{name}/files/dry-run").send<FilesFoundJson, FilesQueryJson>,
@@ -191,6 +194,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
   readonly backups = {
     listAll: this.at("/swarm/backups").get<backup.VolumeBackupJson[], Flags<"all">>,
     list: this.at("/swarm/volumes/{name}/backups").get<backup.VolumeBackupJson[], Flags<"all">>,
+    forget: this.at("/swarm/volumes/{name}/backups").delete<backup.ForgottenJson>,
     status: this.at("/swarm/volumes/{name}/backup").get<backup.BackupStatusJson>,
     start: this.at("/swarm/volumes/{name}/backup").post<IdJson>,
     restore: this.at("/swarm/volumes/{name}/restore").post<Restoring, Restore>,

@@ -34,6 +34,7 @@ import type { ClusterMembership } from "../cluster/cluster-membership.ts";
 import { alreadyMemberError } from "../cluster/membership-errors.ts";
 import { adoptAccess } from "./adopt-access.ts";
 import { BackupFiles } from "./backup-files.ts";
+import { forgetBackups } from "./forget-backups.ts";
 import { type SetDeps, setRepository } from "./set-repository.ts";
 
 export interface NodeRepositoryDeps {
@@ -113,6 +114,15 @@ export class NodeRepository implements SwarmRepository {
     const access = repositoryAccess(this.#deps.manager().store.view());
     if (access === undefined) throw noRepository();
     return await this.#files.open(access, backup, path, signal);
+  }
+
+  forgetBackups(
+    volumeId: string,
+    backups: readonly VolumeBackup[],
+    signal: AbortSignal,
+  ): Promise<number> {
+    const { manager, restic } = this.#deps;
+    return forgetBackups(volumeId, backups, { view: manager().store.view(), restic, signal });
   }
 
   async savedSwarms(given: RepositoryAccess, signal: AbortSignal): Promise<ClusterSnapshot[]> {

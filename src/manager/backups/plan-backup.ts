@@ -14,6 +14,7 @@ import type { StoreView } from "../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
 import type { TransferContext } from "../volumes/start-transfer.ts";
 import { backupObstacle } from "./backup-obstacle.ts";
+import { isResting, markIfUnused } from "./resting.ts";
 
 /** The wait before a scheduled backup is tried again doubles with each failure. */
 const retries = { initialMs: 30_000, maxMs: 3_600_000 };
@@ -44,7 +45,10 @@ export function planBackup(
   if (obstacle?.passes && (backups.requestedId === "" || volume.home !== null)) return undefined;
   const tried = { ...backups, requestedId: "", triedAt: toTimestamp(nowMs) };
   if (obstacle !== undefined) return failed(tried, obstacle.reason, nowMs);
-  return { ...tried, run: runOf(volume, backups.requestedId || newId()) };
+  return {
+    ...tried,
+    run: { ...runOf(volume, backups.requestedId || newId()), ...markIfUnused(view, volume) },
+  };
 }
 
 /** Pure: a backup of the volume's present home. */
@@ -54,7 +58,9 @@ export function runOf({ home }: Volume, id: string): BackupRun {
 }
 
 /** Pure: when the next backup is due. Several missed times lead to one backup. */
-export function dueMsOf({ labels, backups, meta }: Volume, nowMs = Infinity): number | undefined {
+export function dueMsOf(volume: Volume, nowMs = Infinity): number | undefined {
+  if (isResting(volume)) return undefined;
+  const { labels, backups, meta } = volume;
   const { triedAt, failedAt, failures, missing } = backups ?? noBackups;
   if (!hasBackupSchedule(labels) && !missing) return undefined;
   const sinceMs = timestampMs(triedAt ?? meta?.createdAt);
@@ -115,6 +121,7 @@ function succeeded(
     error: "",
     failures: 0,
     failedAt: null,
+    ...(run?.unusedState && { unusedState: run.unusedState }),
     ...(missing && missing.runId === run?.id && { missing }),
     ...(backupLabels.keep in labels && {
       expiry: expiry ?? { since: toTimestamp(nowMs), error: "" },

@@ -8,12 +8,15 @@ import type { TransferContext } from "../volumes/start-transfer.ts";
 import { backupObstacle } from "./backup-obstacle.ts";
 import { companionsOf } from "./companions.ts";
 import { failed, noBackups, planBackup, runOf } from "./plan-backup.ts";
+import { markIfUnused, woken } from "./resting.ts";
 
 /**
  * Pure: the volumes whose backups change next. Volumes that a task writes together begin together, because a database
  * cannot recover from data and a log of different instants.
  */
 export function planGroup(view: StoreView, volume: Volume, context: TransferContext): Volume[] {
+  const awake = woken(view, volume);
+  if (awake !== undefined) return [{ ...volume, backups: awake }];
   const backups = planBackup(view, volume, context);
   const before = volume.backups ?? noBackups;
   if (backups === undefined) {
@@ -35,7 +38,7 @@ export function planGroup(view: StoreView, volume: Volume, context: TransferCont
   const join = (other: Volume): Volume => {
     const own = other.backups ?? noBackups;
     const id = own.requestedId || context.newId();
-    const joined = { ...runOf(other, id), group };
+    const joined = { ...runOf(other, id), ...markIfUnused(view, other), group };
     return { ...other, backups: { ...own, requestedId: "", triedAt, run: joined } };
   };
   return [{ ...volume, backups: { ...backups, run: { ...run, group } } }, ...others.map(join)];

@@ -6,6 +6,7 @@ import { certificateMethods } from "./certificates.ts";
 import { clusterMethods } from "./clusters.ts";
 import { diskMethods } from "./disks.ts";
 import { dryRunMethods } from "./dry-run-control.ts";
+import { expiryMethods } from "./expiries.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { metricsMethods } from "./metrics.ts";
 import { networkCheckMethods } from "./network-check.ts";
@@ -35,6 +36,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...networkMethods(deps),
     ...networkCheckMethods(deps),
     ...diskMethods(deps),
+    ...expiryMethods(deps),
     ...adoptionMethods(deps),
     ...routeMethods(deps),
     ...secretMethods(deps),

@@ -63,19 +63,22 @@ export function networkMethods(deps: ControlDeps): NetworkMethods {
       return {};
     },
     async removeNetwork({ ref }) {
-      await store.update((tx) => {
-        const network = resolve(tx, "network", ref);
-        checkUnused(tx, network);
-        if (hasLiveTasks(tx, network.id)) {
-          // The network reaper removes it after its last task. The name can be used again immediately.
-          tx.update("network", { ...network, pendingDelete: true, spec: withFreedName(network) });
-        } else {
-          tx.remove("network", network.id);
-        }
-      });
+      await store.update((tx) => removeNetwork(tx, ref));
       return {};
     },
   };
+}
+
+/** Throws FAILED_PRECONDITION if it is in use. */
+export function removeNetwork(tx: Transaction, ref: string): void {
+  const network = resolve(tx, "network", ref);
+  checkUnused(tx, network);
+  if (hasLiveTasks(tx, network.id)) {
+    // The network reaper removes it after its last task. The name can be used again immediately.
+    tx.update("network", { ...network, pendingDelete: true, spec: withFreedName(network) });
+  } else {
+    tx.remove("network", network.id);
+  }
 }
 
 /** Takes a valid spec. */

@@ -9,7 +9,7 @@ import type { UpdateSecretRequest } from "../../gen/skep/UpdateSecretRequest.ts"
 import { validateConfigSpec } from "../../model/validate/config.ts";
 import { validateSecretSpec } from "../../model/validate/secret.ts";
 import type { InputOf, ObjectOf } from "../../store/objects.ts";
-import type { StoreView } from "../../store/store-view.ts";
+import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { checkOwnCertificate } from "../certificates/own-certificates.ts";
 import { checkNotServed } from "../certificates/secret-in-use.ts";
 import { checkVersion, nameConflict, required, resolve } from "../common/resolve.ts";
@@ -66,6 +66,20 @@ export function configMethods(deps: ControlDeps): ConfigMethods {
   };
 }
 
+/** Removes a secret or config with its earlier versions, or one of those. Throws if it is in use. */
+export function removeFile(tx: Transaction, table: FileTable, ref: string, nowMs: number): void {
+  const object: FileObject = resolve(tx, table, ref);
+  const name = fileName(object);
+  const ids = (object.superseded ? [object] : versionsOf(tx, table, name)).map(({ id }) => id);
+  checkUnused(table, name, usersOf(tx, table, ids));
+  if (!object.superseded) checkUnused(table, name, servicesRouting(tx, { kind: table, name }));
+  if (table === "secret" && !object.superseded) {
+    checkNotForRepository(tx, name);
+    checkNotServed(tx, name, nowMs);
+  }
+  for (const id of ids) tx.remove(table, id);
+}
+
 type SpecOf<T extends FileTable> = NonNullable<ObjectOf[T]["spec"]>;
 
 interface FileOperations<T extends FileTable> {
@@ -120,21 +134,7 @@ function fileOperations<T extends FileTable>(
       return { object: stored(id), ...outcome };
     },
     async remove(ref) {
-      await store.update((tx) => {
-        const object: FileObject = resolve(tx, table, ref);
-        const name = fileName(object);
-        const ids = (object.superseded ? [object] : versionsOf(tx, table, name)).map(
-          ({ id }) => id,
-        );
-        checkUnused(table, name, usersOf(tx, table, ids));
-        if (!object.superseded)
-          checkUnused(table, name, servicesRouting(tx, { kind: table, name }));
-        if (table === "secret" && !object.superseded) {
-          checkNotForRepository(tx, name);
-          checkNotServed(tx, name, clock.now());
-        }
-        for (const id of ids) tx.remove(table, id);
-      });
+      await store.update((tx) => removeFile(tx, table, ref, clock.now()));
       return {};
     },
   };

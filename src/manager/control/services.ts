@@ -1,10 +1,13 @@
 import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Service } from "../../gen/skep/Service.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import { isReplicated } from "../../model/service-mode.ts";
 import { withStopped } from "../../model/stopped-service.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
+import type { Transaction } from "../../store/store-view.ts";
 import { checkVersion, isPendingDelete, required, resolve } from "../common/resolve.ts";
+import { admitService } from "../expiry/admit.ts";
 import { checkServiceEdit } from "../handover/check-edit.ts";
 import { endHolds, holdBack } from "../handover/hold-back.ts";
 import { Holdings } from "../images/holdings.ts";
@@ -58,6 +61,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       validateServiceSpec(wanted);
       const id = newId(random);
       const warnings = await store.update((tx) => {
+        admitService(tx, stackOfSpec(wanted));
         const ofData = checkServiceEdit(tx, wanted);
         const ofSpec = writeNewService(tx, id, wanted, clock.now());
         if (dockerDeploy) holdBack(tx, id, dockerDeploy);
@@ -89,11 +93,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       return written(id, warnings);
     },
     async removeService({ ref }) {
-      await store.update((tx) => {
-        const service = resolve(tx, "service", ref);
-        writeRemoval(tx, service);
-        endHolds(tx, service.id);
-      });
+      await store.update((tx) => removeService(tx, ref));
       return {};
     },
     async rebalanceService({ ref }) {
@@ -112,6 +112,12 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       return { counts: services.map((service) => countTasks(view, service, clock.now())) };
     },
   };
+}
+
+export function removeService(tx: Transaction, ref: string): void {
+  const service = resolve(tx, "service", ref);
+  writeRemoval(tx, service);
+  endHolds(tx, service.id);
 }
 
 // Other services cannot be moved: a global one has a task on each node, and tasks of a job end by themselves.

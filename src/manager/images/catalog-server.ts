@@ -9,7 +9,7 @@ import { notLeader } from "../common/not-leader.ts";
 import { Holdings } from "./holdings.ts";
 import { checkReader, ImageCatalog } from "./image-catalog.ts";
 import type { LentLogins } from "./lent-logins.ts";
-import { neededImages } from "./needed-images.ts";
+import { neededImages, unusedTags } from "./needed-images.ts";
 import { pullLogin } from "./pull-login.ts";
 import { resolveTag } from "./resolve-tag.ts";
 import { locateSaved, type OfferSaved } from "./saved/locate-saved.ts";
@@ -66,7 +66,10 @@ export function catalogHandlers(
       checkReader(view(), nodeId, reference);
       return {};
     },
-    findNeededImages: async ({ images }) => ({ ids: neededImages(view(), images) }),
+    findNeededImages: async ({ images }) => ({
+      ids: neededImages(view(), images),
+      unusedTags: unusedTags(view(), images),
+    }),
     releaseImage: async ({ image, isNamed }, context) => ({
       neededBy:
         image === null ? "" : catalog.release(view(), callerOf(context), image, isNamed === true),

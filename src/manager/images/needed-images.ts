@@ -36,3 +36,11 @@ export function neededImages(view: StoreView, images: readonly HeldImage[]): str
     prefixes.some((prefix) => image.id.startsWith(`sha256:${prefix}`));
   return images.filter(isNeeded).map(({ id }) => id);
 }
+
+/** Pure: the tags of the images that no service or release has, as when a removed stack shared an image with another. */
+export function unusedTags(view: StoreView, images: readonly HeldImage[]): string[] {
+  const used = new Set(
+    [...neededReferences(view)].map((text) => imageKey(text.replace(/@.*/, "")).tag),
+  );
+  return images.flatMap(({ tags }) => tags.map(({ name }) => name)).filter((tag) => !used.has(tag));
+}

@@ -54,6 +54,7 @@ export function takeOver(tx: Transaction, survivor: Survivor): void {
   if (survivingNode === undefined) {
     createNode(tx, survivor, managerStatus);
     recordRestore(tx, survivor.nodeId);
+    restartLifetimes(tx);
   } else tx.update("node", { ...asManager(survivingNode), managerStatus });
 }
 
@@ -74,6 +75,14 @@ function recordRestore(tx: Transaction, id: string): void {
     ...(addresses && { floating: { addresses } }),
     ...(repository && status ? { repository: { ...repository, status } } : {}),
   });
+}
+
+// Each lifetime begins anew, because the stack may have been renewed or replaced since the backup.
+function restartLifetimes(tx: Transaction): void {
+  for (const expiry of [...tx.all("expiry")]) {
+    if (expiry.lifetimeMs === 0) tx.remove("expiry", expiry.id);
+    else tx.update("expiry", { ...expiry, at: null, isEnding: false });
+  }
 }
 
 function asManager(node: Node): Node {

@@ -10,6 +10,7 @@ import { hasSucceeded, isUnderWay, releaseId, releasesOf } from "../../model/rel
 import { isRouted } from "../../model/routes/service-routes.ts";
 import { objectCodecs } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { admitExpiry } from "../expiry/admit.ts";
 import { recordFeature } from "../features/record-features.ts";
 import { type FileTable, filesOf, fileTables } from "../file-versions/references.ts";
 import { checkStackEdit } from "../handover/check-edit.ts";
@@ -110,6 +111,7 @@ export function acceptRelease(
       specs,
       removals.map(({ name }) => name),
     ),
+    ...admitExpiry(tx, given, specs),
     ...strays.map(
       (name) => `service ${name} is not part of this release and stays; --prune removes it`,
     ),

@@ -61,6 +61,7 @@ export function digestOf(view: StoreView): string {
     for (const { id, superseded } of view.all(table)) if (!superseded) lines.push(id);
   }
   for (const { id } of view.all("network")) lines.push(id);
+  for (const { id, lifetimeMs } of view.all("expiry")) lines.push(`${id} ${lifetimeMs}`);
   for (const { id, home } of view.all("volume"))
     lines.push(`${id} ${home?.nodeId} ${home?.copyId}`);
   for (const { reference, id } of savedImagesOf(view)) lines.push(`${reference} ${id}`);

@@ -41,3 +41,20 @@ export function forgettable(snapshots: readonly Snapshot[], rules: ExpiryRules):
     .sort((a, b) => Number(isReceipt(b)) - Number(isReceipt(a)))
     .map(({ id }) => id);
 }
+
+/** Pure: the ids of this swarm's snapshots of a deleted volume: the chosen backups, and halves of interrupted ones. */
+export function snapshotsToForget(
+  snapshots: readonly Snapshot[],
+  chosen: { readonly host: string; readonly volumeId: string; readonly pairs: ReadonlySet<string> },
+): string[] {
+  const series = snapshots.filter(
+    (one) =>
+      one.host === chosen.host &&
+      tagOf(one, "volume") === chosen.volumeId &&
+      tagOf(one, "pair") !== "",
+  );
+  const complete = new Set(pairsOf(series).map(({ data }) => tagOf(data, "pair")));
+  return series
+    .filter((one) => chosen.pairs.has(tagOf(one, "pair")) || !complete.has(tagOf(one, "pair")))
+    .map(({ id }) => id);
+}

@@ -153,6 +153,7 @@ const rows = {
   relays: { title: "service forward and volume cp", since: "0.4.0" },
   "saved-file-changes": { title: "backups of only the changes of mounted folders", since: "0.5.0" },
   "build-nodes": { title: "builds on other nodes", since: "0.4.0" },
+  expiries: { title: "--expires and stack rm --volumes", since: "0.5.0", table: "expiry" },
   "stopped-services": { title: "stack stop", since: "0.4.0" },
   submounts: {
     title: "bind-recursive=writable and readonly",

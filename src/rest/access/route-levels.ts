@@ -34,6 +34,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/services/{id}/failures",
           "/swarm/problems",
           "/swarm/site-ca",
+          "/expiries",
           "/swarm/volumes",
           "/releases",
           ...below("/stacks/{name}", "logs releases releases/{number}"),
@@ -83,6 +84,8 @@ const table: readonly (readonly [Level, ByMethod])[] = [
       DELETE: [
         ...stackObjects.map((list) => `${list}/{id}`),
         "/swarm/volumes/{name}",
+        "/swarm/volumes/{name}/backups",
+        "/stacks/{name}",
         "/stacks/{name}/releases",
         "/routes/maintenance",
       ],

@@ -62,6 +62,8 @@ type ControlMethod =
   | "ListReleases"
   | "LendLogins"
   | "CancelRelease"
+  | "ListExpiries"
+  | "EndStack"
   | "RemoveReleases"
   | "ListBuiltImages"
   | "ListVolumes"

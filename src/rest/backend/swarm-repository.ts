@@ -48,6 +48,12 @@ export interface SwarmRepository {
   volumeBackups(volumeId: string, signal: AbortSignal): Promise<readonly VolumeBackup[]>;
   /** Managers only. Reads one path of a backup that `volumeBackups` has listed. */
   openBackup(backup: VolumeBackup, path: string, signal: AbortSignal): Promise<BackupFile>;
+  /** Managers only. Deletes those listed backups that this swarm has made, and counts them. The volume must be gone. */
+  forgetBackups(
+    volumeId: string,
+    backups: readonly VolumeBackup[],
+    signal: AbortSignal,
+  ): Promise<number>;
   /** Works without a swarm. */
   savedSwarms(access: RepositoryAccess, signal: AbortSignal): Promise<readonly SavedSwarm[]>;
   /** Like `restoreSwarm`. The swarm then uses the repository through the given access. */

@@ -17,6 +17,7 @@ import {
   type Route,
 } from "../http/request.ts";
 import { readConfigSpec } from "../translate/cluster/config.ts";
+import { expiryJson, readLifetime } from "../translate/cluster/expiry.ts";
 import {
   progressJson,
   readReleaseOptions,
@@ -31,6 +32,7 @@ import { addressLabelWarnings } from "../translate/services/port-addresses.ts";
 import { checkRights } from "./deploy-rights.ts";
 import { findFiles, storeFiles } from "./project-files.ts";
 import { readSpec } from "./services.ts";
+import { volumeCall } from "./volume-call.ts";
 
 const handlers: readonly (readonly [method: string, pattern: string, handler: Handler])[] = [
   ["GET", "/releases", list],
@@ -54,6 +56,8 @@ const handlers: readonly (readonly [method: string, pattern: string, handler: Ha
   ["POST", "/stacks/{name}/logins", lendLogins],
   ["POST", "/stacks/{name}/cancel", cancel],
   ["DELETE", "/stacks/{name}/releases", remove],
+  ["GET", "/expiries", listExpiries],
+  ["DELETE", "/stacks/{name}", end],
 ];
 
 /** The releases of stacks, which are not part of Docker's API. */
@@ -96,7 +100,11 @@ async function deploy(request: RestRequest, context: RestContext): Promise<Reply
     services.push(readStep(item, spec));
     warnings.push(...ignored, ...addressLabelWarnings(spec));
   }
+  const lifetime = readLifetime(body);
+  // An older leader would drop the field, and refuses this call.
+  if (lifetime.lifetimeMs) await volumeCall(backend.cluster.listExpiries({}));
   const content = {
+    ...lifetime,
     services,
     networks: body.objects("Networks", readNetworkSpec),
     secrets: body.list("Secrets", readSecretSpec),
@@ -189,6 +197,19 @@ async function cancel(request: RestRequest, { backend, identity }: RestContext):
 async function remove(request: RestRequest, { backend }: RestContext): Promise<Reply> {
   await backend.cluster.removeReleases({ stack: stackOf(request) });
   return empty(204);
+}
+
+async function listExpiries(_: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const { expiries } = await volumeCall(backend.cluster.listExpiries({}));
+  return ok(expiries.map(expiryJson));
+}
+
+// The parameter is required, so that nobody deletes data by a path that was cut short.
+async function end(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  if (!queryFlag(request.query, "volumes"))
+    throw badRequest("this removes the stack with its volumes; confirm that with volumes=1");
+  await volumeCall(backend.cluster.endStack({ stack: stackOf(request) }));
+  return empty(202);
 }
 
 function readItem(value: unknown, path: string): { item: JsonObject; json: unknown } {

@@ -1,6 +1,7 @@
 import type { IdJson } from "../../api/wire/common.ts";
 import {
   type FetchedJson,
+  type ForgottenJson,
   fetchedHeader,
   type RestoreStartedJson,
   type VerifyStartedJson,
@@ -26,6 +27,7 @@ import { volumeCall } from "./volume-call.ts";
 export const volumeBackupRoutes: readonly Route[] = [
   { method: "GET", pattern: "/swarm/backups", handler: list, cluster: true },
   { method: "GET", pattern: "/swarm/volumes/{name}/backups", handler: list, cluster: true },
+  { method: "DELETE", pattern: "/swarm/volumes/{name}/backups", handler: forget, cluster: true },
   { method: "GET", pattern: "/swarm/volumes/{name}/backup", handler: status, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/backup", handler: backUp, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/restore", handler: restore, cluster: true },
@@ -48,6 +50,14 @@ async function list(request: RestRequest, { backend }: RestContext): Promise<Rep
   const all = queryFlag(request.query, "all");
   const backups = await volumeCall(call);
   return ok(backups.filter(({ isForeign }) => all || !isForeign).map(volumeBackupJson));
+}
+
+async function forget(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const [{ repository }, { signal }, id] = [backend.node, request, volumeOf(request)];
+  const listed = await volumeCall(repository.volumeBackups(id, signal));
+  const backups = listed.filter(({ isForeign }) => !isForeign);
+  const Forgotten = await volumeCall(repository.forgetBackups(id, backups, signal));
+  return ok({ Forgotten, Kept: backups.length - Forgotten } satisfies ForgottenJson);
 }
 
 async function status(request: RestRequest, { backend }: RestContext): Promise<Reply> {

@@ -5,6 +5,7 @@ import type { Network } from "../../gen/skep/Network.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { SiteCertificate } from "../../gen/skep/SiteCertificate.ts";
+import type { StackExpiry } from "../../gen/skep/StackExpiry.ts";
 import type { ObjectOf, TableName } from "../objects.ts";
 import { NodeTable } from "./node-table.ts";
 import { ServiceTable } from "./service-table.ts";
@@ -21,6 +22,7 @@ export interface Tables {
   readonly network: Table<Network>;
   readonly secret: Table<Secret>;
   readonly config: Table<Config>;
+  readonly expiry: Table<StackExpiry>;
   readonly certificate: Table<SiteCertificate>;
   readonly volume: VolumeTable;
   readonly release: Table<Release>;
@@ -35,6 +37,7 @@ export function createTables(): Tables {
     network: new Table<Network>({ nameOf: specName }),
     secret: new Table<Secret>({ nameOf: currentName }),
     config: new Table<Config>({ nameOf: currentName }),
+    expiry: new Table<StackExpiry>(),
     certificate: new Table<SiteCertificate>(),
     volume: new VolumeTable(),
     release: new Table<Release>(),

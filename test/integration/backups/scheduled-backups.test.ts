@@ -73,12 +73,24 @@ describe("a stack's volumes, from a manager that does not lead", function () {
     assert.equal(await run("volume ls --cluster -q"), "shop_db\nshop_notes\n");
     await run("stack rm --detach=false shop");
     await run("volume rm --cluster shop_notes");
+    assert.match(await refusal("volume forget shop_db --yes"), /still exists, so its backups stay/);
+    const isResting = async () => {
+      await run("volume backup shop_db");
+      return !(await run("volume backups shop_db")).match(/the next backup begins|is running/);
+    };
+    await until("the end of the schedule", 120_000, isResting, 1_000);
     const isEmpty = async () => {
       // A volume is not pruned during a backup.
       await run("volume prune --cluster --all --force");
       return (await run("volume ls --cluster -q")) === "";
     };
     await until("no volumes", 60_000, isEmpty, 1_000);
+  });
+
+  it("keep their backups until the user forgets them", async () => {
+    assert.match(await refusal("volume forget shop_db"), /deletes [1-9] backups? .* --yes/);
+    assert.match(await run("volume forget shop_db --yes"), /^Deleted [1-9] backup/);
+    assert.deepEqual(await backups(), []);
   });
 });
 

@@ -224,6 +224,8 @@ export class FakeCluster implements ClusterApi {
   readonly lendLogins: ClusterApi["lendLogins"] = noReleases;
   readonly cancelRelease: ClusterApi["cancelRelease"] = noReleases;
   readonly listReleases: ClusterApi["listReleases"] = async () => ({ releases: [], progress: [] });
+  readonly listExpiries: ClusterApi["listExpiries"] = async () => ({ expiries: [] });
+  readonly endStack: ClusterApi["endStack"] = async () => ({});
   readonly removeReleases: ClusterApi["removeReleases"] = async () => ({});
   readonly listBuiltImages: ClusterApi["listBuiltImages"] = async () => ({ images: [] });
 

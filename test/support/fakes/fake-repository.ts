@@ -7,6 +7,7 @@ const refuse = (): Promise<never> => Promise.reject(noRepository());
 export const withoutRepository: SwarmRepository = {
   ...{ get: refuse, set: refuse, backUp: refuse, savedSwarms: refuse, restore: refuse },
   volumeBackups: refuse,
+  forgetBackups: refuse,
   check: refuse,
   openBackup: refuse,
   unset: async () => {},

@@ -43,6 +43,7 @@ export class ToyCluster implements ActionStore {
     network: new Map(),
     secret: new Map(),
     config: new Map(),
+    expiry: new Map(),
     certificate: new Map(),
     volume: new Map(),
     release: new Map(),

@@ -42,9 +42,9 @@ describe("the image of an earlier deploy", () => {
   it("is spare in spite of its tag, unless a person has given it another", () => {
     const image = { id: "sha256:a", layers: [], digests: [], tags: ["app:1"] };
     assert.equal(isSpare(image), false);
-    assert.equal(isSpare(withReleaseTag(image, "app:1")), true);
+    assert.equal(isSpare(withReleaseTag(image, "app:1", "app")), true);
     assert.equal(
-      isSpare(withReleaseTag({ ...image, tags: ["app:1", "app:keep"] }, "app:1")),
+      isSpare(withReleaseTag({ ...image, tags: ["app:1", "app:keep"] }, "app:1", "app")),
       false,
     );
   });

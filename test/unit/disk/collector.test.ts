@@ -3,6 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { silentLogger } from "../../../src/base/log.ts";
+import { markReleaseTags } from "../../../src/builder/deploys/deploy-builds.ts";
 import { collectorOptions } from "../../../src/daemon/config/collector-options.ts";
 import { Collector } from "../../../src/disk/collector.ts";
 import { isLow } from "../../../src/disk/free-marks.ts";
@@ -28,6 +29,7 @@ describe("the collector", function () {
     isFull: false,
     hasLeader: true,
     needed: [] as string[],
+    unusedTags: [] as string[],
     containers: [] as { id: string; image: string; imageId: string; isTask: boolean }[],
     cache: { bytes: 0, createdMs: 0, lastUsedMs: 0, isInUse: false },
   });
@@ -69,7 +71,9 @@ describe("the collector", function () {
   function collector(age = "72h", minFree = ""): Collector {
     const sharing = {
       heldImages: () => images.storedImages().map((image) => heldImage(image, "")),
-      catalog: { findNeededImages: async () => ({ ids: node.needed }) },
+      catalog: {
+        findNeededImages: async () => ({ ids: node.needed, unusedTags: node.unusedTags }),
+      },
     } as unknown as ImageSharing;
     const freeBlocks = () => (node.isFull ? 5 : images.list().length > node.imagesMax ? 15 : 50);
     return new Collector(collectorOptions(age, minFree), {
@@ -99,6 +103,42 @@ describe("the collector", function () {
     await working.check();
     return stored();
   }
+
+  async function deploy(stack: string, name: string, ...tags: string[]): Promise<string> {
+    const id = await add(name, "made", ...tags);
+    await markReleaseTags(
+      { id, tags },
+      { stack, known: [], isDryRun: false, onResult() {} },
+      images,
+    );
+    return id;
+  }
+
+  it("keeps a deploy's image on a full disk until its release is made, and lets it go with the stack", async () => {
+    const working = collector();
+    node.isFull = true;
+    const id = await deploy("shop", "a", "shop-web:latest");
+    await deploy("blog", "never released", "blog-web:latest");
+    assert.deepEqual(await leftAfter(0.1, working), ["a", "never released"]);
+    node.needed = [id];
+    await leftAfter(0.1, working);
+    node.needed = [];
+    assert.deepEqual(await leftAfter(0.1, working), ["never released"]);
+    assert.deepEqual(await leftAfter(2, working), []);
+  });
+
+  it("takes only a removed stack's tags off an image that another has too", async () => {
+    const working = collector();
+    await add("a", "made", "mine:1");
+    await deploy("shop", "a", "shop-db:latest", "shop-db:extra");
+    node.needed = [await deploy("pr", "a", "pr-db:latest")];
+    node.unusedTags = ["mine:1", "shop-db:extra", "pr-db:latest"];
+    await leftAfter(73, working);
+    assert.deepEqual(
+      new Set(images.storedImages()[0]?.tags),
+      new Set(["mine:1", "shop-db:latest", "shop-db:extra"]),
+    );
+  });
 
   type Step = [name: string, kind: keyof typeof kinds, ...tags: string[]];
   const histories: { name: string; steps: Step[]; want: boolean }[] = [

@@ -165,9 +165,22 @@ describe("the routes of the cluster's volumes", () => {
       };
       const volumeBackups = async () =>
         ["", "shop", "bank"].map((stack) => ({ ...facts, id: stack, stack }));
+      const forgotten: string[] = [];
+      const forgetBackups = async (_: string, chosen: { id: string }[]) =>
+        forgotten.push(...chosen.map((one) => one.id));
       Object.assign(daemon.served.node, {
-        repository: { ...daemon.served.node.repository, volumeBackups },
+        repository: { ...daemon.served.node.repository, volumeBackups, forgetBackups },
       });
+      assert.equal(
+        await api.missingRight("bob", `DELETE /swarm/volumes/${id}/backups`),
+        "deploy=STACK",
+      );
+      assert.equal(
+        await api.missingRight("ci", "DELETE /swarm/volumes/shop_named_by_bank/backups"),
+        "deploy=bank",
+      );
+      await api.allowed("ci", `DELETE /swarm/volumes/${id}/backups`);
+      assert.deepEqual(forgotten, want);
       const backups = await api.allowed<{ ID: string }[]>("ci", `GET /swarm/volumes/${id}/backups`);
       assert.deepEqual(
         backups.map(({ ID }) => ID),

@@ -2,9 +2,11 @@ import type { Clock } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import { hasFeature } from "../../../model/features/features.ts";
+import { timestampMs } from "../../../model/time.ts";
 import { isDown } from "../../../model/volumes/copies.ts";
-import type { Store } from "../../../store/store.ts";
+import { batchActionsMax, type Store } from "../../../store/store.ts";
 import type { StoreView } from "../../../store/store-view.ts";
+import { planDates } from "../../expiry/dates.ts";
 import { type ClockReadings, nextAgreedTime } from "./agree.ts";
 
 export interface NodeClocksDeps {
@@ -18,7 +20,7 @@ export interface NodeClocksDeps {
 const pausePerNodeMs = 20;
 const clockMsMax = Date.UTC(9999, 0);
 
-/** Compares the clocks that nodes send with their heartbeats, in a cluster that has volumes or a repository. */
+/** Compares the clocks that nodes send with their heartbeats, in a cluster that has volumes, expiries or a repository. */
 export class NodeClocks {
   readonly #deps: NodeClocksDeps;
   /** Each node's clock minus this host's monotonic one. */
@@ -39,15 +41,19 @@ export class NodeClocks {
     const view = store.view();
     this.#nextAtMs = clock.monotonic() + pausePerNodeMs * view.count("node");
     const readings = this.#read(view);
-    if (view.count("volume") === 0 && !view.cluster()?.repository && !view.cluster()?.agreedTime)
-      return;
-    const agreedTime = nextAgreedTime(view.cluster()?.agreedTime ?? undefined, readings);
-    if (agreedTime === undefined) return;
+    const { agreedTime: stored, repository } = view.cluster() ?? {};
+    if (view.count("volume") + view.count("expiry") === 0 && !repository && !stored) return;
+    const agreedTime = nextAgreedTime(stored ?? undefined, readings);
+    // Expiries go by this very comparison, because the stored time lags by up to an hour.
+    const now = view.count("expiry") > 0 ? nextAgreedTime(undefined, readings)?.at : null;
+    const datesIn = (state: StoreView) => (now ? planDates(state, timestampMs(now)) : []);
+    if (agreedTime === undefined && datesIn(view).length === 0) return;
     this.#isWriting = true;
     store
       .update((tx) => {
         const cluster = tx.cluster();
-        if (cluster !== undefined) tx.update("cluster", { ...cluster, agreedTime });
+        if (cluster && agreedTime) tx.update("cluster", { ...cluster, agreedTime });
+        for (const expiry of datesIn(tx).slice(0, batchActionsMax)) tx.update("expiry", expiry);
       })
       .catch((error) => log.debug({ err: errorMessage(error) }, "could not store the agreed time"))
       .finally(() => {

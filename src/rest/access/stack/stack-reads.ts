@@ -98,6 +98,10 @@ export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<Clu
       if (request.ref && own.length === 0) deployer.require(volumes.flatMap(needs));
       return { volumes: own };
     },
+    async listExpiries(request) {
+      const { expiries } = await cluster.listExpiries(request);
+      return { expiries: expiries.filter(({ id }) => deployer.deploys(id)) };
+    },
     async listReleases(request) {
       if (request.stack) deployer.requireStack(request.stack);
       const answer = await cluster.listReleases(request);

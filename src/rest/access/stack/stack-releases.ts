@@ -34,6 +34,7 @@ export function stackReleases(cluster: ClusterApi, deployer: Deployer): Partial<
     },
     lendLogins: async (request) => cluster.lendLogins(own(request)),
     cancelRelease: async (request) => cluster.cancelRelease(own(request)),
+    endStack: async (request) => cluster.endStack(own(request)),
     removeReleases: async (request) => cluster.removeReleases(own(request)),
     async createRelease(given) {
       const { images } = await cluster.listBuiltImages({ stack: own(given).stack ?? "" });

@@ -289,6 +289,9 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
         { args: ["--project-name=a/b"], want: /"a\/b" cannot be the name of a stack/ },
       ],
       "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
+      "--expires": ["", "3", "0", "0d", "3 days", "366d"].map((text) =>
+        bad("--expires", text, "between 1s and 365d"),
+      ),
       "--wait-timeout": [
         bad("--wait-timeout", "soon", duration),
         bad("--wait-timeout", "0s", "between 1s and 168h"),

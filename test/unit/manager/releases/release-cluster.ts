@@ -8,9 +8,11 @@ import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
+import { removals } from "../../../../src/manager/control/expiries.ts";
 import { completeRequests, createControl } from "../../../../src/manager/control/local-control.ts";
 import { releaseWrites } from "../../../../src/manager/control/release-writes.ts";
 import { nextStatus } from "../../../../src/manager/dispatcher/status-intake.ts";
+import { endReconciler } from "../../../../src/manager/expiry/end-reconciler.ts";
 import { versionCollector } from "../../../../src/manager/file-versions/collector.ts";
 import {
   isUnassigned,
@@ -174,9 +176,11 @@ export class ReleaseCluster {
       random: seededRandom(1_000_000 + store.view().index),
       log: silentLogger,
     };
-    const loops = [releaseReconciler(releaseWrites(), this.#answers()), versionCollector].map(
-      (one) => new ReconcileLoop(one, deps),
-    );
+    const loops = [
+      releaseReconciler(releaseWrites(), this.#answers()),
+      versionCollector,
+      endReconciler(removals),
+    ].map((one) => new ReconcileLoop(one, deps));
     for (const loop of loops) loop.start();
     return loops;
   }

@@ -112,6 +112,7 @@ describe("the releases of a deployer", () => {
       "POST /stacks/shop/rollback",
       "POST /stacks/shop/cancel",
       "POST /stacks/shop/logins",
+      "DELETE /stacks/shop?volumes=1",
       "DELETE /stacks/shop/releases",
     ]) {
       assert.equal(await api.missingRight("eu", line, {}), "deploy=shop");
@@ -120,6 +121,15 @@ describe("the releases of a deployer", () => {
     assert.equal(await api.missingRight("eu", "GET /stacks/shop/releases/1"), "deploy=shop");
     assert.deepEqual(await api.allowed("eu", "GET /releases"), []);
     assert.equal((await api.allowed<ReleaseJson[]>("bob", "GET /releases"))[0]?.User, "ci");
+  });
+
+  it("show an expiry to the stack's deployers and to readers", async () => {
+    assert.equal((await api.call("ci", deploy, { Services: web, Expires: "soon" })).status, 400);
+    await release("ci", { Services: web, Expires: "3d" });
+    for (const [user, count] of Object.entries({ ci: 1, bob: 1, eu: 0 }))
+      assert.equal((await api.allowed<unknown[]>(user, "GET /expiries")).length, count, user);
+    assert.equal((await api.call("ci", "DELETE /stacks/shop")).status, 400);
+    assert.equal((await api.call("ci", "DELETE /stacks/shop?volumes=1")).status, 202);
   });
 
   it("may keep a service with a bind mount, but not change it or its config", async () => {

@@ -1,0 +1,20 @@
+import { readDurationNanos } from "../../base/duration.ts";
+
+const dayMs = 86_400_000;
+
+/** For messages about a wrong lifetime. */
+export const lifetimeForm = "a time between 1s and 365d, such as 3d or 12h, or never";
+
+/** The milliseconds of a stack's lifetime such as "3d" or "1d12h", and 0 for "never". Undefined for other text. */
+export function readLifetimeMs(text: string): number | undefined {
+  if (text === "never") return 0;
+  const [start = "", days = 0] = /^(\d+(?:\.\d+)?)d/.exec(text) ?? [];
+  const nanos = readDurationNanos(text.slice(start.length) || "0") ?? Number.NaN;
+  const ms = Math.round(Number(days) * dayMs + nanos / 1e6);
+  return ms >= 1_000 && ms <= 365 * dayMs ? ms : undefined;
+}
+
+/** The refusal of both the client, which need not build then, and the leader. */
+export function createdWithoutExpiry(stack: string): string {
+  return `stack ${stack} exists without an expiry, and only a new stack can get one; leave out --expires, or name a copy with -p`;
+}

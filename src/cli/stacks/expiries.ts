@@ -1,0 +1,74 @@
+import { createdWithoutExpiry, lifetimeForm, readLifetimeMs } from "../../api/syntax/lifetime.ts";
+import type { ExpiryJson } from "../../api/wire/expiry.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
+import { invalid } from "../../project/values/values.ts";
+import { Interrupted } from "../exit-code.ts";
+import { patiently } from "../patiently.ts";
+import { pause } from "../pause.ts";
+import type { Session } from "../session.ts";
+import { servicesOf } from "./stack-state.ts";
+
+const pollMs = 300;
+/** After this time the command fails, and the leader goes on. */
+const endMsMax = 15 * 60_000;
+
+/** Throws INVALID_ARGUMENT for a wrong value of --expires. */
+export function checkLifetime(text: string | undefined): void {
+  if (text !== undefined && readLifetimeMs(text) === undefined)
+    throw invalid("--expires", text, lifetimeForm);
+}
+
+/** Throws, before anything is built, if the stack cannot get this expiry. Waits for a former stack of its name to end. */
+export async function checkExpiry(session: Session, stack: string, text: string): Promise<void> {
+  if (readLifetimeMs(text) === 0 || (await settledExpiry(session, stack)) !== undefined) return;
+  if ((await servicesOf(session, stack)).length > 0) throw new Error(createdWithoutExpiry(stack));
+}
+
+/** Pure: what a deploy with --expires has done. */
+export function expiryText(stack: string, text: string): string {
+  return readLifetimeMs(text) === 0
+    ? `Stack ${stack} does not expire.`
+    : `Stack ${stack} expires ${text} after this deploy, with its own volumes.`;
+}
+
+/** Lets the leader remove a stack with its own volumes, and waits for that. */
+export async function endStack(session: Session, stack: string): Promise<void> {
+  await knowingExpiries(session, () => session.client.stacks.end(stack, { volumes: true }));
+  await settledExpiry(session, stack);
+}
+
+/** None on a daemon or leader that knows no expiries. */
+export async function expiriesIfKnown(session: Session): Promise<ExpiryJson[]> {
+  try {
+    return await session.client.stacks.expiries();
+  } catch (error) {
+    if (lacksExpiries(error)) return [];
+    throw error;
+  }
+}
+
+// The stack's expiry, once it is not being removed.
+async function settledExpiry(session: Session, stack: string): Promise<ExpiryJson | undefined> {
+  const untilMs = session.now() + endMsMax;
+  const note = `stack ${stack} is still being removed; \`skep stack ls\` lists it until that is done`;
+  while (session.now() < untilMs) {
+    const all = await knowingExpiries(session, () => session.client.stacks.expiries());
+    const expiry = all.find(({ Stack }) => Stack === stack);
+    if (!expiry?.Ending) return expiry;
+    if (!(await pause(session.interrupted, pollMs))) throw new Interrupted(`interrupted: ${note}`);
+  }
+  throw new Error(note);
+}
+
+async function knowingExpiries<T>(session: Session, call: () => Promise<T>): Promise<T> {
+  try {
+    return await patiently(session, call);
+  } catch (error) {
+    if (!lacksExpiries(error)) throw error;
+    throw new Error("--expires and `stack rm --volumes` need Skep 0.5.0 or later on all managers");
+  }
+}
+
+function lacksExpiries(error: unknown): boolean {
+  return hasStatus(error, 404) || hasStatus(error, 501);
+}

@@ -1,0 +1,36 @@
+import { ClusterError } from "../../base/errors.ts";
+import type { Restic } from "../../base/restic/restic.ts";
+import { repositoryAccess } from "../../manager/repository/access.ts";
+import { noRepository } from "../../manager/repository/no-repository.ts";
+import { listVolumes } from "../../manager/volumes/list-volumes.ts";
+import { seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";
+import { snapshotsToForget } from "../../model/backups/expiry.ts";
+import type { StoreView } from "../../store/store-view.ts";
+
+interface ForgetDeps {
+  readonly view: StoreView;
+  readonly restic: Restic;
+  readonly signal: AbortSignal;
+}
+
+/** See `SwarmRepository.forgetBackups`. The leader's daily prune frees the space. */
+export async function forgetBackups(
+  volumeId: string,
+  backups: readonly VolumeBackup[],
+  { view, restic, signal }: ForgetDeps,
+): Promise<number> {
+  const access = repositoryAccess(view);
+  if (access === undefined) throw noRepository();
+  if (listVolumes(view, volumeId).some(({ state }) => state !== "removing")) {
+    const message = `volume ${volumeId} still exists, so its backups stay: delete it first with "skep volume rm --cluster ${volumeId}"`;
+    throw new ClusterError("FAILED_PRECONDITION", message);
+  }
+  const snapshots = await restic.snapshots(access, seriesTags(volumeId), { signal });
+  const pairs = new Set(backups.map(({ pair }) => pair));
+  const ids = new Set(snapshotsToForget(snapshots, { host: access.host, volumeId, pairs }));
+  await restic.forget(access, [...ids], { signal });
+  // restic 0.18 reports success also if the server has refused.
+  if ((await restic.upkeep.snapshotIds(access, { signal })).some((id) => ids.has(id)))
+    throw new ClusterError("FAILED_PRECONDITION", "the repository does not let backups be deleted");
+  return backups.filter(({ id }) => ids.has(id)).length;
+}

@@ -1,0 +1,38 @@
+import { leftOverTags } from "../image/spare-images.ts";
+import { neededInSwarm, type UnneededImagesDeps } from "./unneeded-images.ts";
+
+/** Leaves the fresh builds that a release now has to the care of that release. Throws UNAVAILABLE. */
+export async function settleFreshBuilds(deps: UnneededImagesDeps): Promise<void> {
+  const { fresh } = deps.images.upkeep;
+  const due = fresh.takeDue();
+  if (due.length === 0 || deps.sharing() === undefined) return;
+  const { ids, unusedTags } = await neededInSwarm(new Set(due.map(({ id }) => id)), deps);
+  for (const build of due) {
+    if (ids.includes(build.id) && build.tags.some((tag) => !unusedTags.includes(tag)))
+      fresh.end(build);
+  }
+}
+
+/** Takes the tags of removed stacks off the images that others still have, and returns them. Throws UNAVAILABLE. */
+export async function dropLeftOverTags(
+  deps: UnneededImagesDeps,
+  beforeMs: number,
+): Promise<{ id: string; name: string }[]> {
+  const { images } = deps;
+  const shared = images.storedImages().filter(({ tags }) => tags.length > 1);
+  if (shared.length === 0 || deps.sharing() === undefined) return [];
+  const unused = new Set(
+    (await neededInSwarm(new Set(shared.map(({ id }) => id)), deps)).unusedTags,
+  );
+  const dropped: { id: string; name: string }[] = [];
+  for (const { id } of shared.filter((one) => leftOverTags(one, unused, beforeMs).length > 0)) {
+    await images.update(id, (image) => {
+      const left = images.upkeep.fresh.has(id) ? [] : leftOverTags(image, unused, beforeMs);
+      dropped.push(...left.map((name) => ({ id, name })));
+      const stays = (tag: string) => !left.includes(tag);
+      const origins = Object.entries(image.tagOrigins ?? {}).filter(([tag]) => stays(tag));
+      return { ...image, tags: image.tags.filter(stays), tagOrigins: Object.fromEntries(origins) };
+    });
+  }
+  return dropped;
+}
