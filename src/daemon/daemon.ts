@@ -9,6 +9,7 @@ import { holdAlone } from "../base/kernel/linux.ts";
 import type { Logger } from "../base/log.ts";
 import { noMeter } from "../base/meter.ts";
 import { systemRandom } from "../base/random.ts";
+import { hostFindings } from "../doctor/host-findings.ts";
 import { RestApp } from "../rest/app.ts";
 import { RestServer } from "../rest/server.ts";
 import { stopAll } from "../runtime/stop-all.ts";
@@ -107,6 +108,7 @@ export class Daemon {
       users,
       onRaftFailed: (error) => void exitAfterRaftFailure(error, host.disk, log),
       carryOutDiskOrder: (order) => backend.node.carryOutDiskOrder(order),
+      hostFindings: () => hostFindings(() => backend.node.examineHost(), clock),
       serveBuild: (build, pipes) => backend.node.buildSessions.serveSent(build, pipes),
       meter: metrics ?? noMeter,
       clock,

@@ -11,16 +11,15 @@ import { isTerminal } from "../model/task-state.ts";
 import { toTimestamp } from "../model/time.ts";
 import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
 import type { StoreEvent } from "../store/objects.ts";
-import { holdForHandovers } from "./handover-wait.ts";
 import { IdSet } from "./id-set.ts";
 import { NodeCache } from "./node-cache.ts";
+import { batchTasks, placeTasks } from "./place-tasks.ts";
 import type { PlacementStore, PlacementTransaction } from "./placement-store.ts";
-import { needsScheduling, placeBatch } from "./schedule.ts";
+import { needsScheduling } from "./schedule.ts";
 import { type Assignment, type Placements, SchedulingPass } from "./scheduling-pass.ts";
 import { Slice } from "./slice.ts";
 import { Successors } from "./successors.ts";
 import { TaskQueue } from "./task-queue.ts";
-import { type PlaceSteps, placeWithVolumes } from "./volumes/place-with-volumes.ts";
 import { writeAssignment, writeClaim, writeExplanation } from "./write-placement.ts";
 
 /** A pass starts this long after the last change, but at most `debounceMaxMs` after the first one. */
@@ -31,7 +30,6 @@ const debounceMaxMs = 100;
  * collection may take nine.
  */
 const sliceMs = 1;
-const batchTasks = 100;
 /**
  * Maximum number of tasks in one entry of the Raft log, which is the store's own limit. The first entries are smaller,
  * because code that V8 has not compiled yet takes ten times as long.
@@ -213,30 +211,13 @@ export class SchedulerLoop {
       if (this.#readMore(slice)) continue;
       const ids = this.#queue.take(batchTasks);
       if (ids.length === 0) break;
-      const { batch, held } = holdForHandovers(store.view(), this.#beginPlacing(ids));
-      placements.push(held);
-      const place: PlaceSteps = this.#mayHavePredecessors(batch)
-        ? (tasks) => successors.place(tasks)
-        : (tasks) => placeSteps(pass, tasks);
-      const steps = batch.some(({ spec }) => hasNamedVolumes(spec) || hasBinds(spec))
-        ? placeWithVolumes(() => store.view(), pass, batch, place)
-        : place(batch);
+      const steps = placeTasks(() => store.view(), pass, successors, this.#beginPlacing(ids));
       for (const placed of steps) {
         if (placed !== undefined) placements.push(placed);
         else if (slice.isTimeUp()) await slice.pause();
       }
     }
     if (!this.#stopping.signal.aborted) await this.#commit(placements, slice);
-  }
-
-  /** Whether one of the tasks belongs to a service that was ever changed. */
-  #mayHavePredecessors(batch: readonly Task[]): boolean {
-    const view = this.#deps.store.view();
-    return batch.some(({ serviceId }, index) => {
-      if (index > 0 && batch[index - 1]?.serviceId === serviceId) return false;
-      const service = view.get("service", serviceId);
-      return Boolean(service?.previousSpec ?? service?.updateStatus);
-    });
   }
 
   /** Creates a pass with a copy of the current nodes. */
@@ -325,14 +306,6 @@ export class SchedulerLoop {
     this.#restart = "now";
     this.#queue.add(rejected);
   }
-}
-
-function* placeSteps(
-  pass: SchedulingPass,
-  batch: readonly Task[],
-): Generator<Placements | undefined> {
-  for (const _ of pass.prepare(batch)) yield;
-  yield placeBatch(pass, batch);
 }
 
 function startsUpdate(event: StoreEvent): boolean {

@@ -5,6 +5,7 @@ import type { Random } from "../base/random.ts";
 import type { DnsServer } from "../dns/server.ts";
 import type { DiskOrder } from "../gen/skep/DiskOrder.ts";
 import type { DiskReport } from "../gen/skep/DiskReport.ts";
+import type { HostFindings } from "../gen/skep/HostFindings.ts";
 import type { NodeDescription } from "../gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../gen/skep/SessionMessage.ts";
 import type { ImageStore } from "../image/image-store.ts";
@@ -41,6 +42,7 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   readonly onAssignments: () => void;
   /** Called when a manager refuses this node, for example because it was removed from the cluster. */
   readonly carryOutDiskOrder: (order: DiskOrder) => Promise<DiskReport>;
+  readonly hostFindings: () => Promise<HostFindings>;
   readonly onRefused: (reason: string, isFinal: boolean) => void;
   /** Runs a build that a manager has sent. */
   readonly serveBuild: ExecRunnerDeps["serveBuild"];

@@ -64,6 +64,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     "base",
     "api",
     "client/routes",
+    "cli/output/risk-lines.ts",
     "cli/output/units.ts",
     "cli/volumes/volume-texts.ts",
     "cli/rollout/judge.ts",
@@ -112,7 +113,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["standing"],
     ["releases"],
     ["problems"],
-    ["alerts"],
+    ["alerts", "forecast"],
     ["control"],
   ],
   builder: [

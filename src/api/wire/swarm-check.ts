@@ -10,7 +10,7 @@ export interface SwarmCheckJson {
 export interface RiskJson {
   /** Names the object. */
   readonly Text: string;
-  /** What mends it, with the command; "" if there is nothing to do. */
+  /** What mends it, with the command. */
   readonly Remedy: string;
 }
 
@@ -38,6 +38,8 @@ export interface LossJson {
   readonly Addresses: readonly AddressRiskJson[];
   /** Volumes whose data is on this host. */
   readonly Volumes: readonly VolumeRiskJson[];
+  /** Those that the cluster neither moves nor saves, such as a global service's. Absent if there are none. */
+  readonly LocalVolumes?: readonly VolumeRiskJson[];
 }
 
 export interface QuorumRiskJson extends RiskJson {

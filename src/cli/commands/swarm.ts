@@ -10,6 +10,7 @@ import { addAcmeCommands } from "../swarm/swarm-acme.ts";
 import { addAddressCommands } from "../swarm/swarm-address.ts";
 import { addBackupCommand } from "../swarm/swarm-backup.ts";
 import { addCaCommand, type CaFlags, externalCaHelp, readCaFlags } from "../swarm/swarm-ca.ts";
+import { addCheckCommand } from "../swarm/swarm-check.ts";
 import {
   checkEncrypted,
   encryptedHelp,
@@ -152,6 +153,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
       if (Object.keys(options).length === 0) command.help();
       await update(open(), options);
     });
+  addCheckCommand(swarm, open);
   addCaCommand(swarm, open);
   addAcmeCommands(swarm, open);
   addAddressCommands(swarm, open);

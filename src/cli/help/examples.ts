@@ -21,6 +21,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep swarm update --autolock=true",
     "skep swarm update --task-history-limit 2 --dispatcher-heartbeat 10s",
   ],
+  "swarm check": ["skep swarm check", "skep swarm check --format json host2"],
   "swarm ca": [
     "skep swarm ca",
     "skep swarm ca --rotate",

@@ -11,7 +11,7 @@ import type { CurrentIdentity } from "../keys/current-identity.ts";
 export function describeThisNode(node: {
   readonly config: Pick<
     DaemonConfig,
-    "execRoot" | "labels" | "genericResources" | "wireguardPort" | "systemReserved"
+    "execRoot" | "labels" | "genericResources" | "wireguardPort" | "systemReserved" | "tls"
   >;
   readonly identity: Pick<CurrentIdentity, "trust">;
   readonly dataPathAddress: string;
@@ -35,5 +35,10 @@ export function describeThisNode(node: {
     volumeDrivers: volumeDriverNames(config.execRoot),
     trust: identity.trust(),
   });
-  return { ...description, ...(node.login && { login: node.login }), offers: node.offers };
+  return {
+    ...description,
+    ...(node.login && { login: node.login }),
+    offers: node.offers,
+    ...(config.tls && { apiCertificate: config.tls.facts }),
+  };
 }

@@ -21,6 +21,7 @@ export interface NodeRunnerDeps {
   /** Called when the Raft log can no longer be written, after which the daemon must exit. */
   readonly onRaftFailed: (error: unknown) => void;
   readonly carryOutDiskOrder: WorkerDeps["carryOutDiskOrder"];
+  readonly hostFindings: WorkerDeps["hostFindings"];
   readonly serveBuild: WorkerDeps["serveBuild"];
   readonly clock: Clock;
   readonly random: Random;

@@ -290,6 +290,7 @@ export class NodeRunner {
         onSession: (message) => this.#onSession(message),
         onAssignments: () => this.#followFeatures(),
         carryOutDiskOrder: this.#deps.carryOutDiskOrder,
+        hostFindings: this.#deps.hostFindings,
         serveBuild: this.#deps.serveBuild,
         proxies: this.#deps.config.registries.proxies,
         onRefused: (reason, isFinal) => {

@@ -1,11 +1,24 @@
+import { X509Certificate } from "node:crypto";
+import { existsSync } from "node:fs";
 import { homedir } from "node:os";
-import { join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
 import { readAuthorities, readKeyPair, validityProblem } from "../../base/tls-files.ts";
+import type { ApiCertificate } from "../../gen/skep/ApiCertificate.ts";
+import { toTimestamp } from "../../model/time.ts";
 import type { ApiTls } from "../../rest/tls-server.ts";
 
+/** The command that renews a certificate with more names would not fit into a problem's text. */
+const namesLengthMax = 250;
+
+/** With what the node tells the managers, who warn before it expires. */
+export type LoadedApiTls = ApiTls & { readonly facts: ApiCertificate };
+
 /** Reads the files for --tlsverify, with dockerd's defaults. `option` returns "" for an option that is not set. */
-export function readApiTls(verify: boolean, option: (name: string) => string): ApiTls | undefined {
+export function readApiTls(
+  verify: boolean,
+  option: (name: string) => string,
+): LoadedApiTls | undefined {
   if (!verify) {
     const given = ["tlscacert", "tlscert", "tlskey"].find((name) => option(name) !== "");
     if (given === undefined) return undefined;
@@ -17,10 +30,12 @@ export function readApiTls(verify: boolean, option: (name: string) => string): A
   const { env } = process;
   const folder = env["DOCKER_CERT_PATH"] || env["DOCKER_CONFIG"] || join(homedir(), ".docker");
   const path = (name: string, file: string): string => option(name) || join(folder, file);
-  return {
+  const certFile = path("tlscert", "cert.pem");
+  const tls = {
     ca: readAuthorities(path("tlscacert", "ca.pem")),
-    ...readKeyPair(path("tlscert", "cert.pem"), path("tlskey", "key.pem")),
+    ...readKeyPair(certFile, path("tlskey", "key.pem")),
   };
+  return { ...tls, facts: factsOf(tls, resolve(certFile)) };
 }
 
 /** An expired certificate causes only a warning, because the node's tasks and its unix socket do not depend on it. */
@@ -30,4 +45,33 @@ export function apiTlsWarnings(tls: ApiTls | undefined): string[] {
   return [
     `the certificate of --tlscert ${problem}, so clients refuse it; replace it and restart skepd`,
   ];
+}
+
+function factsOf({ ca, cert }: ApiTls, certFile: string): ApiCertificate {
+  const { subjectAltName = "" } = new X509Certificate(cert);
+  const names = subjectAltName
+    .split(", ")
+    .flatMap((name) => /^(?:DNS|IP Address):(.+)/.exec(name)?.[1] ?? []);
+  const folder = dirname(certFile);
+  const isRenewable =
+    basename(certFile) === "server.pem" &&
+    existsSync(join(folder, "ca-key.pem")) &&
+    names.length > 0 &&
+    names.join(" ").length <= namesLengthMax;
+  return {
+    // A chain ends with its first link. A file of authorities may still have one that was replaced.
+    expiresAt: toTimestamp(Math.min(...endsOf(cert))),
+    caExpiresAt: toTimestamp(Math.max(...endsOf(ca))),
+    ...(isRenewable ? { folder, names } : { folder: "", names: [] }),
+  };
+}
+
+function endsOf(pem: string): number[] {
+  return pem.split(/(?=-----BEGIN )/).flatMap((block) => {
+    try {
+      return Date.parse(new X509Certificate(block).validTo);
+    } catch {
+      return []; // The file may also have a key or comments.
+    }
+  });
 }

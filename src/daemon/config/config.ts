@@ -13,9 +13,8 @@ import {
 } from "../../local-networks/subnet-pool.ts";
 import type { LogConfig } from "../../model/containers/log-config.ts";
 import { defaultWireguardPort } from "../../model/networks/encrypted-network.ts";
-import type { ApiTls } from "../../rest/tls-server.ts";
 import { type AccessOptions, accessWarnings, readAccessOptions } from "../access/access-options.ts";
-import { apiTlsWarnings, readApiTls } from "./api-tls.ts";
+import { apiTlsWarnings, type LoadedApiTls, readApiTls } from "./api-tls.ts";
 import { collectorOptions } from "./collector-options.ts";
 import { type ContainerOptions, readContainerOptions } from "./container-options.ts";
 import { parseGenericResources } from "./generic-resources.ts";
@@ -45,7 +44,7 @@ import { type Unapplied, unappliedOptions } from "./unapplied-options.ts";
 export interface DaemonConfig extends ContainerOptions {
   readonly hosts: readonly string[];
   /** Applies to all TCP sockets among `hosts`. */
-  readonly tls: ApiTls | undefined;
+  readonly tls: LoadedApiTls | undefined;
   readonly access: AccessOptions;
   /** Without symbolic links in its path, as is `execRoot`. */
   readonly dataRoot: string;

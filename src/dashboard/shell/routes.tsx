@@ -8,6 +8,7 @@ import { NodesPage } from "../nodes/nodes-page.tsx";
 import { OverviewPage } from "../overview/overview-page.tsx";
 import { ReleasePage } from "../releases/release-page.tsx";
 import { ReleasesPage } from "../releases/releases-page.tsx";
+import { RisksPage } from "../risks/risks-page.tsx";
 import { RoutesPage } from "../routes/routes-page.tsx";
 import { ServicePage } from "../service/service-page.tsx";
 import { StackList } from "../stacks/stack-list.tsx";
@@ -26,6 +27,7 @@ export function Route({ path }: { readonly path: readonly string[] }) {
   if (section === "releases" && id && number) return <ReleasePage stack={id} number={number} />;
   if (section === "releases") return <ReleasesPage stack={id} />;
   if (section === "routes") return <RoutesPage />;
+  if (section === "risks") return <RisksPage />;
   if (section === "events") return <EventsPage />;
   if (section === "nodes") return id === undefined ? <NodesPage /> : <NodePage id={id} />;
   if (section === "volumes") return id === undefined ? <VolumesPage /> : <VolumePage id={id} />;

@@ -6,6 +6,7 @@ export const sections = [
   { path: "releases", title: "Releases", key: "r" },
   { path: "routes", title: "Routes", key: "u" },
   { path: "nodes", title: "Nodes", key: "n" },
+  { path: "risks", title: "Risks", key: "i" },
   { path: "volumes", title: "Volumes", key: "v" },
   { path: "networks", title: "Networks", key: "w" },
   { path: "secrets", title: "Secrets", key: "e" },

@@ -7,6 +7,7 @@ import { clusterMethods } from "./clusters.ts";
 import { diskMethods } from "./disks.ts";
 import { dryRunMethods } from "./dry-run-control.ts";
 import { expiryMethods } from "./expiries.ts";
+import { forecastMethods } from "./forecast.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { metricsMethods } from "./metrics.ts";
 import { networkCheckMethods } from "./network-check.ts";
@@ -37,6 +38,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...networkCheckMethods(deps),
     ...diskMethods(deps),
     ...expiryMethods(deps),
+    ...forecastMethods(deps),
     ...adoptionMethods(deps),
     ...routeMethods(deps),
     ...secretMethods(deps),

@@ -7,6 +7,7 @@ import type { Store } from "../../store/store.ts";
 import type { AdoptionOrders } from "../adoption/adoption-orders.ts";
 import type { Autoscaler } from "../autoscaler/autoscaler.ts";
 import type { DiskOrders } from "../dispatcher/disk-orders.ts";
+import type { HostOrders } from "../dispatcher/host-orders.ts";
 import type { PathQuestions } from "../dispatcher/path-questions.ts";
 import type { AddressLoop } from "../floating/address-loop.ts";
 import type { LentLogins } from "../images/lent-logins.ts";
@@ -38,6 +39,7 @@ export interface ControlDeps {
   /** Reaches the sessions of the nodes; undefined until the dispatcher runs. */
   readonly probeOrders?: () => ProbeOrders | undefined;
   readonly diskOrders?: () => DiskOrders | undefined;
+  readonly hostOrders?: () => HostOrders | undefined;
   readonly adoptionOrders?: () => AdoptionOrders | undefined;
   readonly floating?: () => AddressLoop | undefined;
   readonly paths?: () => PathQuestions | undefined;

@@ -31,6 +31,7 @@ export const dispatcherRoles = {
   AttachNetwork: "worker",
   ReportProbes: "worker",
   ReportDisk: "worker",
+  ReportHost: "worker",
   ReportAdoption: "worker",
   ReportTraffic: "worker",
   WatchLeader: "worker",
@@ -115,11 +116,15 @@ export function dispatcherHandlers(
       return {};
     },
     async reportDisk(request, context) {
-      active().diskOrders.report(nodeIdOf(context), request);
+      active().orders.disks.report(nodeIdOf(context), request);
+      return {};
+    },
+    async reportHost(request, context) {
+      active().orders.hosts.report(nodeIdOf(context), request);
       return {};
     },
     async reportAdoption(request, context) {
-      active().adoptionOrders.report(nodeIdOf(context), request);
+      active().orders.adoptions.report(nodeIdOf(context), request);
       return {};
     },
     async reportTraffic(request, context) {

@@ -16,7 +16,6 @@ import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
 import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
-import { AdoptionOrders } from "../adoption/adoption-orders.ts";
 import { changeNode, withState } from "../common/change-node.ts";
 import { servicesWithNews, upcomingImages } from "../common/upcoming-images.ts";
 import { ExecRelay } from "../exec/exec-relay.ts";
@@ -31,10 +30,10 @@ import { hookRunner } from "../one-off/hooks.ts";
 import { OneOffs } from "../one-off/one-offs.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
 import { NodeClocks } from "./clocks/node-clocks.ts";
-import { DiskOrders } from "./disk-orders.ts";
 import { nextBeatMs } from "./heartbeats.ts";
 import { NetworkAttacher } from "./network-attacher.ts";
 import { NodeLiveness } from "./node-liveness.ts";
+import { NodeOrders } from "./node-orders.ts";
 import { afterLeaderChange, leaveMessage, registered } from "./node-states.ts";
 import { PathQuestions } from "./path-questions.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
@@ -74,8 +73,7 @@ export class Dispatcher {
   readonly oneOffs: OneOffs;
   readonly floating: AddressLoop;
   readonly probeOrders: ProbeOrders;
-  readonly diskOrders: DiskOrders;
-  readonly adoptionOrders: AdoptionOrders;
+  readonly orders: NodeOrders;
   readonly paths: PathQuestions;
   readonly rollCalls: RollCalls;
   readonly metrics: ClusterMetrics;
@@ -107,8 +105,7 @@ export class Dispatcher {
     this.#attacher = new NetworkAttacher(deps);
     const wakeSession = (nodeId: string): void => this.#sessions.get(nodeId)?.wakeup.wake();
     this.probeOrders = new ProbeOrders(deps, wakeSession);
-    this.diskOrders = new DiskOrders(deps, wakeSession);
-    this.adoptionOrders = new AdoptionOrders(deps, wakeSession);
+    this.orders = new NodeOrders(deps, wakeSession);
     this.paths = new PathQuestions(deps, () => this.peersChanged());
     this.execRelay = new ExecRelay(deps, wakeSession);
     this.oneOffs = new OneOffs(deps, this.execRelay);
@@ -336,8 +333,7 @@ export class Dispatcher {
       rootCa: rootCa ? bundleOf(rootCa) : Buffer.alloc(0),
       formerRaftIds: formerRaftIds(cluster, session.nodeId),
       ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
-      ...this.diskOrders.ordersFor(session.nodeId),
-      ...this.adoptionOrders.ordersFor(session.nodeId),
+      ...this.orders.ordersFor(session.nodeId),
       ...this.paths.question(),
       ...this.floating.ordersFor(session.nodeId),
       ...this.execRelay.offersFor(session.nodeId),

@@ -9,6 +9,7 @@ import {
   swarmBackupProblems,
   volumeBackupProblems,
 } from "./backup-problems.ts";
+import { expiryProblems } from "./expiries.ts";
 import { idleScheduleProblems } from "./idle-schedules.ts";
 import { imageProblems } from "./image-problems.ts";
 import { clockProblems, nodeProblems, quorumProblems } from "./node-problems.ts";
@@ -45,6 +46,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield addressProblems(view);
   yield siteProblems(view, nowMs);
   const agreedMs = agreedNowMs(view, nowMs);
+  yield* expiryProblems(view, agreedMs);
   for (const volume of [...view.all("volume")]) yield volumeBackupProblems(view, volume, agreedMs);
   yield* idleScheduleProblems(view);
   yield swarmBackupProblems(view, agreedMs);

@@ -59,7 +59,8 @@ export function noLeaderProblem(view: StoreView): Problem {
   return problemOf(theSwarm, "no-leader", text);
 }
 
-function votersOf(view: StoreView): Node[] {
+/** The managers that have a vote. */
+export function votersOf(view: StoreView): Node[] {
   const voters: Node[] = [];
   for (const node of view.all("node")) {
     const status = node.managerStatus;
@@ -68,7 +69,7 @@ function votersOf(view: StoreView): Node[] {
   return voters;
 }
 
-function majorityOf(voters: readonly Node[]): number {
+export function majorityOf(voters: readonly Node[]): number {
   return Math.floor(voters.length / 2) + 1;
 }
 

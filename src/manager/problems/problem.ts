@@ -23,6 +23,7 @@ export type ProblemKind =
   | "route"
   | "address"
   | "certificate"
+  | "expiry"
   | "backup"
   | "webhook"
   | "heartbeat"

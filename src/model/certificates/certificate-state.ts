@@ -12,7 +12,9 @@ const fine: Verdict = { note: "", isProblem: false };
 /** The first checks of a new name fail while its proxies start. */
 const firstOrderGraceMs = 60_000;
 const renewalGraceMsMax = 3_600_000;
-const ownWarningMsMax = 14 * 86_400_000;
+
+/** What nothing renews is a problem for this long before it expires. */
+export const expiryWarningMs = 14 * 86_400_000;
 
 /**
  * Pure: what users see of the certificate of a routed host. `acme` is the cluster's setting. The note says what is going
@@ -57,8 +59,7 @@ function issuerName({ issuer, origin }: SitePair): string {
 }
 
 function judgeOwn(served: SitePair, nowMs: number): Verdict {
-  const warningMs = Math.min(ownWarningMsMax, lifetimeMs(served) / 4);
-  if (timestampMs(served.expiresAt) - nowMs > warningMs) return fine;
+  if (timestampMs(served.expiresAt) - nowMs > expiryWarningMs) return fine;
   const remedy = `give it a new one with "skep secret update ${served.origin} FILE"`;
   return {
     note: `the certificate in secret ${served.origin} ${expiry(served, nowMs)}: ${remedy}`,
@@ -110,7 +111,9 @@ function judgeUnordered(
     const reason = acme ? ofName : "ACME is off";
     return {
       note: `the certificate ${expiry(served, nowMs)} and is not renewed, because ${reason}`,
-      isProblem: nowMs >= timestampMs(progress?.renewAt),
+      isProblem:
+        nowMs >=
+        Math.min(timestampMs(progress?.renewAt), timestampMs(served.expiresAt) - expiryWarningMs),
     };
   }
   if (!lacksHook) return fine;

@@ -19,9 +19,13 @@ export function dnsSpecFor(host: string, { dns }: AcmeSpec): DnsSpec | undefined
 
 /** Whether the host has a kind of name that the authority signs. One with roots of its own is taken for private. */
 export function isKnownTo(host: string, spec: AcmeSpec): boolean {
-  const endsIn = (endings: readonly string[]) => endings.some((end) => host.endsWith(`.${end}`));
-  if (!host.includes(".") || endsIn(reservedEndings)) return false;
-  return spec.ca !== "" || !endsIn(privateEndings);
+  if (isReservedName(host)) return false;
+  return spec.ca !== "" || !privateEndings.some((end) => host.endsWith(`.${end}`));
+}
+
+/** Whether the host has a kind of name that is not in DNS. */
+export function isReservedName(host: string): boolean {
+  return !host.includes(".") || reservedEndings.some((end) => host.endsWith(`.${end}`));
 }
 
 /** Whether a certificate with these names is valid for the host. A wildcard stands for exactly one label. */

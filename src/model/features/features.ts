@@ -116,6 +116,7 @@ const rows = {
     cluster: ({ spec }) => encryptsAll(spec),
   },
   users: { title: "users of the swarm", since: "0.5.0", cluster: ({ users }) => Boolean(users) },
+  "host-checks": { title: "swarm check", since: "0.5.0" },
   "stopping-drains": { title: "node drain --stop-blocked", since: "0.4.0" },
   "floating-addresses": {
     title: "floating addresses",

@@ -95,6 +95,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
     "admin",
     {
       GET: [
+        "/swarm/check",
         ...["/swarm", "/swarm/unlockkey", "/swarm/paths", "/system/doctor", "/exec/{id}/json"],
         ...below("/containers/{id}", "archive export changes attach/ws"),
         ...below("/images", "get {name*}/get"),

@@ -23,6 +23,8 @@ type ControlMethod =
   | "RemoveNetwork"
   | "CheckNetwork"
   | "CheckDisks"
+  | "CheckHosts"
+  | "GetForecast"
   | "CheckAdoption"
   | "ListRoutes"
   | "SetMaintenance"

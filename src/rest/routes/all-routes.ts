@@ -29,6 +29,7 @@ import { swarmRoutes } from "./swarm.ts";
 import { swarmAcmeRoutes } from "./swarm-acme.ts";
 import { swarmAddressRoutes } from "./swarm-addresses.ts";
 import { swarmBackupRoutes } from "./swarm-backup.ts";
+import { swarmCheckRoutes } from "./swarm-check.ts";
 import { swarmRepositoryRoutes } from "./swarm-repository.ts";
 import { systemRoutes } from "./system.ts";
 import { taskRoutes } from "./tasks.ts";
@@ -47,6 +48,7 @@ export const allRoutes: readonly Route[] = [
   ...swarmRoutes,
   ...adoptionRoutes,
   ...swarmBackupRoutes,
+  ...swarmCheckRoutes,
   ...swarmAcmeRoutes,
   ...swarmAddressRoutes,
   ...swarmRepositoryRoutes,

@@ -186,6 +186,8 @@ export class FakeCluster implements ClusterApi {
   readonly setWebhook = this.getWebhook;
   readonly unsetWebhook = this.getWebhook;
   readonly testWebhook = this.getWebhook;
+  readonly getForecast: ClusterApi["getForecast"] = async () => ({ nodes: [], expiries: [] });
+  readonly checkHosts: ClusterApi["checkHosts"] = async () => ({ isComplete: true, hosts: [] });
   readonly checkDisks: ClusterApi["checkDisks"] = async () => ({ isComplete: true, reports: [] });
   readonly checkAdoption: ClusterApi["checkAdoption"] = async () => ({
     isComplete: true,

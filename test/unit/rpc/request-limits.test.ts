@@ -58,6 +58,7 @@ describe("the size of requests", function () {
       attachNetwork: async () => ({}),
       watchLeader: async () => {},
       reportProbes: async () => ({}),
+      reportHost: async () => ({}),
       reportDisk: async () => ({}),
       reportAdoption: async () => ({}),
       reportTraffic: async () => ({}),

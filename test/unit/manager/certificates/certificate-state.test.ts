@@ -78,7 +78,7 @@ const rows: readonly (readonly [string, SiteCertificateInput, AcmeInput | null, 
     on,
     /^!.*secret s expires at .*skep secret update s FILE/,
   ],
-  ["a short own one", own([99, 105]), null, /^$/],
+  ["a short own one", own([99, 105]), null, /^!.*secret s expires at/],
 ];
 
 describe("what users see of a certificate", () => {

@@ -40,6 +40,7 @@ describe("the API with roles", () => {
 
   it("keeps tokens, keys and files from readers and deployers", async () => {
     for (const line of [
+      "GET /swarm/check",
       ...["GET /swarm", "HEAD /swarm", "GET /v1.30/swarm/unlockkey", "POST /swarm/backup"],
       ...["GET /containers/x/archive", "GET /containers/x/export", "GET /images/a/json/get"],
       ...["POST /tasks/x/exec", "POST /containers/x/attach", "POST /swarm/update"],

@@ -1,0 +1,26 @@
+import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
+import { AdoptionOrders } from "../adoption/adoption-orders.ts";
+import { DiskOrders, type DiskOrdersDeps } from "./disk-orders.ts";
+import { HostOrders } from "./host-orders.ts";
+
+/** The orders of `skep adopt`, `skep swarm check`, `skep system df` and `skep system prune`. */
+export class NodeOrders {
+  readonly disks: DiskOrders;
+  readonly hosts: HostOrders;
+  readonly adoptions: AdoptionOrders;
+
+  constructor(deps: DiskOrdersDeps, wakeSession: (nodeId: string) => void) {
+    this.disks = new DiskOrders(deps, wakeSession);
+    this.hosts = new HostOrders(deps, wakeSession);
+    this.adoptions = new AdoptionOrders(deps, wakeSession);
+  }
+
+  /** The part of the node's session message with its open orders. */
+  ordersFor(nodeId: string): SessionMessageInput {
+    return {
+      ...this.disks.ordersFor(nodeId),
+      ...this.hosts.ordersFor(nodeId),
+      ...this.adoptions.ordersFor(nodeId),
+    };
+  }
+}

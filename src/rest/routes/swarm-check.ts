@@ -1,0 +1,52 @@
+import { backoffMs } from "../../base/async/backoff.ts";
+import { sleep } from "../../base/clock.ts";
+import { isClusterError } from "../../base/errors.ts";
+import { newId } from "../../base/ids.ts";
+import type { CheckedHost } from "../../gen/skep/CheckedHost.ts";
+import { badRequest, HttpError, notFound } from "../http/http-error.ts";
+import { queryFlag } from "../http/query.ts";
+import { ok, type Reply } from "../http/reply.ts";
+import type { RestContext, RestRequest, Route } from "../http/request.ts";
+import { swarmCheckJson } from "../translate/cluster/swarm-check.ts";
+
+const polls = { initialMs: 100, maxMs: 500 };
+
+/** What the loss of each host would cost. Docker's API has no such path. */
+export const swarmCheckRoutes: readonly Route[] = [
+  { method: "GET", pattern: "/swarm/check", handler: check, cluster: true },
+];
+
+async function check({ query, signal }: RestRequest, context: RestContext): Promise<Reply> {
+  const forecast = await context.backend.cluster
+    .getForecast({ node: query.get("node") ?? "" })
+    .catch(explain);
+  const nodeIds = forecast.nodes.filter(({ down }) => !down).map(({ nodeId }) => nodeId);
+  const hosts = queryFlag(query, "brief")
+    ? []
+    : await examine(nodeIds, context, signal).catch(explain);
+  return ok(swarmCheckJson(forecast, hosts));
+}
+
+async function examine(
+  nodeIds: string[],
+  { backend, clock, random }: RestContext,
+  signal: AbortSignal,
+): Promise<CheckedHost[]> {
+  const request = { orderId: newId(random), nodeIds };
+  // The leader gives up on each node after some time, so this ends.
+  for (let tries = 1; ; tries += 1) {
+    const { isComplete, hosts } = await backend.cluster.checkHosts(request);
+    if (isComplete) return hosts;
+    await sleep(clock, backoffMs(polls, tries), signal);
+  }
+}
+
+function explain(error: unknown): never {
+  if (isClusterError(error, "NOT_FOUND")) throw notFound(error.message);
+  if (isClusterError(error, "INVALID_ARGUMENT")) throw badRequest(error.message);
+  if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
+  throw new HttpError(
+    501,
+    'the leader runs a version of Skep that cannot check the swarm: run "skep node upgrade"',
+  );
+}

@@ -1,0 +1,123 @@
+import type {
+  FindingJson,
+  LossJson,
+  RiskJson,
+  SwarmCheckJson,
+  VolumeRiskJson,
+} from "../../../api/wire/swarm-check.ts";
+import type { CheckedHost } from "../../../gen/skep/CheckedHost.ts";
+import type { Forecast } from "../../../gen/skep/Forecast.ts";
+import type { NodeForecast } from "../../../gen/skep/NodeForecast.ts";
+import type { Risk } from "../../../gen/skep/Risk.ts";
+import type { VolumeRisk } from "../../../gen/skep/VolumeRisk.ts";
+import { timestampJson } from "../fields/time.ts";
+
+const causes = {
+  UNPLACED_NO_NODE: "no-node",
+  UNPLACED_VOLUME: "volume",
+  UNPLACED_HOST_PATH: "host-path",
+  UNPLACED_HANDOVER: "handover",
+  UNPLACED_RESTART_POLICY: "restart-policy",
+} as const;
+
+export function swarmCheckJson(
+  { nodes, expiries }: Forecast,
+  hosts: readonly CheckedHost[],
+): SwarmCheckJson {
+  const hostOf = new Map(hosts.map((host) => [host.nodeId, host]));
+  return {
+    Nodes: nodes.map((node) => {
+      const host = hostOf.get(node.nodeId);
+      return {
+        ID: node.nodeId,
+        Hostname: node.hostname,
+        Loss: lossJson(node),
+        ...(host?.findings && { NeedsReboot: host.findings.rebootReason !== "" }),
+        Findings: findingsJson(node, host),
+      };
+    }),
+    Expiries: expiries.map(({ risk, expiresAt }) => ({
+      ...riskJson(risk),
+      ExpiresAt: timestampJson(expiresAt),
+    })),
+  };
+}
+
+function lossJson({
+  quorum,
+  pauses,
+  unplaced,
+  images,
+  addresses,
+  volumes,
+  localVolumes,
+}: NodeForecast): LossJson {
+  return {
+    ...(quorum && {
+      Quorum: {
+        ...riskJson(quorum.risk),
+        Managers: quorum.managers,
+        Left: quorum.left,
+        Needed: quorum.needed,
+      },
+    }),
+    Pauses: pauses.map((one) => ({
+      ...riskJson(one.risk),
+      ServiceID: one.serviceId,
+      Service: one.service,
+      Resumes: one.resumes,
+    })),
+    Unplaced: unplaced.map((one) => ({
+      ...riskJson(one.risk),
+      ServiceID: one.serviceId,
+      Service: one.service,
+      Tasks: one.tasks,
+      Cause: causes[one.cause],
+    })),
+    Images: images.map((one) => ({
+      ...riskJson(one.risk),
+      Image: one.image,
+      Services: one.services,
+      HasSource: one.hasSource,
+    })),
+    Addresses: addresses.map((one) => ({
+      ...riskJson(one.risk),
+      Address: one.address,
+      Floating: one.isFloating,
+      Sites: one.sites,
+    })),
+    Volumes: volumes.map(volumeJson),
+    ...(localVolumes.length > 0 && { LocalVolumes: localVolumes.map(volumeJson) }),
+  };
+}
+
+function volumeJson({ risk, volume, backedUpAt }: VolumeRisk): VolumeRiskJson {
+  return {
+    ...riskJson(risk),
+    Volume: volume,
+    ...(backedUpAt && { BackedUpAt: timestampJson(backedUpAt) }),
+  };
+}
+
+function findingsJson(node: NodeForecast, host: CheckedHost | undefined): FindingJson[] {
+  const line = (Kind: FindingJson["Kind"], risk: Risk | null | undefined) =>
+    risk ? [{ Kind, ...riskJson(risk) }] : [];
+  const { rebootReason = "", problems = [] } = host?.findings ?? {};
+  const reboot = {
+    text: `it needs a reboot: ${rebootReason}`,
+    remedy: 'run "skep node reboot --if-needed"',
+  };
+  return [
+    ...line("down", node.down),
+    ...line("availability", node.availability),
+    ...line("reboot", rebootReason === "" ? null : reboot),
+    ...problems.flatMap(({ text, remedy }) =>
+      line("doctor", { text, remedy: `on ${node.hostname}: ${remedy}` }),
+    ),
+    ...line("unexamined", host?.unexamined),
+  ];
+}
+
+function riskJson(risk: Risk | null): RiskJson {
+  return { Text: risk?.text ?? "", Remedy: risk?.remedy ?? "" };
+}
