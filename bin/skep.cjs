@@ -1,5 +1,5 @@
 #!/bin/sh
-":" //; unset NODE_EXTRA_CA_CERTS; exec node -- "$0" "$@"
+":" //; export SKEP_EXTRA_CA_CERTS="$NODE_EXTRA_CA_CERTS"; unset NODE_EXTRA_CA_CERTS; exec node -- "$0" "$@"
 // This file is both a shell script and JavaScript. The shell unsets NODE_EXTRA_CA_CERTS, because Node would spend about
 // 60 ms reading those certificates, and the CLI has --tlscacert. Without "--", Node would treat --env-file as its own
 // option, wherever it appears.
@@ -7,6 +7,10 @@
 // `npm run build` bundles the CLI into one file with a V8 code cache. After a build by tsc alone (.tsbuildinfo), the
 // bundle may be outdated, so the separate modules run instead.
 require("./check-node.cjs");
+
+// Children such as npm need those certificates behind a company's proxy.
+if (process.env.SKEP_EXTRA_CA_CERTS) process.env.NODE_EXTRA_CA_CERTS = process.env.SKEP_EXTRA_CA_CERTS;
+delete process.env.SKEP_EXTRA_CA_CERTS;
 
 const { existsSync } = require("node:fs");
 const { join } = require("node:path");

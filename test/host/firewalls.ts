@@ -29,7 +29,7 @@ const cases: readonly Firewalls[] = [
   {
     name: "ufw and firewalld with their defaults, after a reload",
     debian12: `systemctl stop docker.socket docker containerd
-      ufw allow 2377/tcp && ufw allow 4789/udp
+      ufw allow 22,2377/tcp && ufw allow 4789/udp
       sed -i s/ENABLED=no/ENABLED=yes/ /etc/ufw/ufw.conf && ufw reload`,
     debian13: "firewall-cmd --reload",
   },

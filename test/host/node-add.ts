@@ -2,15 +2,13 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { tryCommand } from "../../src/base/command.ts";
-import { cacheNode, noOwnDaemon } from "../support/cluster/ssh-hosts.ts";
-import { binaries } from "../support/cluster/test-daemon.ts";
+import { join } from "node:path";
+import { cacheNode } from "../support/cluster/ssh-hosts.ts";
 import { laptopLink } from "../support/machines/machine-process.ts";
 import type { MachineNetwork } from "../support/machines/machines.ts";
 import type { Hosts } from "./hosts.ts";
+import { runOnLaptop, slowMs } from "./laptop.ts";
 
-const slowMs = 900_000;
 const add = "skep node add ssh://root@10.0.0.1 ssh://admin@10.0.0.2";
 const cookie = "visitor=a-secret-cookie";
 const compose = `services:
@@ -22,20 +20,7 @@ const compose = `services:
 
 /** Installs Skep, and leaves a cluster whose manager is the first host. Both hosts then have the images of the payload. */
 export function checkNodeAdd(hosts: () => Hosts, network: () => MachineNetwork): void {
-  async function onLaptop(script: string): Promise<string> {
-    const { laptopNamespace, laptopHome } = network();
-    const PATH = [join(laptopHome, "bin"), dirname(binaries.skep), process.env["PATH"]].join(":");
-    const env = { ...cache, ...noOwnDaemon(laptopHome), PATH, HOME: laptopHome };
-    const args = [`--net=${laptopNamespace}`, "sh", "-ec", `exec 2>&1\n${script}`];
-    const { exitCode, stdout } = await tryCommand("nsenter", args, {
-      env,
-      cwd: laptopHome,
-      timeoutMs: slowMs,
-    });
-    if (process.env["SKEP_TEST_TRANSCRIPT"]) process.stdout.write(stdout);
-    assert.equal(exitCode, 0, `${script}\n${stdout}`);
-    return stdout;
-  }
+  const onLaptop = (script: string) => runOnLaptop(network(), script, cache);
   const onBoth = (script: string) => Promise.all(network().machines.map((one) => one.run(script)));
   let cache: object;
 
@@ -78,6 +63,7 @@ export function checkNodeAdd(hosts: () => Hosts, network: () => MachineNetwork):
   it("makes another swarm of the same hosts, without encryption", async function () {
     this.timeout(slowMs);
     await onBoth("skep swarm leave --force");
+    await onLaptop("skep context rm --force host1");
     assert.doesNotMatch(await onLaptop(`${add} --no-encrypted`), /installing/);
     const nodes = await hosts().debian12.run("skep node ls --format '{{.Hostname}} {{.Status}}'");
     assert.equal(nodes, "host1 Ready\nhost2 Ready\n");

@@ -76,7 +76,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
   });
 
   describe("during a reboot of Debian 13", () => {
-    checkReboot(theHosts);
+    checkReboot(theHosts, () => must(network, "the machines"));
     checkEngine(() => theHosts().debian12);
     checkUnpacking(theHosts);
   });

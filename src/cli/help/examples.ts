@@ -83,6 +83,12 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep node add --name staging --advertise-addr 10.0.0.0/24 ssh://root@host4",
   ],
   "node upgrade": ["skep node upgrade", "skep node upgrade ssh://admin@host1 ssh://admin@host2"],
+  "node reboot": [
+    "skep node reboot --if-needed",
+    "skep node reboot --all",
+    "skep node reboot --move-volumes host2",
+  ],
+  "node retire": ["skep node retire host1"],
   "node ls": [
     "skep node ls --filter role=manager",
     "skep node ls --format '{{.Hostname}} {{.Status}}'",

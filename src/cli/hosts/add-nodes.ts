@@ -4,10 +4,12 @@ import { formatHostPort } from "../../base/ip.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
-import { checkNewHosts, type NewHost } from "./check-new-hosts.ts";
-import { knownSwarm, makeContext } from "./choose-swarm.ts";
+import { giveRole } from "./change-node.ts";
+import { type AddPlan, checkNewHosts, type NewHost } from "./check-new-hosts.ts";
+import { knownSwarm, makeContext, managerAmong, refreshContext } from "./choose-swarm.ts";
 import { eachHost, noting, persistently, withHosts } from "./each-host.ts";
 import { ask, type ExaminedHost, examineHosts, readDaemon } from "./examine-hosts.ts";
+import { inherit, vacate } from "./former-place.ts";
 import {
   type AddFlags,
   aptTimeoutMs,
@@ -19,14 +21,17 @@ import {
 import { membershipProblem, needsPackage, type Offer } from "./host-problems.ts";
 import { Installer } from "./installer.ts";
 import { awaitNode, initSwarm, joinSwarm } from "./join-swarm.ts";
+import { chosenManagers, managersLabel } from "./marks.ts";
 import { reportText } from "./network-check.ts";
+import { NodeLogins } from "./node-logins.ts";
 import { choosePackages } from "./packages.ts";
 import { joinSocketGroup } from "./socket-group.ts";
+import { nameOf } from "./upgrade-order.ts";
 
 /** A join that an earlier run has begun ends by itself soon after its port is opened. */
 const pendingMsMax = 30_000;
 
-/** Runs `node add`. It keeps no record: each run looks at the hosts, and does what is missing. */
+/** Runs `node add`. Each run looks at the hosts, and does what is missing. */
 export async function addNodes(
   session: Session,
   texts: readonly string[],
@@ -37,6 +42,7 @@ export async function addNodes(
   const installer = new Installer(session, aptTimeoutMs(flags));
   const wishes = {
     offer,
+    replacesByName: flags.replace === true,
     managers: parseManagers(flags.managers),
     addresses: (flags.advertiseAddr ?? []).map((text) => parseAddressChoice(text, addresses)),
   };
@@ -48,26 +54,35 @@ export async function addNodes(
     );
   const known = await knownSwarm(session, flags.name, addresses[0]?.host);
 
-  await withHosts(session, addresses, async (remotes) => {
+  await withHosts(session, addresses, async (remotes, open) => {
     const check = async () => {
       session.print(`Checking ${remotes.map(({ name }) => name).join(", ")}`);
       const hosts = await settled(session, await examineHosts(session, remotes));
       const first = must(hosts[0], "the first host");
-      const found = known ?? (first.daemon?.isManager ? first.remote.client : undefined);
-      const fresh = await checkNewHosts(session, installer, hosts, found, wishes);
-      for (const host of fresh) session.print(planText(host, found));
+      const manager = known.client ? undefined : await managerAmong(hosts, known);
+      const found = known.client ?? manager?.remote.client;
+      const inSwarm = { ...session, client: found ?? first.remote.client };
+      const logins = new NodeLogins(inSwarm, open, undefined, hosts);
+      const plan = await checkNewHosts(
+        { session: inSwarm, hasSwarm: found !== undefined, installer, logins },
+        hosts,
+        wishes,
+      );
+      const { fresh, formers, promoted } = plan;
+      for (const host of fresh) session.print(planText(host, found, formers.has(host.remote)));
+      for (const node of promoted) session.print(`${nameOf(node)} becomes a manager too`);
       const lacking = fresh.filter((host) => needsPackage(host, offer));
       const packages = await offer.load(
         session,
         lacking.map(({ facts }) => facts.architecture),
       );
-      return { hosts, first, found, fresh, packages };
+      return { hosts, entry: manager ?? first, found, inSwarm, plan, packages };
     };
-    const { hosts, first, found, fresh, packages } = await noting(
+    const { hosts, entry, found, inSwarm, plan, packages } = await noting(
       () => "No host was changed.",
       check,
     );
-    const swarm = found ?? first.remote.client;
+    const { fresh } = plan;
     if (found !== undefined && flags.encrypted !== undefined)
       await warnOfEncryption(session, found, flags.encrypted);
 
@@ -75,23 +90,53 @@ export async function addNodes(
       await eachHost(session, fresh, (host) => prepare(session, installer, host, offer, packages));
       const founders = found === undefined ? fresh.slice(0, 1) : [];
       await eachHost(session, founders, (host) => initSwarm(host, flags.encrypted ?? true));
-      if (known === undefined) await makeContext(session, first, flags.name);
-      const joining = fresh.slice(founders.length);
-      const bringIn = async (host: ExaminedHost): Promise<void> => {
-        const planned = joining.find(({ remote }) => remote === host.remote);
-        if (planned !== undefined) await joinSwarm(session, swarm, planned);
-        await awaitNode(session, swarm, host);
-      };
-      // Raft takes one new member at a time.
-      const workers = joining.filter(({ role }) => role === "worker");
-      for (const host of hosts) {
-        if (!workers.some(({ remote }) => remote === host.remote))
-          await eachHost(session, [host], bringIn);
-      }
-      await eachHost(session, workers, bringIn);
-      await checkSwarm(session, swarm, hosts);
+      const wanted = flags.name ?? known.lost?.context;
+      const context = known.client
+        ? known.client.endpoint.context
+        : await makeContext(session, entry, wanted, found === undefined);
+      if (wishes.managers !== undefined) await storeChoice(inSwarm, wishes.managers);
+      await bringIn(inSwarm, hosts, { ...plan, fresh: fresh.slice(founders.length) });
+      await refreshContext(context);
+      await checkSwarm(session, inSwarm.client, hosts);
     };
     await noting(() => "The same command continues where this one has stopped.", change);
+  });
+}
+
+async function bringIn(
+  session: Session,
+  hosts: readonly ExaminedHost[],
+  { fresh, formers, promoted }: AddPlan,
+): Promise<void> {
+  for (const former of formers.values()) await vacate(session, former);
+  const join = async (host: ExaminedHost): Promise<void> => {
+    const planned = fresh.find(({ remote }) => remote === host.remote);
+    const former = formers.get(host.remote);
+    // It must get no task before it has its labels.
+    if (planned !== undefined)
+      await joinSwarm(session, session.client, planned, former ? "pause" : "active");
+    const node = await awaitNode(session, session.client, host);
+    if (former !== undefined) await inherit(session, node, former);
+  };
+  // Raft takes one new member at a time.
+  const workers = fresh.filter(({ role }) => role === "worker");
+  for (const host of hosts) {
+    if (!workers.some(({ remote }) => remote === host.remote))
+      await eachHost(session, [host], join);
+  }
+  for (const node of promoted) {
+    await giveRole(session, node, "manager");
+    session.print(`${nameOf(node)} is ready as a manager`);
+  }
+  await eachHost(session, workers, join);
+}
+
+function storeChoice(session: Session, managers: number): Promise<void> {
+  return persistently(session, pendingMsMax, async () => {
+    const { Spec, Version } = await ask(session.client.swarm.inspect);
+    if (chosenManagers(Spec.Labels) === managers) return;
+    const Labels = { ...Spec.Labels, [managersLabel]: String(managers) };
+    await session.client.swarm.update({ ...Spec, Labels }, { version: Version.Index });
   });
 }
 
@@ -123,10 +168,14 @@ async function warnOfEncryption(
   );
 }
 
-function planText({ name, facts, role, ip, port }: NewHost, swarm: ApiClient | undefined): string {
+function planText(
+  { name, facts, role, ip, port }: NewHost,
+  swarm: ApiClient | undefined,
+  isBack: boolean,
+): string {
   const place = role === "manager" ? formatHostPort(ip, port) : ip;
   const which = swarm === undefined ? "a new swarm" : `the swarm of ${swarm.host}`;
-  return `${name}: ${facts.hostname} (${facts.system.name}) becomes a ${role} of ${which}, at ${place}`;
+  return `${name}: ${facts.hostname} (${facts.system.name}) becomes a ${role} of ${which}, at ${place}${isBack ? ", in its former place" : ""}`;
 }
 
 /** Leaves the host with a daemon of the offered version, which is in no swarm. */

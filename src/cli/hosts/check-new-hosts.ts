@@ -1,21 +1,20 @@
 import type { NodeJson } from "../../api/wire/node.ts";
 import { splitHostPort } from "../../base/ip.ts";
-import type { ApiClient } from "../../client/connection/client.ts";
 import type { Session } from "../session.ts";
-import { checkPorts, type ManagerPort } from "./closed-ports.ts";
-import { eachHost } from "./each-host.ts";
+import { onceDown, readNodes } from "./change-node.ts";
+import { chooseSuccessors } from "./choose-successors.ts";
+import { checkPorts, checkPortsFrom, type ManagerPort, whileListening } from "./closed-ports.ts";
+import { eachHost, noting } from "./each-host.ts";
 import { ask, type ExaminedHost } from "./examine-hosts.ts";
+import { formerNode } from "./former-place.ts";
 import type { AddressChoice } from "./host-flags.ts";
 import { needsPackage, newHostProblem, type Offer } from "./host-problems.ts";
 import type { Installer } from "./installer.ts";
-import {
-  addressWarning,
-  chooseAddress,
-  choosePort,
-  managersWarning,
-  newManagers,
-  type Place,
-} from "./plan-nodes.ts";
+import { chosenManagers, usualSpec } from "./marks.ts";
+import type { NodeLogins } from "./node-logins.ts";
+import { candidatesAmong, managersWarning, planManagers } from "./plan-managers.ts";
+import { addressWarning, chooseAddress, choosePort, type Place } from "./plan-nodes.ts";
+import type { RemoteHost } from "./remote-host.ts";
 import { planSocketGroup, type SocketGroup } from "./socket-group.ts";
 import { nodeVersion } from "./versions.ts";
 
@@ -29,49 +28,133 @@ export interface Wishes {
   readonly offer: Offer;
   readonly managers: number | undefined;
   readonly addresses: readonly AddressChoice[];
+  readonly replacesByName: boolean;
+}
+
+export interface AddPlan {
+  readonly fresh: readonly NewHost[];
+  /** The nodes whose places hosts take. */
+  readonly formers: ReadonlyMap<RemoteHost, NodeJson>;
+  /** Present workers that become managers. */
+  readonly promoted: readonly NodeJson[];
+}
+
+interface CheckDeps {
+  /** Its client leads to the swarm, if that exists. */
+  readonly session: Session;
+  readonly hasSwarm: boolean;
+  readonly installer: Installer;
+  readonly logins: NodeLogins;
 }
 
 /** Plans the hosts that are no nodes of the swarm yet. Changes nothing, and throws the problems of all together. */
 export async function checkNewHosts(
-  session: Session,
-  installer: Installer,
+  deps: CheckDeps,
   hosts: readonly ExaminedHost[],
-  swarm: ApiClient | undefined,
-  { offer, managers: wanted, addresses }: Wishes,
-): Promise<NewHost[]> {
-  const nodes = swarm === undefined ? [] : await ask(swarm.nodes.list);
-  const fresh = hosts.filter(({ daemon }) => !nodes.some(({ ID }) => ID === daemon?.nodeId));
-  if (fresh.length > 0) checkVersions(nodes, offer);
-  const present = managerPorts(nodes);
-  const managerIps = present.map(({ ip }) => ip);
-  const managers = newManagers(nodes, fresh.length, wanted);
-  const planned: NewHost[] = [];
-  await eachHost(session, fresh, async (host) => {
+  { offer, managers: wanted, addresses, replacesByName }: Wishes,
+): Promise<AddPlan> {
+  const { session, hasSwarm, logins } = deps;
+  const all = hasSwarm ? await readNodes(session) : [];
+  const chosen =
+    wanted ??
+    (hasSwarm ? chosenManagers((await ask(session.client.swarm.inspect)).Spec.Labels) : undefined);
+  const outside = hosts.filter(({ daemon }) => !all.some(({ ID }) => ID === daemon?.nodeId));
+  if (outside.length > 0) checkVersions(all, offer);
+  const formers = await findFormers(session, hosts, all, replacesByName);
+  const nodes = all.filter((node) => ![...formers.values()].includes(node));
+  const places = [...nodes, ...outside.flatMap(({ remote }) => formers.get(remote) ?? [])];
+  const newcomers = outside.filter(({ remote }) => !formers.has(remote));
+  const managers = places.filter(({ Spec }) => usualSpec(Spec).Role === "manager").length;
+  const counts = planManagers({
+    managers,
+    workers: candidatesAmong(nodes).length,
+    newHosts: newcomers.length,
+    unnamed: places.length - (hosts.length - newcomers.length) + formers.size,
+    chosen,
+  });
+  const managerIps = managerPorts(nodes).map(({ ip }) => ip);
+  const fresh: NewHost[] = [];
+  await eachHost(session, outside, async (host) => {
     const problem = newHostProblem(host, hosts, nodes, offer);
     if (problem !== undefined) throw new Error(problem);
-    const at = fresh.indexOf(host);
-    const isRoot = host.remote.user === "root";
-    planned[at] = {
+    const former = formers.get(host.remote);
+    const isManager = former
+      ? usualSpec(former.Spec).Role === "manager"
+      : newcomers.indexOf(host) < counts.joining;
+    fresh[outside.indexOf(host)] = {
       ...host,
-      role: at < managers ? "manager" : "worker",
-      ip: chooseAddress(host, hosts, managerIps, addresses),
+      role: isManager ? "manager" : "worker",
+      ip: chooseAddress(host, hosts, managerIps, addresses, former?.Status.Addr),
       port: choosePort(host),
-      socketGroup: isRoot ? undefined : planSocketGroup(host.facts.daemonConfig),
+      socketGroup:
+        host.remote.user === "root" ? undefined : planSocketGroup(host.facts.daemonConfig),
     };
   });
-  await eachHost(session, planned, async (host) => {
-    const future = planned
-      .filter((other) => other.role === "manager" && other !== host)
-      .map(({ name, ip, port }) => ({ name, ip, port, isListening: false }));
-    await checkPorts(host.remote, [...present, ...future]);
-    if (needsPackage(host, offer)) await installer.check(host.remote);
-  });
+  await checkPortsAndApt(deps, fresh, nodes, offer);
+  const promoted = await noting(
+    () => `To keep the roles as they are, add --managers ${managers}.`,
+    () =>
+      chooseSuccessors(
+        logins,
+        nodes,
+        counts.promoted,
+        fresh.map(({ remote }) => remote),
+      ),
+  );
   const warnings = [
-    managersWarning(nodes, fresh.length, wanted),
+    managersWarning(
+      managers + counts.joining + promoted.length,
+      places.length + newcomers.length,
+      chosen,
+    ),
     ...hosts.map((host) => addressWarning(host, addresses)),
   ];
   for (const warning of warnings) if (warning !== undefined) session.warn(warning);
-  return planned;
+  return { fresh, formers, promoted };
+}
+
+async function findFormers(
+  session: Session,
+  hosts: readonly ExaminedHost[],
+  nodes: readonly NodeJson[],
+  byName: boolean,
+): Promise<Map<RemoteHost, NodeJson>> {
+  const formers = new Map<RemoteHost, NodeJson>();
+  await eachHost(session, hosts, async (host) => {
+    const node = formerNode(host, nodes, byName);
+    if (node === undefined) return;
+    const mustWait =
+      node.Status.State !== "down" && !host.daemon?.nodeId && !host.facts.hasSwarmFiles;
+    const { Status } = mustWait ? await onceDown(session, node) : node;
+    if (Status.State === "down") formers.set(host.remote, node);
+  });
+  return formers;
+}
+
+async function checkPortsAndApt(
+  { session, installer, logins }: CheckDeps,
+  fresh: readonly NewHost[],
+  nodes: readonly NodeJson[],
+  offer: Offer,
+): Promise<void> {
+  const future = fresh.filter(({ role }) => role === "manager");
+  const manager = future.length > 0 ? await logins.anyManager(nodes) : undefined;
+  if (future.length > 0 && nodes.length > 0 && manager === undefined)
+    session.warn(
+      "no present manager lets you log in as root or with sudo, so it is not checked that they reach the new ones",
+    );
+  const closed = new Map<NewHost, unknown>();
+  await whileListening(future, async (ports) => {
+    if (manager !== undefined) await checkPortsFrom([manager.remote], ports);
+    await eachHost(session, fresh, async (host) => {
+      const others = [...managerPorts(nodes), ...ports.filter(({ name }) => name !== host.name)];
+      await checkPorts(host.remote, others).catch((error: unknown) => closed.set(host, error));
+    });
+  });
+  await eachHost(session, fresh, async (host) => {
+    if (closed.has(host)) throw closed.get(host);
+    if (needsPackage(host, offer)) await installer.check(host.remote);
+  });
 }
 
 /** Pure: the managers that work. */

@@ -1,7 +1,10 @@
+import { errorMessage } from "../../base/errors.ts";
 import { formatHostPort } from "../../base/ip.ts";
+import { throwProblems } from "./each-host.ts";
+import { probeName } from "./host-facts.ts";
 import type { RemoteHost } from "./remote-host.ts";
 
-/** The port of a manager. Before it listens, a refused connection shows that no firewall drops the packets. */
+/** The port of a manager. While nothing listens, a refused connection shows that no firewall drops the packets. */
 export interface ManagerPort {
   readonly name: string;
   readonly ip: string;
@@ -10,6 +13,50 @@ export interface ManagerPort {
 }
 
 const connectSeconds = 10;
+/** A listener ends by itself after this time, if the command was killed. */
+const listenSeconds = 120;
+
+/**
+ * Lets a stand-in listen on the port of each future manager during `work`, because a firewall that rejects looks like a
+ * port without a listener. Every Debian and Ubuntu has this part of Perl; elsewhere only dropped packets may be found.
+ */
+export async function whileListening(
+  hosts: readonly (Omit<ManagerPort, "isListening"> & { readonly remote: RemoteHost })[],
+  work: (ports: readonly ManagerPort[]) => Promise<void>,
+): Promise<void> {
+  const listeners = await Promise.all(
+    hosts.map(async ({ name, ip, port, remote }) => {
+      const script = `perl -MIO::Socket::IP -e '
+        $s = IO::Socket::IP->new(LocalHost => "${ip.includes(":") ? "::" : "0.0.0.0"}", LocalPort => ${port}, Listen => 128, ReuseAddr => 1) or exit;
+        if ($pid = fork) { print "listener $pid"; exit }
+        close STDOUT; close STDERR; $0 = "${probeName}"; alarm ${listenSeconds}; 1 while $s->accept'`;
+      const pid = /listener (\d+)/.exec(await remote.run(script).catch(() => ""))?.[1];
+      return { name, ip, port, remote, pid, isListening: pid !== undefined };
+    }),
+  );
+  try {
+    await work(listeners);
+  } finally {
+    await Promise.allSettled(
+      listeners.map(
+        ({ remote, pid }) =>
+          pid && remote.try(`grep -q ${probeName} /proc/${pid}/comm && kill ${pid}`),
+      ),
+    );
+  }
+}
+
+/** Like `checkPorts` for several hosts, whose names the error has. */
+export async function checkPortsFrom(
+  hosts: readonly RemoteHost[],
+  managers: readonly ManagerPort[],
+): Promise<void> {
+  const tried = hosts.map(
+    async (host) =>
+      [host.name, await checkPorts(host, managers).then(() => undefined, errorMessage)] as const,
+  );
+  throwProblems(await Promise.all(tried));
+}
 
 /** Throws if the host cannot connect to one of the managers. */
 export async function checkPorts(

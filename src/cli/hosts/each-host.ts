@@ -12,17 +12,24 @@ import { RemoteHost } from "./remote-host.ts";
 const hostsAtOnce = 8;
 const retryMs = 1_000;
 
-/** Calls `use` with the hosts, and ends their logins afterwards. */
+export type OpenHost = (address: SshAddress) => RemoteHost;
+
+/** Calls `use` with the hosts and a way to further ones, and ends their logins afterwards. */
 export async function withHosts(
   session: Session,
   addresses: readonly SshAddress[],
-  use: (hosts: readonly RemoteHost[]) => Promise<void>,
+  use: (hosts: readonly RemoteHost[], open: OpenHost) => Promise<void>,
 ): Promise<void> {
   // The temporary folder of macOS has too long a path for a socket.
   const folder = await mkdtemp("/tmp/skep-ssh-");
-  const hosts = addresses.map((address, at) => new RemoteHost(address, join(folder, String(at))));
+  const hosts: RemoteHost[] = [];
+  const open: OpenHost = (address) => {
+    const host = new RemoteHost(address, join(folder, String(hosts.length)));
+    hosts.push(host);
+    return host;
+  };
   try {
-    await use(hosts);
+    await use(addresses.map(open), open);
   } catch (error) {
     if (!session.interrupted.aborted) throw error;
     throw new Interrupted("Interrupted. The same command continues where this one has stopped.");
@@ -72,13 +79,14 @@ export async function persistently<T>(
   session: Session,
   timeoutMs: number,
   attempt: () => Promise<T>,
+  pauseMs = retryMs,
 ): Promise<T> {
   const deadlineMs = session.now() + timeoutMs;
   for (;;) {
     try {
       return await attempt();
     } catch (error) {
-      if (session.now() >= deadlineMs || !(await pause(session.interrupted, retryMs))) throw error;
+      if (session.now() >= deadlineMs || !(await pause(session.interrupted, pauseMs))) throw error;
     }
   }
 }

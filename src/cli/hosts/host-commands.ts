@@ -1,15 +1,22 @@
 import type { Command } from "commander";
 import { collect, type OpenSession } from "../session.ts";
-import type { AddFlags, UpgradeFlags } from "./host-flags.ts";
+import type { AddFlags, RebootFlags, RetireFlags, UpgradeFlags } from "./host-flags.ts";
 
-/** Adds `skep node add` and `upgrade`. Their code is loaded late, which keeps the other commands of `node` fast. */
+/** Adds `skep node add`, `upgrade`, `reboot` and `retire`. Their code is loaded late, which keeps the other commands of `node` fast. */
 export function addHostCommands(node: Command, open: OpenSession): void {
   const add = node
     .command("add")
     .description("Install Skep on hosts by ssh, and make them a swarm or add them to this one")
     .argument("<host...>", "ssh://[user@]host[:port]; the user is root or may use sudo")
     .option("--name <context>", "context of the swarm; a new name makes a new swarm")
-    .option("--managers <n>", "number of managers that the swarm shall have (default 1 or 3)")
+    .option(
+      "--managers <n>",
+      "number of managers that the swarm shall have from now on (default 1 or 3)",
+    )
+    .option(
+      "--replace",
+      "take the place of a node that is down and has the host's name, also at another address",
+    )
     .option(
       "--advertise-addr <address>",
       "address at which nodes reach each other: [host=]interface|subnet|ip (default: the one that ssh reached)",
@@ -28,6 +35,33 @@ export function addHostCommands(node: Command, open: OpenSession): void {
     .action(async (hosts: string[], flags: UpgradeFlags) => {
       await (await import("./upgrade-nodes.ts")).upgradeNodes(open(), hosts, flags);
     });
+  const reboot = node
+    .command("reboot")
+    .description("Reboot one host after the other by ssh, and spread the replicas again")
+    .argument("[node...]")
+    .option("--all", "reboot all nodes")
+    .option("--if-needed", "reboot only the hosts that need it, as for a new kernel")
+    .option(
+      "--move-volumes",
+      "move volumes to other nodes first, instead of letting their services wait",
+    )
+    .action(async (nodes: string[], flags: RebootFlags) => {
+      await (await import("./life/reboot-nodes.ts")).rebootNodes(open(), nodes, flags);
+    });
+  const retire = node
+    .command("retire")
+    .description("Give a host up: move its tasks, volumes and vote to others, and remove its node")
+    .argument("<node>")
+    .option("-f, --force", "give up the tasks and data that cannot leave, but never the quorum")
+    .action(async (name: string, flags: RetireFlags) => {
+      await (await import("./life/retire-node.ts")).retireNode(open(), name, flags);
+    });
+  for (const command of [reboot, retire]) {
+    command
+      .option("--ssh-user <user>", "log in to the hosts as this user, who is root or may use sudo")
+      .option("--timeout <duration>", "how long to wait for a host or for tasks, each time", "10m")
+      .option("-y, --yes", "do not ask in a terminal");
+  }
   for (const command of [add, upgrade]) {
     command
       .option(

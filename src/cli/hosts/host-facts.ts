@@ -22,10 +22,18 @@ export interface HostFacts {
   readonly clockAheadMs: number;
   /** Without those of bridges for containers and virtual machines. */
   readonly addresses: readonly HostAddress[];
+  /** The subnets that the host has routes to, without the default routes. */
+  readonly routes: readonly { readonly link: string; readonly cidr: string }[];
+  readonly bootId: string;
   readonly listeningPorts: readonly number[];
   /** The text of /etc/skep/daemon.json, or "". */
   readonly daemonConfig: string;
 }
+
+export const bootIdFile = "/proc/sys/kernel/random/boot_id";
+export const bootIdWord = `$(cat ${bootIdFile} 2>/dev/null)`;
+/** The name of the process that stands in for a manager while its port is tried. */
+export const probeName = "skep-probe";
 
 /** It changes nothing. At a first boot it waits for cloud-init, which sets the name and uses apt. */
 export const factsScript = `
@@ -41,7 +49,9 @@ command -v apt-get >/dev/null && [ -d /run/systemd/system ] && echo apt=yes
 command -v skep >/dev/null && echo skep=yes
 [ -e /var/lib/skep/swarm/member.json ] && echo member=yes
 ip -o address show scope global up 2>/dev/null | sed 's/^/address=/'
-ss -Hltn 2>/dev/null | sed 's/^/listener=/'
+{ ip -o route show; ip -o -6 route show; } 2>/dev/null | head -n 500 | sed 's/^/route=/'
+echo "boot=${bootIdWord}"
+ss -Hltnp 2>/dev/null | grep -v ${probeName} | cut -c -150 | sed 's/^/listener=/'
 [ ! -e /etc/skep/daemon.json ] || echo "config=$(base64 -w 0 /etc/skep/daemon.json)"
 echo "time=$(date +%s)"`;
 
@@ -63,6 +73,8 @@ export function parseFacts(output: string, nowMs: number): HostFacts {
     hasSwarmFiles: one("member") === "yes",
     clockAheadMs: Number(one("time")) * 1000 - nowMs,
     addresses: all("address").flatMap(parseAddressLine),
+    routes: all("route").flatMap(parseRouteLine),
+    bootId: one("boot"),
     listeningPorts: all("listener").map((line) => Number(/:(\d+)\s/.exec(line)?.[1])),
     daemonConfig: Buffer.from(one("config"), "base64").toString(),
   };
@@ -74,4 +86,12 @@ function parseAddressLine(line: string): HostAddress[] {
   const ip = canonicalIp(text);
   if (ip === undefined || ownBridges.test(link) || / temporary /.test(line)) return [];
   return [{ link, ip, cidr: `${ip}${prefix ?? (ip.includes(":") ? "/128" : "/32")}` }];
+}
+
+function parseRouteLine(line: string): HostFacts["routes"] {
+  const [, ip = "", prefix, link = ""] = /^([\da-f.:]+)\/(\d+) .*?\bdev (\S+)/.exec(line) ?? [];
+  // A VPN replaces the default route by two halves.
+  return canonicalIp(ip) === undefined || Number(prefix) < 2
+    ? []
+    : [{ link, cidr: `${ip}/${prefix}` }];
 }

@@ -14,6 +14,23 @@ export interface AddFlags extends InstallFlags {
   readonly managers?: string;
   readonly advertiseAddr?: readonly string[];
   readonly encrypted?: boolean;
+  readonly replace?: boolean;
+}
+
+interface LifeFlags {
+  readonly timeout: string;
+  readonly sshUser?: string;
+  readonly yes?: boolean;
+}
+
+export interface RetireFlags extends LifeFlags {
+  readonly force?: boolean;
+}
+
+export interface RebootFlags extends LifeFlags {
+  readonly all?: boolean;
+  readonly ifNeeded?: boolean;
+  readonly moveVolumes?: boolean;
 }
 
 export interface UpgradeFlags extends InstallFlags {
@@ -70,6 +87,18 @@ export function parseManagers(text: string | undefined): number | undefined {
 /** Pure: throws INVALID_ARGUMENT. */
 export function aptTimeoutMs({ aptTimeout }: InstallFlags): number {
   return parseDuration("--apt-timeout", aptTimeout) / 1e6;
+}
+
+/** Pure: throws INVALID_ARGUMENT. */
+export function parseLifeFlags({ timeout, sshUser: user }: LifeFlags): {
+  timeoutMs: number;
+  user: string | undefined;
+} {
+  if (user !== undefined && !/^\w[\w.@-]{0,255}$/.test(user))
+    throw invalid("--ssh-user", user, "the name of a user");
+  const timeoutMs = parseDuration("--timeout", timeout) / 1e6;
+  if (timeoutMs <= 0) throw invalid("--timeout", timeout, "longer than 0s");
+  return { timeoutMs, user };
 }
 
 /** Pure: whether a context may have this name. */

@@ -1,4 +1,5 @@
 import { sshIn, sshLabel } from "../../api/syntax/ssh-label.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { formatHostPort } from "../../base/ip.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
@@ -21,12 +22,18 @@ export async function initSwarm(host: NewHost, isEncrypted: boolean): Promise<vo
 }
 
 /** Joins the host to the swarm. The token travels in a request's body, where other users cannot see it. */
-export async function joinSwarm(session: Session, swarm: ApiClient, host: NewHost): Promise<void> {
+export async function joinSwarm(
+  session: Session,
+  swarm: ApiClient,
+  host: NewHost,
+  Availability: "active" | "pause",
+): Promise<void> {
   const managers = managerPorts(await ask(swarm.nodes.list));
   await checkPorts(host.remote, managers);
   const { JoinTokens } = await ask(swarm.swarm.inspect);
   const body = {
     ...addressesOf(host),
+    Availability,
     RemoteAddrs: managers.map(({ ip, port }) => formatHostPort(ip, port)),
     JoinToken: host.role === "manager" ? JoinTokens.Manager : JoinTokens.Worker,
   };
@@ -39,12 +46,12 @@ export async function joinSwarm(session: Session, swarm: ApiClient, host: NewHos
   });
 }
 
-/** Waits until the host's node works, and notes in its label how `node upgrade` reaches it. */
+/** Waits until the host's node works, and notes in its label how it is reached by ssh. */
 export async function awaitNode(
   session: Session,
   swarm: ApiClient,
   host: ExaminedHost,
-): Promise<void> {
+): Promise<NodeJson> {
   const address = hostText(host.remote.address);
   const node = await persistently(session, readyMsMax, async () => {
     const { nodeId } = await readDaemon(host.remote.client);
@@ -60,9 +67,11 @@ export async function awaitNode(
     return node;
   });
   session.print(`${host.name}: ${node.Description.Hostname} is ready as a ${node.Spec.Role}`);
+  return node;
 }
 
-const doctorHint = '"skep system doctor" on it and on a manager names closed ports.';
+const doctorHint =
+  'Each manager, also a new one, must be reached at its port, usually 2377/tcp. "skep system doctor" on it and on a manager names closed ports.';
 
 // A node follows a change of its host's only address, unless that address was given to it.
 function addressesOf({ ip, port, facts }: NewHost): { ListenAddr: string; AdvertiseAddr: string } {

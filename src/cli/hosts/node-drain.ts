@@ -23,6 +23,14 @@ interface DrainOptions {
   timeout?: string;
 }
 
+interface DrainWait {
+  readonly timeoutMs?: number | undefined;
+  /** The limit without `timeoutMs`. It does not run while a volume moves. */
+  readonly idleMs?: number;
+  /** From a command that sees to the remaining volumes itself: its advice for those that cannot leave. */
+  readonly blockedWay?: string;
+}
+
 const pollMs = 250;
 const defaultTimeoutMs = 600_000;
 /** How long the leader may take to begin a move. An obstacle that lasts as long is not a passing one. */
@@ -62,7 +70,7 @@ export function addNodeDrain(
       const Labels = { ...Spec.Labels, [drainLabel.key]: drainLabel.value };
       const body = { ...Spec, Availability: "drain" as const, ...(stopBlocked && { Labels }) };
       await session.client.nodes.update(ID, body, { version: Version.Index });
-      if (wait === true) await waitUntilEmpty(session, ID, name, timeoutMs);
+      if (wait === true) await waitUntilEmpty(session, ID, name, { timeoutMs });
       else await reportVolumes(session, ID, name);
       session.print(name);
     });
@@ -88,11 +96,12 @@ export async function reportVolumes(session: Session, nodeId: string, name: stri
   warnOfIdle(session, name, volumes.idle);
 }
 
-async function waitUntilEmpty(
+/** Waits for a drain, and shows its progress. Ctrl-C ends only the waiting. */
+export async function waitUntilEmpty(
   session: Session,
   nodeId: string,
   name: string,
-  timeoutMs: number | undefined,
+  { timeoutMs, idleMs = defaultTimeoutMs, blockedWay }: DrainWait,
 ): Promise<void> {
   const progress = new Progress(session);
   const [services, seen] = [new Set<string>(), new Set<string>()];
@@ -112,21 +121,24 @@ async function waitUntilEmpty(
     const isSwitching = arrived.some(({ State }) => State === "switching");
     if (running.length + moving.length + stuck.length === 0 && !isSwitching) {
       tellOfStaying(session, name, staying);
-      warnOfIdle(session, name, idle);
+      if (blockedWay === undefined) warnOfIdle(session, name, idle);
       await awaitAddressesGone(session, nodeId);
       return await warnOfUnplaced(session, services);
     }
     if (stuck.length === 0) unstuckMs = session.now();
     if (session.now() - unstuckMs > decisionMs) {
       const ways = stuck.some(isBlocked)
-        ? ["To stop these tasks and leave their data on the node, add --stop-blocked."]
+        ? [
+            blockedWay ??
+              "To stop these tasks and leave their data on the node, add --stop-blocked.",
+          ]
         : [];
       throw new Error(
         [`${name} cannot be emptied:`, ...stuck.map(({ Note }) => Note), ...ways].join("\n"),
       );
     }
     if (timeoutMs === undefined && moving.some(({ Transfer }) => Transfer)) startMs = session.now();
-    if (session.now() - startMs > (timeoutMs ?? defaultTimeoutMs)) {
+    if (session.now() - startMs > (timeoutMs ?? idleMs)) {
       throw new Error(
         moving.length > 0
           ? `${name} still has ${namesOf(moving)}; the drain continues, look at skep volume ls --cluster`

@@ -1,6 +1,5 @@
-// The role, address and port of each new node. All functions are pure.
+// The address and port of each new node. All functions are pure.
 
-import type { NodeJson } from "../../api/wire/node.ts";
 import { cidrContains, familyOf, parseCidr } from "../../base/cidr.ts";
 import type { SeenHost } from "./examine-hosts.ts";
 import type { AddressChoice } from "./host-flags.ts";
@@ -13,29 +12,6 @@ export interface Place {
 
 const usualPort = 2377;
 
-/**
- * How many of the new hosts become managers; these are the first ones. Unless `wanted` says so, the swarm does not get
- * two managers, because it would then stop when either of them fails.
- */
-export function newManagers(nodes: readonly NodeJson[], newHosts: number, wanted?: number): number {
-  const present = managerCount(nodes);
-  const total = wanted ?? (present + newHosts >= 3 ? 3 : 1);
-  return Math.min(newHosts, Math.max(0, total - present));
-}
-
-/** A warning if the swarm does not get the `wanted` number of managers, since present nodes keep their roles. */
-export function managersWarning(
-  nodes: readonly NodeJson[],
-  newHosts: number,
-  wanted?: number,
-): string | undefined {
-  const total = managerCount(nodes) + newManagers(nodes, newHosts, wanted);
-  if (wanted === undefined || total === wanted) return undefined;
-  const command = `run "skep node ${total > wanted ? "demote" : "promote"} NODE"`;
-  const remedy = wanted > nodes.length + newHosts ? "add more hosts" : command;
-  return `the swarm will have ${total} ${total === 1 ? "manager" : "managers"}, not ${wanted}; ${remedy}`;
-}
-
 /** A warning if the host is a node already, at another address than the chosen one. */
 export function addressWarning(
   host: SeenHost,
@@ -44,7 +20,7 @@ export function addressWarning(
   const choice = choiceFor(host, choices);
   const ip = host.daemon?.nodeIp;
   if (choice === undefined || !ip || isChosen(choice, host, ip)) return undefined;
-  return `${host.name} is a node already, and keeps its address ${ip}; for ${choice.value}, remove the node and add it again`;
+  return `${host.name} is a node already, and keeps its address ${ip}; for ${choice.value}, retire the node and add it again`;
 }
 
 /** The next free port, because Docker's swarm may have the usual one. */
@@ -60,6 +36,7 @@ export function chooseAddress(
   hosts: readonly SeenHost[],
   managerIps: readonly string[],
   choices: readonly AddressChoice[],
+  formerIp?: string,
 ): string {
   const { addresses } = host.facts;
   const listed = addresses.map(({ link, ip }) => `${ip} (${link})`).join(", ") || "none";
@@ -85,18 +62,25 @@ export function chooseAddress(
   const own = addresses.filter(
     ({ ip }) => familyOf(ip) === family && !others.some((other) => other.ip === ip),
   );
+  const hasManager = ({ cidr }: { readonly cidr: string }) =>
+    managerIps.some((ip) => cidrContains(parseCidr(cidr), ip));
+  // Hetzner and Google give a private address as /32, with a route to its network.
+  const prefixOf = (cidr: string) => Number(cidr.split("/")[1]);
+  const [route] = host.facts.routes
+    .filter(hasManager)
+    .sort((a, b) => prefixOf(b.cidr) - prefixOf(a.cidr));
+  const routed = own.filter(({ link }) => link === route?.link);
   const chosen =
-    own.find(({ cidr }) => managerIps.some((ip) => cidrContains(parseCidr(cidr), ip))) ??
+    own.find(({ ip }) => ip === formerIp) ??
+    own.find(hasManager) ??
+    routed.find(({ ip }) => route && cidrContains(parseCidr(route.cidr), ip)) ??
+    routed[0] ??
     own.find(({ ip }) => ip === host.reachedIp) ??
     own[0];
   if (chosen !== undefined) return chosen.ip;
   throw new Error(
     `it has no IPv${family} address of its own; its addresses are: ${listed}.\nName one with --advertise-addr ${host.sshHost}=IP.`,
   );
-}
-
-function managerCount(nodes: readonly NodeJson[]): number {
-  return nodes.filter(({ Spec }) => Spec.Role === "manager").length;
 }
 
 function choiceFor(host: SeenHost, choices: readonly AddressChoice[]): AddressChoice | undefined {

@@ -94,8 +94,9 @@ export class RemoteHost {
     return this.#ssh("sh", `{\n${environment}\n${script}\n} </dev/null\n`);
   }
 
-  /** Ends the shared login. */
+  /** Ends the shared login. A later command makes a new one. */
   async close(): Promise<void> {
+    this.#client = undefined;
     const args = [...this.#options, "-O", "exit", ...sshDestination(this.address)];
     const ssh = spawn("ssh", args, { stdio: "ignore", timeout: 10_000 });
     await new Promise((resolve) => ssh.on("close", resolve).on("error", resolve));

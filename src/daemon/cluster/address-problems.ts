@@ -1,7 +1,8 @@
 import { networkInterfaces } from "node:os";
+import { splitHostPort } from "../../base/ip.ts";
 import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
 import { lostAddresses } from "../config/address-origins.ts";
-import type { Interfaces } from "../config/addresses.ts";
+import { defaultSwarmPort, type Interfaces } from "../config/addresses.ts";
 import type { MemberState } from "./member-file.ts";
 import type { NodeRunner } from "./node-runner.ts";
 
@@ -24,7 +25,20 @@ export function addressProblemsOf(member: NodeRunner | undefined): HostProblem[]
     .filter(({ role, status }) => role === "WORKER" && status?.state !== "READY_NODE")
     .map(({ id, description }) => description?.hostname || id);
   const [interfaces, managers] = [networkInterfaces(), manager?.peers() ?? []];
-  return addressProblems({ state: member.state, interfaces, managers, absentWorkers });
+  return [
+    ...addressProblems({ state: member.state, interfaces, managers, absentWorkers }),
+    ...(member.isNewManager ? [joinProblem(member.state)] : []),
+  ];
+}
+
+// The firewall of a provider cannot be seen from here, only its effect.
+function joinProblem({ advertiseAddress }: MemberState): HostProblem {
+  const { port } = splitHostPort(advertiseAddress, defaultSwarmPort);
+  return {
+    problem: `this node shall be a manager, but has not been taken in; the leader must reach it at ${advertiseAddress}`,
+    effect: "It has no vote.",
+    remedy: `if that lasts, open ${port}/tcp in the firewall of this host and in that of its provider`,
+  };
 }
 
 /** Pure: what a change of the host's address has broken, and the daemon cannot mend by itself. */
@@ -38,10 +52,14 @@ export function addressProblems({
   const force = "skep swarm init --force-new-cluster --advertise-addr";
   const rejoin = `${managers.length > 0 ? `run "skep node demote ${nodeId}" on another manager, ` : ""}run "skep swarm leave --force" here, and join again`;
   // Without this manager, fewer than three have no quorum.
-  const replace = (address: string) =>
-    managers.length === 0 || managers.length > 2
+  const replace = (address: string) => {
+    // A locked manager does not know whether it is the only one.
+    if (managers.length === 0 && state.raftId > 0)
+      return "unlock or start this manager, and ask the doctor again";
+    return managers.length === 0 || managers.length > 2
       ? rejoin
       : `run "${force} ${address}" here, and let other managers join again`;
+  };
   const problems = lostAddresses(state, interfaces).map((ip) => ({
     problem: `this host no longer has the node's address ${ip}`,
     effect:

@@ -22,7 +22,10 @@ export function clusterTraffic(member: SwarmMember | undefined): ClusterTraffic 
     address: dataPathAddress,
     imagePort: member.worker()?.sharing.port ?? 0,
     sitePorts: member.worker()?.proxy.status?.ports ?? [],
-    managerPort: manager === undefined ? 0 : splitHostPort(listenAddress, defaultSwarmPort).port,
+    managerPort:
+      manager === undefined && !member.isNewManager
+        ? 0
+        : splitHostPort(listenAddress, defaultSwarmPort).port,
     vxlanPort: networks[0]?.vxlanPort || defaults?.vxlanPort || vxlanPort || defaultVxlanPort,
     wireguardPort: networks.find(({ tunnel }) => tunnel)?.tunnel?.port ?? 0,
     isAllEncrypted: networks.some(({ driverOptions }) => driverOptions["encrypted"] === bySwarm),

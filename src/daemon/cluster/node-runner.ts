@@ -248,14 +248,14 @@ export class NodeRunner {
 
   /** Starts in the role that the node had when the daemon stopped. */
   async #resumeRole(bootstrap?: NewCluster): Promise<void> {
-    if (!this.#isNewManager) await this.#role.take(bootstrap);
+    if (!this.isNewManager) await this.#role.take(bootstrap);
   }
 
   // Joining the Raft group can take long or fail: neither tasks nor the API may wait for a new manager.
   // The renewer retries that, and learns of a role that has changed since the certificate was issued.
   #startRenewer(hasNewCertificate = false): void {
     this.#renewer.start();
-    if (!this.#isNewManager) return;
+    if (!this.isNewManager) return;
     if (hasNewCertificate) this.#joining = this.#takeRole().catch(() => this.#renewer.renewNow());
     else this.#renewer.renewNow();
   }
@@ -265,7 +265,8 @@ export class NodeRunner {
     if (this.registered) this.#onRegistered();
   }
 
-  get #isNewManager(): boolean {
+  /** Whether it has the certificate of a manager, but is not in the Raft group yet. */
+  get isNewManager(): boolean {
     return this.#identity.current().role === "manager" && this.state.raftId === 0;
   }
 

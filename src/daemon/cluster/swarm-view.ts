@@ -8,6 +8,8 @@ export interface SwarmMember {
   readonly state: Pick<MemberState, "nodeId" | "dataPathAddress" | "listenAddress" | "vxlanPort">;
   /** Whether the manager's keys wait for the unlock key. */
   readonly isLocked: boolean;
+  /** Whether it waits for the leader to take it into the Raft group. */
+  readonly isNewManager?: boolean;
   /** Undefined on a worker. */
   manager(): Manager | undefined;
   /** Undefined until the worker has started. */

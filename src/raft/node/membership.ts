@@ -128,7 +128,7 @@ export function planRemoval(
     if (rest.length === 0) {
       throw new ClusterError(
         "FAILED_PRECONDITION",
-        'cannot remove the last manager of the cluster; run "swarm leave --force" on it instead',
+        "cannot remove the last manager of the cluster; promote another node first",
       );
     }
     if (reachable < quorum) {

@@ -56,6 +56,21 @@ describe("the bundled command", function () {
     assert.deepEqual([stderr, JSON.parse(stdout)], ["", [words, null]]);
   });
 
+  it("gives the extra certificates back to its children", () => {
+    const ssh = '#!/bin/sh\necho "has $NODE_EXTRA_CA_CERTS" >&2; exit 255\n';
+    writeFileSync(join(folder, "ssh"), ssh, { mode: 0o755 });
+    const env = {
+      HOME: folder,
+      PATH: `${folder}:${process.env["PATH"]}`,
+      NODE_EXTRA_CA_CERTS: "/company.pem",
+    };
+    const { stderr } = spawnSync(binaries.skep, ["-H", "ssh://127.0.0.1:1", "node", "ls"], {
+      encoding: "utf8",
+      env,
+    });
+    assert.match(stderr, /has \/company\.pem/);
+  });
+
   it("has a code cache that this version of Node accepts", () => {
     const script = new Script(nodeModule.wrap(readFileSync(bundle, "utf8")), {
       filename: bundle,

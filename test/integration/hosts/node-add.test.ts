@@ -172,7 +172,7 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
     await skep(daemon(4), "swarm", "init");
     assert.match(
       await run(1, ...addWords(urls)),
-      /^10\.77\.0\.4: it is a node of another swarm\.\n.*swarm leave/m,
+      /^10\.77\.0\.4: it is a node of another swarm\.\n.*node retire/m,
     );
     await skep(daemon(4), "swarm", "leave", "--force");
   });
@@ -181,7 +181,7 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
     await on(1, firewall("ip saddr 10.77.0.3 tcp dport 2377 reject with tcp reset"));
     assert.match(
       await run(1, ...addWords(urls)),
-      /^10\.77\.0\.3: it cannot reach the manager h1 /m,
+      /^10\.77\.0\.3: it cannot reach the manager 10\.77\.0\.1 [\s\S]*No host was changed/m,
     );
     await on(1, `nft delete table inet wall; ${firewall("udp dport 4789 drop")}`);
     const output = await run(1, ...addWords(urls));

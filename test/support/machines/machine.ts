@@ -54,15 +54,12 @@ export class Machine {
     return this.#agent.exec(command, timeoutMs);
   }
 
-  /** Reboots the machine cleanly. Once it is up again, resolves with the duration of the shutdown. */
-  async reboot(): Promise<{ readonly shutdownMs: number }> {
-    const startMs = performance.now();
-    const down = this.#monitor.event("RESET", bootTimeoutMs);
-    await this.run("systemctl --no-block reboot");
-    await down;
-    const shutdownMs = performance.now() - startMs;
+  /** Waits for a reboot that the caller brings about. Once the machine is up again, resolves with the time of its reset. */
+  async awaitReboot(): Promise<{ readonly resetAtMs: number }> {
+    await this.#monitor.event("RESET", bootTimeoutMs);
+    const resetAtMs = Date.now();
     await this.#agent.ready(bootTimeoutMs);
-    return { shutdownMs };
+    return { resetAtMs };
   }
 
   /** What the kernel has printed, which can be read even after it has panicked. */

@@ -99,6 +99,7 @@ export const slowFiles = [
   "hosts/sick-disks",
   "hosts/package-npm",
   "hosts/node-add",
+  "hosts/life",
   "consensus/recovery",
   "services/rolling-update",
   "upgrades/released",

@@ -7,13 +7,7 @@ import { aptLockHolder, sshFailure, sudoFailure } from "../../../src/cli/hosts/f
 import { type HostFacts, parseFacts } from "../../../src/cli/hosts/host-facts.ts";
 import { hostText, parseAddressChoice, parseHosts } from "../../../src/cli/hosts/host-flags.ts";
 import { newHostProblem } from "../../../src/cli/hosts/host-problems.ts";
-import {
-  addressWarning,
-  chooseAddress,
-  choosePort,
-  managersWarning,
-  newManagers,
-} from "../../../src/cli/hosts/plan-nodes.ts";
+import { addressWarning, chooseAddress, choosePort } from "../../../src/cli/hosts/plan-nodes.ts";
 import { planSocketGroup } from "../../../src/cli/hosts/socket-group.ts";
 import { nextNode, orderProblem, sshAddressOf } from "../../../src/cli/hosts/upgrade-order.ts";
 
@@ -106,11 +100,11 @@ listener=LISTEN 0 128 [::1]:2378 [::]:*`,
     ],
     ["32 bits", host("b", { architecture: "armhf" }), /armhf, only for amd64 and arm64/],
     ["a newer Skep", host("b", {}, { daemon: { ...idle, version: "0.10.0" } }), /newer/],
-    ["a locked manager", host("b", {}, { daemon: { ...idle, state: "locked" } }), /another swarm/],
+    ["a locked manager", host("b", {}, { daemon: { ...idle, state: "locked" } }), /swarm unlock/],
     ["a pending join", host("b", {}, { daemon: { ...idle, state: "pending" } }), /still trying/],
     ["a stopped node", host("b", { hasSwarmFiles: true }), /systemctl start skepd/],
     ["the name of a host", host("b", { hostname: "a" }), /like a/],
-    ["the name of a node", host("n"), /skep node rm n/],
+    ["the name of a node", host("n"), /skep node retire n/],
     ["a wrong clock", host("b", { clockAheadMs: -200_000 }), /by 200 s/],
   ];
   for (const [name, given, want] of rows) {
@@ -122,18 +116,6 @@ listener=LISTEN 0 128 [::1]:2378 [::]:*`,
 });
 
 describe("the warnings of node add", () => {
-  const nodes = [node("a", "leader"), node("b", "manager"), node("c", "worker")];
-  for (const [hosts, wanted, want] of [
-    [0, undefined, /^$/],
-    [1, 3, /^$/],
-    [0, 1, /2 managers, not 1; run "skep node demote/],
-    [0, 3, /2 managers, not 3; run "skep node promote/],
-    [1, 5, /3 managers, not 5; add more hosts/],
-  ] as const) {
-    it(`for ${hosts} new hosts and --managers ${wanted} match ${want}`, () =>
-      assert.match(managersWarning(nodes, hosts, wanted) ?? "", want));
-  }
-
   const addresses = [{ link: "eth0", ip: "10.0.0.1", cidr: "10.0.0.1/24" }];
   const member = host("a", { addresses }, { daemon: { ...idle, nodeIp: "10.0.0.1" } });
   for (const [same, other] of [
@@ -151,23 +133,6 @@ describe("the warnings of node add", () => {
 });
 
 describe("the plan of node add", () => {
-  for (const [managers, hosts, wanted, want] of [
-    [0, 1, undefined, 1],
-    [0, 2, undefined, 1],
-    [0, 9, undefined, 3],
-    [1, 1, undefined, 0],
-    [1, 2, undefined, 2],
-    [2, 1, undefined, 1],
-    [5, 1, undefined, 0],
-    [3, 4, 5, 2],
-    [0, 2, 5, 2],
-  ] as const) {
-    it(`makes ${want} of ${hosts} hosts managers beside ${managers}, with --managers ${wanted}`, () => {
-      const nodes = Array.from({ length: managers }, () => node("m", "manager"));
-      assert.equal(newManagers([...nodes, node("w", "worker")], hosts, wanted), want);
-    });
-  }
-
   const withAddresses = (name: string, reachedIp: string, ...cidrs: string[]) => {
     const addresses = cidrs.map((cidr, at) => ({
       link: `eth${at}`,
@@ -224,8 +189,13 @@ describe("the plan of node add", () => {
 
   it("names a context after the manager, and replaces none of another host", () => {
     const contexts = { current: "default", known: { a: { host: "ssh://old", description: "" } } };
-    const nameOf = (address: string, wanted: string | undefined, hostname: string) =>
-      withSwarmContext(contexts, address, wanted, hostname).current;
+    const nameOf = (
+      address: string,
+      wanted: string | undefined,
+      hostname: string,
+      isFounded = false,
+    ) => withSwarmContext(contexts, address, wanted, hostname, { id: "c", isFounded }).current;
+    assert.equal(nameOf("ssh://old", undefined, "a", true), "a-2");
     assert.equal(nameOf("ssh://new", undefined, "a"), "a-2");
     assert.equal(nameOf("ssh://old", undefined, "b"), "a");
     assert.equal(nameOf("ssh://new", "shop", "a"), "shop");

@@ -20,6 +20,14 @@ export interface Download {
 }
 
 const downloadMsMax = 900_000;
+const archiveBytesMax = 512 * 1024 ** 2;
+const fetchScript = `fetch(process.argv[1]).then(async (answer) => {
+  if (!answer.ok) throw new Error("status " + answer.status);
+  process.stdout.write(Buffer.from(await answer.arrayBuffer()));
+}).catch((error) => {
+  process.stderr.write(error.cause?.message || error.message);
+  process.exitCode = 1;
+});`;
 
 /** The files of an npm package. Its archive is kept in the user's cache. Throws UNAVAILABLE. */
 export async function downloadFiles(wanted: Download): Promise<Files> {
@@ -73,9 +81,17 @@ async function byNpm({ name, version }: Download): Promise<Buffer | undefined> {
 async function byHttps(wanted: Download): Promise<Buffer> {
   const registry = process.env["npm_config_registry"] || "https://registry.npmjs.org";
   const url = `${registry.replace(/\/$/, "")}/${wanted.name}/-/${archiveName(wanted)}`;
-  const answer = await fetch(url, { signal: AbortSignal.timeout(downloadMsMax) });
-  if (!answer.ok) throw new Error(`status ${answer.status}`);
-  return Buffer.from(await answer.arrayBuffer());
+  // Only a new process reads NODE_EXTRA_CA_CERTS, which this one was started without.
+  const limits = { timeout: downloadMsMax, maxBuffer: archiveBytesMax };
+  return await new Promise((resolve, reject) => {
+    execFile(
+      process.execPath,
+      ["-e", fetchScript, "--", url],
+      { ...limits, encoding: "buffer" },
+      (error, archive, why) =>
+        error ? reject(new Error(String(why) || "it is too slow or too large")) : resolve(archive),
+    );
+  });
 }
 
 function archiveName({ name, version }: Download): string {

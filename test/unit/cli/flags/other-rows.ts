@@ -101,6 +101,10 @@ const settings: BadFlagTable = {
   ],
 };
 
+const hostEvent = {
+  "--timeout": [bad("--timeout", "soon", duration)],
+  "--ssh-user": [bad("--ssh-user", "a b", "the name of a user")],
+};
 const installing = {
   "--package": [bad("--package", "skep.rpm", "a file skep_VERSION_ARCH.deb")],
   "--apt-timeout": [bad("--apt-timeout", "soon", duration)],
@@ -251,6 +255,8 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     },
   },
   "node upgrade": { rest: ["ssh://127.0.0.1:1"], rows: installing },
+  "node reboot": { rest: ["self"], rows: hostEvent },
+  "node retire": { rest: ["self"], rows: hostEvent },
   "node ls": { rest: [], rows: list },
   "node inspect": { rest: ["self"], rows: prettyInspect },
   "node ps": { rest: [], rows: list },

@@ -1,0 +1,38 @@
+import type { NodeJson } from "../../api/wire/node.ts";
+import { errorMessage } from "../../base/errors.ts";
+import { checkPortsFrom, whileListening } from "./closed-ports.ts";
+import type { NodeLogins } from "./node-logins.ts";
+import { candidatesAmong } from "./plan-managers.ts";
+import { choosePort } from "./plan-nodes.ts";
+import type { RemoteHost } from "./remote-host.ts";
+import { nameOf } from "./upgrade-order.ts";
+
+/**
+ * Up to `count` workers among `nodes` whose port for managers can be reached, from a manager and from `others`. Throws
+ * if there would be more but for a closed port or a failed login.
+ */
+export async function chooseSuccessors(
+  logins: NodeLogins,
+  nodes: readonly NodeJson[],
+  count: number,
+  others: readonly RemoteHost[] = [],
+): Promise<NodeJson[]> {
+  const chosen: NodeJson[] = [];
+  const problems: string[] = [];
+  for (const node of candidatesAmong(nodes)) {
+    if (chosen.length >= count) break;
+    try {
+      const host = await logins.hostOf(node);
+      const manager = await logins.anyManager(nodes);
+      const place = { ...host, ip: host.daemon?.nodeIp || host.reachedIp, port: choosePort(host) };
+      await whileListening([place], (ports) =>
+        checkPortsFrom([...others, ...(manager ? [manager.remote] : [])], ports),
+      );
+      chosen.push(node);
+    } catch (error) {
+      problems.push(`${nameOf(node)} cannot become a manager:\n${errorMessage(error)}`);
+    }
+  }
+  if (chosen.length < count && problems.length > 0) throw new Error(problems.join("\n"));
+  return chosen;
+}

@@ -1,0 +1,29 @@
+import type { NodeJson } from "../../../api/wire/node.ts";
+import type { LossJson, NodeCheckJson, SwarmCheckQuery } from "../../../api/wire/swarm-check.ts";
+import { must } from "../../../base/assert.ts";
+import { hasReason, hasStatus } from "../../../client/routes/api-error.ts";
+import { patiently } from "../../patiently.ts";
+import type { Session } from "../../session.ts";
+import { ask } from "../examine-hosts.ts";
+
+/** What `skep swarm check` says of the nodes. */
+export async function checkNodes(
+  session: Session,
+  query: SwarmCheckQuery,
+): Promise<readonly NodeCheckJson[]> {
+  try {
+    const check = () => ask((options) => session.client.swarm.check({ ...query, ...options }));
+    return (await patiently(session, check)).Nodes;
+  } catch (cause) {
+    if (!hasReason(cause, "unknown-route") && !hasStatus(cause, 501)) throw cause;
+    throw new Error(
+      'This needs Skep 0.5.0 or later on the managers.\nRun "skep node upgrade" first.',
+      { cause },
+    );
+  }
+}
+
+export async function lossOf(session: Session, { ID }: NodeJson): Promise<LossJson> {
+  const [checked] = await checkNodes(session, { node: ID, brief: true });
+  return must(checked, "the node's check").Loss;
+}

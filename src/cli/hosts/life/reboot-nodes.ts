@@ -1,0 +1,257 @@
+import { readFile } from "node:fs/promises";
+import type { NodeJson } from "../../../api/wire/node.ts";
+import { ClusterError, errorMessage } from "../../../base/errors.ts";
+import { confirm } from "../../input/confirm.ts";
+import { nodeRefOf } from "../../input/node-ref.ts";
+import { patiently } from "../../patiently.ts";
+import type { Session } from "../../session.ts";
+import { warnOfLocalData } from "../../volumes/find-paths.ts";
+import { changeNode, giveRole, readNode, readNodes } from "../change-node.ts";
+import { refreshContext } from "../choose-swarm.ts";
+import { eachHost, noting, persistently, withHosts } from "../each-host.ts";
+import { ask, readDaemon } from "../examine-hosts.ts";
+import { bootIdFile } from "../host-facts.ts";
+import { parseLifeFlags, type RebootFlags } from "../host-flags.ts";
+import { isRebooting, rebootMarkOf, usualSpec, withRebootMark } from "../marks.ts";
+import { waitUntilEmpty } from "../node-drain.ts";
+import { NodeLogins } from "../node-logins.ts";
+import { managersAmong } from "../plan-managers.ts";
+import { isWorking, nameOf, nextNode } from "../upgrade-order.ts";
+import { checkNodes, lossOf } from "./forecast.ts";
+import { quorumProblem, stepsFor, turnProblem } from "./plan-reboot.ts";
+import { awaitDaemon, rebootHost } from "./reboot-host.ts";
+import { awaitServices, countTasks, spreadReplicas } from "./settle-services.ts";
+
+interface Run {
+  /** It changes to another manager before its own goes down. */
+  session: Session;
+  readonly logins: NodeLogins;
+  readonly timeoutMs: number;
+  readonly movesVolumes: boolean;
+}
+
+/** How long a later run waits for services of which it cannot know whether they ran before. */
+const resumeMsMax = 60_000;
+
+/** Runs `node reboot`. Until all are done, each node's label has the boot that shall end, so none reboots twice. */
+export async function rebootNodes(
+  session: Session,
+  refs: readonly string[],
+  flags: RebootFlags,
+): Promise<void> {
+  const { timeoutMs, user } = parseLifeFlags(flags);
+  if (refs.length > 0 ? flags.all : !flags.all && !flags.ifNeeded)
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
+      "either name the nodes, or give --all or --if-needed",
+    );
+  await withHosts(session, [], async (_, open) => {
+    const run: Run = {
+      session,
+      logins: new NodeLogins(session, open, user),
+      timeoutMs,
+      movesVolumes: flags.moveVolumes === true,
+    };
+    const { chosen, due } = await noting(
+      () =>
+        "No host was rebooted. To leave one out, name the others; --ssh-user names another login.",
+      () => check(run, refs, flags),
+    );
+    if (chosen.length === 0) return session.print("No host needs a reboot.");
+    const waiting = new Set(due.map(({ ID }) => ID));
+    const names = (isWaiting: boolean) =>
+      chosen
+        .filter(({ ID }) => waiting.has(ID) === isWaiting)
+        .map(nameOf)
+        .join(", ") || "none";
+    await noting(
+      () =>
+        `Rebooted: ${names(false)}. Not finished: ${names(true)}. The same command continues, and gives each node its role and availability back.`,
+      async () => {
+        for (const node of due.filter((one) => !isRebooting(one))) {
+          const { bootId } = (await run.logins.hostOf(node)).facts;
+          await changeNode(session, node, (Spec) =>
+            isRebooting({ ...node, Spec }) ? Spec : withRebootMark(Spec, { bootId, steps: [] }),
+          );
+        }
+        // A host that keeps its tasks until it goes down must not have all replicas of a service.
+        if (!due.some(isRebooting)) await spreadReplicas(session, timeoutMs);
+        for (;;) {
+          const nodes = await readNodes(run.session);
+          const node =
+            nodes.find((one) => waiting.has(one.ID) && isRebooting(one)) ??
+            nextNode(nodes, [...waiting]);
+          if (node === undefined) break;
+          await eachHost(session, [{ name: nameOf(node) }], () => rebootNode(run, node, nodes));
+          waiting.delete(node.ID);
+          await spreadReplicas(run.session, timeoutMs);
+        }
+        for (const node of chosen)
+          await changeNode(run.session, node, (spec) => withRebootMark(spec, undefined));
+      },
+    );
+    if (run.session !== session) await refreshContext(session.client.endpoint.context);
+    session.print(`Rebooted: ${names(false)}.`);
+  });
+}
+
+/** `due` are those of the `chosen` nodes that no earlier run has finished. */
+async function check(
+  run: Run,
+  refs: readonly string[],
+  flags: RebootFlags,
+): Promise<{ chosen: NodeJson[]; due: NodeJson[] }> {
+  const { session, logins } = run;
+  const ids: string[] = [];
+  for (const ref of refs) ids.push((await readNode(session, await nodeRefOf(session, ref))).ID);
+  const nodes = (await readNodes(session)).sort((a, b) =>
+    nameOf(a).localeCompare(nameOf(b), "en", { numeric: true }),
+  );
+  const named = nodes.filter(({ ID }) => refs.length === 0 || ids.includes(ID));
+  session.print(`Checking ${named.map(nameOf).join(", ")}`);
+  const checks = await checkNodes(session, { brief: !flags.ifNeeded && !named.some(rebootMarkOf) });
+  const checkOf = (node: NodeJson) => checks.find(({ ID }) => ID === node.ID);
+  const chosen = named.filter(
+    (node) => !flags.ifNeeded || checkOf(node)?.NeedsReboot || rebootMarkOf(node),
+  );
+  for (const node of named.filter(
+    (one) => !chosen.includes(one) && checkOf(one)?.NeedsReboot === undefined,
+  ))
+    session.warn(`${nameOf(node)} is left out, because it has not said whether it needs a reboot`);
+  if (chosen.length > 0) throwIf(turnProblem(chosen, nodes));
+
+  const ownBootId = (await readFile(bootIdFile, "utf8").catch(() => "")).trim();
+  const finished = new Set<NodeJson>();
+  const checkHost = async ({ node, name }: { node: NodeJson; name: string }): Promise<void> => {
+    // A manager that an earlier run has left locked is brought back before the others go.
+    if (!chosen.some(isRebooting)) throwIf(quorumProblem(node, nodes));
+    const { bootId } = (await logins.hostOf(node)).facts;
+    const hasRebooted = (rebootMarkOf(node)?.bootId ?? bootId) !== bootId;
+    if (bootId === "") throw new Error(`it has no ${bootIdFile}, which would show its reboot.`);
+    if (bootId === ownBootId && !hasRebooted)
+      throw new Error(
+        "this command runs on that host, and would end with it.\nRun it on another machine.",
+      );
+    if (!hasRebooted || isRebooting(node) || checkOf(node)?.NeedsReboot) return;
+    finished.add(node);
+    session.print(`${name} has rebooted since an unfinished run of this command began`);
+  };
+  await eachHost(
+    session,
+    chosen.map((node) => ({ node, name: nameOf(node) })),
+    checkHost,
+    process.stdin.isTTY ? 1 : undefined,
+  );
+  const due = chosen.filter((node) => !finished.has(node));
+  for (const node of due) {
+    const loss = checkOf(node)?.Loss;
+    if (loss === undefined) continue;
+    const name = nameOf(node);
+    const pauses = stepsFor(node, nodes, loss, run.movesVolumes).includes("drained")
+      ? []
+      : loss.Pauses;
+    for (const { Service, Resumes } of pauses)
+      session.warn(
+        `${Service} ${Resumes ? `may pause until it has started on another host than ${name}` : `pauses until ${name} is back`}`,
+      );
+    for (const { Text } of loss.Addresses) session.warn(`while ${name} reboots: ${Text}`);
+    await warnOfLocalData(session, node.ID, name, { mayRefuse: true });
+    if (loss.Quorum?.Managers === 1) await warnOfOnlyManager(session, name);
+  }
+  if (due.length > 0) await confirm(`Reboot ${due.map(nameOf).join(", ")}?`, flags);
+  return { chosen, due };
+}
+
+async function warnOfOnlyManager(session: Session, name: string): Promise<void> {
+  session.warn(`${name} is the only manager, so the swarm takes no commands until it is back`);
+  if ((await ask(session.client.swarm.unlockKey)).UnlockKey)
+    session.warn(
+      `if this command is interrupted, ${name} stays locked until "skep swarm unlock" gets the key that "skep swarm unlock-key" shows now`,
+    );
+}
+
+async function rebootNode(run: Run, node: NodeJson, nodes: readonly NodeJson[]): Promise<void> {
+  const { logins, timeoutMs } = run;
+  const name = nameOf(node);
+  const host = await logins.hostOf(node);
+  const bootId = rebootMarkOf(node)?.bootId ?? host.facts.bootId;
+  const isDue = bootId === host.facts.bootId;
+  const isInUse = (await readDaemon(run.session.client)).nodeId === node.ID;
+  const isAlone = managersAmong(nodes).length === 1;
+  if (isDue && isInUse && !isAlone) {
+    const other = await logins.sessionWithout(node, nodes);
+    if (other === undefined)
+      throw new Error(
+        "this command talks to it, and cannot log in to another manager.\nName one with --host, or another login with --ssh-user.",
+      );
+    run.session = other;
+  }
+  const { UnlockKey } = await patiently(run.session, () => ask(run.session.client.swarm.unlockKey));
+  const before = await countTasks(run.session);
+  if (isDue) {
+    await prepare(run, node, nodes, bootId);
+    await rebootHost(run.session, node, host, timeoutMs);
+    if (isInUse && isAlone) run.session = { ...run.session, client: host.remote.client };
+  }
+  const { session } = run;
+  await awaitDaemon(
+    session,
+    { ...node, Spec: withRebootMark(node.Spec, { bootId, steps: ["begun"] }) },
+    host.remote,
+    UnlockKey,
+    timeoutMs,
+  );
+  await changeNode(session, node, (spec) =>
+    withRebootMark(usualSpec(spec), { bootId, steps: ["begun"] }),
+  );
+  await persistently(session, timeoutMs, async () => {
+    if (!isWorking(await readNode(session, node.ID)))
+      throw new Error('its node has not become ready.\n"skep system doctor" there says why.');
+  });
+  session.print(`${name} is back`);
+  await awaitServices(session, before, timeoutMs);
+  if (isRebooting(node)) {
+    const all = await countTasks(session, "DesiredTasks");
+    await awaitServices(session, all, Math.min(timeoutMs, resumeMsMax)).catch((error: unknown) =>
+      session.warn(errorMessage(error)),
+    );
+  }
+  await changeNode(session, node, (spec) => withRebootMark(spec, { bootId, steps: [] }));
+}
+
+async function prepare(
+  { session, timeoutMs, movesVolumes }: Run,
+  node: NodeJson,
+  nodes: readonly NodeJson[],
+  bootId: string,
+): Promise<void> {
+  const name = nameOf(node);
+  throwIf(quorumProblem(node, nodes));
+  const steps = stepsFor(node, nodes, await lossOf(session, node), movesVolumes);
+  const before = await countTasks(session);
+  await changeNode(session, node, (spec) => withRebootMark(spec, { bootId, steps }));
+  // Each of two commands writes before it reads, so at least one sees the other.
+  const rival = turnProblem([node], await readNodes(session));
+  if (rival !== undefined)
+    await changeNode(session, node, (spec) =>
+      withRebootMark(usualSpec(spec), { bootId, steps: [] }),
+    );
+  throwIf(rival);
+  if (steps.includes("drained")) {
+    session.print(`${name}: moving its tasks away`);
+    await changeNode(session, node, (spec) => ({ ...spec, Availability: "drain" }));
+    const blockedWay = `To reboot it with them, run "skep node drain --stop-blocked ${name}" first.`;
+    await waitUntilEmpty(session, node.ID, name, { idleMs: timeoutMs, blockedWay });
+    await awaitServices(session, before, timeoutMs);
+  }
+  if (steps.includes("demoted")) {
+    session.print(`${name}: leaving its vote to the other manager until it is back`);
+    await giveRole(session, node, "worker");
+  }
+  // A drain may have taken long.
+  throwIf(quorumProblem(node, await readNodes(session)));
+}
+
+function throwIf(problem: string | undefined): void {
+  if (problem !== undefined) throw new Error(problem);
+}
