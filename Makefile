@@ -53,6 +53,10 @@ bench-deploy: deps-cluster deps-docker deps-registry compile
 	@node dist/bench/deploy/layers.js
 	@node dist/bench/deploy/folders.js
 
+## Counts and times the round trips of `status` and an unchanged deploy by ssh, at 100 ms.
+bench-round-trips: deps-cluster deps-ssh compile
+	@node dist/bench/round-trips.js
+
 ## Schedules a million tasks onto 10,000 nodes within one process.
 bench-scheduler: deps-npm compile
 	@node dist/bench/scheduler.js

@@ -7,9 +7,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { must } from "../../src/base/assert.ts";
 import { Pebble } from "../support/certificates/pebble.ts";
-import { makeSshHome, noOwnDaemon, startSshHost } from "../support/cluster/ssh-hosts.ts";
+import { RemoteLaptop } from "../support/cluster/remote-laptop.ts";
+import { noOwnDaemon } from "../support/cluster/ssh-hosts.ts";
 import { TestCluster } from "../support/cluster/test-cluster.ts";
-import { binaries, projectRoot, type TestDaemon } from "../support/cluster/test-daemon.ts";
+import { projectRoot, type TestDaemon } from "../support/cluster/test-daemon.ts";
 import type { TestHost } from "../support/cluster/test-hosts.ts";
 import { transcriptsOf } from "../support/manual/page-transcript.ts";
 import { readmeCommands } from "../support/manual/readme-commands.ts";
@@ -31,6 +32,7 @@ describe("docs/guides/tutorial.md, typed as it stands", function () {
   let hosts: readonly TestDaemon[];
   /** The reader's own machine. It is also the authority, the name server, the SFTP server and the chat. */
   let outside: TestHost;
+  let laptop: RemoteLaptop;
   let reader: Reader;
   const acknowledged: string[] = [];
 
@@ -41,15 +43,11 @@ describe("docs/guides/tutorial.md, typed as it stands", function () {
     outside = await cluster.network.addHost();
     const home = (name: string) => join(outside.stateDir, name);
     const nodes = hosts.map(({ host }) => host);
-    makeSshHome(outside.stateDir);
+    laptop = new RemoteLaptop(outside);
     const [pebble, sftp] = await Promise.all([
       Pebble.on(outside, nodes),
       startSftp(outside),
-      ...hosts.map(async ({ host, socket }) => {
-        const shell = await startSshHost(host, outside.stateDir);
-        await shell(`ln -s ${binaries.skep} /usr/bin/skep; ln -s ${socket} /run/skep.sock
-          [ -e /usr/bin/node ] || ln -s ${process.execPath} /usr/bin/node`);
-      }),
+      ...hosts.map((one) => laptop.getAccess(one)),
       // Only the first host builds. With the base, the others fetch some kilobytes from it instead of 200 MB.
       ...hosts.map(importBase),
     ]);
@@ -135,15 +133,16 @@ describe("docs/guides/tutorial.md, typed as it stands", function () {
     it(`loses no order in "${heading}"`, () => followUnderLoad(heading));
   }
 
-  it("tells the chat of a host that is switched off", async () => {
-    await shutDown(host(3));
+  it("goes on with the same context when the first host is switched off, and tells the chat", async () => {
+    await shutDown(host(1));
     await reader.follow("Lose a host");
   });
 
   it("finds all rows when it is back", async () => {
-    await switchOn(host(3));
+    await switchOn(host(1));
+    await laptop.getAccess(host(1));
     const printed = await reader.follow("Get it back");
-    const rows = JSON.parse(printed.slice(printed.indexOf("["))) as { item: string }[];
+    const rows = JSON.parse(printed.slice(printed.indexOf("[{"))) as { item: string }[];
     assert.deepEqual(
       rows.map(({ item }) => item).sort((a, b) => a.localeCompare(b)),
       ["honey", "wax", ...acknowledged].sort((a, b) => a.localeCompare(b)),

@@ -10,6 +10,7 @@ import type { BuildFlags } from "../deploy/build-images.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import { printCluster } from "../deploy/first-deploy.ts";
 import { RightsCheck } from "../deploy/missing-rights.ts";
+import { endReadingAhead, readAhead } from "../deploy/read-ahead.ts";
 import {
   carryOut,
   type ReleaseFlags,
@@ -103,6 +104,7 @@ async function deployProject(
     file: [...(flags.file ?? []), ...(flags.composeFile ?? [])],
   });
   rights.begin(project);
+  readAhead(session, project.stack);
   const { stack, folder, sources, unreadOverride } = project;
   if (flags.expires) await checkExpiry(session, stack, flags.expires);
   const { model, warnings, lines, untouched } = await readUp(session, project, flags, named);
@@ -133,9 +135,11 @@ async function deployProject(
     parallelMax,
     whole: placed,
   });
+  readAhead(session, stack);
   const plan = await patiently(session, () =>
     makePlan(session, stack, built.model, when, built.images),
   );
+  const seen = endReadingAhead(session, stack);
   for (const warning of plan.warnings) session.warn(warning);
   const logins = flags.withRegistryAuth ? await readLogins(built) : undefined;
   const request = {
@@ -158,7 +162,13 @@ async function deployProject(
   if (flags.expires && !flags.dryRun) session.print(expiryText(stack, flags.expires));
   if (plan.toEncrypt && !flags.dryRun) await checkEncrypted(session, plan.toEncrypt);
   if (!created.Unchanged) await warnOfArchitectures(session, built.images);
-  if (await carryOut(session, created, flags, { plan, untouched: request.Untouched }))
+  if (
+    await carryOut(session, created, flags, {
+      plan,
+      untouched: request.Untouched,
+      seen: await seen,
+    })
+  )
     await printRoutes(session, stack);
 }
 

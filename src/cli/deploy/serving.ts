@@ -20,6 +20,8 @@ export interface Outcome {
   readonly timeoutMs: number;
   /** The services that the user has left out of this deploy. They do not fail it. */
   readonly untouched: readonly string[];
+  /** The services as they were read a moment ago, if nothing was changed since. */
+  readonly seen?: ServiceJson[] | undefined;
 }
 
 /** Says whether the present release is serving, and resolves with whether all runs. Rejects if a deployed service is down. */
@@ -83,9 +85,10 @@ async function settledServices(
   release: ReleaseJson,
   outcome: Outcome,
 ): Promise<ServiceJson[]> {
-  const { timeoutMs } = outcome;
+  const { timeoutMs, seen } = outcome;
   const progress = new Progress(session);
-  let services = await readServices(session, release);
+  let services =
+    seen && lapsesOf(release, seen).length === 0 ? seen : await readServices(session, release);
   let quietMs = session.now();
   // A service that keeps crashing may be up at this very moment.
   const isShaky = unwatched(release, services, outcome).some(
@@ -133,6 +136,11 @@ function lapseText({ name, service }: Lapse): string {
 }
 
 function readServices(session: Session, { Stack }: ReleaseJson): Promise<ServiceJson[]> {
-  const filters = filterQuery([], { label: [`${stackLabel}=${Stack}`] });
-  return patiently(session, () => session.client.services.list({ filters, status: true }));
+  return patiently(session, () => listStanding(session, Stack));
+}
+
+/** The services of a stack, with how they stand. */
+export function listStanding({ client }: Session, stack: string): Promise<ServiceJson[]> {
+  const filters = filterQuery([], { label: [`${stackLabel}=${stack}`] });
+  return client.services.list({ filters, status: true });
 }

@@ -22,7 +22,7 @@ import {
   historyColumns,
   historyRows,
 } from "./release-texts.ts";
-import { readLapses, reportServing } from "./serving.ts";
+import { type Outcome, readLapses, reportServing } from "./serving.ts";
 import { shownDiff, type ValueFlags, withValueFlag } from "./shown-values.ts";
 
 /** The exit code of diffs and dry runs when something differs. */
@@ -93,7 +93,11 @@ export async function carryOut(
   {
     plan,
     untouched = [],
-  }: { readonly plan?: StackPlan; readonly untouched?: readonly string[] } = {},
+    seen,
+  }: Pick<Outcome, "seen"> & {
+    readonly plan?: StackPlan;
+    readonly untouched?: readonly string[];
+  } = {},
 ): Promise<boolean> {
   const { Release: release, Unchanged, Warnings } = created;
   const { Stack, RollbackTo } = release;
@@ -111,7 +115,7 @@ export async function carryOut(
       : timeoutOf({ waitTimeout: flags.waitTimeout ?? defaultTimeout }) / 1e6;
   const outcome = { isUnchanged: Unchanged && !isUnsure, timeoutMs, untouched };
   if (Unchanged) {
-    await reportServing(session, release, outcome);
+    await reportServing(session, release, { ...outcome, seen });
     return false;
   }
   if (flags.dryRun) {

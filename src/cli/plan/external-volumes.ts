@@ -7,12 +7,15 @@ export async function warnOfMissingVolumes(session: Session, model: StackModel):
   const names = Object.values(model.volumes).flatMap(({ external, name = "" }) =>
     external === true && !name.includes("{{") ? name : [],
   );
-  for (const name of new Set(names)) {
+  const looks = [...new Set(names)].map(async (name) => {
     const isMissing = await session.client.clusterVolumes.inspect(name).then(
       () => false,
       // An older daemon cannot tell, and a deployer may not see the volume.
       (error: unknown) => hasReason(error, "no-volume"),
     );
+    return { name, isMissing };
+  });
+  for (const { name, isMissing } of await Promise.all(looks)) {
     if (isMissing)
       session.warn(
         `volume ${name} is external, but no node has it: its tasks begin with an empty one`,

@@ -1,4 +1,5 @@
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { missingExternals, planStack, type StackPlan } from "../../project/plan/plan-stack.ts";
@@ -20,6 +21,9 @@ import { readState } from "../stacks/stack-state.ts";
 import { warnOfMissingVolumes } from "./external-volumes.ts";
 import { withholdPrivileges } from "./withhold.ts";
 
+/** So many images are looked up at a time. */
+const lookupsMax = 16;
+
 /** Reads the state of the cluster and plans the deployment of the model. Rejects when an external object is missing. */
 export async function makePlan(
   session: Session,
@@ -31,9 +35,11 @@ export async function makePlan(
   const state = await readState(session, stack);
   const missing = missingExternals(model, state);
   if (missing.length > 0) throw new Error(missing.join("\n"));
-  await warnOfMissingVolumes(session, model);
   const specs = serviceSpecs(stack, model, state);
-  const withheld = await withholdPrivileges(session.client, specs);
+  const [withheld] = await Promise.all([
+    withholdPrivileges(session.client, specs),
+    warnOfMissingVolumes(session, model),
+  ]);
   const when = imageChoices(stack, model, resolveImage);
   const unchecked = new Set<string>();
   const resolved = await resolveImages(session, specs, state.services, when, built, unchecked);
@@ -61,22 +67,49 @@ export async function resolveImages(
   built: ReadonlyMap<string, BuiltImage> = new Map(),
   unchecked = new Set<string>(),
 ): Promise<ServiceSpecJson[]> {
-  const resolved: ServiceSpecJson[] = [];
-  const pinnedSpecs = new Map<string, ServiceSpecJson>();
-  const pin = async (spec: ServiceSpecJson, image: string) => {
-    const pinned =
-      pinnedSpecs.get(image) ??
-      (await pinImage(session, spec, await registryAuthHeaders(image), () => unchecked.add(image)));
-    pinnedSpecs.set(image, pinned);
-    return pinned;
-  };
-  for (const spec of specs) {
+  const steps = specs.map((spec) => {
     const current = services.find((service) => service.Spec.Name === spec.Name)?.Spec;
     const when = typeof choice === "string" ? choice : choice(spec);
-    const known = withKnownImage(spec, current, when, built.get(imageOf(spec)));
-    resolved.push(known ?? withPinnedImage(spec, current, await pin(spec, imageOf(spec))));
+    return { spec, current, known: withKnownImage(spec, current, when, built.get(imageOf(spec))) };
+  });
+  const unknown = steps.flatMap(({ spec, known }) => (known ? [] : spec));
+  const pinned = await pinAtOnce(session, unknown, unchecked);
+  return steps.map(
+    ({ spec, current, known }) =>
+      known ?? withPinnedImage(spec, current, pinned.get(imageOf(spec)) ?? spec),
+  );
+}
+
+// What is said of the images keeps their order, whichever registry answers first.
+async function pinAtOnce(
+  session: Session,
+  specs: readonly ServiceSpecJson[],
+  unchecked: Set<string>,
+): Promise<Map<string, ServiceSpecJson>> {
+  const asked = [];
+  for (const [at, spec] of specs.entries()) {
+    const image = imageOf(spec);
+    if (specs.findIndex((one) => imageOf(one) === image) < at) continue;
+    asked.push({
+      image,
+      spec,
+      headers: await registryAuthHeaders(image),
+      warnings: [] as string[],
+      isChecked: true,
+    });
   }
-  return resolved;
+  const errors = await forEachLimited(asked, lookupsMax, async (one) => {
+    const warn = (text: string) => void one.warnings.push(text);
+    one.spec = await pinImage({ ...session, warn }, one.spec, one.headers, () => {
+      one.isChecked = false;
+    });
+  });
+  if (errors.length > 0) throw errors[0];
+  for (const { image, warnings, isChecked } of asked) {
+    for (const warning of warnings) session.warn(warning);
+    if (!isChecked) unchecked.add(image);
+  }
+  return new Map(asked.map(({ image, spec }) => [image, spec]));
 }
 
 /** The user's registry credentials for each image that was not built. */

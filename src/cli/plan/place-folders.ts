@@ -58,11 +58,11 @@ export async function placeFolders(
     encrypted ? { source, data, encrypted } : [],
   );
   const first = placements.find(({ kind }) => kind !== "bind")?.source;
-  const images = first ? await findImages(session, stack, first, large) : [];
-  const found = await findPaths(
-    session,
-    placements.flatMap(({ nodePath }) => nodePath ?? []),
-  );
+  const nodePaths = placements.flatMap(({ nodePath }) => nodePath ?? []);
+  const [images, found] = await Promise.all([
+    first ? findImages(session, stack, first, large) : [],
+    findPaths(session, nodePaths),
+  ]);
   const ofNodes = { stack, running: facts.running, found };
   const placed = withMadeFolders(
     placedModel(stack, model, placements, ({ source }) => packs.get(source)?.data),

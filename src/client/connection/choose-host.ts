@@ -63,13 +63,13 @@ export function nextStep(candidates: readonly Candidate[]): Step {
 
 /** The same for a list of hosts whose swarm is not known: it is that of most of them, or of all that answer. */
 export function nextVotingStep(candidates: readonly Candidate[]): Step {
-  const untried = candidates.find(({ state }) => state === "untried");
-  if (untried) return { action: "open", host: untried.host };
   const votes = candidates.flatMap(({ clusterId }) => clusterId || []);
   const winner = votes.find(
     (id) => votes.filter((one) => one === id).length > candidates.length / 2,
   );
   if (winner) return { action: "trust", clusterId: winner };
+  const untried = candidates.find(({ state }) => state === "untried");
+  if (untried) return { action: "open", host: untried.host };
   if (candidates.some(({ state }) => state === "connecting")) return { action: "wait" };
   if (new Set(votes).size > 1)
     return { action: candidates.some(({ state }) => state === "slow") ? "wait" : "conflict" };

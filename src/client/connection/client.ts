@@ -4,9 +4,10 @@ import { buffer } from "node:stream/consumers";
 import { buildSessionPath } from "../../api/wire/build-session.ts";
 import { decodeWarnings, warningHeader } from "../../api/wire/warning-header.ts";
 import { Api, type Ref } from "../routes/api.ts";
-import type { Extras, Query, RequestParts } from "../routes/caller.ts";
+import { type Extras, type Query, type RequestParts, withQuery } from "../routes/caller.ts";
 import { Connector, type Surroundings } from "./connector.ts";
 import type { Endpoint, TlsSettings } from "./endpoint.ts";
+import type { RecentAnswers } from "./recent-answers.ts";
 import { apiError } from "./response-error.ts";
 import type { Transport } from "./transport.ts";
 import { unreachable } from "./unreachable.ts";
@@ -16,6 +17,8 @@ export type CommandStreams = { readonly input: NodeJS.WritableStream; readonly o
 
 /** A client of the Docker Engine API, over a unix socket, TCP, TLS or ssh. */
 export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
+  /** While it is set, a read that was just made is not sent again. */
+  recentAnswers: RecentAnswers | undefined;
   #connector: Connector;
 
   /** A client of just this daemon, with a transport if not the usual one. Throws INVALID_ARGUMENT for a malformed `host`. */
@@ -53,7 +56,9 @@ export class ApiClient extends Api<Promise<IncomingMessage>, Readable> {
   }
 
   async get<T>(path: string, query: Query = {}, extras: Extras = {}): Promise<T> {
-    return (await this.#json("GET", path, { ...extras, query })) as T;
+    const ask = () => this.#json("GET", path, { ...extras, query });
+    const recent = extras.headers || extras.onWarning ? undefined : this.recentAnswers;
+    return (await (recent?.get(withQuery(path, query), ask) ?? ask())) as T;
   }
 
   async post<T>(path: string, options: CallOptions = {}): Promise<T> {

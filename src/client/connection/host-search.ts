@@ -118,7 +118,7 @@ export class HostSearch {
       return { host, state: rests ? "failed" : "untried" };
     }
     if (failure) {
-      const mayAskNow = !isFinal && this.#pending().length === 0 && this.endpoint.cluster;
+      const mayAskNow = !isFinal && this.#pending().length === 0 && !this.#slow.has(link);
       return { host, state: mayAskNow ? "untried" : "failed" };
     }
     if (beacon) return { host, ...judgeHost(this.endpoint, beacon), clusterId: beacon.ClusterID };

@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { lstatSync, mkdirSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync } from "node:fs";
+import { dirname } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -57,7 +58,7 @@ function persistSeconds(env: Env): number {
 // Another user may have made the folder first, and would then get the commands.
 function makePrivate(folder: string, uid: number): boolean {
   try {
-    mkdirSync(folder, { mode: 0o700, recursive: true });
+    if (existsSync(dirname(folder))) mkdirSync(folder, { mode: 0o700, recursive: true });
     const stats = lstatSync(folder);
     return stats.isDirectory() && stats.uid === uid && (stats.mode & 0o777) === 0o700;
   } catch {

@@ -8,9 +8,9 @@ import type { TestHost } from "./test-hosts.ts";
 export class RemoteLaptop {
   readonly host: TestHost;
 
-  constructor(host: TestHost) {
+  constructor(host: TestHost, sshSettings: readonly string[] = []) {
     this.host = host;
-    makeSshHome(host.stateDir);
+    makeSshHome(host.stateDir, sshSettings);
   }
 
   path(name: string): string {
@@ -30,7 +30,7 @@ export class RemoteLaptop {
     const { name, stateDir: HOME } = this.host;
     const PATH = [this.path("bin"), dirname(binaries.skep), process.env["PATH"]].join(":");
     return tryCommand("nsenter", [`--net=/run/netns/${name}`, "sh", "-ec", script], {
-      env: { ...noOwnDaemon(HOME), HOME, PATH, XDG_RUNTIME_DIR: HOME },
+      env: { ...noOwnDaemon(HOME), HOME, PATH },
       cwd: HOME,
       timeoutMs: 240_000,
     });

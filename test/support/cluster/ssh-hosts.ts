@@ -47,9 +47,13 @@ export async function startSshHost(host: TestHost, home: string): Promise<HostSh
     ).stdout;
 }
 
-/** Without a context, `node add` asks the laptop's own daemon, which must not be one of this machine. */
-export function noOwnDaemon(home: string): { DOCKER_HOST: string; SKEP_QUIET_CONTEXT: string } {
-  return { DOCKER_HOST: `unix://${home}/none.sock`, SKEP_QUIET_CONTEXT: "1" };
+/** Without a context, `node add` asks the laptop's own daemon, which must not be one of this machine. The sockets of shared logins stay in the home. */
+export function noOwnDaemon(home: string): Record<string, string> {
+  return {
+    DOCKER_HOST: `unix://${home}/none.sock`,
+    SKEP_QUIET_CONTEXT: "1",
+    XDG_RUNTIME_DIR: home,
+  };
 }
 
 /** Downloads the package's Node, which a test host cannot. Resolves with the variable that leads a laptop to it. */
