@@ -102,7 +102,7 @@ export class RestApp {
     const beacon = this.#context.backend.node.beacon();
     const { route } = must(this.#router.find("GET", listing.path), "the route of the nodes");
     try {
-      this.#gate.admit(caller, route, listing, this.#context);
+      this.#gate.admit(this.#gate.named(caller), route, listing, this.#context);
       return beacon;
     } catch {
       return { ...beacon, Managers: [] };

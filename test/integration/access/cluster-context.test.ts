@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { must } from "../../../src/base/assert.ts";
+import { writeApiCertificates } from "../../support/cluster/remote-access.ts";
 import { RemoteLaptop } from "../../support/cluster/remote-laptop.ts";
 import { nodeIdOf, skep, swarmInfo, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { followInvitation, startUserSshd } from "../../support/cluster/user-logins.ts";
+import { tempFolder } from "../../support/folders.ts";
+import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
 const waitMs = 120_000;
@@ -10,6 +14,7 @@ const waitMs = 120_000;
 // Each case continues with what the one before has left.
 describe("a context that names a cluster", function () {
   this.timeout(300_000);
+  const tls = tempFolder("tls");
   let cluster: TestCluster;
   let laptop: RemoteLaptop;
   const manager = (number: number) => must(cluster.managers[number - 1], "the manager");
@@ -29,7 +34,14 @@ describe("a context that names a cluster", function () {
   }
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 3, images: [{}] });
+    writeApiCertificates(tls, "10.77.0.1,IP:10.77.0.2,IP:10.77.0.3");
+    const files = [
+      `--tlscacert=${tls}/ca.pem`,
+      `--tlscert=${tls}/server/cert.pem`,
+      `--tlskey=${tls}/server/key.pem`,
+    ];
+    const daemonArgs = ["-H", "tcp://0.0.0.0:2376", "--tlsverify", ...files];
+    cluster = await TestCluster.create({ managers: 3, images: [{}], daemonArgs });
     laptop = new RemoteLaptop(await cluster.network.addHost());
     await Promise.all(cluster.managers.map((one) => laptop.getAccess(one)));
     // As version 0.4.0 has written it.
@@ -47,6 +59,19 @@ describe("a context that names a cluster", function () {
     const shown = await laptop.run("skep context inspect shop; cp -r .skep stale");
     const id = must((await swarmInfo(manager(1))).Cluster, "the cluster").ID;
     for (const text of [id, url(2), `${url(3)}:22`]) assert.ok(shown.includes(text), shown);
+  });
+
+  it("learns them by TLS, and for a user who may only deploy", async () => {
+    const { ip } = manager(1).host;
+    await Promise.all(cluster.managers.map((one) => startUserSshd(one, { port: 2222 })));
+    const printed = await laptop.run("skep user add ci --key .ssh/id_ed25519.pub deploy=shop");
+    followInvitation(laptop.host.stateDir, printed);
+    await laptop.run(`skep context create ci --host ssh://skep-user@${ip}:2222
+      cd ${tls}/good; skep context create tls --docker host=tcp://${ip}:2376,ca=ca.pem,cert=cert.pem,key=key.pem`);
+    for (const name of ["ci", "tls"]) {
+      const shown = await laptop.run(`skep -c ${name} service ls; skep context inspect ${name}`);
+      assert.ok(shown.includes(manager(2).host.ip), shown);
+    }
   });
 
   it("follows a deploy past a host that falls silent, where a stream ends with a message", async () => {
@@ -77,6 +102,11 @@ describe("a context that names a cluster", function () {
     assert.equal(await laptop.run(`${settings} skep stack history shop | grep -c serving`), "1\n");
   });
 
+  it("fails over by TLS, and with that user's own account", async () => {
+    const asking = ["ci", "tls"].map((name) => laptop.run(`skep -c ${name} access whoami`));
+    assert.deepEqual(await Promise.all(asking), ["ci (ssh): deploy=shop\n", "good (tls): admin\n"]);
+  });
+
   it("founds no swarm on the first host when that is empty again", async () => {
     await skep(manager(1), "swarm", "leave", "--force");
     await manager(1).host.heal();
@@ -99,5 +129,24 @@ describe("a context that names a cluster", function () {
       "SKEP_SSH_PERSIST=0 skep status",
       /No manager of the swarm \w+ of context shop(?=.*Host key verification failed).*another swarm/s,
     );
+  });
+});
+
+describe("a context of managers with version 0.4.0", function () {
+  this.timeout(900_000);
+  let cluster: TestCluster | undefined;
+
+  after(() => cluster?.destroy());
+
+  it("learns them, and leaves one that was demoted", async () => {
+    cluster = await TestCluster.create({ managers: 2, build: await releasedBuild("0.4.0") });
+    const { first, managers, network } = cluster;
+    const laptop = new RemoteLaptop(await network.addHost());
+    await Promise.all(managers.map((one) => laptop.getAccess(one)));
+    await laptop.run(
+      `skep context create old --host ssh://root@${first.host.ip}; skep -c old node demote h1`,
+    );
+    await until("the demotion", waitMs, async () => !(await swarmInfo(first)).ControlAvailable);
+    assert.match(await laptop.run("skep -c old node ls"), /\* +h2 /);
   });
 });
