@@ -2,11 +2,13 @@ import { CommanderError } from "commander";
 import { ApiClient } from "../client/connection/client.ts";
 import type { Endpoint } from "../client/connection/endpoint.ts";
 import { closedPipeExitCode, exitCodeOf } from "./exit-code.ts";
+import { HiddenValues } from "./hidden-values.ts";
 import { endpointOf, makeProgram, withHelpLast } from "./program.ts";
 import { problemText, type Session } from "./session.ts";
 import { escapeControl, escapeControlInLines, escapeOutput } from "./text/escape-control.ts";
 
 const completionMs = 2_000;
+const hidden = new HiddenValues();
 let unfinished: string | undefined;
 /** All sessions of a command share it, and with it one login. */
 let client: ApiClient | undefined;
@@ -31,7 +33,7 @@ async function main(argv: readonly string[]): Promise<void> {
     if (argv[0] === "__complete") return await printCandidates(argv.slice(1), interrupted.signal);
     const words = withHelpLast(argv);
     const program = await makeProgram(words, (endpoint) =>
-      openSession(endpoint, interrupted.signal),
+      hidden.guard(openSession(endpoint, interrupted.signal)),
     );
     await program.parseAsync(words as string[], { from: "user" });
   } catch (error) {
@@ -54,7 +56,8 @@ async function printCandidates(words: readonly string[], interrupted: AbortSigna
 
 function report(error: unknown): number {
   // Commander has already printed its own errors.
-  if (!(error instanceof CommanderError)) process.stderr.write(`${problemText(error)}\n`);
+  if (!(error instanceof CommanderError))
+    process.stderr.write(`${hidden.shown(problemText(error))}\n`);
   return exitCodeOf(error);
 }
 

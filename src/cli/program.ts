@@ -31,6 +31,10 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
       load: async () => (await import("./deploy/stack-releases.ts")).addRollback,
     },
     {
+      words: { env: "Manage the variables that the cluster keeps for a stack" },
+      load: async () => (await import("./env/env-commands.ts")).addEnvCommands,
+    },
+    {
       words: { stack: "Manage stacks of services from compose files" },
       load: async () => (await import("./commands/stack.ts")).addStackCommands,
     },

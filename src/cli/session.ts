@@ -21,6 +21,8 @@ export interface Session {
   readonly interrupted: AbortSignal;
   /** From now on a closed standard output fails the command with this note. Without a note it ends with code 0. */
   readonly setUnfinished?: (note: string | undefined) => void;
+  /** From now on, neither the output nor the error of the command shows these values. */
+  readonly hide?: (values: readonly string[]) => void;
   now(): number;
 }
 

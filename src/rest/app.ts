@@ -9,6 +9,7 @@ import { dockerVersion } from "../base/version.ts";
 import { type Audit, audited } from "./access/audit.ts";
 import type { Caller } from "./access/caller.ts";
 import { Gate, type RightSources } from "./access/gate.ts";
+import { withoutStoredValues } from "./access/hide-values.ts";
 import type { Backend } from "./backend.ts";
 import { DockerDeploys } from "./docker-deploys.ts";
 import { ExecRegistry } from "./exec-registry.ts";
@@ -140,8 +141,10 @@ export class RestApp {
       request.onJson?.(body);
       ignored.push(...routeLabelWarnings(route.pattern, body));
     };
-    const handle = async () =>
-      withWarnings(await route.handler({ ...request, onJson }, context), ignored);
+    const handle = async () => {
+      const reply = withWarnings(await route.handler({ ...request, onJson }, context), ignored);
+      return await withoutStoredValues(reply, route, context.identity?.Rights ?? [], this.#context);
+    };
     if (route.cluster !== true) return handle();
     const refusal = notManagerError(this.#context.backend.node.swarmState());
     if (refusal !== undefined) throw refusal;
@@ -153,7 +156,15 @@ export class RestApp {
   }
 
   #errorReply(request: AppRequest, shown: HttpError, error: unknown): Reply {
-    const fields = { method: request.method, status: shown.status, err: error };
+    // These refusals may quote a variable that is about to be stored.
+    const mayQuote =
+      error instanceof HttpError &&
+      /^(\/v[\d.]+)?\/(stacks|distribution|build)\b/.test(request.url);
+    const fields = {
+      method: request.method,
+      status: shown.status,
+      ...(!mayQuote && { err: error }),
+    };
     // An update of an outdated version is an error of the client, although Docker's status for it is 500.
     const isServerError = shown.status === 500 && shown.reason !== "out-of-date";
     if (isServerError) this.#context.log.warn(fields, "request failed");

@@ -7,6 +7,7 @@ import type { Secret, SecretInput } from "../gen/skep/Secret.ts";
 import type { Service, ServiceInput } from "../gen/skep/Service.ts";
 import type { SiteCertificate, SiteCertificateInput } from "../gen/skep/SiteCertificate.ts";
 import type { StackExpiry, StackExpiryInput } from "../gen/skep/StackExpiry.ts";
+import type { StackVariables, StackVariablesInput } from "../gen/skep/StackVariables.ts";
 import type { Task, TaskInput } from "../gen/skep/Task.ts";
 import type { Volume, VolumeInput } from "../gen/skep/Volume.ts";
 
@@ -19,6 +20,7 @@ export interface ObjectOf {
   network: Network;
   secret: Secret;
   config: Config;
+  variables: StackVariables;
   certificate: SiteCertificate;
   expiry: StackExpiry;
   volume: Volume;
@@ -34,6 +36,7 @@ export interface InputOf {
   network: NetworkInput;
   secret: SecretInput;
   config: ConfigInput;
+  variables: StackVariablesInput;
   certificate: SiteCertificateInput;
   expiry: StackExpiryInput;
   volume: VolumeInput;
@@ -50,6 +53,7 @@ export const tableNames = [
   "network",
   "secret",
   "config",
+  "variables",
   "certificate",
   "service",
   "task",

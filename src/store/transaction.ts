@@ -225,6 +225,7 @@ function noChanges(): Record<TableName, Map<string, StoreChange | null>> {
     network: new Map(),
     secret: new Map(),
     config: new Map(),
+    variables: new Map(),
     expiry: new Map(),
     certificate: new Map(),
     volume: new Map(),

@@ -97,6 +97,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
       "encryption",
       "events",
       "features",
+      "variables",
       "handover",
       "logs",
       "membership",
@@ -124,9 +125,17 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
   ],
   project: [
     ["names.ts", "problems.ts", "values"],
-    ...["load", "fields", "schema", "meaning", "folders", "specs", "export", "plan"].map((part) => [
-      part,
-    ]),
+    ...[
+      "load",
+      "fields",
+      "schema",
+      "meaning",
+      "folders",
+      "specs",
+      "export",
+      "plan",
+      "variables",
+    ].map((part) => [part]),
   ],
   network: [["names.ts"], ["kernel"], ["walls"], ["firewall", "ports"]],
   overlay: [

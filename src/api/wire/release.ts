@@ -1,4 +1,5 @@
 import type { ServiceSpecJson } from "./service.ts";
+import type { InputsJson } from "./variables.ts";
 
 // The releases of stacks, which are not part of Docker's API. docs/reference/stacks.md lists the routes.
 
@@ -42,6 +43,7 @@ export interface ReleaseRequestJson extends ReleaseOptionsJson {
   readonly Networks?: readonly object[];
   readonly Secrets?: readonly object[];
   readonly Configs?: readonly object[];
+  readonly Inputs?: InputsJson;
   readonly GitCommit?: string;
   readonly Place?: ProjectPlaceJson;
   readonly Files?: readonly string[];
@@ -115,6 +117,8 @@ export interface ReleaseJson {
   readonly Compose?: string;
   /** For a rollback, the number of the release whose content this one has. */
   readonly RollbackTo?: number;
+  /** For a release that `skep env` has made: the names of the variables. */
+  readonly ChangedVariables?: readonly string[];
   readonly IgnoresTraffic?: boolean;
   /** Only in the answer for one release: the leader has registry logins that were lent for its stack. */
   readonly HasLentLogins?: boolean;

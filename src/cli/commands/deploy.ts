@@ -58,9 +58,10 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
   );
 }
 
-/** Adds the flags for builds that `deploy` and `stack diff` share. */
+/** Adds the flags for builds and variables that `deploy` and `stack diff` share. */
 export function withBuildFlags(command: Command): Command {
   return command
+    .option("--env-from <stack>", "at the first deploy, start with the variables of that stack")
     .option("--no-cache", "run all steps of the builds again")
     .option("--pull", "pull base images even if the node has them");
 }
@@ -107,7 +108,8 @@ async function deployProject(
   readAhead(session, project.stack);
   const { stack, folder, sources, unreadOverride } = project;
   if (flags.expires) await checkExpiry(session, stack, flags.expires);
-  const { model, warnings, lines, untouched } = await readUp(session, project, flags, named);
+  const read = await readUp(session, project, flags, named);
+  const { model, warnings, lines, untouched } = read;
   for (const line of flags.quiet ? [] : lines) session.print(line);
   for (const warning of warnings) session.warn(warning);
   if (unreadOverride)
@@ -124,9 +126,9 @@ async function deployProject(
     session.warn(doubt);
   if (!flags.quiet && !releases.some(({ State }) => State === "deployed"))
     await printCluster(session, stack);
-  const parallelMax = Number(project.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
+  const parallelMax = Number(read.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
   const placed = await placeFolders(session, stack, model, flags);
-  const Prune = pruneOf(flags, project.setting);
+  const Prune = pruneOf(flags, read.setting);
   const chosen = chooseServices(running, placed, named, {
     isPruning: Prune === "all",
     withDependencies: flags.deps ?? true,
@@ -148,6 +150,7 @@ async function deployProject(
     Files: sources.map(({ file }) => (file === "-" ? file : relative(folder, file))),
     Place,
     Prune,
+    ...(read.inputs && { Inputs: read.inputs }),
     Untouched: [...untouched, ...chosen.untouched],
     Timeout,
     ...(flags.expires && { Expires: flags.expires }),

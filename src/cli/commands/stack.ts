@@ -37,6 +37,7 @@ import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
 import { deployStack } from "../rollout/deploy-stack.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { checkNoneUnderWay, listReleases } from "../stacks/release-calls.ts";
+import { hideStored } from "../stacks/stored-values.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
 import { deploy as deployProject, withBuildFlags, withImageFlags } from "./deploy.ts";
 import { addStackLists } from "./stack-lists.ts";
@@ -269,6 +270,10 @@ async function planOf(
   const files = await filesOf(options);
   const { model, warnings } = readModel(files, options.build ? "build" : "deploy");
   for (const warning of warnings) session.warn(warning);
+  if (await hideStored(session, name))
+    session.warn(
+      `this command does not read the stored variables of stack ${name}; \`skep deploy\` does`,
+    );
   if (!options.build) return await makePlan(session, name, model, when);
   if (!options.dryRun) await checkNoRelease(session, name);
   const built = await buildImages(session, name, model, options);

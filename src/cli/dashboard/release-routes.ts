@@ -1,3 +1,4 @@
+import { maskJson } from "../../api/syntax/variables/mask.ts";
 import type { RollbackJson } from "../../api/wire/console-stack.ts";
 import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
 import { field } from "../../base/json-field.ts";
@@ -5,6 +6,7 @@ import { ApiError } from "../../client/routes/api-error.ts";
 import { checkStackName } from "../../project/names.ts";
 import { betweenText, changesText } from "../deploy/release-texts.ts";
 import { cancelRelease, createRelease, getRelease } from "../stacks/release-calls.ts";
+import { readMask } from "../stacks/stored-values.ts";
 import { countField, textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";
 import { sessionOf } from "./session-of.ts";
@@ -14,14 +16,16 @@ export async function releaseDiff(call: JsonCall): Promise<string> {
   const [session, stack, from] = [sessionOf(call), stackOf(call), countField(call.body, "from")];
   const to = await getRelease(session, stack, countField(call.body, "to"));
   const empty = { ...to, Services: [], Networks: [], Secrets: [], Configs: [] };
-  return betweenText(from === 0 ? empty : await getRelease(session, stack, from), to);
+  const mask = await readMask(session, stack);
+  return mask(betweenText(from === 0 ? empty : await getRelease(session, stack, from), to));
 }
 
 /** Tries a rollback to the release `to`. With the `diff` that the user has seen, it also starts it. */
 export async function rollBackStack(call: JsonCall): Promise<RollbackJson> {
   const [session, stack, to] = [sessionOf(call), stackOf(call), countField(call.body, "to")];
+  const mask = await readMask(session, stack);
   const ask = async (isDryRun: boolean) =>
-    rollbackJson(await createRelease(session, stack, {}, { isDryRun, to }));
+    maskJson(rollbackJson(await createRelease(session, stack, {}, { isDryRun, to })), mask);
   const tried = await ask(true);
   const seen = field(call.body, "diff");
   if (seen === undefined) return tried;

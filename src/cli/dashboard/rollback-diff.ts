@@ -1,6 +1,8 @@
+import { stackLabel } from "../../project/names.ts";
 import { compareSpecs } from "../../project/plan/compare-specs.ts";
 import { withCurrentReplicas } from "../../project/plan/plan-stack.ts";
 import { changeLine } from "../../project/plan/print-diff.ts";
+import { readMask } from "../stacks/stored-values.ts";
 import { textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";
 
@@ -13,5 +15,7 @@ export async function rollbackDiff({
   const restored = withCurrentReplicas(service.PreviousSpec ?? service.Spec, service);
   const networks = await client.networks.list();
   const nameOf = (id: string) => networks.find(({ Id }) => Id === id)?.Name;
-  return compareSpecs(service.Spec, restored, nameOf).map(changeLine).join("\n");
+  const diff = compareSpecs(service.Spec, restored, nameOf).map(changeLine).join("\n");
+  const stack = service.Spec.Labels[stackLabel];
+  return stack ? (await readMask({ client }, stack))(diff) : diff;
 }

@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { maskJson } from "../../api/syntax/variables/mask.ts";
 import type { StackDraftJson, StackPreviewJson } from "../../api/wire/console-stack.ts";
 import type { ReleaseRequestJson } from "../../api/wire/release.ts";
 import { decodeText } from "../../base/decode-text.ts";
@@ -17,6 +18,7 @@ import { makePlan, readLogins } from "../plan/make-plan.ts";
 import { deployStack } from "../rollout/deploy-stack.ts";
 import { createRelease, lacksReleases } from "../stacks/release-calls.ts";
 import { readState } from "../stacks/stack-state.ts";
+import { readMask } from "../stacks/stored-values.ts";
 import { textField } from "./fields.ts";
 import { parseDraft, placeDraft, readDraft } from "./read-draft.ts";
 import type { JsonCall, SocketCall } from "./route.ts";
@@ -60,7 +62,8 @@ export async function deployDraft(call: SocketCall): Promise<void> {
       "The cluster has changed since the preview, so nothing was deployed. Preview again.",
     );
   }
-  const session = sessionOf(call, (line) => socket.send(Buffer.from(`${line}\n`)));
+  const mask = await readMask(sessionOf(call), draft.name);
+  const session = sessionOf(call, (line) => socket.send(Buffer.from(`${mask(line)}\n`)));
   if (release === undefined) {
     const options = { ...draft, detach: true, awaitsJobs: true, quiet: true, waitTimeoutMs };
     return await deployStack(session, plan, options);
@@ -124,5 +127,9 @@ async function planDraft(
       hasChanges: hasChanges(plan, draft.prune),
     },
   };
-  return { preview, plan, release: hasReleases ? release : undefined };
+  return {
+    preview: maskJson(preview, await readMask(session, draft.name)),
+    plan,
+    release: hasReleases ? release : undefined,
+  };
 }

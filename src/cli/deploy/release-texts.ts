@@ -139,9 +139,16 @@ function fieldLines(changes: readonly FieldChange[]): string[] {
   });
 }
 
-function descriptionOf({ Failure, RollbackTo, Services, Stack }: ReleaseJson): string {
+function descriptionOf({
+  Failure,
+  RollbackTo,
+  ChangedVariables,
+  Services,
+  Stack,
+}: ReleaseJson): string {
   if (Failure !== undefined) return Failure.Message;
   if (RollbackTo !== undefined) return `rollback to ${RollbackTo}`;
+  if (ChangedVariables !== undefined) return `variables: ${ChangedVariables.join(", ")}`;
   const signs = { create: "+", remove: "-", update: "", retry: "", record: "" };
   const changed = Services.flatMap(({ Name, Action }) =>
     Action === "keep" ? [] : signs[Action] + Name.replace(`${Stack}_`, ""),

@@ -11,6 +11,7 @@ import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
 import { type OpenSession, printList, type Session, type WaitFlags } from "../session.ts";
 import { whileLending } from "../stacks/lend-logins.ts";
 import { cancelRelease, createRelease, getRelease, listReleases } from "../stacks/release-calls.ts";
+import { hideStored } from "../stacks/stored-values.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 import { type DiffSession, diffSession } from "./diff-json.ts";
@@ -147,6 +148,7 @@ export async function diffReleases(
   ];
   const present = (await listReleases(session, stack)).find(({ State }) => State === "deployed");
   const [first = 0, second = present?.Number ?? first] = numbers;
+  await hideStored(session, stack);
   const before = await getRelease(session, stack, first);
   const after = await getRelease(session, stack, second);
   session.printJson?.(changesBetween(before, after));
@@ -165,6 +167,7 @@ async function history(
   const { stack, numbers } = await stackAndReleases(session, [name, numberText], options);
   const number = numbers[0] === undefined ? undefined : parseNumber("<release>", numbers[0]);
   let releases = await listReleases(session, stack);
+  await hideStored(session, stack);
   const awaited = number ?? releases[0]?.Number;
   if (options.wait && awaited !== undefined) {
     const isQuiet = options.format !== undefined;
@@ -199,6 +202,7 @@ async function rollback(
   const to = flags.to === undefined ? 0 : parseNumber("--to", flags.to);
   const stack = await chosenStack(name, flags);
   const [newest] = await listReleases(session, stack);
+  await hideStored(session, stack);
   if (session.interrupted.aborted) throw new Interrupted("interrupted: nothing was rolled back");
   if (to === 0 && !flags.dryRun && newest !== undefined && isUnderWay(newest)) {
     await cancelRelease(session, stack);

@@ -9,6 +9,7 @@ import { filterQuery, type OpenSession, problemText, type Session } from "../ses
 import { endStack, expiriesIfKnown } from "../stacks/expiries.ts";
 import { removeReleases } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
+import { printKeptVariables } from "../stacks/stored-values.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { volumesIfKnown } from "../volumes/volume-calls.ts";
 
@@ -63,6 +64,7 @@ export async function removeStack(
   const { services, secrets, configs, networks } = await objectsOf(session, name);
   if (services.length + secrets.length + configs.length + networks.length === 0) {
     session.print(`Nothing found in stack: ${name}`);
+    await printKeptVariables(session, name);
     return [];
   }
   const users = services.map(({ Spec }) => Spec.Name);
@@ -88,6 +90,7 @@ export async function removeStack(
     );
   if (kept.size > 0 && (await expiriesIfKnown(session)).some(({ Stack }) => Stack === name))
     session.print("The stack's own volumes still expire; `skep stack ls` says when.");
+  await printKeptVariables(session, name);
   if (!detach) await waitForEnd(session, name);
   return problems;
 }
@@ -97,6 +100,8 @@ async function removeWithVolumes(session: Session, name: string): Promise<void> 
   const users = (await servicesOf(session, name)).map(({ Spec }) => Spec.Name);
   const mounted = users.length === 0 ? [] : await volumesIfKnown(session, { service: users });
   const before = await partsOf(session, name, mounted);
+  const variables = await session.client.variables.list(name).catch(() => []);
+  if (variables.length > 0) before.add("the stored variables");
   await endStack(session, name);
   const after = await partsOf(session, name, mounted);
   if (before.size === 0) session.print(`Nothing found in stack: ${name}`);

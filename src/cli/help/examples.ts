@@ -155,6 +155,13 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "stack diff": ["skep stack diff -c compose.yml shop", "skep stack diff shop 3 5"],
   "stack history": ["skep stack history", "skep stack history shop 4"],
   "stack rollback": ["skep stack rollback", "skep stack rollback --to 3 shop"],
+  "env set": [
+    "skep env set SIGNUPS=off LOG=debug",
+    "openssl rand -hex 24 | skep env set -p shop DB_PASSWORD",
+  ],
+  "env import": ["skep env import .env", "sops -d staging.env | skep env import -p staging -"],
+  "env unset": ["skep env unset SIGNUPS", "skep env unset --all -p staging"],
+  "env ls": ["skep env ls", "skep env ls -q -p staging"],
   "stack config": ["skep stack config -c compose.yml -c production.yml"],
   rollback: ["skep rollback", "skep rollback --to 3 -p staging"],
   "stack logs": ["skep stack logs -f", "skep stack logs --since 1h web db", "skep stack logs shop"],

@@ -68,7 +68,8 @@ export function readModel(
   return { model, warnings: problems.warnings.map(problemLine) };
 }
 
-function readBytes(path: string): Buffer | undefined {
+/** Undefined if there is no such file. */
+export function readBytes(path: string): Buffer | undefined {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found?.isFile() !== true) return undefined;
   checkFileSize(found.size, path);

@@ -1,19 +1,33 @@
 import type { Command } from "commander";
+import type { InputsJson } from "../../api/wire/variables.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { noContext, type UpContext } from "../../project/meaning/draft.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import { type UpNotes, upNotes } from "../../project/plan/present-services.ts";
+import { problemLine } from "../../project/problems.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
+import { checkoutNotes } from "../../project/variables/checkout-notes.ts";
+import { type ReplacedFile, readCheckout } from "../../project/variables/read-checkout.ts";
 import { collect, type Session } from "../session.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
 import type { Project } from "./open-project.ts";
 import { readModel } from "./read-files.ts";
+import { checkoutOf, deployValues } from "./read-variables.ts";
 
 export interface UpFlags {
   readonly profile?: readonly string[];
   readonly asCompose?: boolean;
   readonly deps?: boolean;
   readonly prune?: boolean;
+  readonly envFrom?: string;
+}
+
+/** A project as a deploy reads it. */
+export interface UpReading extends UpNotes, Pick<Project, "setting"> {
+  readonly model: StackModel;
+  /** Undefined if the swarm keeps none. */
+  readonly inputs: InputsJson | undefined;
+  readonly replaced: readonly ReplacedFile[];
 }
 
 /** Adds `--profile`, `--no-deps` and `--as-compose`. */
@@ -40,20 +54,41 @@ export async function readUp(
   project: Project,
   flags: UpFlags,
   named: readonly string[] = [],
-): Promise<UpNotes & { readonly model: StackModel }> {
-  const { stack, setting } = project;
-  const profiles = profilesOf(setting, flags);
-  const chosen = { ...noContext, stack, profiles, named, convertsAll: flags.asCompose ?? false };
-  const [services, nodes] = await Promise.all([servicesOf(session, stack), nodesOf(session)]);
+): Promise<UpReading> {
+  const { stack } = project;
+  const chosen = { ...noContext, stack, named, convertsAll: flags.asCompose ?? false };
+  const [services, nodes, { values, copied, lines }] = await Promise.all([
+    servicesOf(session, stack),
+    nodesOf(session),
+    deployValues(session, project, flags.envFrom),
+  ]);
   const context = { ...chosen, present: services.map(({ Spec }) => Spec), ...nodes };
   if (named.length > 0 && nodes.oldManagers.length > 0) {
     throw new Error(
       `choosing services needs Skep 0.4.0; upgrade ${nodes.oldManagers.join(", ")} first`,
     );
   }
-  const { model, warnings } = readModel({ ...project, context }, "up");
-  const notes = upNotes(model, context, flags);
-  return { ...notes, model, warnings: [...warnings, ...notes.warnings] };
+  const checkout = checkoutOf(project);
+  const reading = readCheckout(
+    checkout,
+    values ?? { Stored: {}, Release: 0, Hidden: [] },
+    (setting) => ({ ...context, profiles: profilesOf(setting, flags) }),
+  );
+  const { model, problems, setting, inputs, replaced } = reading;
+  problems.check();
+  const [notes, ofValues] = [
+    upNotes(model, reading.context, flags),
+    checkoutNotes(checkout, reading),
+  ];
+  return {
+    ...notes,
+    model,
+    setting,
+    replaced,
+    inputs: values && { ...inputs, Changed: copied },
+    lines: [...lines, ...ofValues.lines, ...notes.lines],
+    warnings: [...problems.warnings.map(problemLine), ...ofValues.warnings, ...notes.warnings],
+  };
 }
 
 /** Reads the project as for its first deploy, without asking a cluster. */
@@ -79,7 +114,10 @@ function profilesOf(setting: Project["setting"], flags: UpFlags): string[] {
     .flatMap((name) => name.trim() || []);
 }
 
-async function nodesOf({ client }: Session): Promise<Pick<UpContext, "nodes" | "oldManagers">> {
+/** What the meaning of a project needs to know of the nodes. */
+export async function nodesOf({
+  client,
+}: Session): Promise<Pick<UpContext, "nodes" | "oldManagers">> {
   const nodes = await client.nodes.list().catch((error: unknown) => {
     if (error instanceof ApiError) return [];
     throw error;

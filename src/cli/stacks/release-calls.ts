@@ -88,7 +88,8 @@ export function lacksReleases(error: unknown): boolean {
   );
 }
 
-function clientName(): string {
+/** Such as "ann@laptop". */
+export function clientName(): string {
   try {
     return `${userInfo().username}@${hostname()}`;
   } catch {

@@ -31,6 +31,11 @@ import type * as repo from "../../api/wire/swarm-repository.ts";
 import type { InfoJson, VersionInfoJson } from "../../api/wire/system.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import type { DeployIntentJson, UserChangeJson, UsersJson } from "../../api/wire/user.ts";
+import type {
+  StackValuesJson,
+  VariableChangeJson,
+  VariableJson,
+} from "../../api/wire/variables.ts";
 import type { VolumeJson } from "../../api/wire/volume.ts";
 import type * as backup from "../../api/wire/volume-backup.ts";
 import { Caller } from "./caller.ts";
@@ -147,6 +152,11 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
       Stream,
       { size: number; upload: Upload }
     >,
+  };
+  readonly variables = {
+    list: this.at("/stacks/{name}/variables").get<VariableJson[]>,
+    values: this.at("/stacks/{name}/variables/values").get<StackValuesJson>,
+    change: this.at("/stacks/{name}/variables").send<void, VariableChangeJson>,
   };
   readonly releases = {
     listAll: this.at("/releases").get<release.ReleaseJson[]>,

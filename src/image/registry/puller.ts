@@ -1,3 +1,4 @@
+import { maskOf } from "../../api/syntax/variables/mask.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Platform } from "../../model/images/image-platform.ts";
@@ -129,8 +130,10 @@ async function withMirrors<T>(
   deps: PullerDeps,
   work: (client: RegistryClient) => Promise<T>,
 ): Promise<T> {
+  // The name may have come from a stored variable of a stack.
+  const mask = maskOf([reference.repository, reference.tag ?? ""]);
   const onWait = (status: string): void => {
-    deps.log.warn({ image: familiarTag(reference), status }, "waiting for a registry");
+    deps.log.warn({ registry: reference.registry, status: mask(status) }, "waiting for a registry");
     onProgress?.({ id: "", status });
   };
   const common = { action: "pull", signal, onWait } as const;
@@ -139,10 +142,7 @@ async function withMirrors<T>(
       return await work(new RegistryClient(reference, { ...common, mirror }, deps));
     } catch (err) {
       if (!isClusterError(err)) throw err;
-      deps.log.warn(
-        { mirror, image: familiarTag(reference), err },
-        "a mirror did not deliver an image",
-      );
+      deps.log.warn({ mirror, err: mask(err.message) }, "a mirror did not deliver an image");
     }
   }
   const ask = (login: RegistryAuth | undefined) =>
@@ -156,7 +156,7 @@ async function withMirrors<T>(
       throw isClusterError(error, "UNAUTHENTICATED", "NOT_FOUND") ? refusal : error;
     });
     deps.log.warn(
-      { image: familiarTag(reference) },
+      { registry: reference.registry },
       "a registry refused the login, and answered without it",
     );
     return result;

@@ -11,6 +11,7 @@ import type { EventHistory } from "../events/event-history.ts";
 import { type WatchedStore, watchStore } from "../events/watch.ts";
 import { listProblems } from "../problems/find-problems.ts";
 import { noLeaderProblem } from "../problems/node-problems.ts";
+import { listHidden } from "../variables/hidden.ts";
 import { listConfigsInParts } from "./config-lists.ts";
 import { completeRequests } from "./local-control.ts";
 import type { ControlMethods } from "./methods.ts";
@@ -85,6 +86,11 @@ export function createControlApi(deps: ControlApiDeps): ControlApi {
     listConfigs: (request) =>
       deps.local() === undefined ? listConfigsInParts(unary, request) : unary.listConfigs(request),
     listProblems: (request) => unary.listProblems(request).catch(listOwnProblems(deps)),
+    // Readers can look at this node's containers also while there is no leader, or an old one.
+    listHiddenValues: async (request) => {
+      const own = () => listHidden(deps.store.view());
+      return hasLeader() ? await unary.listHiddenValues(request).catch(own) : own();
+    },
     watch: (signal, sinceMs) =>
       watchStore(deps.store, clock, signal, () =>
         sinceMs === undefined ? [] : deps.history.since(sinceMs),

@@ -24,6 +24,7 @@ import { serviceMethods } from "./services.ts";
 import { stopServiceMethods } from "./stop-service.ts";
 import { taskMethods } from "./tasks.ts";
 import { userMethods } from "./users.ts";
+import { variableMethods } from "./variables.ts";
 import { volumeMethods } from "./volumes.ts";
 
 /** Creates the control methods on this manager's store. Only the leader's results are current. */
@@ -43,6 +44,7 @@ export function createControl(deps: ControlDeps): ControlMethods {
     ...routeMethods(deps),
     ...secretMethods(deps),
     ...configMethods(deps),
+    ...variableMethods(deps),
     ...addressMethods(deps),
     ...userMethods(deps),
     ...certificateMethods(deps),

@@ -1,3 +1,4 @@
+import type { Mask } from "../../api/syntax/variables/mask.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { CreateReleaseRequest } from "../../gen/skep/CreateReleaseRequest.ts";
@@ -12,6 +13,7 @@ import { acceptRelease } from "../releases/accept.ts";
 import { failed } from "../releases/apply-move.ts";
 import { findRelease } from "../releases/kept.ts";
 import { progressOf } from "../releases/progress.ts";
+import { maskedRelease, stackMask } from "../variables/hidden.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { releaseWrites } from "./release-writes.ts";
 
@@ -52,12 +54,17 @@ export function releaseMethods(deps: ControlDeps): ReleaseMethods {
     async listReleases({ stack, number, isBrief }) {
       await readBarrier();
       const view = store.view();
-      const shown = (release: Release) => (isBrief ? withoutContent(release) : release);
+      const masks = new Map<string, Mask>();
+      const shown = (release: Release) => {
+        const mask = masks.get(release.stack) ?? stackMask(view, release.stack);
+        masks.set(release.stack, mask);
+        return maskedRelease(isBrief || stack === "" ? withoutContent(release) : release, mask);
+      };
       if (stack === "") {
         const all = [...view.all("release")].sort(
           (a, b) => a.stack.localeCompare(b.stack) || b.number - a.number,
         );
-        return { releases: all.map(withoutContent), progress: [] };
+        return { releases: all.map(shown), progress: [] };
       }
       const releases = releasesOf(view, stack);
       if (number === 0) return { releases: releases.map(shown), progress: [] };

@@ -11,6 +11,7 @@ import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { triedTaskId } from "../../model/trial.ts";
 import type { Store } from "../../store/store.ts";
+import { maskedStatus } from "../variables/hidden.ts";
 import { boundedStatus } from "./check-description.ts";
 import { afterTrial } from "./trials.ts";
 
@@ -103,10 +104,11 @@ export class StatusIntake {
     const { store, clock, nodeId: managerId } = this.#deps;
     try {
       await store.batch(
-        [...pending].map(([key, { nodeId, status }]) => (tx) => {
+        [...pending].map(([key, { nodeId, status: reported }]) => (tx) => {
           const id = key.slice(key.indexOf("/") + 1);
           const task = tx.get("task", triedTaskId(id));
           if (task === undefined) return;
+          const status = maskedStatus(tx, task, reported);
           const writer = { managerId, nowMs: clock.now() };
           if (task.id === id) {
             const after = nextStatus(task, nodeId, status, writer);

@@ -13,6 +13,7 @@ import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { RoutedHosts } from "../certificates/routed-hosts.ts";
 import { type FileTable, fileTables } from "../file-versions/references.ts";
 import { shouldRun } from "../orchestrator/task-facts.ts";
+import { removeVariables } from "../variables/stored.ts";
 import { planRemoval } from "../volumes/remove-volumes.ts";
 import { putVolume } from "../volumes/volume-reconciler.ts";
 import { servicesOfStack, withSpecs } from "./admit.ts";
@@ -56,6 +57,7 @@ export function endReconciler(remove: Removals): Reconciler {
           ...volumeIds.map((id) => ifFree((tx) => putVolume(tx, planRemoval(tx, id, "").volume))),
           ...planObjects(view, stack, remove, nowMs),
           (tx) => forgetSites(tx, expiry),
+          (tx) => removeVariables(tx, stack),
           (tx) => tx.remove("expiry", stack),
         ],
       };

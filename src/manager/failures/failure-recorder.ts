@@ -2,11 +2,13 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Failure } from "../../gen/skep/Failure.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { stackOfSpec } from "../../model/releases.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import type { LogBroker } from "../logs/log-broker.ts";
 import { hasEnded, observedAtMs, shouldRun } from "../orchestrator/task-facts.ts";
+import { stackMask } from "../variables/hidden.ts";
 import { failureOf, isNews, withFailure } from "./failure-records.ts";
 import { readLastLines } from "./last-lines.ts";
 import { hasFailed } from "./task-failure.ts";
@@ -143,7 +145,10 @@ export class FailureRecorder {
       for (const { id, failures } of results) {
         const service = tx.get("service", id);
         if (service === undefined || service.pendingDelete) continue;
-        const records = failures.reduce(withFailure, service.failures?.records ?? []);
+        const mask = stackMask(tx, stackOfSpec(service.spec));
+        const records = failures
+          .map((one) => ({ ...one, logLines: one.logLines.map(mask) }))
+          .reduce(withFailure, service.failures?.records ?? []);
         tx.update("service", { ...service, failures: { records } });
       }
     });

@@ -14,6 +14,8 @@ import { admitExpiry } from "../expiry/admit.ts";
 import { recordFeature } from "../features/record-features.ts";
 import { type FileTable, filesOf, fileTables } from "../file-versions/references.ts";
 import { checkStackEdit } from "../handover/check-edit.ts";
+import { withPresentContent } from "../variables/based-request.ts";
+import { admitInputs, storeChanged, withInputsOf } from "../variables/release-inputs.ts";
 import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
 import { contentOf, haveSameContent } from "./content.ts";
 import { damageWarnings, withDamage } from "./damage.ts";
@@ -43,7 +45,8 @@ export function acceptRelease(
   const { stack } = given;
   requireFeature(tx, "releases", `stack ${stack}`);
   const releases = releasesOf(tx, stack);
-  const request = withUntouched(tx, given, releases.find(hasSucceeded));
+  const serving = releases.find(hasSucceeded);
+  const request = withUntouched(tx, withPresentContent(tx, given, serving), serving);
   const requestId = request.origin?.requestId;
   const repeated = releases.find(({ origin }) => requestId && origin?.requestId === requestId);
   if (repeated)
@@ -119,13 +122,18 @@ export function acceptRelease(
       .filter(({ action, wasStopped }) => wasStopped && action === "STEP_KEEP")
       .map(({ name }) => `service ${name} stays stopped; \`skep stack start\` starts it`),
     ...(request.isRollback ? encryptionWarnings(tx, content) : []),
+    ...admitInputs(tx, request, release, serving),
     ...damageWarnings(release.steps),
     ...formerFilesWarnings(tx, release),
     ...outsiderWarnings(tx, release, context),
   );
-  const present = newest && withRenewedKeys(newest, release);
+  const present = newest && withRenewedKeys(withInputsOf(newest, request), release);
   if (present !== undefined && changesNothing(release, present)) {
-    if (present !== newest) tx.update("release", present);
+    if (present !== newest) {
+      checkSize(present);
+      tx.update("release", present);
+    }
+    storeChanged(tx, release, context.nowMs);
     return { release: present, isUnchanged: true, warnings, basis };
   }
   const stored =

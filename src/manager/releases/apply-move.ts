@@ -11,6 +11,8 @@ import type { Transaction } from "../../store/store-view.ts";
 import type { FileTable } from "../file-versions/references.ts";
 import { makeCurrent } from "../file-versions/versions.ts";
 import { yieldPaths } from "../handover/take-over.ts";
+import { stackMask } from "../variables/hidden.ts";
+import { storeChanged } from "../variables/release-inputs.ts";
 import { checkChangedDrivers } from "../volumes/changed-drivers.ts";
 import { withDamageLeft } from "./damage.ts";
 import { staysForSetup } from "./first-start.ts";
@@ -127,7 +129,7 @@ function begun(
     });
   } catch (error) {
     if (!isClusterError(error)) throw error;
-    const message = `service ${step.name} was refused: ${error.message}`;
+    const message = `service ${step.name} was refused: ${stackMask(tx, release.stack)(error.message)}`;
     return failed(release, { message, taskId: "" }, context.nowMs);
   }
 }
@@ -203,6 +205,7 @@ export function rollOutToOthers(
 
 function ended(tx: Transaction, release: Release, { writes, nowMs }: MoveContext): Release {
   const hasFailed = release.state === "RELEASE_UNDOING";
+  if (!hasFailed) storeChanged(tx, release, nowMs);
   for (const file of release.files) {
     const table = file.table as FileTable;
     if (file.beforeId === "" || tx.byName(table, file.name)?.id !== file.id) continue;

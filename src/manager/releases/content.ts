@@ -9,6 +9,7 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hasSucceeded, stackOfSpec } from "../../model/releases.ts";
 import type { FileTable } from "../file-versions/references.ts";
 import type { FileSpec } from "../file-versions/versions.ts";
+import { inputsOf, withFormerInputs } from "../variables/release-inputs.ts";
 import { conditions } from "./judge-step.ts";
 import { findRelease, noReleases } from "./kept.ts";
 
@@ -34,7 +35,8 @@ export interface Content {
 /** Pure: `releases` are those of the stack, newest first. Throws INVALID_ARGUMENT, NOT_FOUND and FAILED_PRECONDITION. */
 export function contentOf(request: CreateReleaseRequest, releases: readonly Release[]): Content {
   if (request.isRollback) return earlierContent(request, releases);
-  const { origin, networks, secrets, configs } = request;
+  const { networks, secrets, configs } = request;
+  const origin = withFormerInputs(request.origin, releases.find(hasSucceeded));
   const services = request.services.map((step) => ({ ...step, name: nameOf(step.spec) }));
   checkObjects(
     request.stack,
@@ -107,7 +109,14 @@ function earlierContent(request: CreateReleaseRequest, releases: readonly Releas
   const names = new Map(earlier.networks.map(({ id, name }) => [id, name]));
   const { gitCommit = "", files = [], compose = "", place } = earlier.origin ?? {};
   return {
-    origin: origin && { ...origin, gitCommit, files, compose, ...(place && { place }) },
+    origin: origin && {
+      ...origin,
+      gitCommit,
+      files,
+      compose,
+      ...(place && { place }),
+      ...inputsOf(earlier),
+    },
     rollbackTo: earlier.rollbackTo || earlier.number,
     services: earlier.steps.flatMap((step) =>
       step.spec === null

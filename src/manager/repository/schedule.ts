@@ -60,6 +60,7 @@ export function digestOf(view: StoreView): string {
   for (const table of ["secret", "config"] as const) {
     for (const { id, superseded } of view.all(table)) if (!superseded) lines.push(id);
   }
+  for (const { id, meta } of view.all("variables")) lines.push(`${id} ${meta?.version?.index}`);
   for (const { id } of view.all("network")) lines.push(id);
   for (const { id, lifetimeMs } of view.all("expiry")) lines.push(`${id} ${lifetimeMs}`);
   for (const { id, home } of view.all("volume"))

@@ -16,6 +16,8 @@ export interface DotenvProblem {
 /** The result of parsing an env file. */
 export interface Dotenv {
   readonly assignments: readonly Assignment[];
+  /** The text of each assignment. */
+  readonly written: readonly string[];
   readonly problems: readonly DotenvProblem[];
   readonly warnings: readonly DotenvProblem[];
 }
@@ -37,6 +39,7 @@ export function parseDotenv(text: string, variables: Variables, overrides?: Vari
 
 class DotenvReader implements Dotenv {
   readonly assignments: Assignment[] = [];
+  readonly written: string[] = [];
   readonly problems: DotenvProblem[] = [];
   readonly warnings: DotenvProblem[] = [];
   readonly #own = new Map<string, string>();
@@ -53,7 +56,7 @@ class DotenvReader implements Dotenv {
   /** Parses one assignment, comment or empty line. Returns false at the end of the text. */
   next(): boolean {
     if (this.#offset >= this.#text.length) return false;
-    const line = this.#line;
+    const [line, start] = [this.#line, this.#offset];
     const [, name, equals] =
       this.#take(
         /[^\S\n]*(?:export[^\S\n]+)?(?:([^\s=#]+(?==)|[A-Za-z_][\w.-]*)[^\S\n]*(=[^\S\n]*|:[^\S\n]+)?)?/y,
@@ -67,6 +70,7 @@ class DotenvReader implements Dotenv {
     } else if (name !== undefined) {
       if (value !== undefined) this.#own.set(name, value);
       this.assignments.push({ name, value, line });
+      this.written.push(this.#text.slice(start, this.#offset - 1));
     }
     return true;
   }
@@ -77,8 +81,11 @@ class DotenvReader implements Dotenv {
     // In `"a" b` the quotes are a part of the value.
     const lineEnd = /[^\S\n]*(#|\n|$)/y;
     lineEnd.lastIndex = end + 1;
-    if (end < 0 || !lineEnd.test(this.#text))
-      return this.#filled(withoutComment(this.#restOfLine()), line);
+    if (end < 0 || !lineEnd.test(this.#text)) {
+      // `A= #fff` has a comment, and `A=#fff` a colour.
+      const blank = this.#text.charAt(this.#offset - 1) === "=" ? "" : " ";
+      return this.#filled(withoutComment(blank + this.#restOfLine()), line);
+    }
     const inside = this.#text.slice(this.#offset + 1, end);
     this.#offset = end + 1;
     this.#line += inside.split("\n").length - 1;
@@ -144,6 +151,6 @@ function unescaped(text: string, dollar: string): string {
 }
 
 function withoutComment(text: string): string {
-  const comment = /(?:^|\s)#/.exec(text);
+  const comment = /\s#/.exec(text);
   return (comment === null ? text : text.slice(0, comment.index)).trim();
 }

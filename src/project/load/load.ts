@@ -12,7 +12,7 @@ import { child, list, type MapTree, map, type Tree, textOf, withChild } from "./
 /** Access to text files. */
 export interface Files {
   /** Returns the text of a file, or undefined when it does not exist. Throws when it cannot be read. */
-  read(path: string): string | undefined;
+  read(path: string, use?: "variables"): string | undefined;
   /** The env files that take the place of the project's `.env`. */
   readonly envFiles?: readonly ComposeSource[] | undefined;
 }
@@ -127,7 +127,7 @@ class Loader {
 
   /** The variables of the environment and of an env file. The environment takes precedence. */
   dotenv(path: string, environment: Variables, location: SourceLocation | undefined): Variables {
-    const text = this.#files.read(path);
+    const text = this.#files.read(path, "variables");
     if (text === undefined && location !== undefined) {
       this.#problems.error(location, `there is no env file ${path}`, "missing-file");
     }
@@ -233,7 +233,7 @@ class Loader {
     if (this.#problems.isUp && named.length > 0) {
       const texts = named.map(({ file, location }) => ({
         file,
-        text: this.#read(file, location) ?? "",
+        text: this.#read(file, location, "variables") ?? "",
       }));
       return envVariables(texts, source.variables, this.#problems);
     }
@@ -263,8 +263,8 @@ class Loader {
     }
   }
 
-  #read(path: string, location: SourceLocation): string | undefined {
-    const text = this.#files.read(path);
+  #read(path: string, location: SourceLocation, use?: "variables"): string | undefined {
+    const text = this.#files.read(path, use);
     if (text === undefined)
       this.#problems.error(location, `there is no file ${path}`, "missing-file");
     return text;

@@ -23,7 +23,14 @@ export interface StackFiles extends Pick<Files, "envFiles"> {
   readonly mountsPaths?: boolean;
   /** Returns the content of a file, or undefined when it does not exist. */
   readBytes(path: string): Buffer | undefined;
+  /** Takes the place of `readBytes` for all but secrets and configs. `use` is set for env files. */
+  readText?(path: string, use?: EnvUse): string | undefined;
+  /** The stored variables that count before the env files of a service. */
+  storedFor?(service: ProjectService, all: readonly ProjectService[]): ReadonlyMap<string, string>;
 }
+
+/** An env file has the variables of an included file, or those of a service. */
+type EnvUse = "variables" | "env_file";
 
 /**
  * Reads compose files into the model of a stack. Check the returned `problems` before you use the model. Relative paths
@@ -38,7 +45,10 @@ export function readStack(
   context: UpContext = noContext,
 ): { readonly model: StackModel; readonly problems: Problems; readonly variables: Variables } {
   const problems = new Problems(purpose === "up");
-  const texts = { read: (path: string) => textOf(files, path), envFiles: files.envFiles };
+  const texts = {
+    read: (path: string, use?: EnvUse) => textOf(files, path, use),
+    envFiles: files.envFiles,
+  };
   const { tree, variables } = loadTree(sources, folder, environment, texts, problems);
   const reader = new ContentReader(variables, files, problems);
   const { project, up } =
@@ -106,8 +116,10 @@ class ContentReader {
   service(service: ProjectService, project: Project): StackModel["services"][number] {
     const { environment: ownVariables, env_file: envFiles = [], ...fields } = service.fields;
     const environment: Record<string, string | null> = {};
+    const stored =
+      envFiles.length > 0 ? this.#files.storedFor?.(service, project.services) : undefined;
     for (const { path = "", required = true, format } of envFiles) {
-      const text = textOf(this.#files, path);
+      const text = textOf(this.#files, path, "env_file");
       if (text === undefined) {
         if (required) {
           const location = locationOf(service, "env_file");
@@ -119,11 +131,14 @@ class ContentReader {
         }
         continue;
       }
-      for (const [name, value] of format === "raw" ? rawLines(text) : this.#dotenv(text, path)) {
+      for (const [name, value] of format === "raw"
+        ? rawLines(text)
+        : this.#dotenv(text, path, stored)) {
         const resolved = value ?? this.#environment(name);
         if (resolved !== undefined) environment[name] = resolved;
       }
     }
+    for (const [name, value] of stored ?? []) environment[name] = value;
     for (const [name, value] of Object.entries(ownVariables ?? {})) {
       environment[name] = value ?? this.#environment(name) ?? null;
     }
@@ -200,13 +215,20 @@ class ContentReader {
     }
   }
 
-  #dotenv(text: string, path: string): [string, string | undefined][] {
-    const assignments = assignmentsOf(text, path, this.#environment, this.#problems);
+  #dotenv(
+    text: string,
+    path: string,
+    stored?: ReadonlyMap<string, string>,
+  ): [string, string | undefined][] {
+    const assignments = assignmentsOf(text, path, this.#environment, this.#problems, (name) =>
+      stored?.get(name),
+    );
     return assignments.map(({ name, value }) => [name, value]);
   }
 }
 
-function textOf(files: StackFiles, path: string): string | undefined {
+function textOf(files: StackFiles, path: string, use?: EnvUse): string | undefined {
+  if (files.readText) return files.readText(path, use);
   const bytes = files.readBytes(path);
   return bytes === undefined ? undefined : decodeText(bytes, path);
 }

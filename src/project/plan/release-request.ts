@@ -32,8 +32,13 @@ export function releaseContent(
     Networks: networkRequests(stack, model),
     Secrets: plan.secrets.map(({ request }) => request),
     Configs: plan.configs.map(({ request }) => request),
-    Compose: configText(withoutBuildInputs(model)),
+    Compose: releasedText(model),
   };
+}
+
+/** Pure: the compose file that a release shows. */
+export function releasedText(model: StackModel): string {
+  return configText(withoutBuildInputs(model));
 }
 
 // Readers see the text, and the arguments of a build may be tokens. The data of secrets is never printed.

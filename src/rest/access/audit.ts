@@ -6,6 +6,7 @@ import type { Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { actionOf, type Subject, subjectOf } from "./audit-texts.ts";
 import type { Caller } from "./caller.ts";
+import { logMask } from "./hide-values.ts";
 import { Refusal } from "./refusal.ts";
 import { levelOf } from "./route-levels.ts";
 
@@ -38,26 +39,42 @@ export async function audited(
     route.pattern === "/services/{id}/update" && request.query.get("rollback") === "previous";
   const stored = isNotable ? await storedSubject(request, isRollback, context) : undefined;
   let subject: Subject = {};
-  const record = (result: Partial<AuditEntry> & Pick<AuditEntry, "outcome">): void => {
+  const entryOf = (result: Partial<AuditEntry> & Pick<AuditEntry, "outcome">): AuditEntry => {
     const { user, via, from } = caller;
-    audit({ user, via, from, action: actionOf(request), ...subject, ...stored, ...result });
+    return { user, via, from, action: actionOf(request), ...subject, ...stored, ...result };
   };
+  const record = async (result: Parameters<typeof entryOf>[0]) =>
+    audit(await masked(entryOf(result), context));
   const onJson = (body: unknown): void => {
     if (!isRollback) subject = subjectOf(route, request.query, body);
   };
   const onAction = (query: URLSearchParams): void =>
-    record({ action: actionOf({ ...request, query }), outcome: "started" });
+    audit(entryOf({ action: actionOf({ ...request, query }), outcome: "started" }));
   try {
     const reply = await serve({ ...request, onJson, onAction });
-    if (isNotable) record(resultOf(reply));
+    if (isNotable) await record(resultOf(reply));
     return reply;
   } catch (error) {
     const { status, message } = fromLocal(error);
     // The messages of other errors are left out, because they may quote the request.
-    if (error instanceof Refusal) record({ outcome: "refused", status, reason: message });
-    else if (isNotable) record({ outcome: "failed", status });
+    if (error instanceof Refusal) await record({ outcome: "refused", status, reason: message });
+    else if (isNotable) await record({ outcome: "failed", status });
     throw error;
   }
+}
+
+// A stored variable may be part of an image, of the tag of a build, or of what was refused.
+async function masked(entry: AuditEntry, context: RestContext): Promise<AuditEntry> {
+  const { image, reason, action } = entry;
+  const tags = /(?<=[?&]t=)[^&]*/g;
+  if (!image && !reason && action.search(tags) < 0) return entry;
+  const mask = await logMask(context);
+  return {
+    ...entry,
+    action: action.replace(tags, mask),
+    ...(image && { image: mask(image) }),
+    ...(reason && { reason: mask(reason) }),
+  };
 }
 
 function resultOf(reply: Reply): Pick<AuditEntry, "outcome" | "status"> {

@@ -37,7 +37,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/expiries",
           "/swarm/volumes",
           "/releases",
-          ...below("/stacks/{name}", "logs releases releases/{number}"),
+          ...below("/stacks/{name}", "logs releases releases/{number} variables"),
           "/swarm/volumes/{name}",
           ...below("/swarm/volumes/{name}", "backup backups"),
         ],
@@ -66,7 +66,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
   [
     "deploy",
     {
-      GET: ["/distribution/{name*}/json", "/runs/{id}/json"],
+      GET: ["/distribution/{name*}/json", "/runs/{id}/json", "/stacks/{name}/variables/values"],
       POST: [
         ...["/auth", "/build", "/build/session", "/secrets/{id}/update", "/configs/{id}/update"],
         ...stackObjects.map((list) => `${list}/create`),
@@ -75,7 +75,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         "/services/privileges/dry-run",
         "/networks/{id}/update",
         "/routes/maintenance",
-        ...below("/stacks/{name}", "files files/dry-run logins"),
+        ...below("/stacks/{name}", "variables files files/dry-run logins"),
         ...["/secrets/{id}/versions", "/configs/{id}/versions"],
         ...["/services/{id}/run", ...below("/runs/{id}", "start resize interrupt")],
         ...below("/stacks/{name}", "releases releases/dry-run rollback rollback/dry-run cancel"),

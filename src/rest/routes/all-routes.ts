@@ -34,6 +34,7 @@ import { swarmRepositoryRoutes } from "./swarm-repository.ts";
 import { systemRoutes } from "./system.ts";
 import { taskRoutes } from "./tasks.ts";
 import { userRoutes } from "./users.ts";
+import { variableRoutes } from "./variables.ts";
 import { volumeBackupRoutes } from "./volume-backups.ts";
 import { volumeRoutes } from "./volumes.ts";
 
@@ -58,6 +59,7 @@ export const allRoutes: readonly Route[] = [
   ...siteRoutes,
   ...releaseRoutes,
   ...stackLogRoutes,
+  ...variableRoutes,
   ...dryRunRoutes,
   ...serviceRunRoutes,
   ...relayRoutes,

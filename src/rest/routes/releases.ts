@@ -18,6 +18,7 @@ import {
 } from "../http/request.ts";
 import { readConfigSpec } from "../translate/cluster/config.ts";
 import { expiryJson, readLifetime } from "../translate/cluster/expiry.ts";
+import { readInputs } from "../translate/cluster/inputs.ts";
 import {
   progressJson,
   readReleaseOptions,
@@ -116,6 +117,9 @@ async function deploy(request: RestRequest, context: RestContext): Promise<Reply
     ["Configs", "config"],
   ] as const)
     warnings.push(...body.list(key, (json) => labelWarnings(place, json)).flat());
+  const options = readReleaseOptions(body, identity);
+  const inputs = body.object("Inputs");
+  const origin = { ...options.origin, ...(inputs && { inputs: readInputs(inputs) }) };
   const local = new Set((await backend.node.networks.list()).map(({ name }) => name));
   const taken = content.networks.find(({ annotations }) => local.has(annotations?.name ?? ""));
   if (taken)
@@ -123,12 +127,7 @@ async function deploy(request: RestRequest, context: RestContext): Promise<Reply
       409,
       `network ${taken.annotations?.name} exists as a local network of this node; remove it, or rename yours`,
     );
-  return await create(
-    request,
-    context,
-    { ...readReleaseOptions(body, identity), ...content },
-    warnings,
-  );
+  return await create(request, context, { ...options, origin, ...content }, warnings);
 }
 
 async function rollback(request: RestRequest, context: RestContext): Promise<Reply> {
@@ -217,7 +216,8 @@ function readItem(value: unknown, path: string): { item: JsonObject; json: unkno
   return { item, json: field(value, "Spec") };
 }
 
-function stackOf(request: RestRequest): string {
+/** The stack in the path. Throws status 400. */
+export function stackOf(request: RestRequest): string {
   const name = param(request, "name");
   if (/^[a-zA-Z0-9][\w-]{0,62}$/.test(name)) return name;
   throw badRequest(
@@ -225,7 +225,7 @@ function stackOf(request: RestRequest): string {
   );
 }
 
-// No client of Docker reads these errors, so they need no prefix of gRPC.
-function plainError(error: unknown): never {
+/** No client of Docker reads these errors, so they need no prefix of gRPC. */
+export function plainError(error: unknown): never {
   throw isClusterError(error, "NOT_LEADER") ? error : fromLocal(error);
 }

@@ -6,6 +6,7 @@ import type { Release } from "../../gen/skep/Release.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { SiteCertificate } from "../../gen/skep/SiteCertificate.ts";
 import type { StackExpiry } from "../../gen/skep/StackExpiry.ts";
+import type { StackVariables } from "../../gen/skep/StackVariables.ts";
 import type { ObjectOf, TableName } from "../objects.ts";
 import { NodeTable } from "./node-table.ts";
 import { ServiceTable } from "./service-table.ts";
@@ -22,6 +23,7 @@ export interface Tables {
   readonly network: Table<Network>;
   readonly secret: Table<Secret>;
   readonly config: Table<Config>;
+  readonly variables: Table<StackVariables>;
   readonly expiry: Table<StackExpiry>;
   readonly certificate: Table<SiteCertificate>;
   readonly volume: VolumeTable;
@@ -37,6 +39,7 @@ export function createTables(): Tables {
     network: new Table<Network>({ nameOf: specName }),
     secret: new Table<Secret>({ nameOf: currentName }),
     config: new Table<Config>({ nameOf: currentName }),
+    variables: new Table<StackVariables>(),
     expiry: new Table<StackExpiry>(),
     certificate: new Table<SiteCertificate>(),
     volume: new VolumeTable(),

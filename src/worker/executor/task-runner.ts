@@ -12,6 +12,7 @@ import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import { reasonOf, withReason } from "../../model/reasons.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
+import { journalText } from "./journal-text.ts";
 import { nextTaskStep, type TaskStep } from "./next-task-step.ts";
 import { settleDoubt } from "./resume-task.ts";
 
@@ -201,7 +202,10 @@ export class TaskRunner {
   async #handleError(error: unknown, signal: AbortSignal): Promise<void> {
     const message = errorMessage(error);
     const state = this.#status.state;
-    this.#deps.log.warn({ taskId: this.#task.id, state, err: message }, "a task's step failed");
+    this.#deps.log.warn(
+      { taskId: this.#task.id, state, err: journalText(this.#task, message) },
+      "a task's step failed",
+    );
     const stopping = nextTaskStep(this.#task.desiredState, state).kind === "shutdown";
     if (isClusterError(error, "UNAVAILABLE", "ABORTED") || stopping || this.#removed) {
       await sleep(this.#deps.clock, retryMs, signal).catch(() => {});

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { silentLogger } from "../../../src/base/log.ts";
 import { exitCodeOf } from "../../../src/cli/exit-code.ts";
+import { HiddenValues } from "../../../src/cli/hidden-values.ts";
 import { makeProgram } from "../../../src/cli/program.ts";
 import { problemText, type Session } from "../../../src/cli/session.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
@@ -89,13 +90,14 @@ export class ControlDaemon {
     const printed: string[] = [];
     const print = (text: string): void => void printed.push(text);
     const writes: string[] = [];
-    const program = await makeProgram(argv, () => this.#session(print, writes));
+    const hidden = new HiddenValues();
+    const program = await makeProgram(argv, () => hidden.guard(this.#session(print, writes)));
     silence(program, print);
     try {
       await program.parseAsync([...argv], { from: "user" });
       return { exitCode: 0, output: printed.join("\n"), writes };
     } catch (error) {
-      print(problemText(error));
+      print(hidden.shown(problemText(error)));
       return { exitCode: exitCodeOf(error), output: printed.join("\n"), writes };
     }
   }

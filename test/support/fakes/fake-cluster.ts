@@ -230,6 +230,15 @@ export class FakeCluster implements ClusterApi {
   readonly endStack: ClusterApi["endStack"] = async () => ({});
   readonly removeReleases: ClusterApi["removeReleases"] = async () => ({});
   readonly listBuiltImages: ClusterApi["listBuiltImages"] = async () => ({ images: [] });
+  readonly getVariables: ClusterApi["getVariables"] = async () => ({
+    variables: [],
+    release: 0,
+    inputs: null,
+    compose: "",
+    hidden: [],
+  });
+  readonly changeVariables: ClusterApi["changeVariables"] = noReleases;
+  readonly listHiddenValues: ClusterApi["listHiddenValues"] = async () => ({ stacks: [] });
 
   readonly dryRun: ClusterApi["dryRun"] = async ({ services }) => ({
     services: (services ?? []).map(({ annotations }) => ({

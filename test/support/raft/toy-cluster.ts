@@ -44,6 +44,7 @@ export class ToyCluster implements ActionStore {
     secret: new Map(),
     config: new Map(),
     expiry: new Map(),
+    variables: new Map(),
     certificate: new Map(),
     volume: new Map(),
     release: new Map(),

@@ -3,7 +3,7 @@ import { ClusterError } from "../../../base/errors.ts";
 const rightLengthMax = 300;
 const forms = [
   /^(admin|read|port=[1-9]\d{0,4})$/,
-  /^deploy=(\*|[a-zA-Z0-9][\w-]*\*?)$/,
+  /^(deploy|env)=(\*|[a-zA-Z0-9][\w-]*\*?)$/,
   /^(network|secret|config|volume)=[a-zA-Z0-9][\w.-]*\*?$/,
   /^route=(\*|([a-z\d-]*\*\.)?[a-z\d-]+(\.[a-z\d-]+)*)$/,
 ];
@@ -19,7 +19,7 @@ export function parseRights(text: string): string[] {
   const star = unknown.includes("*") ? "; * may only end a name, or the first part of a host" : "";
   throw new ClusterError(
     "INVALID_ARGUMENT",
-    `"${unknown.slice(0, 80)}" is not a right; use admin, read, deploy=STACK, network=NAME, secret=NAME, config=NAME, volume=NAME, port=NUMBER or route=HOST in lower case${star}`,
+    `"${unknown.slice(0, 80)}" is not a right; use admin, read, deploy=STACK, network=NAME, secret=NAME, config=NAME, volume=NAME, env=STACK, port=NUMBER or route=HOST in lower case${star}`,
   );
 }
 

@@ -6,6 +6,7 @@ import { judgeBuild } from "./judge-build.ts";
 import { judgeSpec } from "./judge-service.ts";
 import { shownTo, stackReads } from "./stack-reads.ts";
 import { stackReleases } from "./stack-releases.ts";
+import { stackVariables } from "./stack-variables.ts";
 import { ownBackups, stackVolumes } from "./stack-volumes.ts";
 import { stackWrites } from "./stack-writes.ts";
 
@@ -105,6 +106,7 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
   const calls = {
     ...stackReads(cluster, deployer),
     ...stackWrites(cluster, deployer),
+    ...stackVariables(cluster, deployer),
     ...stackVolumes(cluster, deployer),
     ...stackReleases(cluster, deployer),
   };

@@ -63,6 +63,7 @@ export function releaseJson(release: Release): ReleaseJson {
     }),
     Files: origin?.files ?? [],
     ...(origin?.compose && { Compose: origin.compose }),
+    ...(origin?.inputs?.basedOn ? { ChangedVariables: origin.inputs.changed } : {}),
     ...(rollbackTo > 0 && { RollbackTo: rollbackTo }),
     ...(release.ignoresTraffic && { IgnoresTraffic: true }),
     Services: release.steps.map(stepJson),

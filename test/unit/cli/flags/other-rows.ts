@@ -286,6 +286,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   deploy: {
     rest: [],
     rows: {
+      "--env-from": { none: "it needs a project: see test/unit/variables/commands.test.ts" },
       "--file": [{ args: ["--file=/does/not/exist"], want: /\/does\/not\/exist/ }],
       "--compose-file": [bad("--compose-file", "/does/not/exist", file)],
       "--env-file": [{ args: ["--env-file=/none"], want: /there is no file \/none/ }],
@@ -304,6 +305,19 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       ],
     },
   },
+  "env set": {
+    rest: ["A=b"],
+    rows: { "--wait-timeout": [bad("--wait-timeout", "soon", duration)] },
+  },
+  "env unset": {
+    rest: ["A"],
+    rows: { "--wait-timeout": [bad("--wait-timeout", "soon", duration)] },
+  },
+  "env import": {
+    rest: [".env"],
+    rows: { "--wait-timeout": [bad("--wait-timeout", "soon", duration)] },
+  },
+  "env ls": { rest: [], rows: { "--format": format } },
   "stack history": {
     rest: ["shop"],
     rows: { "--format": [bad("--format", "wide", "table, json")] },
@@ -340,6 +354,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rows: {
       "--profile": { none: "only the compose files say which profiles there are" },
       "--service": { none: "only the compose files say which services there are" },
+      "--env-from": { none: "it needs a project: see test/unit/variables/commands.test.ts" },
       "--compose-file": [bad("--compose-file", "/does/not/exist", file)],
       "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
     },

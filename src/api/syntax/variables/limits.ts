@@ -1,0 +1,35 @@
+import { ClusterError } from "../../../base/errors.ts";
+import { isVariableName, variableNameRule } from "../secret-variable.ts";
+
+export const variablesMax = 1_000;
+const valueBytesMax = 64 * 1024;
+/** A service may get all of them, and each release has a copy. */
+const totalBytesMax = 256 * 1024;
+
+/** Such variables choose the files and the stack, so they are read before the cluster is asked. */
+export function isClientSetting(name: string): boolean {
+  return /^COMPOSE_(PROJECT_NAME|FILE|PATH_SEPARATOR|ENV_FILES|DISABLE_ENV_FILE)$/.test(name);
+}
+
+/** Pure: why a variable cannot be stored. It quotes no value, and no wrong name, which may be a part of one. */
+export function variableProblem(name: string, value: string): string | undefined {
+  if (!isVariableName(name) || name === "__proto__")
+    return `the name of a variable has up to 255 ${variableNameRule}`;
+  if (isClientSetting(name))
+    return `${name} chooses the project, so the cluster cannot keep it; use the environment, -p or -f`;
+  if (value.includes("\0"))
+    return `the value of ${name} has a NUL byte, which no variable can hold`;
+  if (Buffer.byteLength(value) <= valueBytesMax) return undefined;
+  return `the value of ${name} is larger than the limit of 64 KiB; make it a secret`;
+}
+
+/** Throws INVALID_ARGUMENT unless one stack may have these variables. */
+export function checkVariables(values: Readonly<Record<string, string>>): void {
+  const entries = Object.entries(values);
+  const problems = entries.flatMap(([name, value]) => variableProblem(name, value) ?? []);
+  if (entries.length > variablesMax)
+    problems.push(`the stack would have ${entries.length} variables; the limit is ${variablesMax}`);
+  if (Buffer.byteLength(entries.flat().join("")) > totalBytesMax)
+    problems.push("the variables of the stack would be larger than the limit of 256 KiB in all");
+  if (problems[0] !== undefined) throw new ClusterError("INVALID_ARGUMENT", problems[0]);
+}

@@ -1,0 +1,73 @@
+import { isUtf8 } from "node:buffer";
+import { isClientSetting, variableProblem } from "../../api/syntax/variables/limits.ts";
+import type { ValuesJson } from "../../api/wire/variables.ts";
+import { decodeText, utf16Text } from "../../base/decode-text.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { parseDotenv } from "../../project/load/dotenv.ts";
+import { readBounded } from "../input/flag-file.ts";
+import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
+
+/** Reads words such as KEY=VALUE. A single KEY gets its value from `input`. Throws INVALID_ARGUMENT. */
+export async function valuesOfWords(
+  words: readonly string[],
+  input?: SecretInput,
+): Promise<ValuesJson> {
+  const values = new Map<string, string>();
+  for (const [at, word] of words.entries()) {
+    const [, name = "", value] = /^([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+    const problem =
+      value === undefined && words.length > 1
+        ? "write KEY=VALUE, in quotes if it has blanks; only a single KEY reads standard input"
+        : variableProblem(name, value ?? "");
+    if (problem !== undefined) throw refusal(`argument ${at + 1}: ${problem}`);
+    values.set(name, value ?? (await readValue(name, input ?? process.stdin)));
+  }
+  return Object.fromEntries(values);
+}
+
+/** Pure: the variables of an env file, as a deploy reads them. Throws INVALID_ARGUMENT with the numbers of the lines. */
+export function valuesOfFile(
+  bytes: Uint8Array,
+  file: string,
+): { readonly values: ValuesJson; readonly warnings: string[] } {
+  const parsed = parseDotenv(decodeText(bytes, file), () => undefined);
+  const [problems, warnings] = [[...parsed.problems], [...parsed.warnings]];
+  const values = new Map<string, string>();
+  for (const [at, { name, value, line }] of parsed.assignments.entries()) {
+    if (isClientSetting(name))
+      warnings.push({ line, message: `${name} is left out, because it chooses the project` });
+    else if (value === undefined)
+      problems.push({ line, message: "this line has no value; write NAME=value, or remove it" });
+    else {
+      const isOpen = /^[^=:]*[=:]\s*("[^"]*|'[^']*)$/.test(parsed.written[at] ?? "");
+      const message = isOpen ? "the quote is not closed" : variableProblem(name, value);
+      if (message !== undefined) problems.push({ line, message });
+      else if ((values.get(name) ?? value) !== value)
+        warnings.push({ line, message: `${name} is set again, and this value counts` });
+      values.set(name, value);
+    }
+  }
+  const texts = (all: typeof problems) =>
+    all
+      .toSorted((a, b) => a.line - b.line)
+      .map(({ line, message }) => `${file}:${line}: ${message}`);
+  if (problems.length > 0) throw refusal(texts(problems).slice(0, 20).join("\n"));
+  if (values.size === 0) throw refusal(`${file} has no variables to store`);
+  return { values: Object.fromEntries(values), warnings: texts(warnings) };
+}
+
+async function readValue(name: string, input: SecretInput): Promise<string> {
+  const bytes = input.isTTY
+    ? Buffer.from(await readHiddenLine(`Value of ${name}: `, input))
+    : await readBounded(input, "standard input");
+  const text = utf16Text(bytes) ?? (isUtf8(bytes) ? new TextDecoder().decode(bytes) : undefined);
+  if (text === undefined) throw refusal("standard input is not text in UTF-8");
+  const value = text.replace(/\r?\n$/, "");
+  // A command that fails before the pipe must not wipe a password.
+  if (value === "") throw refusal(`standard input is empty; for an empty value, write ${name}=`);
+  return value;
+}
+
+function refusal(message: string): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", message);
+}

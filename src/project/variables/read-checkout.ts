@@ -1,0 +1,164 @@
+import { join, relative, resolve } from "node:path";
+import { hiddenValue } from "../../api/syntax/diff-values.ts";
+import type { InputFileJson, InputsJson, StackValuesJson } from "../../api/wire/variables.ts";
+import { envVariables } from "../load/load.ts";
+import type { Variables } from "../load/substitute.ts";
+import type { UpContext } from "../meaning/draft.ts";
+import { Problems } from "../problems.ts";
+import { isEnvFile, joinedText, onlyAssignments, valuesIn } from "./env-texts.ts";
+import { inferFiles } from "./infer-files.ts";
+import { type ProjectSource, publicNames, type Reading, readInputs } from "./read-inputs.ts";
+
+/** Larger compose files are not recorded, so `skep env` then needs their folder. */
+const recordedLengthMax = 512 * 1024;
+
+/** A project on this machine. */
+export interface Checkout extends ProjectSource {
+  /** Whether `.env` was looked for in vain. */
+  readonly lacksDotenv: boolean;
+  readonly folderInRepository: string;
+  /** Tells this checkout from others. */
+  readonly owner: string;
+}
+
+/** An env file of another checkout, which this one has with other values. */
+export interface ReplacedFile {
+  readonly path: string;
+  readonly owner: string;
+  readonly names: readonly string[];
+}
+
+export interface CheckoutReading extends Reading {
+  readonly context: UpContext;
+  readonly setting: Variables;
+  readonly inputs: InputsJson;
+  /** The env files that were read from the checkout. */
+  readonly own: readonly InputFileJson[];
+  /** Those that it lacks, and that were taken from the cluster. */
+  readonly kept: readonly InputFileJson[];
+  readonly replaced: readonly ReplacedFile[];
+  /** The variables whose values a release without inputs does not show. */
+  readonly unknown: readonly string[];
+}
+
+/** Reads a project for a deploy. `contextOf` gets the variables, because they choose the profiles. */
+export function readCheckout(
+  checkout: Checkout,
+  cluster: StackValuesJson,
+  contextOf: (setting: Variables) => UpContext,
+): CheckoutReading {
+  const { folder, shell, owner } = checkout;
+  const stored = new Map(Object.entries(cluster.Stored));
+  const settingOf = (files: Checkout["envFiles"]) =>
+    envVariables(files, (name) => shell(name) ?? stored.get(name), new Problems(true));
+  const { files: former, unknown } = cluster.Compose
+    ? inferFiles(checkout, checkout.lacksDotenv, cluster, contextOf(settingOf(checkout.envFiles)))
+    : { files: cluster.Inputs?.Files.filter(isEnvFile) ?? [], unknown: [] };
+  // The compose file may have moved to another folder.
+  const formerOf = (kind: string, path: string) => {
+    const files = former.filter(({ Kind }) => Kind === kind);
+    const whole = join(checkout.folderInRepository, path);
+    return (
+      files.find(({ Path }) => join(cluster.Inputs?.FolderInRepository ?? "", Path) === whole) ??
+      files.find(({ Path }) => Path === path || kind === "dotenv")
+    );
+  };
+  const keptDotenv = checkout.lacksDotenv ? formerOf("dotenv", "") : undefined;
+  const kept = keptDotenv ? [keptDotenv] : [];
+  const envFiles = keptDotenv
+    ? [{ file: resolve(folder, keptDotenv.Path), text: keptDotenv.Text }]
+    : checkout.envFiles;
+  const readText = (path: string, isEnv: boolean) => {
+    const [text, Path] = [checkout.readText(path, isEnv), relative(folder, path)];
+    const file = text === undefined && isEnv ? formerOf("env", Path) : undefined;
+    if (file !== undefined) kept.push({ ...file, Path });
+    return text ?? file?.Text;
+  };
+  const setting = settingOf(envFiles);
+  const context = contextOf(setting);
+  const reading = readInputs(
+    { ...checkout, envFiles, readText },
+    cluster.Stored,
+    context,
+    stored.size > 0,
+  );
+  const isUsed = (name: string) => reading.asked.has(name) || name.startsWith("COMPOSE_");
+  const own = reading.files.filter(
+    (file) => isEnvFile(file) && !kept.some((one) => isSame(one, file)),
+  );
+  if (!checkout.lacksDotenv) {
+    const Path = relative(
+      folder,
+      envFiles.findLast(({ text }) => text !== "")?.file ?? join(folder, ".env"),
+    );
+    own.unshift({
+      Kind: "dotenv",
+      Path,
+      Text: onlyAssignments(joinedText(envFiles), isUsed),
+      Owner: "",
+    });
+  }
+  const replaced: ReplacedFile[] = [];
+  const owned = own.map((file) => {
+    const before = formerOf(file.Kind, file.Path);
+    const now = valuesIn(file.Text);
+    const old = valuesIn(before?.Text ?? "");
+    const counts = (name: string) =>
+      file.Kind === "env" || (reading.asked.has(name) && shell(name) === undefined);
+    const names = [...new Set([...old.keys(), ...now.keys()])].filter(
+      (name) => old.get(name) !== now.get(name) && !stored.has(name) && counts(name),
+    );
+    if (names.length > 0 && before?.Owner && before.Owner !== owner)
+      replaced.push({ path: file.Path, owner: before.Owner, names });
+    return { ...file, Owner: (names.length === 0 && before?.Owner) || owner };
+  });
+  // The services of other profiles still need their files.
+  const idle = reading.model.up?.inactive.size
+    ? former.filter(
+        (file) => file.Kind === "env" && !reading.files.some((one) => isSame(one, file)),
+      )
+    : [];
+  const texts = checkout.sources.map(({ text }) => text);
+  const inputs: InputsJson = {
+    Stored: cluster.Stored,
+    Changed: [],
+    BasedOn: 0,
+    PublicNames: publicNames(context.stack, texts, cluster.Stored),
+    Shell: shellValues(reading, shell),
+    Folder: folder,
+    FolderInRepository: checkout.folderInRepository,
+    Profiles: context.profiles,
+    Files: [...composeFiles(checkout, reading), ...owned, ...kept, ...idle],
+  };
+  return { ...reading, context, setting, inputs, own, kept, replaced, unknown };
+}
+
+function isSame(a: InputFileJson, b: InputFileJson): boolean {
+  return a.Kind === b.Kind && a.Path === b.Path;
+}
+
+function composeFiles({ sources }: Checkout, { files }: Reading): InputFileJson[] {
+  const all = [
+    ...sources.map(({ file, text }) => ({ Kind: "compose", Path: file, Text: text, Owner: "" })),
+    ...files.filter((file) => !isEnvFile(file)),
+  ];
+  return all.reduce((sum, { Text }) => sum + Text.length, 0) > recordedLengthMax ? [] : all;
+}
+
+// A token that only a build or a secret gets is not recorded. Two readings of the inputs agree without it too.
+function shellValues({ asked, model }: Reading, shell: Variables): Record<string, string> {
+  const shown = JSON.stringify(model.services.map(({ fields }) => ({ ...fields, build: null })));
+  const withheld = [
+    ...model.services.flatMap(({ build }) => Object.values(build?.args ?? {})),
+    ...Object.values(model.secrets).map(({ environment }) => environment && shell(environment)),
+  ];
+  const entries = [...asked].flatMap((name) => {
+    const value = shell(name);
+    if (value === undefined) return [];
+    const isToken =
+      withheld.some((text) => text?.includes(value)) &&
+      !shown.includes(JSON.stringify(value).slice(1, -1));
+    return [[name, isToken && name !== "COMPOSE_PROJECT_NAME" ? hiddenValue : value]];
+  });
+  return Object.fromEntries(entries);
+}

@@ -1,0 +1,27 @@
+import type { ClusterApi } from "../../backend/cluster-api.ts";
+import type { Deployer } from "./deployer.ts";
+
+/** A deployer reads and changes the variables of its stacks. `env=STACK` lets it read those of another. */
+export function stackVariables(cluster: ClusterApi, deployer: Deployer): Partial<ClusterApi> {
+  return {
+    async getVariables({ stack = "" }) {
+      if (deployer.deploys(stack)) return await cluster.getVariables({ stack });
+      deployer.require([
+        { right: `env=${stack}`, action: `read the variables of the stack ${stack}` },
+      ]);
+      const { inputs, variables, release } = await cluster.getVariables({ stack });
+      const files = inputs?.files.filter(({ kind }) => kind === "dotenv" || kind === "env") ?? [];
+      return {
+        variables,
+        release,
+        inputs: inputs && { ...inputs, files, stored: {}, shell: {} },
+        compose: "",
+        hidden: [],
+      };
+    },
+    async changeVariables(request) {
+      deployer.requireStack(request.stack ?? "");
+      return await cluster.changeVariables(request);
+    },
+  };
+}

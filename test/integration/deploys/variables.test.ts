@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import { readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { must } from "../../../src/base/assert.ts";
+import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { projectRoot } from "../../support/cluster/test-daemon.ts";
+import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { releasedBuild } from "../../support/released/released-build.ts";
+
+const compose = `
+services:
+  web:
+    build: .
+    command: ["\${PROGRAM:-sh}", -c, "trap exit TERM; sleep 1000 & wait"]
+    environment: { URL: "db://web:\${PW:-changeme}@db" }
+    env_file: web.env
+    volumes: ["./page:/page:ro"]
+    deploy: { update_config: { monitor: 1s }, rollback_config: { monitor: 1s } }
+`;
+
+describe("the variables of a stack that 0.4.0 has deployed", function () {
+  this.timeout(400_000);
+  let cluster: TestCluster;
+  let shop: DeployProject;
+  const inside = () => shop.skep("service exec shop_web env");
+
+  before(async () => {
+    const build = await releasedBuild("0.4.0");
+    cluster = await TestCluster.create({ managers: 1, spares: 1, images: [{}], build });
+    shop = new DeployProject(cluster.first, "shop", {
+      "compose.yaml": compose,
+      Dockerfile: "FROM skep-test\nENV BUILT=1",
+      ".dockerignore": "*.env",
+      ".env": "PW=hunter1",
+      "web.env": "SIGNUPS=on",
+      page: "page",
+    });
+    await skep(cluster.first, "deploy", "-f", join(shop.folder, "compose.yaml"));
+    await Promise.all(cluster.daemons.map((daemon) => daemon.restartAs(projectRoot)));
+    await cluster.leader();
+  });
+  after(async () => await cluster?.destroy());
+
+  it("stay for a checkout without the env files", async () => {
+    for (const name of [".env", "web.env"]) rmSync(join(shop.folder, name));
+    assert.match(await shop.skep("deploy"), /keeps its values of PW;.*of SIGNUPS;.*No changes/s);
+  });
+
+  it("change without the folder and without a build", async () => {
+    const output = await skep(cluster.first, "env", "set", "-p", "shop", "PW=hunter2");
+    assert.doesNotMatch(output, /hunter|Step/);
+    assert.match(await inside(), /^URL=db:\/\/web:hunter2@db$/m);
+    assert.match(await shop.skep("deploy"), /No changes/);
+  });
+
+  it("stay as they were if the release fails, which shows the value nowhere", async () => {
+    const output = await shop.skep("env set PROGRAM=hunter3", 1);
+    assert.match(output, /failed: .*\(hidden\)/);
+    const texts = [output, readFileSync(cluster.first.logFile, "utf8")];
+    for (const line of [
+      "stack history shop 3",
+      "service ps --no-trunc web",
+      "service failures web",
+    ])
+      texts.push(await shop.skep(line));
+    assert.deepEqual(texts.join("\n").match(/.*hunter.*/g), null);
+    assert.equal(await shop.skep("env ls -q"), "PW\n");
+  });
+
+  it("return from the repository after a total loss", async () => {
+    const spare = must(cluster.spares[0], "the spare");
+    const repository = join(spare.host.stateDir, "repository");
+    await shop.skep("secret create restic page");
+    await shop.skep(`swarm repository set ${repository} --password-secret restic`);
+    await shop.skep("swarm repository backup");
+    await cluster.first.host.die();
+    await skep(
+      spare,
+      "swarm",
+      "restore",
+      `--repository=${repository}`,
+      `--password-file=${shop.folder}/page`,
+      "--remove-old-nodes",
+    );
+    const { body } = await spare.api("GET", "/stacks/shop/variables/values");
+    assert.match(JSON.stringify(body), /"Stored":\{"PW":"hunter2"\}.*SIGNUPS/);
+  });
+});
