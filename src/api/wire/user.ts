@@ -49,6 +49,8 @@ export interface UserChangeJson {
 
 /** The body of POST /stacks/{name}/rights/dry-run: what a deploy is about to do. */
 export interface DeployIntentJson {
+  /** The stack whose variables it takes, or "". */
+  readonly EnvFrom: string;
   /** The query of each build. */
   readonly Builds: readonly string[];
   readonly Changed: readonly ServiceSpecJson[];

@@ -16,16 +16,18 @@ import { readUpOffline, type UpFlags } from "../project/read-up.ts";
 import type { Session } from "../session.ts";
 import { type BuildFlags, buildImages, buildQueryOf } from "./build-images.ts";
 
+type Flags = BuildFlags & UpFlags & { readonly envFrom?: string };
+
 /** Sees to it that a deploy which will be refused names all missing rights, and builds nothing. */
 export class RightsCheck {
   readonly #session: Session;
   readonly #silent: Session;
-  readonly #flags: BuildFlags & UpFlags;
+  readonly #flags: Flags;
   #project: Project | undefined;
   #rights: Promise<readonly string[]> = Promise.resolve(["admin"]);
   #hasRefused = false;
 
-  constructor(session: Session, flags: BuildFlags & UpFlags) {
+  constructor(session: Session, flags: Flags) {
     this.#session = session;
     this.#silent = { ...session, print() {}, warn() {} };
     this.#flags = flags;
@@ -73,12 +75,16 @@ export class RightsCheck {
     return await buildImages(this.#session, stack, model, this.#flags, options);
   }
 
-  /** Without the right to its stack, a deploy is refused at its first look. This adds what else the files would need. */
+  /** Without the rights to its stack and variables, a deploy is refused at once. This adds what else the files need. */
   async explain(error: unknown, named: readonly string[]): Promise<never> {
     const project = this.#project;
     if (project === undefined || this.#hasRefused || !hasStatus(error, 403)) throw error;
     const rights = await this.#rights;
-    if (rights.includes("admin") || covers(rights, `deploy=${project.stack}`)) throw error;
+    const { envFrom = project.stack } = this.#flags;
+    const has = (right: string) => covers(rights, right);
+    const mayLook =
+      has(`deploy=${project.stack}`) && (has(`deploy=${envFrom}`) || has(`env=${envFrom}`));
+    if (has("admin") || mayLook) throw error;
     const fuller = await this.#askOffline(project, named).catch((other: unknown) => other);
     throw this.#hasRefused ? fuller : error;
   }
@@ -104,6 +110,7 @@ export class RightsCheck {
   ): Promise<void> {
     const intent = {
       Builds: builds.map((planned) => String(buildQueryOf(stack, planned, {}))),
+      EnvFrom: this.#flags.envFrom ?? "",
       Changed,
       Unchanged,
       Networks: networkRequests(stack, model),

@@ -5,6 +5,8 @@ import type { BuildRequest } from "../../model/images/build-request.ts";
 /** What a deploy is about to do, as far as that is known before its builds. */
 export interface Intent {
   readonly stack: string;
+  /** The stack whose variables it takes, or "". */
+  readonly envFrom: string;
   readonly builds: readonly BuildRequest[];
   readonly changed: readonly ServiceSpec[];
   readonly unchanged: readonly ServiceSpec[];

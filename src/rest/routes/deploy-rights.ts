@@ -28,6 +28,6 @@ export async function checkRights(
   const files = { secret: body.texts("Secrets"), config: body.texts("Configs") };
   if (Object.values({ ...lists, ...files }).flat().length > objectsMax)
     throw badRequest(`the rights for at most ${objectsMax} objects are checked at once`);
-  await judgeIntent?.({ stack, files, ...lists });
+  await judgeIntent?.({ stack, envFrom: body.text("EnvFrom"), files, ...lists });
   return empty(204);
 }

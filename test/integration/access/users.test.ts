@@ -1,14 +1,27 @@
 import assert from "node:assert/strict";
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { runAsClient } from "../../support/cluster/remote-access.ts";
 import { makeSshHome } from "../../support/cluster/ssh-hosts.ts";
 import { nodesOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
+import { projectRoot, type TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { readText, type TestHost } from "../../support/cluster/test-hosts.ts";
 import { followInvitation, startUserSshd } from "../../support/cluster/user-logins.ts";
 import { until } from "../../support/until.ts";
+
+/** Goes over the shop's compose file. It changes nothing that needs a right. */
+const standIns = `x-build: &build { context: redis, dockerfile_inline: "FROM skep-test\\nRUN echo built" }
+services:
+  web: &idle
+    build: *build
+    command: sleep 600
+    stop_signal: SIGKILL
+    healthcheck: { test: "true", start_interval: 1s, interval: 1s }
+    deploy: { replicas: 0 }
+  db: { <<: *idle, deploy: { replicas: 1 } }
+  redis: *idle
+  migrate: { build: *build, command: "true" }`;
 
 describe("the users of a swarm, with real sshd", function () {
   this.timeout(240_000);
@@ -59,12 +72,49 @@ describe("the users of a swarm, with real sshd", function () {
     assert.match(await sh(`${direct} system dial-stdio --user ci`), /does not accept --user/);
   });
 
+  it("names all rights that the shop needs before it builds, and they are the manual's", async () => {
+    cpSync(join(projectRoot, "examples/shop"), at("shop"), { recursive: true });
+    writeFileSync(at("shop/stand-ins.yaml"), standIns);
+    for (const Name of ["db_password", "preview_db_password"])
+      await first.api("POST", "/secrets/create", { Name, Data: "YQ==" });
+    const manual = readFileSync(join(projectRoot, "docs/reference/access.md"), "utf8");
+    const rightsOf = (user: string) =>
+      must(new RegExp(`^skep user add ${user} --key \\S+ (.*)`, "m").exec(manual)?.[1], user)
+        .replaceAll("'", "")
+        .split(" ");
+    const deploy = (more = "") =>
+      sh(`cd shop; skep deploy -f compose.yaml ${more} -f stand-ins.yaml`);
+    let advice = "";
+    for (const right of ["read", "deploy=blog", "deploy=shop"]) {
+      await skep(first, "user", "update", "ci", right);
+      const refusal = await deploy();
+      assert.doesNotMatch(refusal, /built/);
+      advice = must(/runs: skep (.*)\nexit 1$/.exec(refusal)?.[1], refusal);
+      assert.deepEqual(
+        new Set(advice.split(" --grant ")[1]?.split(",")),
+        new Set(rightsOf("ci").filter((one) => one !== right)),
+      );
+    }
+    await skep(first, ...advice.split(" "));
+    assert.match(await deploy(), /built.*exit 0$/s);
+    assert.match(await deploy(), /No changes.*exit 0$/s);
+    await skep(first, "user", "update", "ci", ...rightsOf("preview"));
+    assert.match(await deploy("-p shop-pr-7 --expires 3d -f compose.preview.yaml"), /exit 0$/);
+    assert.match(await sh("skep stack rm --volumes shop-pr-7"), /exit 0$/);
+    assert.match(await sh("skep stack rm shop"), /lacks the right "deploy=shop"/);
+    await skep(first, "user", "update", "ci", "read");
+  });
+
   it("works on a later manager, also after its restart", async () => {
     assert.equal(keysOf(second), "");
     await skep(first, "node", "promote", "h2");
     await until("the key on the new manager", 90_000, async () => keysOf(second) !== "");
     const hosts = followInvitation(laptop.stateDir, await skep(first, "user", "update", "ci"));
     assert.equal(hosts, `${urlOf(first)},${urlOf(second)}`);
+    const learned = await sh(
+      `skep context create team --host $DOCKER_HOST; skep -c team node ls; cat .skep/contexts.json`,
+    );
+    assert.ok(learned.includes(`ssh://skep-user@${second.host.ip}`), learned);
     await second.restartAs(second.build);
     await until("a leader", 90_000, () => nodesOf(second).catch(() => undefined));
     assert.match(await sh("skep node ls", second), /Leader.*exit 0$/s);
@@ -107,5 +157,18 @@ describe("the users of a swarm, with real sshd", function () {
     assert.equal(readFileSync(path, "utf8"), config);
     writeFileSync(path, config.replace("AllowUsers root", "$& skep-user"));
     assert.equal((await first.skep("user", "update", "dana")).stderr, "");
+  });
+
+  it("brings the users back from the repository after a total loss", async () => {
+    writeFileSync(at("password"), "correct horse battery");
+    await skep(first, "secret", "create", "restic", at("password"));
+    await skep(first, "stack", "rm", "shop");
+    await skep(first, "swarm", "repository", "set", at("repo"), "--password-secret=restic");
+    for (const daemon of [second, first]) await skep(daemon, "swarm", "leave", "--force");
+    await until("the end of the keys", 90_000, async () => keysOf(first) === "");
+    const from = ["--repository", at("repo"), "--password-file", at("password")];
+    await skep(second, "swarm", "restore", ...from, "--advertise-addr", second.host.ip);
+    await until("the restored key", 90_000, async () => keysOf(second) !== "");
+    assert.equal(await sh("skep access whoami", second), "dana (ssh): read\nexit 0");
   });
 });

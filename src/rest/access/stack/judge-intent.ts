@@ -14,13 +14,17 @@ export async function judgeIntent(
   deployer: Deployer,
   intent: Intent,
 ): Promise<void> {
-  const { stack, changed, unchanged } = intent;
+  const { stack, envFrom, changed, unchanged } = intent;
   const judgeAll = async (specs: readonly ServiceSpec[], lenient: Deployer) => {
     for (const spec of specs) await judgePreview(cluster, lenient, spec);
   };
   const needs = [
     { right: `deploy=${stack}`, action: `access the stack ${stack}` },
     ...(await deployer.missingFor(stack, async (lenient) => {
+      if (envFrom !== "" && !lenient.deploys(envFrom))
+        lenient.require([
+          { right: `env=${envFrom}`, action: `read the variables of the stack ${envFrom}` },
+        ]);
       for (const build of intent.builds) await judgeBuild(cluster, lenient, build);
       await judgeNewObjects(cluster, lenient, intent);
       await judgeAll(changed, lenient);

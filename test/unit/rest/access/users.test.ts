@@ -178,10 +178,10 @@ describe("the users of the swarm at the API", () => {
         (await api.call("ci", line, body)).text(),
         /skep user update ci --grant port=25,port=53"/,
       );
-    const foreign = { Builds: ["t=nginx"], Secrets: ["key"] };
+    const foreign = { EnvFrom: "shop", Builds: ["t=nginx"], Secrets: ["key"] };
     assert.match(
       (await api.call("ci", ask, foreign)).text(),
-      /the image nginx.*a secret key.*--grant admin/,
+      /the image nginx.*a secret key.*--grant env=shop.*--grant admin/,
     );
   });
 });
