@@ -30,7 +30,7 @@ describe("running a service of an inactive profile", () => {
     const sent: boolean[] = [];
     const client = {
       get: (path: string) =>
-        path.startsWith("/services/")
+        /^\/(services|stacks)\//.test(path)
           ? Promise.reject(new ApiError(404, path))
           : Promise.resolve([]),
       post: (path: string, { headers = {} }: CallOptions) => {
