@@ -145,9 +145,9 @@ export async function markReleaseTags(
   { stack, known }: DeployBuild,
   images: DeployImages,
 ): Promise<void> {
-  images.upkeep.fresh.add(built);
-  // Versions before 0.5.0 have left the latest images of a stack unmarked.
   const earlier = known.map(({ reference }) => imageKey(reference));
+  if (!earlier.some(({ digest }) => digest === built.id)) images.upkeep.fresh.add(built);
+  // Versions before 0.5.0 have left the latest images of a stack unmarked.
   for (const { tag, digest } of [
     ...built.tags.map((one) => ({ tag: one, digest: built.id })),
     ...earlier,
