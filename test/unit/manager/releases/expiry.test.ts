@@ -151,6 +151,7 @@ describe("a stack with an expiry", () => {
     const tables = [
       "expiry",
       "release",
+      "variables",
       "service",
       "task",
       "secret",
@@ -177,6 +178,7 @@ describe("a stack with an expiry", () => {
       await cluster.memory.store.update((tx) =>
         tx.create("certificate", { id: "pr.test", acme: { issued } }),
       );
+      await cluster.control.changeVariables({ stack: "shop", values: { KEY: "value" } });
       await cluster.control.endStack({ stack: "shop" });
       await assert.rejects(cluster.request(copy), /is being removed/);
       cluster.killLeaderAfter(writes);
