@@ -56,7 +56,11 @@ export async function buildImage(deps: BuildDeps): Promise<string> {
     if (known === undefined) checkNoneGoesBack(build, request);
   }
   known ??= ifWhole(findEqual(build, request));
-  if (known === undefined && deploy?.isDryRun) return "";
+  if (known === undefined && deploy?.isDryRun) {
+    const hasFormerKey = isFormerBuildKey(currentImageOf(request)?.key ?? "");
+    deploy.onResult({ key: build.key, architecture: "", hasFormerKey });
+    return "";
+  }
   const id = await (known ? takeKnownImage(known, deps) : runAndStore(build, tags, deps));
   if (deploy && !deploy.isDryRun) await markReleaseTags({ id, tags }, deploy, images);
   return id;

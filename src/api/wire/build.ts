@@ -2,7 +2,13 @@
 export interface BuildLineJson {
   stream?: string;
   /** With `?stack=`, it has the key for the release too. In a dry run, `ID` is "" unless nothing needs to be built. */
-  aux?: { ID: string; BuildKey?: string; Architecture?: string };
+  aux?: {
+    ID: string;
+    BuildKey?: string;
+    Architecture?: string;
+    /** In a dry run: the image that runs was built by a version before 0.5.0. */
+    HasFormerKey?: boolean;
+  };
   error?: string;
   /** `code` is the exit code of a RUN instruction. */
   errorDetail?: { message: string; code?: number };

@@ -63,6 +63,38 @@ export interface ProjectPlaceJson {
   /** Clones of one git repository have one of these in common. */
   readonly RepositoryMarks: readonly string[];
   readonly FolderInRepository: string;
+  readonly Checkout?: CheckoutJson;
+}
+
+/** What one deploy tells the next, which may come from another machine. */
+export interface CheckoutJson {
+  /** Such as "ann@laptop:/home/ann/shop". */
+  readonly Name: string;
+  /** In seconds since 1970, or 0. By this and the beginnings of the nearest ancestors, a shallow clone finds that it is behind. */
+  readonly CommitTime: number;
+  readonly Ancestors: readonly string[];
+  /** The labels of mounted paths that the file now writes in another way, by that way. */
+  readonly PathLabels: Readonly<Record<string, string>>;
+  /** The checkouts that have sent the secrets and configs of the release before, by the IDs of their versions. */
+  readonly Senders: Readonly<Record<string, string>>;
+  /** When the tags of services with a `pull_policy` such as `daily` were last asked for. */
+  readonly PulledAt: Readonly<Record<string, string>>;
+}
+
+/** Like `Client` of a deploy, for other changes. */
+export const clientHeader = "x-skep-client";
+
+/** A change to an object of a stack that no deploy has made. */
+export interface HandChangeJson {
+  readonly User: string;
+  readonly At: string;
+  /** "service", "secret" or "config" */
+  readonly Kind: string;
+  readonly Name: string;
+  /** As diffs name them, or "removed", or "content". */
+  readonly Fields: readonly string[];
+  /** It was made before this release, which has left the object as it was. */
+  readonly IsCarried: boolean;
 }
 
 export interface ReleaseServiceJson {
@@ -120,6 +152,8 @@ export interface ReleaseJson {
   /** For a release that `skep env` has made: the names of the variables. */
   readonly ChangedVariables?: readonly string[];
   readonly IgnoresTraffic?: boolean;
+  /** What was changed while this was the newest release, oldest first. */
+  readonly ByHand?: readonly HandChangeJson[];
   /** Only in the answer for one release: the leader has registry logins that were lent for its stack. */
   readonly HasLentLogins?: boolean;
   readonly Services: readonly ReleaseServiceJson[];

@@ -6,13 +6,19 @@ import { decodeLeniently } from "../../base/decode-text.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
 import { Dockerignore, ignoreFileBytesMax } from "../../base/file-selection/dockerignore.ts";
 import type { WantedFiles } from "../../base/file-selection/match-source.ts";
+import { addedIn, type ContextView } from "./context-view.ts";
 import { type IsWanted, wantedIn } from "./wanted-files.ts";
+
+const listedTypes = { file: "file", folder: "directory", link: "symlink" } as const;
 
 /** A folder with the text of its ignore file. */
 export interface LocalContext {
   readonly directory: string;
   readonly rules: string;
   readonly ignore: Dockerignore;
+  readonly view?: ContextView | undefined;
+  /** Is told which files the daemon asks for. */
+  readonly onList?: ((context: LocalContext, wanted?: WantedFiles) => void) | undefined;
 }
 
 /** As with BuildKit, the rules beside a Dockerfile replace those of the context. Throws INVALID_ARGUMENT. */
@@ -30,7 +36,7 @@ export function contextEntries(context: LocalContext, wanted?: WantedFiles): Gen
   return entriesBelow(
     "",
     context,
-    wanted ? wantedIn(context.directory, context.ignore, wanted) : () => true,
+    wanted ? wantedIn(context.directory, context.ignore, wanted, context.view) : () => true,
   );
 }
 
@@ -39,23 +45,36 @@ function* entriesBelow(
   context: LocalContext,
   isWanted: IsWanted,
 ): Generator<EntryJson> {
-  const { directory, ignore } = context;
-  for (const child of readdirSync(join(directory, below), { withFileTypes: true })) {
+  const { directory, ignore, view } = context;
+  const folder = join(directory, below);
+  const own = view?.added.has(folder) ? [] : readdirSync(folder, { withFileTypes: true });
+  const added = addedIn(view, folder).filter(({ name }) => !own.some((one) => one.name === name));
+  for (const child of [...own, ...added]) {
     const name = join(below, child.name);
     if (!isWanted(name, child.isDirectory())) continue;
     if (!ignore.ignores(name)) {
-      yield* entryOf(join(directory, name), name);
+      if (view?.isHidden(join(directory, name))) continue;
+      yield* entryOf(join(directory, name), name, view);
       if (child.isDirectory()) yield* entriesBelow(name, context, isWanted);
     } else if (child.isDirectory() && ignore.mayIncludeBelow(name)) {
-      const included = entriesBelow(name, context, isWanted);
-      const first = included.next();
-      if (first.done === true) continue;
-      // The keys of earlier deploys have this mode for an ignored parent.
-      yield [name, "directory", 0o755, 0, timeOf(lstatSync(join(directory, name))), ""];
-      yield first.value;
-      yield* included;
+      yield* includedBelow(name, context, isWanted);
     }
   }
+}
+
+function* includedBelow(
+  name: string,
+  context: LocalContext,
+  isWanted: IsWanted,
+): Generator<EntryJson> {
+  const included = entriesBelow(name, context, isWanted);
+  const first = included.next();
+  if (first.done === true) return;
+  const [entry] = entryOf(join(context.directory, name), name, context.view);
+  // The keys of earlier deploys have this mode for an ignored parent.
+  yield [name, "directory", 0o755, 0, entry?.[4] ?? 0, ""];
+  yield first.value;
+  yield* included;
 }
 
 export function unreadableContext(cause: unknown): ClusterError {
@@ -64,9 +83,13 @@ export function unreadableContext(cause: unknown): ClusterError {
 }
 
 // Sockets, pipes and devices are left out.
-function entryOf(path: string, name: string): EntryJson[] {
+function entryOf(path: string, name: string, view: ContextView | undefined): EntryJson[] {
+  const added = view?.added.get(path);
+  if (added)
+    return [[name, listedTypes[added.type], added.mode, added.size, Date.now(), added.content]];
   const found = lstatSync(path);
-  const [mode, time] = [found.mode & 0o7777, timeOf(found)];
+  const [own, time] = [found.mode & 0o7777, timeOf(found)];
+  const mode = view && !found.isSymbolicLink() ? view.modeOf(path, own, found.isDirectory()) : own;
   if (found.isDirectory()) return [[name, "directory", mode, 0, time, ""]];
   if (found.isSymbolicLink()) return [[name, "symlink", mode, 0, time, readlinkSync(path)]];
   if (!found.isFile()) return [];

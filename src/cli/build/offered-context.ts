@@ -20,12 +20,16 @@ export class OfferedContext {
 
   get identity(): { key: string; selection: string } {
     const digest = (text: string) => createHash("sha256").update(text).digest("hex");
-    const { directory, rules } = this.#context;
-    return { key: digest(`${hostname()}:${resolve(directory)}`), selection: digest(rules) };
+    const { directory, rules, view } = this.#context;
+    return {
+      key: digest(`${hostname()}:${resolve(directory)}`),
+      selection: digest(rules + (view?.name ?? "")),
+    };
   }
 
   *listLines(wanted: WantedFiles | undefined): Generator<string> {
     this.#listed.length = 0;
+    this.#context.onList?.(this.#context, wanted);
     let line: EntryJson[] = [];
     for (const entry of contextEntries(this.#context, wanted)) {
       this.#listed.push([entry[0], entry[3]]);
@@ -44,6 +48,12 @@ export class OfferedContext {
       const [name, size] = this.#listed[position] ?? [];
       if (name === undefined || !size)
         throw new Error("the daemon wants a file that is not listed");
+      const added = this.#context.view?.added.get(join(this.#context.directory, name));
+      if (added) {
+        yield Buffer.concat([chunk.subarray(0, filled), added.data]);
+        filled = 0;
+        continue;
+      }
       const file = openSync(
         join(this.#context.directory, name),
         constants.O_NOFOLLOW | constants.O_NONBLOCK,

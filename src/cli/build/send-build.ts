@@ -8,7 +8,7 @@ import { ignoring } from "../../client/routes/api-error.ts";
 import type { Session } from "../session.ts";
 import { type LocalContext, openContext } from "./context-files.ts";
 
-export interface BuildCall {
+export interface BuildCall extends Pick<LocalContext, "view" | "onList"> {
   readonly query: URLSearchParams;
   readonly headers: Readonly<Record<string, string>>;
   readonly directory: string;
@@ -34,7 +34,11 @@ export async function sendBuild(
 ): Promise<BuildLineJson["aux"]> {
   const ended = new AbortController();
   try {
-    const context = await openContext(call.directory, call.dockerfilePath);
+    const context = {
+      ...(await openContext(call.directory, call.dockerfilePath)),
+      view: call.view,
+      onList: call.onList,
+    };
     const body =
       (await inSession(session, call, context, ended.signal)) ??
       (await asArchive(session, call, context));
@@ -72,7 +76,7 @@ async function inSession(
       const message = `the context ${name} must be a folder or ${imageContextPrefix}IMAGE, which ${value} is not`;
       throw new ClusterError("INVALID_ARGUMENT", message);
     }
-    contexts.set(name, await openContext(value));
+    contexts.set(name, { ...own, ...(await openContext(value)) });
     named.set(name, folderContext);
   }
   const agents = await openAgents(call.ssh, ended);

@@ -11,6 +11,7 @@ import {
   typeOfStats,
   type WantedFiles,
 } from "../../base/file-selection/match-source.ts";
+import { addedIn, type ContextView } from "./context-view.ts";
 
 /** Whether an entry of a context is to be listed. Its name is relative. */
 export type IsWanted = (name: string, isFolder: boolean) => boolean;
@@ -20,9 +21,10 @@ export function wantedIn(
   directory: string,
   ignore: Dockerignore,
   { sources, withRest }: WantedFiles,
+  view?: ContextView,
 ): IsWanted {
   const passed = new Set<string>();
-  const tree = localTree(directory, ignore, passed);
+  const tree = localTree(directory, ignore, passed, view);
   const filters = new Map<string, Match["filter"][]>();
   for (const source of sources) {
     try {
@@ -49,7 +51,12 @@ export function wantedIn(
 }
 
 /** The folder without what is ignored. It adds each folder and link that is looked at to `passed`. */
-function localTree(directory: string, ignore: Dockerignore, passed: Set<string>): FileTree {
+function localTree(
+  directory: string,
+  ignore: Dockerignore,
+  passed: Set<string>,
+  view?: ContextView,
+): FileTree {
   const placeOf = (path: BytePath) => join(directory, nameOf(path));
   return {
     typeOf(path) {
@@ -57,7 +64,8 @@ function localTree(directory: string, ignore: Dockerignore, passed: Set<string>)
       if (name === ".") return "folder";
       if (ignore.ignores(name) && !ignore.mayIncludeBelow(name)) return undefined;
       try {
-        const type = typeOfStats(lstatSync(placeOf(path)));
+        const added = view?.added.get(placeOf(path))?.type;
+        const type = added === "file" ? "other" : (added ?? typeOfStats(lstatSync(placeOf(path))));
         if (type !== "other") passed.add(name);
         return type;
       } catch (error) {
@@ -65,8 +73,12 @@ function localTree(directory: string, ignore: Dockerignore, passed: Set<string>)
         throw error;
       }
     },
-    targetOf: (link) => readlinkSync(placeOf(link), "latin1"),
-    namesIn: (folder) => readdirSync(placeOf(folder), "latin1"),
+    targetOf: (link) =>
+      view?.added.get(placeOf(link))?.content ?? readlinkSync(placeOf(link), "latin1"),
+    namesIn: (folder) => [
+      ...(view?.added.has(placeOf(folder)) ? [] : readdirSync(placeOf(folder), "latin1")),
+      ...addedIn(view, placeOf(folder)).map(({ name }) => Buffer.from(name).toString("latin1")),
+    ],
   };
 }
 

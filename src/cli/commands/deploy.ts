@@ -3,9 +3,14 @@ import type { Command } from "commander";
 import { pruneOf } from "../../project/load/locate-project.ts";
 import { checkSameProject } from "../../project/plan/check-project.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
+import { movedTagLines, withPullPeriods } from "../../project/plan/moved-tags.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
 import { type BuiltImage, resolveChoices } from "../../project/plan/resolve-images.ts";
 import { parseChoice } from "../../project/values/values.ts";
+import { BuildFiles } from "../checkout/build-files.ts";
+import { type GuardFlags, guardRelease, withGuardFlags } from "../checkout/guard-release.ts";
+import { openTurn } from "../checkout/open-checkout.ts";
+import { noteSecondStack, recordTurn } from "../checkout/record-turn.ts";
 import type { BuildFlags } from "../deploy/build-images.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import { printCluster } from "../deploy/first-deploy.ts";
@@ -30,7 +35,7 @@ import { checkNoneUnderWay, createRelease, listReleases } from "../stacks/releas
 import { servicesOf } from "../stacks/stack-state.ts";
 import { checkEncrypted } from "../swarm/swarm-networks.ts";
 
-interface DeployFlags extends ReleaseFlags, BuildFlags, ProjectFlags, UpFlags {
+interface DeployFlags extends GuardFlags, ReleaseFlags, BuildFlags, ProjectFlags, UpFlags {
   readonly composeFile?: readonly string[];
   readonly expires?: string;
   readonly resolveImage: string;
@@ -41,7 +46,9 @@ interface DeployFlags extends ReleaseFlags, BuildFlags, ProjectFlags, UpFlags {
 /** Adds `skep deploy`. */
 export function addDeployCommand(program: Command, open: OpenSession): void {
   withReleaseFlags(
-    withImageFlags(withBuildFlags(withUpFlags(withProjectFlags(program.command("deploy")))))
+    withImageFlags(
+      withBuildFlags(withGuardFlags(withUpFlags(withProjectFlags(program.command("deploy"))))),
+    )
       .description("Build and deploy the project in this folder, and go back if that fails")
       .argument("[service...]", "deploy only these services, and those that they depend on")
       .option(
@@ -110,7 +117,7 @@ async function deployProject(
   if (flags.expires) await checkExpiry(session, stack, flags.expires);
   const read = await readUp(session, project, flags, named);
   const { model, warnings, lines, untouched } = read;
-  for (const line of flags.quiet ? [] : lines) session.print(line);
+  printLines(session, flags, lines);
   for (const warning of warnings) session.warn(warning);
   if (unreadOverride)
     session.warn(
@@ -127,7 +134,12 @@ async function deployProject(
   if (!flags.quiet && !releases.some(({ State }) => State === "deployed"))
     await printCluster(session, stack);
   const parallelMax = Number(read.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
-  const placed = await placeFolders(session, stack, model, flags);
+  const turn = openTurn(folder, Place, releases, flags.dropFile);
+  const [placed, files] = await Promise.all([
+    placeFolders(session, stack, model, { ...flags, turn }),
+    BuildFiles.open(session, stack, turn),
+    noteSecondStack(session, project, turn),
+  ]);
   const Prune = pruneOf(flags, read.setting);
   const chosen = chooseServices(running, placed, named, {
     isPruning: Prune === "all",
@@ -136,19 +148,25 @@ async function deployProject(
   const built = await rights.build(running, chosen.model, {
     parallelMax,
     whole: placed,
+    files,
+  });
+  const due = withPullPeriods(stack, files.addTo(built.model), releases, {
+    nowMs: session.now(),
+    isAsked: when === "always",
   });
   readAhead(session, stack);
   const plan = await patiently(session, () =>
-    makePlan(session, stack, built.model, when, built.images),
+    makePlan(session, stack, due.model, when, built.images),
   );
   const seen = endReadingAhead(session, stack);
+  printLines(session, flags, [...files.lines, ...movedTagLines(plan.services, built.images)]);
   for (const warning of plan.warnings) session.warn(warning);
   const logins = flags.withRegistryAuth ? await readLogins(built) : undefined;
   const request = {
     ...releaseContent(stack, plan, built, logins),
     GitCommit: await commit,
     Files: sources.map(({ file }) => (file === "-" ? file : relative(folder, file))),
-    Place,
+    Place: await recordTurn(turn, due.pulledAt),
     Prune,
     ...(read.inputs && { Inputs: read.inputs }),
     Untouched: [...untouched, ...chosen.untouched],
@@ -159,7 +177,9 @@ async function deployProject(
   if (session.interrupted.aborted) throw new Interrupted("interrupted: nothing was deployed");
   if (!flags.dryRun)
     session.setUnfinished?.(`\`skep stack history ${stack}\` shows whether a release has begun`);
-  const created = await createRelease(session, stack, request, { isDryRun: flags.dryRun ?? false });
+  const created = await guardRelease(session, turn, built.model, flags, (isDryRun) =>
+    createRelease(session, stack, request, { isDryRun }),
+  );
   if (flags.ignoreTraffic && !created.Unchanged && !created.Release.IgnoresTraffic)
     session.warn("--ignore-traffic has no effect until the managers run Skep 0.5.0");
   if (flags.expires && !flags.dryRun) session.print(expiryText(stack, flags.expires));
@@ -173,6 +193,10 @@ async function deployProject(
     })
   )
     await printRoutes(session, stack);
+}
+
+function printLines(session: Session, { quiet }: DeployFlags, lines: readonly string[]): void {
+  for (const line of quiet ? [] : lines) session.print(line);
 }
 
 async function warnOfArchitectures(

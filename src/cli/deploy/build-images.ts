@@ -15,6 +15,8 @@ import type { BuiltImage, BuiltStack } from "../../project/plan/resolve-images.t
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { secretsHeaders } from "../build/build-call.ts";
 import { type BuildCall, sendBuild } from "../build/send-build.ts";
+import { buildAsClone } from "../checkout/build-as-clone.ts";
+import type { BuildFiles } from "../checkout/build-files.ts";
 import { readFlagBytes } from "../input/flag-file.ts";
 import type { Session } from "../session.ts";
 import { OutputLines } from "./output-lines.ts";
@@ -33,7 +35,11 @@ export async function buildImages(
   stack: string,
   written: StackModel,
   flags: BuildFlags,
-  { parallelMax = 0, whole = written }: { parallelMax?: number; whole?: StackModel } = {},
+  {
+    parallelMax = 0,
+    whole = written,
+    files,
+  }: { parallelMax?: number; whole?: StackModel; files?: BuildFiles } = {},
 ): Promise<BuiltStack> {
   const builds = planBuilds(stack, written, whole);
   const bases = await basesOf(stack, builds);
@@ -51,7 +57,7 @@ export async function buildImages(
       return await buildOne(
         { ...session, interrupted },
         stack,
-        { ...planned, contexts },
+        { ...planned, contexts, files, isBase: [...bases.values()].flat().includes(planned) },
         whole,
         flags,
       );
@@ -130,7 +136,8 @@ async function dockerfileOf({ settings }: PlannedBuild): Promise<Buffer> {
 async function buildOne(
   session: Session,
   stack: string,
-  planned: PlannedBuild & Pick<BuildCall, "contexts">,
+  planned: PlannedBuild &
+    Pick<BuildCall, "contexts"> & { files: BuildFiles | undefined; isBase: boolean },
   { secrets }: StackModel,
   flags: BuildFlags,
 ): Promise<BuiltImage> {
@@ -158,10 +165,17 @@ async function buildOne(
       ? undefined
       : (line) => session.print(`${[...new Set(planned.images)].join(", ")} | ${line}`),
   );
-  const aux = await sendBuild(session, call, (text) => output.add(text)).catch((error: unknown) => {
-    throw new Error(`${errorMessage(error)}${output.unshown()}`, { cause: error });
-  });
-  if (aux === undefined) throw new Error("the daemon has ended the build without an image");
+  const send = async (one: BuildCall) => {
+    const result = await sendBuild(session, one, (text) => output.add(text)).catch(
+      (error: unknown) => {
+        throw new Error(`${errorMessage(error)}${output.unshown()}`, { cause: error });
+      },
+    );
+    if (result === undefined) throw new Error("the daemon has ended the build without an image");
+    return result;
+  };
+  const { files, isBase } = planned;
+  const aux = await (files ? buildAsClone(call, { files, isBase, send }) : send(call));
   if (aux.ID === "") session.print(`The image ${planned.images[0]} would be built.`);
   return { id: aux.ID, key: aux.BuildKey ?? "", architecture: aux.Architecture ?? "" };
 }

@@ -2,6 +2,7 @@ import type { ReleaseJson, ReleaseServiceJson } from "../../api/wire/release.ts"
 import { compareSpecs, type FieldChange } from "../../project/plan/compare-specs.ts";
 import { changesBetween } from "../../project/plan/object-changes.ts";
 import { changeLine, newServiceLines } from "../../project/plan/print-diff.ts";
+import { handChangeText } from "../../project/undoing/by-hand.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import type { Column } from "../text/list.ts";
 import { serviceSummary } from "./first-deploy.ts";
@@ -25,17 +26,26 @@ export const historyColumns: readonly Column[] = [
   ["CREATED AT", "CreatedAt", "hidden"],
 ];
 
-/** Pure: a row for each release, which come newest first. */
+/** Pure: a row for each change by hand and each release, which come newest first. */
 export function historyRows(
   releases: readonly ReleaseJson[],
   isServing: boolean,
   nowMs: number,
 ): string[][] {
   const present = releases.find(({ State }) => State === "deployed");
-  return releases.map((release) => {
+  return releases.flatMap((release) => {
     const { State, CreatedAt = "", User, GitCommit } = release;
     const text = descriptionOf(release).replace(/ task [0-9a-z]{25}:/, "");
-    return [
+    const byHand = madeByHand(release).map((one) => [
+      "",
+      "by hand",
+      formatAge(nowMs - parseTime(one.At)),
+      one.User,
+      "",
+      handChangeText(one),
+      one.At,
+    ]);
+    const row = [
       String(release.Number),
       release === present ? (isServing ? "serving" : "not serving") : State,
       formatAge(nowMs - parseTime(CreatedAt)),
@@ -44,6 +54,7 @@ export function historyRows(
       text.length > descriptionLengthMax ? `${text.slice(0, descriptionLengthMax - 1)}…` : text,
       CreatedAt,
     ];
+    return [...byHand.toReversed(), row];
   });
 }
 
@@ -70,6 +81,7 @@ export function detailsText(release: ReleaseJson, flags: ValueFlags): string {
       value ? `${`${name}:`.padEnd(9)}${value}` : [],
     ),
     ...section("Last log lines", Failure?.Log),
+    ...section("Changed since", byHandLines(release).join("\n")),
     ...section("Images", images.join("\n")),
     ...section("Compose file", shownCompose(Compose ?? "", flags)),
   ].join("\n");
@@ -105,6 +117,17 @@ export function betweenText(from: ReleaseJson, to: ReleaseJson): string {
       ];
     })
     .join("\n");
+}
+
+/** Pure: what was changed by hand after a release, and by whom. */
+export function byHandLines(release: ReleaseJson): string[] {
+  return madeByHand(release).map(
+    (one) => `by hand after release ${release.Number}, by ${one.User}: ${handChangeText(one)}`,
+  );
+}
+
+function madeByHand({ ByHand = [] }: ReleaseJson) {
+  return ByHand.filter(({ IsCarried }) => !IsCarried);
 }
 
 function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boolean): string[] {

@@ -7,13 +7,17 @@ import { scopedName } from "../../project/names.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import { withImageNames } from "../../project/plan/plan-builds.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
+import { BuildFiles } from "../checkout/build-files.ts";
+import { openTurn } from "../checkout/open-checkout.ts";
 import { makePlan } from "../plan/make-plan.ts";
 import { placeFolders } from "../plan/place-folders.ts";
+import { placeOf } from "../project/git-commit.ts";
 import { openProject, type Project, type ProjectFlags } from "../project/open-project.ts";
 import { parseFiles } from "../project/read-files.ts";
 import { readUp } from "../project/read-up.ts";
 import { deployStack } from "../rollout/deploy-stack.ts";
 import { problemText, type Session } from "../session.ts";
+import { listReleases } from "../stacks/release-calls.ts";
 import { readState, servicesOf } from "../stacks/stack-state.ts";
 import { buildImages } from "./build-images.ts";
 
@@ -93,8 +97,13 @@ async function planTool(session: Session, project: Project, key: string): Promis
   const state = await readState(session, stack);
   const isTool = ({ name }: { readonly name: string }) => name === fittedKey(stack, key);
   const { fields } = must(model.services.find(isTool), "the tool");
+  const turn = openTurn(
+    project.folder,
+    await placeOf(project.folder),
+    await listReleases(session, stack),
+  );
   // Other services decide with the tool what a folder becomes, and one of them may build its image.
-  const placed = await placeFolders(session, stack, model, { quiet: true });
+  const placed = await placeFolders(session, stack, model, { quiet: true, turn });
   const services = withImageNames(stack, placed).services.filter(
     (one) => isTool(one) || one.fields.image === fields.image,
   );
@@ -103,7 +112,7 @@ async function planTool(session: Session, project: Project, key: string): Promis
     stack,
     { ...placed, services },
     { quiet: true },
-    { whole: placed },
+    { whole: placed, files: await BuildFiles.open(session, stack, turn) },
   );
   const present = {
     secrets: state.secrets.map(({ Spec }) => Spec.Name),

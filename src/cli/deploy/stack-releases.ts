@@ -18,6 +18,7 @@ import { type DiffSession, diffSession } from "./diff-json.ts";
 import { awaitRelease, followRelease, hasMigration, migrationNote } from "./follow-release.ts";
 import {
   betweenText,
+  byHandLines,
   changesText,
   detailsText,
   historyColumns,
@@ -146,11 +147,17 @@ export async function diffReleases(
     parseNumber("<from>", from),
     ...(to === undefined ? [] : [parseNumber("<to>", to)]),
   ];
-  const present = (await listReleases(session, stack)).find(({ State }) => State === "deployed");
+  const releases = await listReleases(session, stack);
+  const present = releases.find(({ State }) => State === "deployed");
   const [first = 0, second = present?.Number ?? first] = numbers;
   await hideStored(session, stack);
   const before = await getRelease(session, stack, first);
   const after = await getRelease(session, stack, second);
+  const end = to === undefined ? Number.POSITIVE_INFINITY : Math.max(first, second);
+  const between = releases.filter(
+    (one) => one.Number >= Math.min(first, second) && one.Number < end,
+  );
+  for (const line of between.toReversed().flatMap(byHandLines)) session.print(line);
   session.printJson?.(changesBetween(before, after));
   const text = betweenText(before, after);
   session.print(text === "" ? "no changes" : shownDiff(text, flags));
@@ -180,7 +187,11 @@ async function history(
       throw new Error(`stack ${stack} has no releases; \`skep deploy\` makes them`);
     const present = releases.find(({ State }) => State === "deployed");
     const isServing = present !== undefined && (await readLapses(session, present)).length === 0;
-    printList(session, historyColumns, historyRows(releases, isServing, session.now()), options);
+    // Scripts take the first row for the newest release.
+    const rows = historyRows(releases, isServing, session.now()).filter(
+      ([first]) => first || !options.format,
+    );
+    printList(session, historyColumns, rows, options);
     return;
   }
   const release = await getRelease(session, stack, number);

@@ -1,6 +1,7 @@
 import { checkVariables } from "../../api/syntax/variables/limits.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { InputsJson, StackValuesJson, VariableChangeJson } from "../../api/wire/variables.ts";
+import { clientName } from "../../client/connection/client-name.ts";
 import { noContext } from "../../project/meaning/draft.ts";
 import { releasedText } from "../../project/plan/release-request.ts";
 import { imageOf } from "../../project/plan/resolve-images.ts";
@@ -15,7 +16,7 @@ import { carryOut, type ReleaseFlags, timeoutOf } from "../deploy/stack-releases
 import { resolveImages } from "../plan/make-plan.ts";
 import { nodesOf } from "../project/read-up.ts";
 import type { Session } from "../session.ts";
-import { clientName, createRelease } from "../stacks/release-calls.ts";
+import { createRelease } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
 
 export interface ChangeFlags extends ReleaseFlags {

@@ -1,7 +1,11 @@
 import { Readable } from "node:stream";
 import { json } from "node:stream/consumers";
 import { archiveLabel } from "../../api/syntax/project-files/marks.ts";
-import type { FilesQueryJson, FilesStoredJson } from "../../api/wire/project-files.ts";
+import type {
+  FilesFoundJson,
+  FilesQueryJson,
+  FilesStoredJson,
+} from "../../api/wire/project-files.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
@@ -11,11 +15,13 @@ import { pathReport, withMadeFolders } from "../../project/folders/host-paths.ts
 import { localDisk } from "../../project/folders/local-disk.ts";
 import { memoryOf, type StackFacts } from "../../project/folders/memory.ts";
 import { secretNameOf } from "../../project/folders/object-names.ts";
-import { type Packed, pack } from "../../project/folders/pack.ts";
+import type { Packed } from "../../project/folders/pack.ts";
 import { placedModel, placementLine } from "../../project/folders/placed-model.ts";
 import { planFolders } from "../../project/folders/plan-folders.ts";
 import { choiceText, type Source } from "../../project/folders/sources.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
+import type { Turn } from "../checkout/open-checkout.ts";
+import { type PackedMount, packMounts } from "../checkout/pack-mounts.ts";
 import { patiently } from "../patiently.ts";
 import type { Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
@@ -28,6 +34,7 @@ export interface FolderOptions {
   readonly quiet?: boolean;
   /** By default that of this machine. */
   readonly disk?: Disk;
+  readonly turn?: Turn;
 }
 
 /**
@@ -45,27 +52,31 @@ export async function placeFolders(
     fields.volumes?.some(({ type }) => type === "bind"),
   );
   if (paths === undefined || !hasBinds) return model;
-  const { disk = localDisk(paths.folder), quiet, dryRun } = options;
+  const { disk = localDisk(paths.folder), quiet, dryRun, turn } = options;
   const print = (line: string) => quiet || session.print(escapeControlInLines(line));
   const facts = await patiently(session, () => readFacts(session, stack));
-  const placements = planFolders(stack, model, paths, memoryOf(stack, paths.folder, facts), disk);
-  const packs = new Map(
-    placements.flatMap(({ source, entries }) =>
-      entries ? [[source, pack(source, entries, disk)]] : [],
+  const memory = memoryOf(stack, paths, { ...facts, here: turn?.place });
+  if (turn) Object.assign(turn.pathLabels, memory.labels.recorded);
+  const planned: PackedMount[] = planFolders(stack, model, paths, memory, disk);
+  const first = planned.find(({ kind }) => kind !== "bind")?.source;
+  const [placements, found] = await Promise.all([
+    first
+      ? packMounts(planned, {
+          session,
+          stack,
+          disk,
+          turn,
+          ask: (query) => findFiles(session, stack, first, query),
+        })
+      : planned,
+    findPaths(
+      session,
+      planned.flatMap(({ nodePath }) => nodePath ?? []),
     ),
-  );
-  const large = [...packs].flatMap(([source, { data, encrypted }]) =>
-    encrypted ? { source, data, encrypted } : [],
-  );
-  const first = placements.find(({ kind }) => kind !== "bind")?.source;
-  const nodePaths = placements.flatMap(({ nodePath }) => nodePath ?? []);
-  const [images, found] = await Promise.all([
-    first ? findImages(session, stack, first, large) : [],
-    findPaths(session, nodePaths),
   ]);
   const ofNodes = { stack, running: facts.running, found };
   const placed = withMadeFolders(
-    placedModel(stack, model, placements, ({ source }) => packs.get(source)?.data),
+    placedModel(stack, model, placements, ({ packed }) => packed?.data),
     ofNodes,
   );
   for (const placement of placements.filter(({ source }) => source.mounts.length > 0)) {
@@ -73,12 +84,16 @@ export async function placeFolders(
     const report = pathReport(placed, placement.nodePath ?? "", ofNodes);
     if (report?.refusal) throw new ClusterError("INVALID_ARGUMENT", `${start}: ${report.refusal}`);
     print(report ? `${start}: ${report.text}` : placementLine(placement));
+    if (placement.note) print(`${start}: ${placement.note}`);
     for (const warning of [placement.warning, report?.warning])
       if (warning) session.warn(`${start}: ${warning}`);
   }
   const secrets = { ...placed.secrets };
-  for (const [index, { source, encrypted }] of large.entries()) {
-    let image = images[index] ?? "";
+  const large = placements.flatMap(({ source, packed, image: known = "" }) =>
+    packed?.encrypted ? { source, known, encrypted: packed.encrypted } : [],
+  );
+  for (const { source, encrypted, known } of large) {
+    let image = known;
     if (image === "")
       print(
         `${dryRun ? "Would send" : "Sending"} ${source.shown} (${formatBytes(encrypted.bytes)})`,
@@ -99,7 +114,8 @@ async function readFacts(session: Session, stack: string): Promise<StackFacts> {
   const earlier: ServiceSpecJson[] = [];
   const isGone = ({ Name }: { Name: string }) =>
     ![...running, ...earlier].some((one) => one.Name === Name);
-  for (const { Number: number, State, Services } of await listReleases(session, stack)) {
+  const releases = await listReleases(session, stack);
+  for (const { Number: number, State, Services } of releases) {
     if (State !== "deployed" || !Services.some(isGone)) continue;
     const release = await getRelease(session, stack, number);
     earlier.unshift(...release.Services.filter(isGone).flatMap(({ Spec }) => Spec ?? []));
@@ -108,22 +124,22 @@ async function readFacts(session: Session, stack: string): Promise<StackFacts> {
   return {
     running,
     earlier,
+    last: releases.find(({ Place }) => Place)?.Place,
     secrets,
     volumes: await session.client.clusterVolumes.list(),
   };
 }
 
 // The daemon also checks the versions of the nodes, so it is asked even if nothing is large.
-async function findImages(
+async function findFiles(
   session: Session,
   stack: string,
   first: Source,
-  large: readonly Packed[],
-): Promise<readonly string[]> {
-  const body: FilesQueryJson = { Keys: large.map(({ data }) => data.toString("base64")) };
+  body: FilesQueryJson,
+): Promise<FilesFoundJson> {
   try {
     const ask = () => session.client.stacks.findFiles(stack, body);
-    return (await patiently(session, ask)).Images;
+    return await patiently(session, ask);
   } catch (cause) {
     if (!(cause instanceof ApiError) || ![400, 404, 409].includes(cause.status)) throw cause;
     const old = `the manager at ${session.client.host} runs a version of Skep without files and folders of projects: upgrade the nodes to 0.4.0 or later first`;

@@ -1,7 +1,10 @@
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import type { ProjectPlaceJson } from "../../api/wire/release.ts";
+import type { Lineage } from "../../project/undoing/commits.ts";
 
+/** A shallow clone that is further behind finds that out by the times. */
+const ancestorsMax = 50;
 const timeoutMs = 5_000;
 /** The API takes no longer path, so only its end is recorded. */
 const pathLengthMax = 256;
@@ -38,6 +41,27 @@ export async function placeOf(folder: string): Promise<ProjectPlaceJson> {
       text === "" ? [] : `${kind}:${createHash("sha256").update(text).digest("hex").slice(0, 16)}`,
     ),
     FolderInRepository: prefix.slice(-pathLengthMax),
+  };
+}
+
+/** How the commit of a folder relates to the one that runs. */
+export async function lineageOf(folder: string, runningCommit: string): Promise<Lineage> {
+  const [other = ""] = /^[0-9a-f]{40,64}/.exec(runningCommit) ?? [];
+  const [list, object, isShallow, common] = await Promise.all([
+    git(folder, "rev-list", `--max-count=${ancestorsMax}`, "HEAD", "--"),
+    // Only the object itself names the parents in a shallow clone.
+    git(folder, "cat-file", "commit", "HEAD"),
+    git(folder, "rev-parse", "--is-shallow-repository"),
+    other && git(folder, "merge-base", "HEAD", other),
+  ]);
+  const [[head = "", ...earlier], [headers = ""]] = [list.split("\n"), object.split("\n\n")];
+  const parents = headers.match(/(?<=^parent )\w+/gm) ?? [];
+  return {
+    head,
+    time: Number(/^committer .* (\d{1,12}) \S+$/m.exec(headers)?.[1] ?? 0),
+    ancestors: [...new Set([...parents, ...earlier])].map((one) => one.slice(0, 12)),
+    isShallow: isShallow === "true",
+    running: common === other ? "before" : common === head ? "after" : "apart",
   };
 }
 

@@ -10,6 +10,7 @@ import { checkoutNotes } from "../../project/variables/checkout-notes.ts";
 import { type ReplacedFile, readCheckout } from "../../project/variables/read-checkout.ts";
 import { collect, type Session } from "../session.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
+import { keepingLacked } from "./lacked-files.ts";
 import type { Project } from "./open-project.ts";
 import { readModel } from "./read-files.ts";
 import { checkoutOf, deployValues } from "./read-variables.ts";
@@ -57,12 +58,16 @@ export async function readUp(
 ): Promise<UpReading> {
   const { stack } = project;
   const chosen = { ...noContext, stack, named, convertsAll: flags.asCompose ?? false };
-  const [services, nodes, { values, copied, lines }] = await Promise.all([
+  const [services, nodes, { values, copied, lines }, releases] = await Promise.all([
     servicesOf(session, stack),
     nodesOf(session),
     deployValues(session, project, flags.envFrom),
+    // The deploy itself says why they cannot be listed.
+    session.client.releases.list(stack).catch(() => []),
   ]);
-  const context = { ...chosen, present: services.map(({ Spec }) => Spec), ...nodes };
+  const kept = new Set<string>();
+  const keepsFile = keepingLacked(project.folder, releases, (line) => kept.add(line));
+  const context = { ...chosen, keepsFile, present: services.map(({ Spec }) => Spec), ...nodes };
   if (named.length > 0 && nodes.oldManagers.length > 0) {
     throw new Error(
       `choosing services needs Skep 0.4.0; upgrade ${nodes.oldManagers.join(", ")} first`,
@@ -86,7 +91,7 @@ export async function readUp(
     setting,
     replaced,
     inputs: values && { ...inputs, Changed: copied },
-    lines: [...lines, ...ofValues.lines, ...notes.lines],
+    lines: [...lines, ...ofValues.lines, ...notes.lines, ...kept],
     warnings: [...problems.warnings.map(problemLine), ...ofValues.warnings, ...notes.warnings],
   };
 }

@@ -1,5 +1,4 @@
 import { randomUUID } from "node:crypto";
-import { hostname, userInfo } from "node:os";
 import {
   isUnderWay,
   type ReleaseCreatedJson,
@@ -7,6 +6,7 @@ import {
   type ReleaseOptionsJson,
   type ReleaseRequestJson,
 } from "../../api/wire/release.ts";
+import { clientName } from "../../client/connection/client-name.ts";
 import { hasRegistryLogins } from "../../client/connection/registry-auth.ts";
 import { ApiError, hasReason } from "../../client/routes/api-error.ts";
 import { imageOf } from "../../project/plan/resolve-images.ts";
@@ -86,14 +86,4 @@ export function lacksReleases(error: unknown): boolean {
     hasReason(error, "no-releases") ||
     (error.status === 501 && !hasReason(error, "unsupported-field"))
   );
-}
-
-/** Such as "ann@laptop". */
-export function clientName(): string {
-  try {
-    return `${userInfo().username}@${hostname()}`;
-  } catch {
-    // In a container, the user may have no name.
-    return hostname();
-  }
 }

@@ -1,8 +1,10 @@
 import { type ClientRequest, request as httpRequest, type IncomingMessage } from "node:http";
 import type { Duplex, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { clientHeader } from "../../api/wire/release.ts";
 import { errnoCode } from "../../base/errors.ts";
 import { type RequestParts, withQuery } from "../routes/caller.ts";
+import { clientName } from "./client-name.ts";
 import { apiError } from "./response-error.ts";
 import type { Way } from "./transport.ts";
 import { unreachable } from "./unreachable.ts";
@@ -17,6 +19,7 @@ export function exchange(
   return new Promise((resolve, reject) => {
     const call = request(way, method, withQuery(path, query), {
       ...(body === undefined ? {} : { "Content-Type": "application/json" }),
+      ...(method !== "GET" && { [clientHeader]: encodeURI(clientName()) }),
       ...headers,
     });
     if (signal?.aborted === true) call.destroy();

@@ -15,7 +15,11 @@ import type { NetworkCheckJson } from "../../api/wire/network-check.ts";
 import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import { privilegesDryRunPath, type WithheldKeysJson } from "../../api/wire/privileges.ts";
 import type * as problem from "../../api/wire/problem.ts";
-import type { FilesFoundJson, FilesQueryJson } from "../../api/wire/project-files.ts";
+import type {
+  FilesFoundJson,
+  FilesQueryJson,
+  FilesReadJson,
+} from "../../api/wire/project-files.ts";
 import type * as release from "../../api/wire/release.ts";
 import type { LentLoginsJson } from "../../api/wire/release.ts";
 import type * as body from "../../api/wire/requests.ts";
@@ -148,6 +152,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     logs: this.at("/stacks/{name}/logs").getStream<Stream, LogQuery>,
     checkRights: this.at("/stacks/{name}/rights/dry-run").send<void, DeployIntentJson>,
     findFiles: this.at("/stacks/{name}/files/dry-run").send<FilesFoundJson, FilesQueryJson>,
+    readFiles: this.at("/stacks/{name}/files/read").sendStream<Stream, FilesReadJson>,
     storeFiles: this.at("/stacks/{name}/files").postStream<
       Stream,
       { size: number; upload: Upload }

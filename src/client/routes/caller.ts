@@ -51,6 +51,8 @@ export abstract class Caller<Stream, Upload> {
       send: <R, B, Q = Extras>(...args: Args<Q, [body: B]>) => this.post<R>(...parse(args, true)),
       getStream: <R extends Stream, Q = Extras>(...args: Args<Q>) =>
         this.stream("GET", ...parse(args)) as R,
+      sendStream: <R extends Stream, B>(...args: Args<Extras, [body: B]>) =>
+        this.stream("POST", ...parse(args, true)) as R,
       postStream: <R extends Stream, Q = Extras>(...args: Args<Q>) =>
         this.stream("POST", ...parse(args)) as R,
     };

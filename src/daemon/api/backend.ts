@@ -41,6 +41,7 @@ import { NodeImages } from "./local-images.ts";
 import { NodeVolumes } from "./local-volumes.ts";
 import { defaultAddressWarnings, portWarnings } from "./port-warnings.ts";
 import { projectArchives } from "./project-archives.ts";
+import { storedArchives } from "./stored-archives.ts";
 import { swarmImages } from "./swarm-images.ts";
 
 export interface BackendDeps {
@@ -186,7 +187,14 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     containers,
     ...builders(deps),
     swarmImages: swarmImages(() => swarm.member(), clock),
-    projectArchives: projectArchives(() => managerOf(swarm).store.view(), host.images, clock),
+    projectArchives: {
+      ...projectArchives(() => managerOf(swarm).store.view(), host.images, clock),
+      ...storedArchives(
+        () => managerOf(swarm).store.view(),
+        host.images,
+        () => swarm.member()?.worker()?.sharing.tasks,
+      ),
+    },
     volumes: new NodeVolumes(host.volumes, random),
     networks: localNetworks(host.localNetworks, swarm),
     events: (sinceMs, signal) => events.follow(sinceMs, signal),

@@ -20,7 +20,7 @@ export function projectArchives(
   viewOf: () => StoreView,
   images: ImageStore,
   clock: Clock,
-): ProjectArchives {
+): Pick<ProjectArchives, "find" | "store"> {
   const holdings = new Holdings();
   return {
     async find(stack, keys) {

@@ -17,6 +17,7 @@ import { type FileTable, usesFile } from "../file-versions/references.ts";
 import { servicesRouting } from "../file-versions/route-files.ts";
 import { type FileObject, fileName, versionsOf } from "../file-versions/versions.ts";
 import { servicesThatNeed, type User } from "../orchestrator/needed-objects.ts";
+import { noteByHand } from "../releases/by-hand.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
 import { changeFile } from "./change-file.ts";
 import { withDataUpTo } from "./config-lists.ts";
@@ -123,13 +124,15 @@ function fileOperations<T extends FileTable>(
       });
       return stored(id);
     },
-    async update(ref, { version, spec, content: change }) {
+    async update(ref, { version, spec, content: change, byHand }) {
       const wanted = required(spec, `the ${table}'s spec`);
       const context = { nowMs: clock.now(), newId: () => newId(random) };
       const { id, ...outcome } = await store.update((tx) => {
         const object: FileObject = resolve(tx, table, ref);
         checkVersion(object, version);
-        return changeFile(tx, { table, stored: object, wanted, change }, context);
+        const result = changeFile(tx, { table, stored: object, wanted, change }, context);
+        if (result.content?.isChanged) noteByHand(tx, table, object.spec, byHand, context.nowMs);
+        return result;
       });
       return { object: stored(id), ...outcome };
     },

@@ -11,6 +11,7 @@ import { admitService } from "../expiry/admit.ts";
 import { checkServiceEdit } from "../handover/check-edit.ts";
 import { endHolds, holdBack } from "../handover/hold-back.ts";
 import { Holdings } from "../images/holdings.ts";
+import { noteByHand } from "../releases/by-hand.ts";
 import { matchesService } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { countTasks } from "./service-counts.ts";
@@ -84,6 +85,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
           clock.now(),
         );
         endHolds(tx, service.id, request.dockerDeploy);
+        noteByHand(tx, "service", service.spec, request.byHand, clock.now());
         // Clients wait for the tasks of an update, so it ends a stop.
         if (service.stopped)
           ofSpec.push(`service ${service.spec?.annotations?.name} was stopped, and starts again`);
@@ -92,8 +94,11 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       });
       return written(id, warnings);
     },
-    async removeService({ ref }) {
-      await store.update((tx) => removeService(tx, ref));
+    async removeService({ ref, byHand }) {
+      await store.update((tx) => {
+        noteByHand(tx, "service", resolve(tx, "service", ref).spec, byHand, clock.now());
+        removeService(tx, ref);
+      });
       return {};
     },
     async rebalanceService({ ref }) {

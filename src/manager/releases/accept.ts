@@ -17,6 +17,7 @@ import { checkStackEdit } from "../handover/check-edit.ts";
 import { withPresentContent } from "../variables/based-request.ts";
 import { admitInputs, storeChanged, withInputsOf } from "../variables/release-inputs.ts";
 import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
+import { carriedChanges } from "./by-hand.ts";
 import { contentOf, haveSameContent } from "./content.ts";
 import { damageWarnings, withDamage } from "./damage.ts";
 import { assertRelease } from "./invariants.ts";
@@ -78,6 +79,11 @@ export function acceptRelease(
     timeoutMs: request.timeoutMs || defaultTimeoutMs,
     isLimited: request.isLimited,
     ...(request.ignoresTraffic && { ignoresTraffic: true }),
+    ...carriedChanges(releases, ({ kind, name }) =>
+      kind === "service"
+        ? request.keptServices.includes(name)
+        : !content.files.some((file) => file.name === name),
+    ),
     state: "RELEASE_DEPLOYING",
     failure: null,
     endedAt: null,

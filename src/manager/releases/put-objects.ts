@@ -1,4 +1,5 @@
 import { hasOwnEncryption } from "../../api/syntax/network-settings.ts";
+import { buildFilesName } from "../../api/syntax/project-files/path-names.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
@@ -99,6 +100,7 @@ function undefinedFiles(
     const defined = files.flatMap((file) => (file.table === table ? file.name.toLowerCase() : []));
     const used = services.flatMap(({ spec }) => filesOf(spec?.task, table).map(([, name]) => name));
     used.push(...ofRoutes.flatMap(({ kind, name }) => (kind === table ? name : [])));
+    if (table === "secret") used.push(buildFilesName(stack));
     return [...new Set(used)].flatMap((name) => {
       const current = defined.includes(name.toLowerCase()) ? undefined : view.byName(table, name);
       if (current === undefined || stackOfSpec(current.spec) !== stack) return [];

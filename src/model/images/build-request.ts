@@ -61,7 +61,7 @@ export interface DeployBuild {
   readonly known: readonly KeyedImage[];
   /** Builds nothing. The result is "" unless the image is known. */
   readonly isDryRun: boolean;
-  onResult(facts: Pick<KeyedImage, "key" | "architecture">): void;
+  onResult(facts: Pick<KeyedImage, "key" | "architecture"> & { hasFormerKey?: boolean }): void;
 }
 
 /** The resources that each RUN instruction may use. */

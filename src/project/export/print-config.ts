@@ -1,6 +1,7 @@
 import { Document, Scalar, visit } from "yaml";
 import { defined } from "../../base/defined.ts";
 import { backupKey } from "../schema/decode-backup.ts";
+import { onUndoKey } from "../schema/decode-objects.ts";
 import type { StackModel, StackService } from "../schema/stack-model.ts";
 
 /** The newest version number of Docker's compose files, for tools that require one. */
@@ -37,7 +38,7 @@ export function configOf(model: StackModel): Record<string, unknown> {
   };
   return {
     version: model.version === undefined || model.version === "3" ? newestVersion : model.version,
-    ...defined({ name: model.name, [backupKey]: model.backup }),
+    ...defined({ name: model.name, [backupKey]: model.backup, [onUndoKey]: model.onUndo }),
     services: Object.fromEntries(
       model.services.map((service) => [service.name, fieldsOf(service)]),
     ),

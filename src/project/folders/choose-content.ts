@@ -20,6 +20,8 @@ export interface Content {
   readonly access?: string | undefined;
   /** The first path that is not sent. */
   readonly leftOut?: string | undefined;
+  /** Says what is kept although the checkout lacks it. */
+  readonly note?: string | undefined;
   readonly warning?: string;
   readonly refusal?: string;
 }
@@ -82,7 +84,12 @@ function ofProject(source: Source, around: Surroundings, memory: Memory, disk: D
   if (kind === "import" && isImported) return { kind, keptSecret };
   const former = { kind, keptSecret, access: known?.access };
   if (type === "unknown") return ofUnknown(source, former);
-  if (type === "missing") return ofMissing(source, around, former, archive?.wasMissing === false);
+  if (type === "missing") {
+    const wasThere = archive?.wasMissing === false;
+    return (
+      (wasThere && ofLacked(source, former, disk)) || ofMissing(source, around, former, wasThere)
+    );
+  }
   const scan = (onlyOwn: boolean) =>
     disk.scan(path, { onlyOwn, withIgnored: choice !== undefined, covered: around.covered });
   switch (kind) {
@@ -105,6 +112,13 @@ function ofUnknown(source: Source, { kind, ...former }: Former): Content {
   if (kind === "volume" || (kind && former.keptSecret)) return { ...former, kind };
   const ways = `add a file with "Attach files", make it an empty volume by ${choiceText(source, "volume")}, or run \`skep deploy\` in the project`;
   return { kind: "release", refusal: `it is relative, but the editor has no folder; ${ways}` };
+}
+
+function ofLacked({ path }: Source, { kind, keptSecret }: Former, disk: Disk): Content | undefined {
+  if (kind !== "release" || !keptSecret || !disk.isPrivate?.(path)) return undefined;
+  const note =
+    "keeps what runs, because it is not in git and this checkout lacks it; to remove it, take the mount out of the compose file";
+  return { kind, keptSecret, note };
 }
 
 function ofMissing(

@@ -8,6 +8,8 @@ export interface Disk {
   ): "missing" | "file" | "empty file" | "database file" | "folder" | "special" | "unknown";
   scan(path: string, options: ScanOptions): Scan;
   read(path: string): Iterable<Buffer>;
+  /** For a missing path: whether the project is in git, which could not have brought it. */
+  isPrivate?(path: string): boolean;
 }
 
 export interface ScanOptions {

@@ -13,10 +13,10 @@ import {
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { bytesMax, type Entry, entriesMax } from "../../api/syntax/project-files/archive.ts";
 import { errnoCode, errorMessage } from "../../base/errors.ts";
+import { gitCannotBring, gitIgnored } from "../checkout/git-ignored.ts";
 import { byText } from "../names.ts";
 import { isBelow, isWithin, shownPath } from "../schema/project-paths.ts";
 import { type Disk, emptyScan, type Scan, type ScanOptions } from "./disk.ts";
-import { gitIgnored } from "./git-ignored.ts";
 import {
   firstDoubtful,
   isDatabaseFile,
@@ -43,7 +43,7 @@ export function localDisk(folder: string): Disk {
     const first = firstDoubtful(files, (file) => headOf(join(folder, file)).includes(0));
     return { ...found, doubtful: first && join(folder, first) };
   }
-  return { typeOf, read, scan };
+  return { typeOf, read, scan, isPrivate: (path) => gitCannotBring(folder, path) };
 }
 
 function typeOf(path: string): ReturnType<Disk["typeOf"]> {

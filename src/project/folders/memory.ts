@@ -1,10 +1,11 @@
-import { posix, resolve } from "node:path";
+import { posix } from "node:path";
 import { adoptedWriters } from "../../api/syntax/adopted-label.ts";
 import { filesTargetOf, folderLabel, marksIn } from "../../api/syntax/project-files/marks.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { stackLabel } from "../names.ts";
-import { type Kind, kinds } from "../schema/project-paths.ts";
+import { type Kind, kinds, type ProjectPaths } from "../schema/project-paths.ts";
+import { type PathLabels, type Places, pathLabels } from "./path-labels.ts";
 
 /** The value of the kind's label on the secret for a read-only folder that the project lacked. */
 export const missingKind = "missing";
@@ -17,7 +18,7 @@ interface Named {
 type VolumeFacts = Named & Partial<Pick<ClusterVolumeJson, "Policy" | "Users">>;
 
 /** What the cluster has of a stack. */
-export interface StackFacts {
+export interface StackFacts extends Places {
   readonly running: readonly ServiceSpecJson[];
   /** Services that only earlier releases have. */
   readonly earlier: readonly ServiceSpecJson[];
@@ -51,6 +52,7 @@ export interface KnownArchive {
 
 /** What earlier deploys made of a project's paths. Keys are absolute paths in this checkout. */
 export interface Memory {
+  readonly labels: PathLabels;
   readonly volumes: Map<string, { readonly name: string; readonly isMounted: boolean }>;
   readonly paths: Map<string, KnownPath>;
   /** The paths that `skep adopt` has copied, and that no deploy has mounted yet. */
@@ -64,17 +66,28 @@ export interface Memory {
 }
 
 /** Pure: volumes outlast their services and `stack rm`, so their own labels count too. */
-export function memoryOf(stack: string, folder: string, facts: StackFacts): Memory {
+export function memoryOf(stack: string, paths: ProjectPaths, facts: StackFacts): Memory {
   const { running, earlier } = facts;
   const mounted = running.flatMap(volumesOf);
   const all = [...facts.volumes, ...earlier.flatMap(volumesOf), ...mounted];
   const unclaimed = new Set(facts.volumes.filter((volume) => isUnclaimed(stack, volume)));
+  const binds = [...running, ...earlier].flatMap((spec) => bindsOf(spec, running.includes(spec)));
+  const marks = [...mounted, ...facts.secrets, ...all]
+    .filter(({ Labels }) => Labels[stackLabel] === stack)
+    .map(({ Labels }) => marksIn(Labels));
+  const known = [
+    ...binds.map(({ source }) => source),
+    ...marks.flatMap(({ folder, source }) => [folder ?? [], source ?? []].flat()),
+  ];
+  const ofPaths = pathLabels(paths, known, facts);
+  const { pathOf } = ofPaths;
   const memory: Memory = {
+    labels: ofPaths,
     volumes: new Map(),
     paths: new Map(),
     adopted: new Map(),
-    archives: archivesOf(folder, facts),
-    binds: [...running, ...earlier].flatMap((spec) => bindsOf(spec, running.includes(spec))),
+    archives: archivesOf(ofPaths, facts),
+    binds,
     takenNames: new Set(
       all.filter((one) => !unclaimed.has(one)).map(({ Name }) => Name.toLowerCase()),
     ),
@@ -85,10 +98,10 @@ export function memoryOf(stack: string, folder: string, facts: StackFacts): Memo
     const { folder: root, source, kind: written, isFile, access } = marksIn(labels);
     const kind = kinds.find((one) => one === written);
     if (labels[stackLabel] !== stack || !root) continue;
-    if (source && kind) memory.paths.set(resolve(folder, source), { kind, isFile, access });
-    else if (adoptedWriters(labels)) memory.adopted.set(resolve(folder, root), { isFile });
+    if (source && kind) memory.paths.set(pathOf(source), { kind, isFile, access });
+    else if (adoptedWriters(labels)) memory.adopted.set(pathOf(root), { isFile });
     else continue;
-    memory.volumes.set(resolve(folder, root), { name, isMounted: mounted.includes(volume) });
+    memory.volumes.set(pathOf(root), { name, isMounted: mounted.includes(volume) });
   }
   return memory;
 }
@@ -98,7 +111,7 @@ function isUnclaimed(stack: string, { Labels, Policy, Users }: VolumeFacts): boo
   return isOwn && Policy === "follow" && Users?.length === 0 && !(folderLabel in Labels);
 }
 
-function archivesOf(folder: string, { running, secrets }: StackFacts): Memory["archives"] {
+function archivesOf({ pathOf }: PathLabels, { running, secrets }: StackFacts): Memory["archives"] {
   const references = running.flatMap(
     ({ TaskTemplate }) => TaskTemplate.ContainerSpec?.Secrets ?? [],
   );
@@ -110,7 +123,7 @@ function archivesOf(folder: string, { running, secrets }: StackFacts): Memory["a
       .flatMap(({ File }) => filesTargetOf(File?.Name)?.use ?? []);
     if (path === undefined || uses.length === 0) continue;
     const isWritten = uses.includes("files-rw");
-    archives.set(resolve(folder, path), {
+    archives.set(pathOf(path), {
       secret: Name,
       travels: isWritten || uses.includes("files"),
       isWritten,

@@ -18,8 +18,8 @@ export function volumeNames(
   const taken = new Set([...memory.takenNames, ...declared.map((name) => name.toLowerCase())]);
   const names = new Map<Source, string>();
   for (const root of roots) {
-    const plain = scopedName(stack, wordsOfPath(root.shown));
-    const suffixed = `${plain}-${suffixOfPath(root.shown)}`;
+    const plain = scopedName(stack, wordsOfPath(root.label));
+    const suffixed = `${plain}-${suffixOfPath(root.label)}`;
     const needsSuffix = taken.has(plain.toLowerCase()) || memory.unclaimedNames.has(suffixed);
     const name = memory.volumes.get(root.path)?.name ?? (needsSuffix ? suffixed : plain);
     if (declared.includes(name)) {
@@ -34,7 +34,7 @@ export function volumeNames(
 
 /** Pure: the name of the secret with a source's files. Its suffix comes from the path, and not from the content. */
 export function secretNameOf(stack: string, source: Source): string {
-  const suffix = `-${suffixOfPath(source.shown)}`;
+  const suffix = `-${suffixOfPath(source.label)}`;
   const room = Math.max(0, secretNameMax - scopedName(stack, suffix).length);
-  return scopedName(stack, wordsOfPath(source.shown).slice(0, room) + suffix);
+  return scopedName(stack, wordsOfPath(source.label).slice(0, room) + suffix);
 }

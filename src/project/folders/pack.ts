@@ -22,32 +22,11 @@ export function pack(
   listed: readonly Entry[],
   disk: Pick<Disk, "read">,
 ): Packed {
-  function* contentOf({ path, size, content }: Entry): Generator<Buffer, string> {
-    const hash = createHash("sha256");
-    let left = size;
-    try {
-      for (const chunk of size === 0 ? [] : disk.read(join(source.path, path))) {
-        left -= chunk.length;
-        if (left < 0) break;
-        hash.update(chunk);
-        yield chunk;
-      }
-      const digest = hash.digest("hex");
-      if (left === 0 && (content || digest) === digest) return digest;
-      throw new Error(`${path || "it"} has changed while it was read; try again`);
-    } catch (cause) {
-      throw new ClusterError("INVALID_ARGUMENT", `mount ${source.shown}: ${errorMessage(cause)}`, {
-        cause,
-      });
-    }
-  }
-  const entries = listed.map((entry) =>
-    entry.type === "file" ? { ...entry, content: resultOf(contentOf(entry)) } : entry,
-  );
+  const entries = withHashes(source, listed, disk);
   function* archive(): Generator<Buffer> {
     for (const entry of entries) {
       yield entryLine(entry);
-      if (entry.type === "file") yield* contentOf(entry);
+      if (entry.type === "file") yield* contentOf(source, entry, disk);
     }
   }
   const digest = createHash("sha256");
@@ -63,6 +42,43 @@ export function pack(
     data,
     encrypted: { bytes: saltBytes + bytes, chunks: () => encrypted(archive(), data) },
   };
+}
+
+/** Reads the files that have no hash yet. It throws like `pack`. */
+export function withHashes(
+  source: Pick<Source, "path" | "shown">,
+  listed: readonly Entry[],
+  disk: Pick<Disk, "read">,
+): Entry[] {
+  return listed.map((entry) =>
+    entry.type === "file" && entry.content === ""
+      ? { ...entry, content: resultOf(contentOf(source, entry, disk)) }
+      : entry,
+  );
+}
+
+function* contentOf(
+  source: Pick<Source, "path" | "shown">,
+  { path, size, content }: Entry,
+  disk: Pick<Disk, "read">,
+): Generator<Buffer, string> {
+  const hash = createHash("sha256");
+  let left = size;
+  try {
+    for (const chunk of size === 0 ? [] : disk.read(join(source.path, path))) {
+      left -= chunk.length;
+      if (left < 0) break;
+      hash.update(chunk);
+      yield chunk;
+    }
+    const digest = hash.digest("hex");
+    if (left === 0 && (content || digest) === digest) return digest;
+    throw new Error(`${path || "it"} has changed while it was read; try again`);
+  } catch (cause) {
+    throw new ClusterError("INVALID_ARGUMENT", `mount ${source.shown}: ${errorMessage(cause)}`, {
+      cause,
+    });
+  }
 }
 
 function* encrypted(archive: Iterable<Buffer>, key: Buffer): Generator<Buffer> {

@@ -19,27 +19,32 @@ import { secretNameOf } from "./object-names.ts";
 import type { Placement } from "./plan-folders.ts";
 
 /** Pure: the model with volumes and secrets in place of bind mounts. `dataOf` gives the data of a placement's secret. */
-export function placedModel(
+export function placedModel<P extends Placement>(
   stack: string,
   model: StackModel,
-  placements: readonly Placement[],
-  dataOf: (placement: Placement) => Buffer | undefined,
+  placements: readonly P[],
+  dataOf: (placement: P) => Buffer | undefined,
 ): StackModel {
   const [volumes, secrets] = [{ ...model.volumes }, { ...model.secrets }];
   for (const placement of placements) {
-    const { source, volume, keptSecret, kind, isMissing } = placement;
+    const { source, volume, keptSecret } = placement;
     const [name, data] = [secretNameOf(stack, source), dataOf(placement)];
-    const labels = { [folderLabel]: source.shown, [kindLabel]: isMissing ? missingKind : kind };
+    const labels = { [folderLabel]: source.label, [kindLabel]: kindMarkOf(placement) };
     if (volume)
       volumes[volumeKey(volume.name)] = {
         name: volume.name,
-        labels: { [folderLabel]: volume.root.shown },
+        labels: { [folderLabel]: volume.root.label },
       };
     if (data) secrets[name] = { name, labels, data };
     else if (keptSecret) secrets[name] = { name: keptSecret, external: true };
   }
   const services = model.services.map((service) => placedService(stack, service, placements));
   return { ...model, services, volumes, secrets };
+}
+
+/** Pure: the kind as the label of the placement's secret has it. */
+export function kindMarkOf({ kind, isMissing }: Placement): string {
+  return isMissing ? missingKind : kind;
 }
 
 /** Pure: says what a mount has become. */
@@ -51,7 +56,7 @@ export function placementLine(placement: Placement): string {
 
 function fateOf({ source, kind, volume, nodePath, entries, isMissing, isFile }: Placement): string {
   if (kind === "bind")
-    return `a bind mount of ${source.isOwn ? nodePath : "that path"} on the node`;
+    return `a bind mount of ${nodePath !== source.shown ? nodePath : "that path"} on the node`;
   const files = entries?.filter(({ type }) => type !== "folder");
   const bytes = formatBytes(files?.reduce((sum, { size }) => sum + size, 0) ?? 0);
   const amount = files
@@ -138,7 +143,7 @@ function volumeMount(
   { name, subpath }: NonNullable<Placement["volume"]>,
 ): VolumeFields {
   const labels = {
-    [sourceLabel]: source.shown,
+    [sourceLabel]: source.label,
     [kindLabel]: kind,
     ...(isFile && { [fileLabel]: "true" }),
     ...(access && { [accessLabel]: access }),

@@ -33,7 +33,7 @@ export function planFolders(
   memory: Memory,
   disk: Disk,
 ): Placement[] {
-  const named = sourcesOf(stack, model, paths);
+  const named = sourcesOf(stack, model, paths, memory);
   const binds = bindPaths(named, memory);
   const own = withFormerRoots(
     named.filter(({ path }) => !binds.has(path)),
@@ -112,6 +112,7 @@ function withFormerRoots(
       ? {
           path,
           shown: shownPath(folder, path),
+          label: memory.labels.labelOf(path),
           isOwn: true,
           isWritten: true,
           choice: "volume",
@@ -187,7 +188,7 @@ function bindContent(
   }
   const kind = isWritten && !disk.typeOf(path).endsWith("file") ? "volume-with-files" : "release";
   const send = `${choiceText(source, kind)} sends what this machine has`;
-  if (nodePath !== path && kind === "release")
+  if (source.isOwn && nodePath !== path && kind === "release")
     return {
       kind: "bind",
       warning: `it stays the path ${nodePath} of the nodes, so changes here do not arrive; ${send}`,

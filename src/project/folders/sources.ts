@@ -14,8 +14,10 @@ import type { KnownBind, Memory } from "./memory.ts";
 /** A path that services mount. */
 export interface Source {
   readonly path: string;
-  /** For messages and labels. */
+  /** For messages. */
   readonly shown: string;
+  /** For labels and names. See `PathLabels`. */
+  readonly label: string;
   readonly isOwn: boolean;
   readonly isWritten: boolean;
   readonly choice: Kind | undefined;
@@ -23,7 +25,12 @@ export interface Source {
 }
 
 /** Pure: the sources of all bind mounts, each parent before what lies below it. */
-export function sourcesOf(stack: string, { services }: StackModel, paths: ProjectPaths): Source[] {
+export function sourcesOf(
+  stack: string,
+  { services }: StackModel,
+  paths: ProjectPaths,
+  { labels }: Memory,
+): Source[] {
   const all = services.flatMap(({ name, fields }) =>
     (fields.volumes ?? []).flatMap(({ type, source = "", target = "" }) =>
       type === "bind"
@@ -39,8 +46,16 @@ export function sourcesOf(stack: string, { services }: StackModel, paths: Projec
     const mounts = all.filter(({ source }) => source === path);
     const isOwn = paths.own.includes(path);
     const isWritten = paths.writable.includes(path);
-    const shown = isOwn ? shownPath(paths.folder, path) : path;
-    return { path, shown, isOwn, isWritten, mounts, choice: paths.choices.get(path) };
+    const shown = isOwn ? shownPath(paths.folder, path) : (paths.inHome.get(path) ?? path);
+    return {
+      path,
+      shown,
+      label: labels.labelOf(path),
+      isOwn,
+      isWritten,
+      mounts,
+      choice: paths.choices.get(path),
+    };
   });
 }
 
@@ -59,7 +74,7 @@ export function bindPaths(sources: readonly Source[], memory: Memory): Map<strin
         ? formerBinds(source, memory).find((one) => isSamePath(source, one))
         : undefined;
     if (choice === "bind" || (choice === undefined && isFree(source) && (former || !isOwn)))
-      binds.set(path, former?.source ?? path);
+      binds.set(path, former?.source ?? (isOwn ? path : source.label));
   }
   // Services that name a folder below or above a bind mount must see the same files.
   const written = sources.filter(
@@ -93,7 +108,7 @@ export function choiceText({ shown }: Pick<Source, "shown">, kind: Kind): string
 }
 
 // The last deploy may have come from another checkout.
-function isSamePath({ path, shown }: Source, { source }: KnownBind): boolean {
-  const tail = posix.resolve("/", shown);
+function isSamePath({ path, label, isOwn, shown }: Source, { source }: KnownBind): boolean {
+  const tail = posix.resolve("/", isOwn ? shown : label);
   return source === path || tail === "/" || source.endsWith(tail);
 }

@@ -30,6 +30,8 @@ export interface UpContext {
   }[];
   /** Managers before 0.4.0, which would ignore options in labels, and remove the services that a release leaves out. */
   readonly oldManagers: readonly string[];
+  /** Whether the cluster's secret or config of this name stands in for a missing file. */
+  readonly keepsFile?: (noun: "secret" | "config", name: string, path: string) => boolean;
 }
 
 /** The context of a first deploy, on a cluster of which nothing is known. */

@@ -4,6 +4,7 @@ import { defined } from "../../base/defined.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { assignmentsOf, type ComposeSource, type Files, loadTree } from "../load/load.ts";
 import type { Variables } from "../load/substitute.ts";
+import { objectName } from "../names.ts";
 import { Problems } from "../problems.ts";
 import { checkObjects } from "../schema/check-objects.ts";
 import { checkProject, type Purpose } from "../schema/check-project.ts";
@@ -58,7 +59,12 @@ export function readStack(
   if (problems.errors.length === 0) checkProject(project, problems, tree.location, purpose);
   checkObjects(project, tree, problems);
   const model: StackModel = {
-    ...defined({ version: project.version, name: project.name, backup: project.backup }),
+    ...defined({
+      version: project.version,
+      name: project.name,
+      backup: project.backup,
+      onUndo: project.onUndo,
+    }),
     ...(up && { isUp: true, up }),
     ...((up || files.mountsPaths) && { paths: readProjectPaths(tree, folder, sources, problems) }),
     services: inDeployOrder(project).map((service) => ({
@@ -67,8 +73,8 @@ export function readStack(
     })),
     networks: named(project.networks),
     volumes: named(project.volumes),
-    secrets: reader.contents("secret", named(project.secrets), project),
-    configs: reader.contents("config", named(project.configs), project),
+    secrets: reader.contents("secret", named(project.secrets), project, context),
+    configs: reader.contents("config", named(project.configs), project, context),
   };
   return { model: up ? finishUpModel(model, context) : model, problems, variables };
 }
@@ -160,13 +166,31 @@ class ContentReader {
     noun: "secret" | "config",
     objects: Readonly<Record<string, StackFile>>,
     project: Project,
+    { stack, keepsFile }: UpContext,
   ): Record<string, StackFile> {
+    // A build needs the content itself.
+    const ofBuilds =
+      noun === "secret"
+        ? project.services.flatMap(({ fields }) => fields.build?.secrets ?? [])
+        : [];
     return Object.fromEntries(
       Object.entries(objects).map(([name, object]) => {
+        const [{ file }, full] = [object, objectName(stack, name, object)];
+        const mayStay = keepsFile && file && !ofBuilds.some(({ source }) => source === name);
+        if (mayStay && this.#isMissing(file) && keepsFile(noun, full, file))
+          return [name, { name: full, external: true }];
         const data = object.external === true ? undefined : this.#data(noun, name, object, project);
         return [name, data === undefined ? object : { ...object, data }];
       }),
     );
+  }
+
+  #isMissing(path: string): boolean {
+    try {
+      return this.#files.readBytes(path) === undefined;
+    } catch {
+      return false; // Reading its data reports that.
+    }
   }
 
   #data(

@@ -23,6 +23,7 @@ import { rewriteNameServers } from "./fixed-addresses.ts";
 import { addAlias, networksOf, rewriteNetworks } from "./networks.ts";
 import { checkOneHost } from "./one-host.ts";
 import { sourcesOf, withoutInactive } from "./profiles.ts";
+import { readPullPolicy } from "./pull-policy.ts";
 import { rewriteRestart } from "./restarts.ts";
 import { splitService } from "./spellings.ts";
 import { checkBoundVolumes, rewriteVolumes } from "./volumes.ts";
@@ -116,9 +117,8 @@ function decodeUp(tree: MapTree, name: string, context: UpContext, problems: Pro
 function factsOf(draft: Draft): UpService {
   const { fields, up, service, heldKeys } = draft;
   const { pull_policy: policy = "always" } = up;
-  if (
-    !/^(always|never|missing|if_not_present|build|refresh|daily|weekly|every_\w+)$/.test(policy)
-  ) {
+  const pulls = readPullPolicy(policy);
+  if (pulls === undefined) {
     draft.refuse(
       "pull_policy",
       `it must be always, missing, never, build or a period, not "${policy}"`,
@@ -128,13 +128,13 @@ function factsOf(draft: Draft): UpService {
     const restart = child(child(child(service.tree, "depends_on"), name), "restart");
     return restart?.kind === "scalar" && restart.text === "true";
   });
-  const resolveImage =
-    policy === "never"
-      ? policy
-      : ["missing", "if_not_present"].includes(policy)
-        ? "changed"
-        : "always";
-  return { isEarlier: draft.isEarlier, heldKeys: [...heldKeys], restartsWith, resolveImage };
+  return {
+    isEarlier: draft.isEarlier,
+    heldKeys: [...heldKeys],
+    restartsWith,
+    resolveImage: "always",
+    ...pulls,
+  };
 }
 
 // Compose does not look for the content of a secret or config that no service uses.

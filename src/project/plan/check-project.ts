@@ -39,6 +39,17 @@ export function checkSameProject(
   );
 }
 
+/** The stacks that this project runs as, by the releases of all stacks. It may have moved within its repository. */
+export function otherStacksOf(releases: readonly ReleaseJson[], here: ProjectPlaceJson): string[] {
+  const own = releases.filter(
+    (one) =>
+      one.State === "deployed" &&
+      one.Place?.RepositoryMarks.some((mark) => here.RepositoryMarks.includes(mark)) &&
+      (one.Place.FolderInRepository === here.FolderInRepository || !isStillInRepository(one, here)),
+  );
+  return [...new Set(own.map(({ Stack }) => Stack))];
+}
+
 /** Pure: the specs of a model, as far as they are known without builds and without the cluster. */
 export function draftSpecs(stack: string, written: StackModel): ServiceSpecJson[] {
   const model = withImageNames(stack, written);

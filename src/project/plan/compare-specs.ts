@@ -1,4 +1,4 @@
-import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
+import { flattenSpec } from "../../api/specs/flatten-spec.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { byText } from "../names.ts";
 import { fieldText } from "./field-text.ts";
@@ -10,26 +10,6 @@ export interface FieldChange {
   readonly before: string | undefined;
   readonly after: string | undefined;
 }
-
-/** Fields in which false differs from absent. Elsewhere zero, false and empty values mean the same as absent ones. */
-const optionalBooleans = ["Init"];
-
-/** The keys by which the items of these lists are compared. Other lists are compared as a whole. */
-const identities: Readonly<Record<string, (item: Fields) => unknown>> = {
-  Mounts: (item) => item["Target"],
-  Ports: (item) =>
-    withAddress(
-      String(item["HostIP"] ?? ""),
-      `${item["PublishedPort"] ?? ""}:${item["TargetPort"]}/${item["Protocol"]}`,
-    ).replace(/^:/, ""),
-  Secrets: (item) => fieldsOf(item["File"])["Name"],
-  Configs: (item) => fieldsOf(item["File"])["Name"],
-  Networks: (item) => item["Target"],
-  Ulimits: (item) => item["Name"],
-};
-const unorderedLists = ["Constraints", "Hosts", "CapabilityAdd", "CapabilityDrop", "Groups"];
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * Pure: the fields that an update to `wanted` would change; empty for equal specs. `networkName` returns the name of a
@@ -53,85 +33,5 @@ export function flatFields(
   spec: ServiceSpecJson,
   networkName: (id: string) => string | undefined = () => undefined,
 ): Map<string, string> {
-  const { Mode, TaskTemplate, ...rest } = spec;
-  // These two are no settings of a stack: ForceUpdate counts forced updates, and Runtime is always "container".
-  const { ForceUpdate: _, Runtime: __, ...task } = TaskTemplate;
-  const Networks = (task.Networks ?? []).map((network) => ({
-    ...network,
-    Aliases: [...(network.Aliases ?? [])].sort(byText),
-    Target: networkName(network.Target ?? "") ?? network.Target,
-  }));
-  const flat = new Map<string, string>();
-  flatten({ ...rest, TaskTemplate: { ...task, Networks } }, "", flat);
-  // An empty mode such as Global is meaningful, and so are 0 replicas.
-  for (const [mode, details] of Object.entries(Mode)) {
-    const numbers = Object.entries(fieldsOf(details));
-    flat.set("Mode", mode);
-    for (const [name, value] of numbers) flat.set(`Mode.${mode}.${name}`, String(value));
-  }
-  return flat;
-}
-
-function flatten(value: unknown, path: string, flat: Map<string, string>): void {
-  if (Array.isArray(value)) {
-    flattenList(value, path, flat);
-  } else if (typeof value === "object" && value !== null) {
-    for (const [key, field] of Object.entries(value)) {
-      if (hasUserKeys(path)) flat.set(`${path}[${key}]`, JSON.stringify(field));
-      else flatten(field, path === "" ? key : `${path}.${key}`, flat);
-    }
-  } else if (!isEmpty(value) || optionalBooleans.includes(lastName(path))) {
-    if (value !== undefined && value !== null) flat.set(path, fieldText(lastName(path), value));
-  }
-}
-
-function flattenList(items: readonly unknown[], path: string, flat: Map<string, string>): void {
-  if (items.length === 0) return;
-  const name = lastName(path);
-  const identity = identities[name];
-  if (name === "Env") {
-    // A variable without "=" is removed from the image's environment.
-    for (const item of items) {
-      const [, key = "", value = ""] = /^([^=]*)(.*)$/s.exec(String(item)) ?? [];
-      flat.set(
-        `${path}[${key}]`,
-        JSON.stringify(value.slice(1)) + (value === "" ? " (not set)" : ""),
-      );
-    }
-  } else if (identity !== undefined) {
-    for (const item of items) {
-      const itemPath = `${path}[${identity(fieldsOf(item))}]`;
-      flat.set(itemPath, "(present)");
-      flatten(item, itemPath, flat);
-    }
-  } else {
-    const texts = unorderedLists.includes(name) ? items.map(String).sort(byText) : items;
-    flat.set(path, JSON.stringify(texts.map(canonical)));
-  }
-}
-
-// Equal values get the same JSON, regardless of the order of fields and of empty ones.
-function canonical(value: unknown): unknown {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
-  const entries = Object.entries(value).filter(([, field]) => !isEmpty(field));
-  return Object.fromEntries(
-    entries.sort(([a], [b]) => byText(a, b)).map(([key, field]) => [key, canonical(field)]),
-  );
-}
-
-// Users choose the keys of these maps, so an empty value is meaningful.
-function hasUserKeys(path: string): boolean {
-  return ["Labels", "Options", "Sysctls", "DriverOpts"].includes(lastName(path));
-}
-
-function lastName(path: string): string {
-  return /([^.\]]+)$/.exec(path)?.[1] ?? "";
-}
-
-function isEmpty(value: unknown): boolean {
-  return value === undefined || value === null || value === "" || value === 0 || value === false;
-}
-
-function fieldsOf(value: unknown): Fields {
-  return typeof value === "object" && value !== null ? (value as Fields) : {};
+  return flattenSpec(spec, networkName, fieldText);
 }

@@ -7,6 +7,7 @@ import {
 } from "../../api/fields/compose-keys.ts";
 import {
   anyText,
+  choice,
   type Decode,
   type Decoded,
   decoder,
@@ -20,6 +21,11 @@ import {
 } from "../fields/decode.ts";
 import { backup, backupKey } from "./decode-backup.ts";
 import { kinds, mountsKey } from "./project-paths.ts";
+
+/** What a deploy does if it would undo the work of others. */
+export const onUndoKey = "x-skep-on-undo";
+export const onUndoChoices = ["ask", "warn", "refuse"] as const;
+export type OnUndo = (typeof onUndoChoices)[number];
 
 const common = { name: nonEmptyText, external: flag, labels: mapOf(anyText, "") };
 
@@ -90,6 +96,7 @@ export const top = record(
     // `readProjectPaths` reads it, which needs the mounts of the services.
     [mountsKey]: decoder(`a map from paths to one of ${kinds.join(", ")}`, () => undefined),
     [backupKey]: backup,
+    [onUndoKey]: choice(...onUndoChoices),
   },
   composeKeys,
 );

@@ -1,4 +1,5 @@
-import { relative } from "node:path";
+import { homedir } from "node:os";
+import { join, relative } from "node:path";
 import { flag } from "../fields/decode.ts";
 import { absolute } from "../load/long-forms.ts";
 import { child, type MapTree, type Tree, textOf } from "../load/tree.ts";
@@ -17,6 +18,8 @@ export interface ProjectPaths {
   readonly own: readonly string[];
   /** Those that begin with "~", which may mean this machine or a node. */
   readonly ofHome: readonly string[];
+  /** These and those that begin with $HOME, each with a name such as "~/data", which is the same for all users. */
+  readonly inHome: ReadonlyMap<string, string>;
   /** Those that some service writes, even one whose profile is not active. */
   readonly writable: readonly string[];
   readonly choices: ReadonlyMap<string, Kind>;
@@ -44,8 +47,15 @@ export function readProjectPaths(
   const own = sources.filter(
     ({ path, written }) => !/^[/~]/.test(written) || (usesPwd && isWithin(path, folder)),
   );
+  const usesHome = files.some(({ text }) => /\$\{?HOME\b/.test(text));
+  const inHome = sources
+    .filter((one) => !own.some(({ path }) => path === one.path))
+    .filter(
+      ({ path, written }) => (usesHome || written.startsWith("~")) && isWithin(path, homedir()),
+    );
   return {
     folder,
+    inHome: new Map(inHome.map(({ path }) => [path, join("~", relative(homedir(), path))])),
     own: own.map(({ path }) => path),
     writable: sources.filter(({ isReadOnly }) => !isReadOnly).map(({ path }) => path),
     ofHome: sources.filter(({ written }) => written.startsWith("~")).map(({ path }) => path),

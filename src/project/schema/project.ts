@@ -8,6 +8,8 @@ import {
   config,
   type NetworkFields,
   network,
+  type OnUndo,
+  onUndoKey,
   type SecretFields,
   type StackVolumeFields,
   secret,
@@ -30,6 +32,7 @@ export interface Project {
   readonly version?: string;
   readonly name?: string;
   readonly backup?: BackupFields;
+  readonly onUndo?: OnUndo;
   readonly services: readonly ProjectService[];
   readonly networks: Readonly<Record<string, NetworkFields>>;
   readonly volumes: Readonly<Record<string, StackVolumeFields>>;
@@ -41,12 +44,12 @@ export interface Project {
 
 /** Pure: decodes the merged tree. Invalid values are reported and omitted. */
 export function decodeProject(tree: MapTree, problems: Problems, isBuilt = false): Project {
-  const { version, name, [backupKey]: backup } = top(tree, "", problems) ?? {};
+  const { version, name, [backupKey]: backup, [onUndoKey]: onUndo } = top(tree, "", problems) ?? {};
   const locations = new Map<string, SourceLocation>();
   const read = <T extends object>(section: string, decode: Decode<T>): Record<string, T> =>
     objects(tree, section, decode, problems, locations);
   return {
-    ...defined({ version, name, backup }),
+    ...defined({ version, name, backup, onUndo }),
     services: decodeServices(tree, problems, isBuilt),
     networks: read("networks", network),
     volumes: read("volumes", volume),

@@ -32,6 +32,8 @@ export interface UpService {
   readonly restartsWith: readonly string[];
   /** What `pull_policy` leaves of `--resolve-image always`. */
   readonly resolveImage: "always" | "changed" | "never";
+  /** For a policy such as `daily`. */
+  readonly pullEveryMs?: number;
 }
 
 /** Services are listed by their keys in the file. */

@@ -4,3 +4,9 @@ export interface Finding {
   /** Continues "this deploy …", as in "replaces ./site.key, which ann@laptop sent". It never has a value. */
   readonly text: string;
 }
+
+/** Pure: such as "a, b and 3 more". */
+export function someOf(names: readonly string[], shownMax = 8): string {
+  const more = names.length - shownMax;
+  return names.slice(0, shownMax).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}

@@ -75,7 +75,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         "/services/privileges/dry-run",
         "/networks/{id}/update",
         "/routes/maintenance",
-        ...below("/stacks/{name}", "variables files files/dry-run logins"),
+        ...below("/stacks/{name}", "variables files files/dry-run files/read logins"),
         ...["/secrets/{id}/versions", "/configs/{id}/versions"],
         ...["/services/{id}/run", ...below("/runs/{id}", "start resize interrupt")],
         ...below("/stacks/{name}", "releases releases/dry-run rollback rollback/dry-run cancel"),

@@ -5,7 +5,7 @@ import type {
   Builder,
   BuildRequest,
   BuildSource,
-  KeyedImage,
+  DeployBuild,
 } from "../../model/images/build-request.ts";
 import { withTag } from "../translate/images/image-name.ts";
 
@@ -19,8 +19,12 @@ export async function buildToLines(
   const { deploy, tags } = request;
   if (deploy !== undefined) {
     const facts = {};
-    const onResult = ({ key, architecture }: Omit<KeyedImage, "reference">): void => {
-      Object.assign(facts, { BuildKey: key, Architecture: architecture });
+    const onResult: DeployBuild["onResult"] = ({ key, architecture, hasFormerKey }) => {
+      Object.assign(
+        facts,
+        { BuildKey: key, Architecture: architecture },
+        hasFormerKey && { HasFormerKey: true },
+      );
     };
     const id = await builder.build({ ...request, deploy: { ...deploy, onResult } }, source, caller);
     return [{ aux: { ID: id, ...facts } }];

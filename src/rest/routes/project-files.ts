@@ -4,8 +4,9 @@ import { field } from "../../base/json-field.ts";
 import { detachedBody, readJson } from "../http/body.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryInteger } from "../http/query.ts";
-import { created, ok, type Reply } from "../http/reply.ts";
+import { created, ok, type Reply, stream } from "../http/reply.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
 
 const keysMax = 1_000;
 
@@ -15,14 +16,35 @@ export async function findFiles(
   request: RestRequest,
   { backend }: RestContext,
 ): Promise<Reply> {
-  const keys = field(await readJson(request), "Keys");
+  const body = await readJson(request);
+  const keys = field(body, "Keys");
   if (!Array.isArray(keys) || keys.length > keysMax || keys.some((key) => typeof key !== "string"))
     throw badRequest(`Keys must be a list of up to ${keysMax} strings`);
+  const archives = new JsonObject(body).objects("Archives", (one) => ({
+    Name: one.text("Name"),
+    Digest: one.text("Digest"),
+  }));
+  if (archives.length > keysMax) throw badRequest(`Archives may have ${keysMax} items at most`);
   const Images = await backend.node.projectArchives.find(
     stack,
     keys.map((key) => Buffer.from(key, "base64")),
   );
-  return ok({ Images } satisfies FilesFoundJson);
+  const Different = await backend.node.projectArchives.compare(stack, archives, request.signal);
+  return ok({ Images, Different } satisfies FilesFoundJson);
+}
+
+/** POST /stacks/{name}/files/read */
+export async function readFiles(
+  stack: string,
+  request: RestRequest,
+  { backend }: RestContext,
+): Promise<Reply> {
+  const body = new JsonObject(await readJson(request));
+  const wanted = { ID: body.text("ID"), Paths: body.texts("Paths") };
+  return stream(
+    "application/octet-stream",
+    await backend.node.projectArchives.read(stack, wanted, request.signal),
+  );
 }
 
 /** POST /stacks/{name}/files */

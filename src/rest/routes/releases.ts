@@ -31,7 +31,7 @@ import { JsonObject } from "../translate/fields/json-object.ts";
 import { readNetworkSpec } from "../translate/networks/network.ts";
 import { addressLabelWarnings } from "../translate/services/port-addresses.ts";
 import { checkRights } from "./deploy-rights.ts";
-import { findFiles, storeFiles } from "./project-files.ts";
+import { findFiles, readFiles, storeFiles } from "./project-files.ts";
 import { readSpec } from "./services.ts";
 import { volumeCall } from "./volume-call.ts";
 
@@ -55,6 +55,7 @@ const handlers: readonly (readonly [method: string, pattern: string, handler: Ha
     (call, context) => findFiles(stackOf(call), call, context),
   ],
   ["POST", "/stacks/{name}/logins", lendLogins],
+  ["POST", "/stacks/{name}/files/read", (call, context) => readFiles(stackOf(call), call, context)],
   ["POST", "/stacks/{name}/cancel", cancel],
   ["DELETE", "/stacks/{name}/releases", remove],
   ["GET", "/expiries", listExpiries],

@@ -4,6 +4,7 @@ import type { Config } from "../../gen/skep/Config.ts";
 import type { ConfigSpec } from "../../gen/skep/ConfigSpec.ts";
 import type { ContentChangeInput } from "../../gen/skep/ContentChange.ts";
 import type { ContentOutcome } from "../../gen/skep/ContentOutcome.ts";
+import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { ListFilters } from "../../gen/skep/ListFilters.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { SecretSpec } from "../../gen/skep/SecretSpec.ts";
@@ -21,6 +22,7 @@ import { acceptedFilters, commonFilters } from "../translate/cluster/list-filter
 import { readSecretSpec, secretJson } from "../translate/cluster/secret.ts";
 import { readBase64 } from "../translate/fields/base64.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
+import { handEdit } from "./by-hand.ts";
 
 /** The calls and translations in which secrets and configs differ. */
 interface Kind<T extends Secret | Config, Spec extends NonNullable<T["spec"]>> {
@@ -33,7 +35,12 @@ interface Kind<T extends Secret | Config, Spec extends NonNullable<T["spec"]>> {
   readonly update: (
     cluster: ClusterApi,
     id: string,
-    request: { version: Version | null; spec: Spec; content?: ContentChangeInput },
+    request: {
+      version: Version | null;
+      spec: Spec;
+      content?: ContentChangeInput;
+      byHand: HandEdit;
+    },
   ) => Promise<{ secret?: T | null; config?: T | null; content?: ContentOutcome | null }>;
   readonly remove: (cluster: ClusterApi, ref: string) => Promise<unknown>;
 }
@@ -118,7 +125,8 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
         // This is how clients deploy the files of a stack. They look up its id again before they update the services.
         const deployedStack = stackOfSpec(spec);
         const isDeploy = deployedStack !== "" && spec.data.length > 0;
-        const update = { version, spec, ...(isDeploy && { content: { deployedStack } }) };
+        const byHand = handEdit(request, context, ["content"]);
+        const update = { version, byHand, spec, ...(isDeploy && { content: { deployedStack } }) };
         const answer = await kind.update(context.backend.cluster, id, update);
         return answer.content ? ok(versionJson(noun, answer)) : empty(200);
       },
@@ -131,7 +139,8 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
         const data = readBase64(new JsonObject(await readJson(request)), "Data");
         const { id, meta, spec } = await find(context, param(request, "id"));
         const version = meta?.version ?? null;
-        const update = { version, spec: { ...spec, data } as Spec, content: {} };
+        const byHand = handEdit(request, context, ["content"]);
+        const update = { version, byHand, spec: { ...spec, data } as Spec, content: {} };
         return ok(versionJson(noun, await kind.update(context.backend.cluster, id, update)));
       },
     },

@@ -25,6 +25,7 @@ import { keepingPrivileges } from "../translate/services/privileges.ts";
 import { serviceJson } from "../translate/services/service.ts";
 import { withDefaults } from "../translate/services/service-defaults.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
+import { changedFields, handEdit } from "./by-hand.ts";
 import { refuseTagConflict } from "./images/resolve-name.ts";
 import { serviceLogsReply } from "./service-logs.ts";
 
@@ -104,9 +105,10 @@ async function inspect(request: RestRequest, context: RestContext): Promise<Repl
   return ok(serviceJson(service, { ...transformSpec, counts: status?.counts[0] }));
 }
 
-async function remove(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+async function remove(request: RestRequest, context: RestContext): Promise<Reply> {
   const ref = param(request, "id");
-  await clusterGet("service", ref, backend.cluster.removeService({ ref }));
+  const byHand = handEdit(request, context, ["removed"]);
+  await clusterGet("service", ref, context.backend.cluster.removeService({ ref, byHand }));
   return empty(200);
 }
 
@@ -140,7 +142,9 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   const before = new Set(service.endpoint?.ports.map(({ publishedPort }) => publishedPort));
   const added = body.endpoint?.ports.filter(({ publishedPort }) => !before.has(publishedPort));
   const held = context.backend.node.portWarnings?.(added ?? []);
+  const next = rollback === "previous" ? service.previousSpec : privileged.spec;
   const { warnings } = await context.backend.cluster.updateService({
+    byHand: handEdit(request, context, await changedFields(context, service.spec, next)),
     serviceId: service.id,
     version,
     spec: withRegistryAuth(request, privileged.spec),

@@ -32,6 +32,7 @@ import { DiskFolders } from "./disk-folders.ts";
 import { FileMounts } from "./file-mounts.ts";
 import { ensurePlace, type Files, importFiles, layFiles, type VolumePlace } from "./lay-files.ts";
 import { readLedger } from "./ledger.ts";
+import { namedOwner } from "./named-owner.ts";
 import { type OpenFilesDeps, openFiles } from "./open-files.ts";
 
 const rootUser: Owner = { uid: 0, gid: 0 };
@@ -135,11 +136,12 @@ export class TaskFiles {
 
   async #ownerFor(task: Task, user: string, layerPaths: readonly string[]): Promise<Owner> {
     let owner = rootUser;
-    if (user === "") return owner;
+    const named = namedOwner(task.spec?.container?.env ?? []);
+    if (user === "") return named ?? owner;
     await withImage(layerPaths, join(this.#folderOf(task), "image"), async (root) => {
       owner = resolveUser(root, user, []);
     });
-    return owner;
+    return (owner.uid === 0 && named) || owner;
   }
 
   /** The mounts of the files that travel with the release. They end when the container's volumes are released. */

@@ -98,7 +98,12 @@ export class FakeBackend implements Backend {
       unlockKey: async () => "SWMKEY-1-right",
       images: this.#makeImages(),
       carryOutDiskOrder: async () => emptyDiskReport,
-      projectArchives: { find: async (_, keys) => keys.map(() => ""), store: async () => "" },
+      projectArchives: {
+        find: async (_, keys) => keys.map(() => ""),
+        store: async () => "",
+        compare: async () => [],
+        read: async () => Readable.from([]),
+      },
       swarmImages: { resolve: async () => undefined, release: async () => ({ kind: "free" }) },
       builder: {
         build: async () => anImage().id,

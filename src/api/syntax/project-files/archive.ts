@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { ClusterError } from "../../../base/errors.ts";
 import { field } from "../../../base/json-field.ts";
+import type { Entry, Owner } from "./entry.ts";
 
 // An archive has a line of JSON for each entry, followed by the content of a file. Unlike tar, it has no times, so equal
 // files give equal bytes on every machine. A hash precedes each content, so that a reader can skip what it has.
@@ -14,24 +15,7 @@ const pageBytes = 4096;
 const inodeBytes = 1024;
 const lineBytesMax = 16 * 1024;
 
-export interface Entry {
-  /** Relative, with "/". The first entry is the mounted file or folder itself, and has "". */
-  readonly path: string;
-  readonly type: "file" | "folder" | "link";
-  readonly mode: number;
-  readonly size: number;
-  /** The SHA-256 of a file in hex, the target of a link, or "". */
-  readonly content: string;
-  /** Absent if the entry shall belong to the container's user. */
-  readonly owner?: Owner;
-  /** Git ignores it, so it never replaces what a task wrote, and stays when the next checkout lacks it. */
-  readonly isLocal?: true;
-}
-
-export interface Owner {
-  readonly uid: number;
-  readonly gid: number;
-}
+export type { Entry, Owner };
 
 export interface ReadEntry {
   readonly entry: Entry;
@@ -39,8 +23,19 @@ export interface ReadEntry {
   readonly chunks: AsyncIterable<Buffer>;
 }
 
-export function entryLine({ path, type, mode, size, content, owner, isLocal }: Entry): Buffer {
-  return Buffer.from(`${JSON.stringify({ path, type, mode, size, content, owner, isLocal })}\n`);
+export function entryLine({
+  path,
+  type,
+  mode,
+  size,
+  content,
+  owner,
+  isLocal,
+  sender,
+}: Entry): Buffer {
+  return Buffer.from(
+    `${JSON.stringify({ path, type, mode, size, content, owner, isLocal, sender })}\n`,
+  );
 }
 
 /** About what an entry takes in a tmpfs. */
@@ -118,6 +113,7 @@ function parseEntry(line: string): Entry {
   const isValid =
     typeof path === "string" &&
     isEntryPath(path) &&
+    typeof (field(json, "sender") ?? "") === "string" &&
     typeof field(json, "content") === "string" &&
     ["file", "folder", "link"].some((type) => type === field(json, "type")) &&
     numbers.every((one) => typeof one === "number" && Number.isInteger(one) && one >= 0);

@@ -18,3 +18,8 @@ export function wordsOfPath(shown: string): string {
 export function suffixOfPath(shown: string): string {
   return createHash("sha256").update(shown).digest("hex").slice(0, 6);
 }
+
+/** Pure: the name of the secret with the ignored files that the builds of a stack read. */
+export function buildFilesName(stack: string): string {
+  return `${stack}_${"skep-build-files".slice(0, 63 - stack.length).replace(/-$/, "")}`;
+}

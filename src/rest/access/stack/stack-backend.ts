@@ -85,6 +85,8 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
     ),
     projectArchives: {
       find: async (stack, keys) => node.projectArchives.find(own(stack), keys),
+      compare: async (stack, ...rest) => node.projectArchives.compare(own(stack), ...rest),
+      read: async (stack, ...rest) => node.projectArchives.read(own(stack), ...rest),
       store: async (stack, ...rest) => node.projectArchives.store(own(stack), ...rest),
     },
     containers: only(containers, { list: async () => [] }, manageNode),

@@ -41,7 +41,8 @@ export function stackWrites(cluster: ClusterApi, deployer: Deployer): Partial<Cl
         await judgeUpdate(cluster, deployer, await service(request.serviceId), wanted),
       );
     },
-    removeService: async ({ ref }) => cluster.removeService({ ref: (await service(ref)).id }),
+    removeService: async (request) =>
+      cluster.removeService({ ...request, ref: (await service(request.ref)).id }),
     rebalanceService: async ({ ref }) => cluster.rebalanceService({ ref: (await service(ref)).id }),
     setServiceStopped: async (request) =>
       cluster.setServiceStopped({ ...request, ref: (await service(request.ref)).id }),

@@ -14,6 +14,7 @@ import { isWell } from "../../../model/routes/update-probe.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { timestampJson } from "../fields/time.ts";
 import { serviceSpecJson } from "../services/service-spec.ts";
+import { checkoutJson, readCheckout } from "./checkout.ts";
 
 const states = {
   RELEASE_DEPLOYING: "deploying",
@@ -59,6 +60,7 @@ export function releaseJson(release: Release): ReleaseJson {
         Folder: origin.place.folder,
         RepositoryMarks: origin.place.repositoryMarks,
         FolderInRepository: origin.place.folderInRepository,
+        ...(origin.place.checkout && { Checkout: checkoutJson(origin.place.checkout) }),
       },
     }),
     Files: origin?.files ?? [],
@@ -66,6 +68,16 @@ export function releaseJson(release: Release): ReleaseJson {
     ...(origin?.inputs?.basedOn ? { ChangedVariables: origin.inputs.changed } : {}),
     ...(rollbackTo > 0 && { RollbackTo: rollbackTo }),
     ...(release.ignoresTraffic && { IgnoresTraffic: true }),
+    ...(release.byHand && {
+      ByHand: release.byHand.changes.map(({ user, at, kind, name, fields, isCarried }) => ({
+        User: user,
+        At: timestampJson(at),
+        Kind: kind,
+        Name: name,
+        Fields: fields,
+        IsCarried: isCarried,
+      })),
+    }),
     Services: release.steps.map(stepJson),
     Networks: release.networks.map(({ id, name, isNew, getsEncrypted }) => ({
       ID: id,
@@ -111,6 +123,7 @@ export function readReleaseOptions(
           folder: shortText(place, "Folder"),
           repositoryMarks: place.texts("RepositoryMarks"),
           folderInRepository: shortText(place, "FolderInRepository"),
+          ...readCheckout(place),
         },
       }),
     },
@@ -136,7 +149,7 @@ export function readStep(item: JsonObject, spec: ServiceSpec): ReleaseStepInput 
 }
 
 /** The name that the daemon has checked. On its socket it knows only a number, so the client's own word is added. */
-function userOf(identity: WhoAmIJson | undefined, client: string): string {
+export function userOf(identity: WhoAmIJson | undefined, client: string): string {
   const user = identity?.User ?? "";
   return identity?.Via === "socket" && client !== "" ? `${client} (${user})` : user;
 }

@@ -282,6 +282,19 @@ const rows: readonly (readonly [name: string, deploys: Deploy[], want: string[] 
     ["volume s_data", "volume s_data/pg"],
   ],
   ["a bind mount in place of a volume", [data, bound, data], ["bind /app/data warns"]],
+  [
+    "a compose file that moves into deploy/",
+    [data, { mounts: "../data:/d", checkout: "app/deploy" }],
+    ["volume s_data"],
+  ],
+  [
+    "a checkout without an ignored file",
+    [
+      { mounts: "./a.key:/k:ro", files: "a.key" },
+      { mounts: "./a.key:/k:ro", checkout: "ci", script: ignoring("*.key") },
+    ],
+    ["release kept"],
+  ],
   ["a bind mount that runs", [bound, data], ["bind /app/data"]],
   [
     "a bind mount from another checkout",
@@ -347,7 +360,10 @@ describe("what the mounts of a project become", function () {
       "s",
       model,
       must(model.paths, "paths"),
-      memoryOf("s", folder, { ...before, volumes: before.volumes.concat(deploy.volume ?? []) }),
+      memoryOf("s", must(model.paths, "paths"), {
+        ...before,
+        volumes: before.volumes.concat(deploy.volume ?? []),
+      }),
       localDisk(folder),
     );
     const placed = placedModel("s", model, placements, ({ entries }) => entries && Buffer.of(1));
@@ -356,7 +372,7 @@ describe("what the mounts of a project become", function () {
     );
     const secrets = Object.values(placed.secrets).map(({ name = "", labels = {} }) => ({
       Name: name,
-      Labels: labels,
+      Labels: { ...ofStack("s").Labels, ...labels },
     }));
     const volumes = specs
       .flatMap(({ TaskTemplate }) => TaskTemplate.ContainerSpec?.Mounts ?? [])

@@ -111,6 +111,7 @@ describe("the releases of a deployer", () => {
       deploy,
       "POST /stacks/shop/rollback",
       "POST /stacks/shop/cancel",
+      "POST /stacks/shop/files/read",
       "POST /stacks/shop/logins",
       "DELETE /stacks/shop?volumes=1",
       "DELETE /stacks/shop/releases",

@@ -1,0 +1,67 @@
+import { type Command, Option } from "commander";
+import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
+import { type OnUndo, onUndoChoices } from "../../project/schema/decode-objects.ts";
+import type { StackModel } from "../../project/schema/stack-model.ts";
+import { openChanges, undoneByHand } from "../../project/undoing/by-hand.ts";
+import { othersFiles } from "../../project/undoing/private-files.ts";
+import { confirm } from "../input/confirm.ts";
+import { collect, type Session } from "../session.ts";
+import type { Turn } from "./open-checkout.ts";
+
+export interface GuardFlags {
+  readonly onUndo?: OnUndo;
+  readonly yes?: boolean;
+  readonly dropFile?: readonly string[];
+  readonly dryRun?: boolean;
+}
+
+/** Adds `--on-undo`, `--yes` and `--drop-file`. */
+export function withGuardFlags(command: Command): Command {
+  return command
+    .addOption(
+      new Option(
+        "--on-undo <action>",
+        "if it would undo the work of others (default: x-skep-on-undo, or else ask, which only warns without a terminal)",
+      ).choices(onUndoChoices),
+    )
+    .option("-y, --yes", "go on without a question")
+    .option(
+      "--drop-file <path>",
+      "remove an ignored file or folder that the cluster keeps and this checkout lacks",
+      collect,
+    );
+}
+
+/** Makes the release with `create`, and names what it undoes of others. Throws if that is refused, with nothing changed. */
+export async function guardRelease(
+  session: Session,
+  { checkout, releases, findings, unusedDrops }: Turn,
+  model: StackModel,
+  flags: GuardFlags,
+  create: (isDryRun: boolean) => Promise<ReleaseCreatedJson>,
+): Promise<ReleaseCreatedJson> {
+  for (const path of unusedDrops)
+    session.warn(`--drop-file ${path}: no mounted folder or build keeps such a file`);
+  const { onUndo = model.onUndo ?? "ask", dryRun = false } = flags;
+  const [changes, files] = [openChanges(releases), othersFiles(checkout, model, releases)];
+  const asks = onUndo === "ask" && !flags.yes && process.stdin.isTTY && process.stderr.isTTY;
+  const mayStop =
+    (asks || onUndo === "refuse") && findings.length + changes.length + files.length > 0;
+  const first = await create(dryRun || mayStop);
+  const { Release: planned, Unchanged } = first;
+  const replaced = files.filter(({ list, name }) =>
+    planned[list].some(({ Name, Outcome }) => Name === name && Outcome === "changed"),
+  );
+  const undone = Unchanged
+    ? []
+    : [...findings, ...undoneByHand(changes, planned), ...replaced.map(({ finding }) => finding)];
+  const lines = [...new Set(undone.map(({ text }) => `this deploy ${text}`))];
+  if (lines.length > 0 && onUndo === "refuse" && !dryRun)
+    throw new Error(
+      [...lines, "nothing was deployed; if you mean it, add --on-undo warn"].join("\n"),
+    );
+  for (const line of lines) session.warn(line);
+  if (dryRun || !mayStop) return first;
+  if (lines.length > 0) await confirm("Deploy anyway?", flags);
+  return await create(false);
+}

@@ -1,0 +1,125 @@
+import { createHash } from "node:crypto";
+import { relative } from "node:path";
+import { bytesMax, type Entry, entriesMax } from "../../api/syntax/project-files/archive.ts";
+import type {
+  FilesFoundJson,
+  FilesQueryJson,
+  PresentArchiveJson,
+} from "../../api/wire/project-files.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { senderOfVersion } from "../../project/checkout/checkout.ts";
+import { mergeEntries } from "../../project/checkout/merge-entries.ts";
+import type { Disk } from "../../project/folders/disk.ts";
+import { secretNameOf } from "../../project/folders/object-names.ts";
+import { type Packed, pack, withHashes } from "../../project/folders/pack.ts";
+import { kindMarkOf } from "../../project/folders/placed-model.ts";
+import type { Placement } from "../../project/folders/plan-folders.ts";
+import { replacedFiles } from "../../project/undoing/private-files.ts";
+import type { Session } from "../session.ts";
+import type { Turn } from "./open-checkout.ts";
+import { keptText, readStored } from "./stored-files.ts";
+
+/** A placement with the archive that it needs, unless the cluster's stays. */
+export interface PackedMount extends Placement {
+  readonly packed?: Packed | undefined;
+  /** The id of the image of a large archive, if the cluster has it. */
+  readonly image?: string | undefined;
+}
+
+export interface PackDeps {
+  readonly session: Session;
+  readonly stack: string;
+  readonly disk: Disk;
+  /** The console's editor has none. */
+  readonly turn: Turn | undefined;
+  ask(query: FilesQueryJson): Promise<FilesFoundJson>;
+}
+
+/** Packs the files of each mount, with the private ones that only the cluster has. Without changes that takes one request. */
+export async function packMounts(
+  placements: readonly Placement[],
+  deps: PackDeps,
+): Promise<PackedMount[]> {
+  const { stack, disk, turn } = deps;
+  const isMerged = ({ entries, kind }: Placement) => entries !== undefined && kind !== "import";
+  const own = placements.map((one): PackedMount => {
+    if (one.entries === undefined) return one;
+    const entries = withHashes(one.source, one.entries, disk);
+    const sent =
+      turn && isMerged(one)
+        ? mergeEntries(turn.checkout, one.source.path, entries).entries
+        : entries;
+    return { ...one, entries, packed: pack(one.source, sent, disk) };
+  });
+  const Archives = (turn ? own.filter(isMerged) : []).map(({ source, packed }) => ({
+    Name: secretNameOf(stack, source),
+    Digest: createHash("sha256")
+      .update(packed?.data ?? "")
+      .digest("hex"),
+  }));
+  const images = new Map<string, string | undefined>();
+  const keyOf = ({ packed }: PackedMount) =>
+    packed?.encrypted ? packed.data.toString("base64") : "";
+  const newKeys = (mounts: readonly PackedMount[]) =>
+    mounts.map(keyOf).filter((key) => key && !images.has(key));
+  const ask = async (query: FilesQueryJson) => {
+    const found = await deps.ask(query);
+    for (const [at, key] of query.Keys.entries()) images.set(key, found.Images[at]);
+    return found;
+  };
+  const { Different } = await ask({ Keys: newKeys(own), Archives });
+  const mounts: PackedMount[] = [];
+  for (const one of own) {
+    const present = Different?.find(({ Name }) => Name === secretNameOf(stack, one.source));
+    // A manager before 0.5.0 compares only bytes, so it gets the files as they are here.
+    if (Different === undefined && one.entries)
+      mounts.push({ ...one, packed: pack(one.source, one.entries, disk) });
+    else mounts.push(present && turn ? await withPresent(one, present, turn, deps) : one);
+  }
+  if (newKeys(mounts).length > 0) await ask({ Keys: newKeys(mounts) });
+  return mounts.map((one) => ({ ...one, image: images.get(keyOf(one)) }));
+}
+
+async function withPresent(
+  mount: PackedMount,
+  { Name, ID, Kind, Entries }: PresentArchiveJson,
+  { checkout, releases, findings }: Turn,
+  { session, stack, disk }: PackDeps,
+): Promise<PackedMount> {
+  const { source } = mount;
+  if (Kind === "import") return mount;
+  if (Entries === undefined) {
+    const text = `replaces ${source.shown} as a whole, with any private files in it, because no node can deliver the present ones`;
+    findings.push({ kind: "private-file", text });
+    return mount;
+  }
+  const sender = senderOfVersion(releases, ID);
+  const { entries, kept, replaced, isSame } = mergeEntries(
+    checkout,
+    source.path,
+    mount.entries ?? [],
+    Entries,
+    sender,
+  );
+  findings.push(...replacedFiles(checkout, source.path, replaced));
+  const text = keptText(checkout, source.path, kept);
+  const note =
+    text && mount.volume ? `${text} from the release, and \`rm\` in a task from the volume` : text;
+  if (isSame && Kind === kindMarkOf(mount))
+    return { ...mount, entries, note, packed: undefined, keptSecret: Name };
+  checkLimits(mount, entries);
+  const Paths = kept.filter(({ size }) => size > 0).map(({ path }) => path);
+  const stored = Paths.length > 0 ? await readStored(session, stack, { ID, Paths }) : undefined;
+  const read = (path: string) => {
+    const file = stored?.get(relative(source.path, path));
+    return file ? [file.data] : disk.read(path);
+  };
+  return { ...mount, entries, note, packed: pack(source, entries, { read }) };
+}
+
+function checkLimits({ source: { shown } }: Placement, entries: readonly Entry[]): void {
+  if (entries.length <= entriesMax && entries.reduce((sum, { size }) => sum + size, 0) <= bytesMax)
+    return;
+  const message = `mount ${shown}: it is too large with the ignored files that the cluster keeps; --drop-file ${shown} removes all of those`;
+  throw new ClusterError("INVALID_ARGUMENT", message);
+}

@@ -1,0 +1,48 @@
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { type Entry, readArchive } from "../../api/syntax/project-files/archive.ts";
+import type { FilesReadJson } from "../../api/wire/project-files.ts";
+import type { Checkout } from "../../project/checkout/checkout.ts";
+import { isLitter } from "../../project/checkout/made-files.ts";
+import { shownPath } from "../../project/schema/project-paths.ts";
+import { someOf } from "../../project/undoing/finding.ts";
+import { patiently } from "../patiently.ts";
+import type { Session } from "../session.ts";
+
+/** An entry with its content, which never reaches the disk of this machine. */
+export type StoredFile = Entry & { readonly data: Buffer };
+
+/** Fetches files of one of the stack's archives, by their paths in it. */
+export function readStored(
+  session: Session,
+  stack: string,
+  wanted: FilesReadJson,
+): Promise<Map<string, StoredFile>> {
+  return patiently(session, async () => {
+    const files = new Map<string, StoredFile>();
+    const answer = await session.client.stacks.readFiles(stack, wanted, {
+      signal: session.interrupted,
+    });
+    for await (const { entry, chunks } of readArchive(answer))
+      files.set(entry.path, {
+        ...entry,
+        data: entry.type === "file" ? await buffer(chunks) : Buffer.alloc(0),
+      });
+    return files;
+  });
+}
+
+/** Pure: says which of the entries below `top` stay, and how they go. Undefined if none is worth naming. */
+export function keptText(
+  { folder }: Checkout,
+  top: string,
+  kept: readonly Entry[],
+): string | undefined {
+  const paths = kept
+    .filter(({ type, path }) => type !== "folder" && !path.split("/").some(isLitter))
+    .map(({ path }) => shownPath(folder, join(top, path)));
+  const [first] = paths;
+  if (first === undefined) return undefined;
+  const word = /^[\w./-]+$/.test(first) ? first : `'${first.replaceAll("'", "'\\''")}'`;
+  return `keeps ${someOf(paths)}, which git ignores and this checkout lacks; \`skep deploy --drop-file ${word}\` removes ${paths.length === 1 ? "it" : "one"}`;
+}

@@ -1,0 +1,76 @@
+import { createHash } from "node:crypto";
+import { type Entry, entryLine, type ReadEntry } from "../../api/syntax/project-files/archive.ts";
+import { marksIn } from "../../api/syntax/project-files/marks.ts";
+import { buildFilesName } from "../../api/syntax/project-files/path-names.ts";
+import type { PresentArchiveJson } from "../../api/wire/project-files.ts";
+import { ClusterError, isClusterError } from "../../base/errors.ts";
+import type { Secret } from "../../gen/skep/Secret.ts";
+import { stackOfSpec } from "../../model/releases.ts";
+import type { ProjectArchives } from "../../rest/backend/project-files.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { type OpenFilesDeps, openFiles } from "../../worker/project-files/open-files.ts";
+
+/** Lets a deploy see the files that another checkout has sent (decision 0162). No other secret is opened. */
+export function storedArchives(
+  viewOf: () => StoreView,
+  images: OpenFilesDeps["images"],
+  taskImagesOf: () => OpenFilesDeps["taskImages"] | undefined,
+): Pick<ProjectArchives, "compare" | "read"> {
+  function open(secret: Secret, signal: AbortSignal): AsyncIterable<ReadEntry> {
+    const taskImages = taskImagesOf();
+    if (taskImages === undefined)
+      throw new ClusterError("UNAVAILABLE", "this node is starting; try again");
+    return openFiles(secret, { images, taskImages }, signal).read();
+  }
+  return {
+    async compare(stack, archives, signal) {
+      const different = new Map<string, PresentArchiveJson>();
+      for (const { Name, Digest } of archives) {
+        const secret = archiveOf(stack, viewOf().byName("secret", Name));
+        if (!secret?.spec || different.has(secret.id)) continue;
+        if (createHash("sha256").update(secret.spec.data).digest("hex") === Digest) continue;
+        const Kind = marksIn(secret.spec.annotations?.labels).kind ?? "";
+        const Entries = await entriesOf(open(secret, signal));
+        different.set(secret.id, { Name, ID: secret.id, Kind, ...(Entries && { Entries }) });
+      }
+      return [...different.values()];
+    },
+    async read(stack, { ID, Paths }, signal) {
+      const secret = archiveOf(stack, viewOf().get("secret", ID));
+      if (secret === undefined)
+        throw new ClusterError("NOT_FOUND", `stack ${stack} has no such files`);
+      return partOf(open(secret, signal), new Set(Paths));
+    },
+  };
+}
+
+function archiveOf(stack: string, secret: Secret | undefined): Secret | undefined {
+  const { name, labels } = secret?.spec?.annotations ?? {};
+  const isArchive = marksIn(labels).folder !== undefined || name === buildFilesName(stack);
+  return isArchive && stackOfSpec(secret?.spec) === stack ? secret : undefined;
+}
+
+// Undefined if they are lost, which the next deploy must be able to mend.
+async function entriesOf(archive: AsyncIterable<ReadEntry>): Promise<Entry[] | undefined> {
+  const entries: Entry[] = [];
+  try {
+    for await (const { entry } of archive) entries.push(entry);
+    return entries;
+  } catch (error) {
+    if (isClusterError(error, "NOT_FOUND", "DATA_LOSS")) return undefined;
+    throw error;
+  }
+}
+
+async function* partOf(
+  archive: AsyncIterable<ReadEntry>,
+  paths: ReadonlySet<string>,
+): AsyncGenerator<Buffer> {
+  for await (const { entry, chunks } of archive) {
+    // A single file is kept as a whole, so no deploy needs its content.
+    if (entry.path === "" && entry.type !== "folder") return;
+    if (entry.path !== "" && paths.size > 0 && !paths.has(entry.path)) continue;
+    yield entryLine(entry);
+    if (entry.type === "file") yield* chunks;
+  }
+}

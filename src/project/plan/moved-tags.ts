@@ -1,0 +1,48 @@
+import type { ReleaseJson } from "../../api/wire/release.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import { imageLabel, serviceNameOf } from "../names.ts";
+import type { StackModel } from "../schema/stack-model.ts";
+import type { ServiceStep } from "./plan-stack.ts";
+import { type BuiltStack, imageOf } from "./resolve-images.ts";
+
+/** Pure: a line for each service that gets another image, although the file names the same. */
+export function movedTagLines(
+  services: readonly (Pick<ServiceStep, "name" | "spec"> & {
+    readonly present?: Pick<ServiceJson, "Spec">;
+  })[],
+  built: BuiltStack["images"],
+): string[] {
+  return services.flatMap(({ name, spec, present }) => {
+    const tag = spec.Labels[imageLabel] ?? "";
+    if (present?.Spec.Labels[imageLabel] !== tag || built.has(tag)) return [];
+    const [before, after] = [present.Spec, spec].map((one) => imageOf(one).split("@")[1]);
+    if (!before || !after || before === after) return [];
+    return `service ${name} is upgraded, because the tag ${tag} has moved; \`pull_policy: missing\` keeps the image that runs`;
+  });
+}
+
+/**
+ * Pure: the model in which a `pull_policy` such as `weekly` keeps the image until it is due. `pulledAt` says for the
+ * next release when each such tag was asked for. `isAsked` says whether this deploy asks for a due one.
+ */
+export function withPullPeriods(
+  stack: string,
+  model: StackModel,
+  releases: readonly Pick<ReleaseJson, "State" | "Place">[],
+  { nowMs, isAsked }: { readonly nowMs: number; readonly isAsked: boolean },
+): { readonly model: StackModel; readonly pulledAt: Record<string, string> } {
+  const pulledAt: Record<string, string> = {};
+  if (model.up === undefined) return { model, pulledAt };
+  const last = releases.find(({ State, Place }) => State === "deployed" && Place)?.Place?.Checkout;
+  const services = new Map(model.up.services);
+  const deployed = model.services.map(({ name }) => serviceNameOf(stack, name));
+  for (const [key, facts] of model.up.services) {
+    if (facts.pullEveryMs === undefined) continue;
+    const before = last?.PulledAt[key] ?? "";
+    const isDue = nowMs - (Date.parse(before) || 0) >= facts.pullEveryMs;
+    const isPulled = isDue && isAsked && deployed.includes(serviceNameOf(stack, key));
+    pulledAt[key] = isPulled ? new Date(nowMs).toISOString() : before;
+    if (!isDue) services.set(key, { ...facts, resolveImage: "changed" });
+  }
+  return { model: { ...model, up: { ...model.up, services } }, pulledAt };
+}

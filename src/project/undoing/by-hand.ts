@@ -1,0 +1,50 @@
+import type { HandChangeJson, ReleaseJson } from "../../api/wire/release.ts";
+import { compareSpecs } from "../plan/compare-specs.ts";
+import { type Finding, someOf } from "./finding.ts";
+
+/** Pure: the changes by hand since the present release, oldest first. `releases` come newest first. */
+export function openChanges(releases: readonly ReleaseJson[]): HandChangeJson[] {
+  const present = releases.findIndex(({ State }) => State === "deployed");
+  return releases
+    .slice(0, present + 1)
+    .toReversed()
+    .flatMap(({ ByHand = [] }, at) => ByHand.filter(({ IsCarried }) => at === 0 || !IsCarried));
+}
+
+/** Pure: those of the changes that a release takes back. A field counts for the last who has changed it. */
+export function undoneByHand(changes: readonly HandChangeJson[], planned: ReleaseJson): Finding[] {
+  return changes.flatMap((change, at): Finding | [] => {
+    const later = changes
+      .slice(at + 1)
+      .filter(({ Kind, Name }) => Kind === change.Kind && Name === change.Name);
+    const touched = touchedFields(change, planned);
+    const Fields = change.Fields.filter(
+      (field) => touched.includes(field) && !later.some((one) => one.Fields.includes(field)),
+    );
+    if (Fields.length === 0) return [];
+    const when = change.At.replace(/T(\d\d:\d\d).*/, " $1 UTC");
+    const text = `undoes what ${change.User} changed by hand on ${when}: ${handChangeText({ ...change, Fields })}`;
+    return { kind: "by-hand", text };
+  });
+}
+
+/** Pure: such as "service shop_web: Env[SIGNUPS]". */
+export function handChangeText({ Kind, Name, Fields }: HandChangeJson): string {
+  const names = Fields.filter((one) => !Fields.some((other) => one.startsWith(`${other}.`))).map(
+    (one) => one.replace(/^(TaskTemplate\.(ContainerSpec\.)?|Mode\.\w+\.)/, ""),
+  );
+  return `${Kind} ${Name}: ${someOf(names, 20)}`;
+}
+
+function touchedFields({ Kind, Name }: HandChangeJson, planned: ReleaseJson): string[] {
+  if (Kind !== "service") {
+    const file = planned[Kind === "secret" ? "Secrets" : "Configs"].find(
+      (one) => one.Name === Name,
+    );
+    return file?.Outcome === "changed" ? ["content"] : [];
+  }
+  const { Action, Spec, PreviousSpec } = planned.Services.find((one) => one.Name === Name) ?? {};
+  if (Action === "create") return ["removed"];
+  if (!Spec || !PreviousSpec) return [];
+  return compareSpecs(PreviousSpec, Spec, () => undefined).map(({ field }) => field);
+}

@@ -1,0 +1,61 @@
+import { join } from "node:path";
+import type { Entry } from "../../api/syntax/project-files/archive.ts";
+import type { ReleaseJson } from "../../api/wire/release.ts";
+import { type Checkout, isSender, senderOfVersion } from "../checkout/checkout.ts";
+import { objectName } from "../names.ts";
+import { shownPath } from "../schema/project-paths.ts";
+import type { StackModel } from "../schema/stack-model.ts";
+import { type Finding, someOf } from "./finding.ts";
+
+/** A secret or config from an ignored file, whose present version another checkout has sent. */
+export interface OthersFile {
+  readonly list: "Secrets" | "Configs";
+  readonly name: string;
+  /** It applies if the content differs, which only the cluster can tell. */
+  readonly finding: Finding;
+}
+
+/** Pure: one finding for each sender of these entries below `top`. */
+export function replacedFiles(
+  { folder }: Checkout,
+  top: string,
+  entries: readonly Entry[],
+): Finding[] {
+  return [...new Set(entries.map(({ sender }) => sender))].map((sender) => {
+    const sent = entries.filter((one) => one.sender === sender);
+    return replaced(
+      sent.map(({ path }) => shownPath(folder, join(top, path))),
+      sender,
+    );
+  });
+}
+
+/** Pure: `releases` come newest first. */
+export function othersFiles(
+  checkout: Checkout,
+  model: StackModel,
+  releases: readonly ReleaseJson[],
+): OthersFile[] {
+  const present = releases.find(({ State }) => State === "deployed");
+  if (present === undefined) return [];
+  return (["Secrets", "Configs"] as const).flatMap((list) =>
+    Object.entries(list === "Secrets" ? model.secrets : model.configs).flatMap(([key, object]) => {
+      const { file, data } = object;
+      const name = objectName(present.Stack, key, object);
+      const version = present[list].find(({ Name }) => Name === name);
+      if (!file || !data || !version || !isPrivate(checkout, file)) return [];
+      const sender = senderOfVersion(releases, version.ID);
+      if (isSender(checkout, sender)) return [];
+      return { list, name, finding: replaced([shownPath(checkout.folder, file)], sender) };
+    }),
+  );
+}
+
+function isPrivate({ hasGit, top, isIgnored }: Checkout, path: string): boolean {
+  return hasGit && (isIgnored(path) || !path.startsWith(`${top}/`));
+}
+
+function replaced(paths: readonly string[], sender = ""): Finding {
+  const text = `replaces the private ${someOf(paths)}, sent from ${sender}; move yours away to keep what runs`;
+  return { kind: "private-file", text };
+}

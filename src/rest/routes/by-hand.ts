@@ -1,0 +1,50 @@
+import { flattenSpec } from "../../api/specs/flatten-spec.ts";
+import { clientHeader } from "../../api/wire/release.ts";
+import type { HandEdit } from "../../gen/skep/HandEdit.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { stackOfSpec } from "../../model/releases.ts";
+import type { RestContext, RestRequest } from "../http/request.ts";
+import { userOf } from "../translate/cluster/release.ts";
+import { withDefaults } from "../translate/services/service-defaults.ts";
+import { serviceSpecJson } from "../translate/services/service-spec.ts";
+
+/** What is beyond these is not recorded. */
+const fieldsMax = 50;
+const textLengthMax = 200;
+
+/** The author and the fields of a change that is no deploy, for the history of its stack. */
+export function handEdit(
+  { headers }: RestRequest,
+  { identity }: RestContext,
+  fields: readonly string[],
+): HandEdit {
+  return {
+    user: userOf(identity, (headers[clientHeader] ?? "").slice(0, textLengthMax)),
+    fields: fields.slice(0, fieldsMax).map((one) => one.slice(0, textLengthMax)),
+  };
+}
+
+/** The fields in which an update changes the service of a stack. Clients may fill in defaults, and name networks. */
+export async function changedFields(
+  { backend }: RestContext,
+  before: ServiceSpec | null,
+  after: ServiceSpec | null,
+): Promise<string[]> {
+  if (!before || !after || stackOfSpec(before) === "") return [];
+  const ids = new Map<string, string | undefined>();
+  for (const { target: ref } of after.task?.networks ?? []) {
+    if (before.task?.networks.some(({ target }) => target === ref)) continue;
+    // The update itself reports an unknown network.
+    ids.set(ref, (await backend.cluster.getNetwork({ ref }).catch(() => undefined))?.network?.id);
+  }
+  const flat = (spec: ServiceSpec) =>
+    flattenSpec(
+      serviceSpecJson(withDefaults(spec)),
+      (name) => ids.get(name),
+      (_, value) => String(value),
+    );
+  const [old, fresh] = [flat(before), flat(after)];
+  return [...new Set([...old.keys(), ...fresh.keys()])].filter(
+    (one) => old.get(one) !== fresh.get(one),
+  );
+}

@@ -1,0 +1,119 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { runCommand } from "../../../src/base/command.ts";
+import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { binaries } from "../../support/cluster/test-daemon.ts";
+import { DeployProject } from "../../support/projects/deploy-project.ts";
+
+const compose = (top: string) => `
+name: shop
+services:
+  app:
+    build: ${top}
+    command: [sleep, "9999"]
+    stop_signal: SIGKILL
+    environment: { PUID: "1000", SIGNUPS: "on" }
+    secrets: [token]
+    volumes: [${top}/conf:/conf:ro, ${top}/htpasswd:/htpasswd:ro, ${top}/data:/data]
+    deploy: { update_config: { monitor: 100ms } }
+secrets: { token: { file: ${top}/token.key } }
+`;
+const commit = "git add -A; git -c user.name=t -c user.email=t@example.com commit -qm edit";
+
+// Each case continues with the stack that the previous one left.
+describe("deploys from several checkouts", function () {
+  this.timeout(400_000);
+  let cluster: TestCluster;
+  let ann: DeployProject;
+  let bob: DeployProject;
+  let ci: DeployProject;
+  const sh = ({ folder: cwd }: DeployProject, script: string) =>
+    runCommand("sh", ["-ec", script], { cwd });
+  const inside = (script: string) =>
+    skep(cluster.first, "service", "exec", "shop_app", "sh", "-c", script);
+
+  before(async () => {
+    cluster = await TestCluster.create({ managers: 1, workers: 0, images: [{}] });
+    await cluster.heartbeatEvery("60s");
+    ann = new DeployProject(cluster.first, "ann", {
+      "compose.yaml": compose("."),
+      Dockerfile: "FROM skep-test\nCOPY . /app\nCOPY src/.env /env\n",
+      ".dockerignore": "compose.yaml\ndeploy\nconf\n*.key\nhtpasswd\n",
+      ".gitignore": "*.key\nhtpasswd\n.env\nnode_modules/\n",
+      "conf/large": "x".repeat(100_000),
+      "conf/tls/site.key": "a",
+      htpasswd: "b",
+      "token.key": "c",
+      "src/.env": "d",
+      "src/main": "1",
+      "node_modules/large": "x".repeat(1_000_000),
+    });
+    await sh(ann, `git init -q; ${commit}; umask 077; git clone -q . ../bob`);
+    await sh(ann, 'umask 002; git clone -q --depth 1 "file://$PWD" ../ci');
+    bob = new DeployProject(cluster.first, "bob", {});
+    ci = new DeployProject(cluster.first, "ci", {});
+    await ann.skep("deploy");
+  });
+  after(async () => await cluster?.destroy());
+
+  it("finds no changes in a fresh clone, and names what it keeps", async () => {
+    const output = await ci.skep("deploy");
+    for (const text of [
+      /No changes/,
+      /--drop-file \.\/conf\/tls\/site.key/,
+      /htpasswd: keeps/,
+      /shop_token: keeps/,
+      /keeps \.\/src\/\.env/,
+    ])
+      assert.match(output, text);
+  });
+
+  it("keeps the private files when such a clone changes the others", async () => {
+    await sh(bob, `umask 077; echo new > conf/new; printf 2 > src/main; ${commit}`);
+    assert.doesNotMatch(await bob.skep("deploy"), /this deploy/);
+    assert.equal(
+      await inside(
+        "cat /conf/tls/site.key /htpasswd /run/secrets/token /env /app/src/main; stat -c ' %a:%u' /conf/new /app/src/main /data",
+      ),
+      "abcd2 644:1000\n 644:0\n 755:1000\n",
+    );
+    await sh(ann, "git pull -q ../bob");
+    assert.match(await ann.skep("deploy"), /No changes/);
+  });
+
+  // Effect of compose: x-skep-on-undo
+  it("refuses to undo a commit, a change by hand and private files", async () => {
+    await ann.skep("service update --env-add SIGNUPS=off shop_app");
+    ci.write({
+      "compose.yaml": `${compose(".")}x-skep-on-undo: refuse`,
+      ...{ "conf/tls/site.key": "mine", htpasswd: "mine", "token.key": "mine", "src/.env": "mine" },
+    });
+    const output = await ci.skep("deploy", 1);
+    assert.match(output, /undoes the newer commit \w{8}, which root@.* release 2/);
+    assert.match(output, /root@.* changed by hand .*shop_app: Env\[SIGNUPS\]$/m);
+    assert.equal(output.match(/replaces the private .*\/ann;/g)?.length, 4, output);
+  });
+
+  it("asks in a terminal, and shows the change by hand in the history", async () => {
+    const line = `${binaries.skep} -H unix://${cluster.first.socket} deploy`;
+    const options = { cwd: bob.folder, input: "n\n", timeout: 120_000 };
+    assert.match(
+      String(spawnSync("script", ["-qec", line, "/dev/null"], options).stdout),
+      /Deploy anyway\?/,
+    );
+    assert.match(
+      await bob.skep("stack history"),
+      /^RELEASE.*\n +by hand .*root@.*Env\[SIGNUPS\]\n2 /,
+    );
+  });
+
+  it("warns a script, removes what it names, and keeps the volume when the file moves", async () => {
+    await inside("printf order > /data/orders");
+    bob.write({ "deploy/compose.yaml": compose("..") });
+    await sh(bob, `rm compose.yaml; ${commit}`);
+    const deploy = "deploy -f deploy/compose.yaml";
+    assert.match(await bob.skep(`${deploy} --drop-file ../conf/tls`), /changed by hand/);
+    assert.equal(await inside("cat /data/orders /htpasswd /env; ls /conf"), "orderbdlarge\nnew\n");
+    assert.match(await bob.skep(deploy), /No changes/);
+  });
+});
