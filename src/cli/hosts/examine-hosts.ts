@@ -24,6 +24,8 @@ export interface DaemonFacts {
   /** The address that its node advertises. */
   readonly nodeIp?: string;
   readonly isManager: boolean;
+  /** Whether it is the only node of its swarm, and has no container. */
+  readonly isEmptySwarm?: boolean;
 }
 
 export interface ExaminedHost extends SeenHost {
@@ -59,12 +61,19 @@ export async function examineHosts(
 
 /** Throws if the daemon does not answer, or is Docker's. */
 export async function readDaemon(client: ApiClient): Promise<DaemonFacts> {
-  const { ServerVersion, Swarm } = await ask(client.system.info);
+  const { ServerVersion, Swarm, Containers } = await ask(client.system.info);
   const version = versionOf(ServerVersion);
   if (version === undefined)
     throw new Error(`the daemon at ${client.host} is not Skep 0.2.0 or later`);
   const { LocalNodeState: state, NodeID: nodeId, ControlAvailable: isManager } = Swarm;
-  return { version, state, nodeId, nodeIp: Swarm.NodeAddr, isManager };
+  return {
+    version,
+    state,
+    nodeId,
+    nodeIp: Swarm.NodeAddr,
+    isManager,
+    isEmptySwarm: Swarm.Nodes === 1 && Containers === 0,
+  };
 }
 
 /** Makes a call with a deadline. */

@@ -51,6 +51,8 @@ export function membershipProblem(daemon: DaemonFacts | undefined): string | und
   if (daemon.state === "locked") return lockedText;
   if (daemon.state === "error")
     return 'it is a node that does not work in its swarm.\n"skep info" there says why, and what to do.';
+  if (daemon.isEmptySwarm)
+    return 'it is a node of another swarm.\nThat has no other node and no container. If it was founded by mistake, "skep swarm leave" on that host says how to end it.';
   const other = daemon.isManager
     ? " To add hosts to that swarm, name it first, with a new --name."
     : "";

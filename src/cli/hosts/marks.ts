@@ -6,6 +6,8 @@ export const managersLabel = "skep.managers";
 const rebootLabel = "skep.reboot";
 const replacedLabel = "skep.replaced";
 
+const dayMs = 86_400_000;
+
 /** "begun" lasts until the node is as it was before. The others say what must be undone for that. */
 const rebootSteps = ["begun", "drained", "demoted"] as const;
 
@@ -13,6 +15,7 @@ export interface RebootMark {
   /** Of the boot that shall end. */
   readonly bootId: string;
   readonly steps: readonly (typeof rebootSteps)[number][];
+  readonly finishedAtMs?: number | undefined;
 }
 
 /** The last value of `node add --managers`, from the swarm's labels. */
@@ -24,16 +27,23 @@ export function chosenManagers(labels: Labels | undefined): number | undefined {
 export function rebootMarkOf({ Spec }: Pick<NodeJson, "Spec">): RebootMark | undefined {
   const [bootId = "", ...words] = Spec.Labels[rebootLabel]?.split(" ") ?? [];
   if (!/^[\da-f-]{36}$/.test(bootId)) return undefined;
-  return { bootId, steps: rebootSteps.filter((step) => words.includes(step)) };
+  const finishedAtMs = Number(words[0]) || undefined;
+  return { bootId, finishedAtMs, steps: rebootSteps.filter((step) => words.includes(step)) };
 }
 
 export function isRebooting(node: NodeJson): boolean {
   return rebootMarkOf(node)?.steps.includes("begun") === true;
 }
 
+/** A run that was given up must not spare a host its reboot weeks later. */
+export function hasJustRebooted(node: NodeJson, nowMs: number): boolean {
+  return nowMs - (rebootMarkOf(node)?.finishedAtMs ?? 0) < dayMs;
+}
+
 export function withRebootMark(spec: NodeSpecJson, mark: RebootMark | undefined): NodeSpecJson {
   const { [rebootLabel]: _, ...Labels } = spec.Labels;
-  if (mark !== undefined) Labels[rebootLabel] = [mark.bootId, ...mark.steps].join(" ");
+  if (mark !== undefined)
+    Labels[rebootLabel] = [mark.bootId, ...mark.steps, mark.finishedAtMs].join(" ").trim();
   return { ...spec, Labels };
 }
 

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import { must } from "../../../src/base/assert.ts";
 import { tryCommand } from "../../../src/base/command.ts";
+import { writeContexts } from "../../../src/client/connection/contexts.ts";
 import { makeSshHome, noOwnDaemon } from "../../support/cluster/ssh-hosts.ts";
 import { SshServer } from "../../support/cluster/ssh-server.ts";
 import {
@@ -64,6 +65,8 @@ describe("the events in the life of a host", function () {
     return sorted(rows).join(", ");
   }
 
+  const volume = async (name: string) =>
+    (await getJson<ClusterVolumeJson[]>(h(2).daemon, `/swarm/volumes/${name}`))[0];
   const create = (name: string, ...flags: string[]) =>
     skep(
       h(2).daemon,
@@ -107,8 +110,11 @@ describe("the events in the life of a host", function () {
   });
 
   it("finds the closed port of a new or promoted manager before any change", async () => {
-    for (const number of [3, 2]) {
-      await h(number).shell(closePort("reject with tcp reset"));
+    for (const [number, verdict] of [
+      [3, "drop"],
+      [2, "reject with tcp reset"],
+    ] as const) {
+      await h(number).shell(closePort(verdict));
       const want = new RegExp(
         `cannot reach the manager .*\\.${number}:2377[^]*No host was changed`,
       );
@@ -131,7 +137,7 @@ describe("the events in the life of a host", function () {
     await skep(h(2).daemon, "node", "update", "--availability=pause", "h3");
     h(3).comesBack = false;
     assert.match(
-      await run(1, "node reboot --timeout 5s h3"),
+      await run(1, "node reboot --timeout 30s h3"),
       /has not come back[\s\S]*Not finished: h3/,
     );
     assert.match(await run(1, "node reboot h2"), /reboot of h3 is not finished/);
@@ -159,6 +165,10 @@ describe("the events in the life of a host", function () {
 
   it("leaves an address of another swarm alone, and keeps a dead host's volume", async () => {
     await h(1).installAnew();
+    // This is a context as 0.4.0 has written it.
+    const known = { shop: { host: `${h(1).url}/var/run/skep.sock`, description: "" } };
+    await writeContexts(join(laptop.stateDir, "old/contexts.json"), { current: "shop", known });
+    assert.match(await run(1, `node add ${h(1).url}`, "old"), /no new one is founded/);
     await skep(h(1).daemon, "swarm", "init");
     assert.match(await run(1, "node reboot h1"), /belongs to another swarm or node/);
     assert.match(await run(1, "node retire h1"), /volume restore rows[\s\S]*Nothing was changed/);
@@ -186,14 +196,24 @@ describe("the events in the life of a host", function () {
   });
 
   it("retires the context's host once its volume can leave", async () => {
-    assert.match(await run(1, "node retire h1"), /rows|db/);
+    await create("gone", "--constraint=node.hostname==h1", "--mount=source=idle,target=/idle");
+    await skep(h(2).daemon, "service", "rm", "gone");
+    assert.match(
+      await run(1, "node retire h1"),
+      /volume rows .*no node can take it[\s\S]*keeps its role/,
+    );
     await skep(h(2).daemon, "node", "update", "--label-add=disk=ssd", "h2");
+    await until(
+      "a way for the volume",
+      waitMs,
+      async () => (await volume("rows"))?.State !== "blocked",
+    );
     assert.match(await run(0, "node retire h1"), /h4 will take the vote[\s\S]*h1 is retired/);
     assert.equal(await standing(), "h2 manager active disk, h3 manager active, h4 manager active");
     assert.equal((await swarmInfo(h(1).daemon)).LocalNodeState, "inactive");
     assert.match(await run(0, "service exec db cat /rows/1"), /^kept$/m);
-    const [rows] = await getJson<ClusterVolumeJson[]>(h(2).daemon, "/swarm/volumes/rows");
-    assert.equal(rows?.Hostname, "h2");
+    assert.match((await volume("idle"))?.Hostname ?? "", /^h[2-4]$/);
+    await skep(h(2).daemon, "volume", "move", "idle", "h3");
   });
 
   it("retires a dead host, and reboots one of two managers", async () => {
@@ -201,7 +221,10 @@ describe("the events in the life of a host", function () {
     await until("the end of h3", waitMs, async () =>
       (await nodesOf(h(2).daemon).catch(() => [])).some(({ Status }) => Status.State === "down"),
     );
-    assert.match(await run(0, "node retire h3"), /h3 is retired[\s\S]*will have 2 managers/);
+    assert.match(
+      await run(0, "node retire --force h3"),
+      /h3 is retired[\s\S]*volume idle[\s\S]*will have 2 managers/,
+    );
     assert.match(await run(0, "node reboot h4"), /leaving its vote/);
     assert.equal(await standing(), "h2 manager active disk, h4 manager active");
   });

@@ -172,7 +172,7 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
     await skep(daemon(4), "swarm", "init");
     assert.match(
       await run(1, ...addWords(urls)),
-      /^10\.77\.0\.4: it is a node of another swarm\.\n.*node retire/m,
+      /^10\.77\.0\.4: it is a node of another swarm\.\n.*swarm leave/m,
     );
     await skep(daemon(4), "swarm", "leave", "--force");
   });

@@ -7,7 +7,12 @@ import { formerNode } from "../../../src/cli/hosts/former-place.ts";
 import { parseFacts } from "../../../src/cli/hosts/host-facts.ts";
 import { quorumProblem, stepsFor } from "../../../src/cli/hosts/life/plan-reboot.ts";
 import { dataOn, obstaclesOf, voteProblem } from "../../../src/cli/hosts/life/plan-retirement.ts";
-import { asReplaced, usualSpec, withRebootMark } from "../../../src/cli/hosts/marks.ts";
+import {
+  asReplaced,
+  hasJustRebooted,
+  usualSpec,
+  withRebootMark,
+} from "../../../src/cli/hosts/marks.ts";
 import {
   managersWanted,
   managersWarning,
@@ -112,6 +117,16 @@ describe("the first node of a swarm", () => {
       );
     });
   }
+
+  it("is spared a second reboot for a day", () => {
+    const Spec = withRebootMark(
+      { Labels: {} },
+      { bootId: "0".repeat(36), steps: [], finishedAtMs: 1e12 },
+    );
+    const isSpared = (hours: number) =>
+      hasJustRebooted({ ...node("w"), Spec }, 1e12 + hours * 3.6e6);
+    assert.deepEqual([isSpared(1), isSpared(25)], [true, false]);
+  });
 
   it("keeps its volumes in a reboot, unless they shall move", () => {
     const loss = { ...noLoss, Volumes: [{ Volume: "v", Text: "", Remedy: "" }] };

@@ -1,5 +1,10 @@
 import type { NodeJson } from "../../../api/wire/node.ts";
-import type { LossJson, NodeCheckJson, SwarmCheckQuery } from "../../../api/wire/swarm-check.ts";
+import type {
+  LossJson,
+  NodeCheckJson,
+  RiskJson,
+  SwarmCheckQuery,
+} from "../../../api/wire/swarm-check.ts";
 import { must } from "../../../base/assert.ts";
 import { hasReason, hasStatus } from "../../../client/routes/api-error.ts";
 import { patiently } from "../../patiently.ts";
@@ -26,4 +31,9 @@ export async function checkNodes(
 export async function lossOf(session: Session, { ID }: NodeJson): Promise<LossJson> {
   const [checked] = await checkNodes(session, { node: ID, brief: true });
   return must(checked, "the node's check").Loss;
+}
+
+/** Pure: what even an orderly stop costs, and only the user can mend. */
+export function lastingRisks({ Addresses, Unplaced }: LossJson): RiskJson[] {
+  return [...Addresses, ...Unplaced.filter(({ Cause }) => Cause === "restart-policy")];
 }

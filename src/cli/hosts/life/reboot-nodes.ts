@@ -12,12 +12,12 @@ import { eachHost, noting, persistently, withHosts } from "../each-host.ts";
 import { ask, readDaemon } from "../examine-hosts.ts";
 import { bootIdFile } from "../host-facts.ts";
 import { parseLifeFlags, type RebootFlags } from "../host-flags.ts";
-import { isRebooting, rebootMarkOf, usualSpec, withRebootMark } from "../marks.ts";
+import { hasJustRebooted, isRebooting, rebootMarkOf, usualSpec, withRebootMark } from "../marks.ts";
 import { waitUntilEmpty } from "../node-drain.ts";
 import { NodeLogins } from "../node-logins.ts";
 import { managersAmong } from "../plan-managers.ts";
 import { isWorking, nameOf, nextNode } from "../upgrade-order.ts";
-import { checkNodes, lossOf } from "./forecast.ts";
+import { checkNodes, lastingRisks, lossOf } from "./forecast.ts";
 import { quorumProblem, stepsFor, turnProblem } from "./plan-reboot.ts";
 import { awaitDaemon, rebootHost } from "./reboot-host.ts";
 import { awaitServices, countTasks, spreadReplicas } from "./settle-services.ts";
@@ -133,6 +133,7 @@ async function check(
         "this command runs on that host, and would end with it.\nRun it on another machine.",
       );
     if (!hasRebooted || isRebooting(node) || checkOf(node)?.NeedsReboot) return;
+    if (!flags.ifNeeded && !hasJustRebooted(node, session.now())) return;
     finished.add(node);
     session.print(`${name} has rebooted since an unfinished run of this command began`);
   };
@@ -154,7 +155,7 @@ async function check(
       session.warn(
         `${Service} ${Resumes ? `may pause until it has started on another host than ${name}` : `pauses until ${name} is back`}`,
       );
-    for (const { Text } of loss.Addresses) session.warn(`while ${name} reboots: ${Text}`);
+    for (const { Text } of lastingRisks(loss)) session.warn(`without ${name}: ${Text}`);
     await warnOfLocalData(session, node.ID, name, { mayRefuse: true });
     if (loss.Quorum?.Managers === 1) await warnOfOnlyManager(session, name);
   }
@@ -216,7 +217,9 @@ async function rebootNode(run: Run, node: NodeJson, nodes: readonly NodeJson[]):
       session.warn(errorMessage(error)),
     );
   }
-  await changeNode(session, node, (spec) => withRebootMark(spec, { bootId, steps: [] }));
+  await changeNode(session, node, (spec) =>
+    withRebootMark(spec, { bootId, steps: [], finishedAtMs: session.now() }),
+  );
 }
 
 async function prepare(

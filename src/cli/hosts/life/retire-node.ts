@@ -25,7 +25,7 @@ import {
   managersWarning,
 } from "../plan-managers.ts";
 import { isWorking, nameOf } from "../upgrade-order.ts";
-import { lossOf } from "./forecast.ts";
+import { lastingRisks, lossOf } from "./forecast.ts";
 import { dataOn, obstaclesOf, riskText, voteProblem } from "./plan-retirement.ts";
 import { awaitServices, countTasks } from "./settle-services.ts";
 
@@ -106,7 +106,7 @@ async function check(
   const loss = await lossOf(own, node);
   const obstacles = obstaclesOf(node, loss, await readData(own, node));
   if (!isForced) refuse(node, obstacles);
-  for (const text of [...obstacles, ...loss.Addresses.map(riskText)]) own.warn(text);
+  for (const text of [...obstacles, ...lastingRisks(loss).map(riskText)]) own.warn(text);
   if (node.Status.State !== "down")
     await warnOfLocalData(own, node.ID, name, { mayRefuse: !isForced });
 
