@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import type { ProjectPlaceJson, ReleaseJson } from "../../api/wire/release.ts";
-import { clientName } from "../../client/connection/client-name.ts";
+import { checkoutName } from "../../client/connection/client-name.ts";
 import type { Checkout } from "../../project/checkout/checkout.ts";
 import { gitIgnored, gitWouldIgnore } from "../../project/checkout/git-ignored.ts";
 import { isWithin } from "../../project/schema/project-paths.ts";
@@ -37,8 +37,7 @@ export function openTurn(
   const ofClone = made?.isDirectory() ? [~made.mode & 0o077] : [];
   const unusedDrops = new Set(drops);
   const checkout: Checkout = {
-    // Each job of CI has another host.
-    name: `${process.env["CI"] ? "CI" : clientName()}:${top.slice(-200)}`,
+    name: checkoutName(top),
     folder,
     top,
     hasGit: isIgnored !== undefined,

@@ -8,6 +8,7 @@ import { releaseContent } from "../../project/plan/release-request.ts";
 import { type BuiltImage, resolveChoices } from "../../project/plan/resolve-images.ts";
 import { parseChoice } from "../../project/values/values.ts";
 import { BuildFiles } from "../checkout/build-files.ts";
+import { envFindings } from "../checkout/env-findings.ts";
 import { type GuardFlags, guardRelease, withGuardFlags } from "../checkout/guard-release.ts";
 import { openTurn } from "../checkout/open-checkout.ts";
 import { noteSecondStack, recordTurn } from "../checkout/record-turn.ts";
@@ -135,6 +136,7 @@ async function deployProject(
     await printCluster(session, stack);
   const parallelMax = Number(read.setting("COMPOSE_PARALLEL_LIMIT") ?? 0);
   const turn = openTurn(folder, Place, releases, flags.dropFile);
+  turn.findings.push(...envFindings(turn, read.replaced));
   const [placed, files] = await Promise.all([
     placeFolders(session, stack, model, { ...flags, turn }),
     BuildFiles.open(session, stack, turn),

@@ -1,10 +1,17 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
+import { invalid } from "../../project/values/values.ts";
 import { defaultTimeout, timeoutOf } from "../deploy/stack-releases.ts";
 import { readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
-import { type ListingFlags, type OpenSession, printList, type Session } from "../session.ts";
+import {
+  collect,
+  type ListingFlags,
+  type OpenSession,
+  printList,
+  type Session,
+} from "../session.ts";
 import { lacksReleases } from "../stacks/release-calls.ts";
 import { type Column, checkFormat, formatHelp } from "../text/list.ts";
 import { applyChange, type ChangeFlags, keptNames, type Target } from "./apply-change.ts";
@@ -28,8 +35,9 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
     .description("Store variables, and give them to the running services")
     .argument("<variable...>", "KEY=VALUE, or a single KEY whose value comes from standard input")
     .action(async (words: string[], flags: Flags) => {
-      const [session, values] = [open(), await valuesOfWords(words)];
-      await applyChange(session, await targetOf(session, flags), { Set: values, Unset: [] }, flags);
+      const session = open();
+      const [target, values] = [await targetOf(session, flags), await valuesOfWords(words)];
+      await applyChange(session, target, { Set: values, Unset: [] }, flags);
     });
   withChangeFlags(env.command("import"))
     .description("Store the variables of an env file; other variables stay")
@@ -43,6 +51,7 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
   withProjectFlags(env.command("ls"))
     .alias("list")
     .description("List the names of the stored variables")
+    .option("--filter <filter>", "filter by the start of the name, such as name=DB_", collect)
     .option("--format <format>", formatHelp)
     .option("-q, --quiet", "print only names")
     .action((flags: ListingFlags & ProjectFlags) => list(open(), flags));
@@ -76,12 +85,12 @@ async function unset(
   names: readonly string[],
   flags: Flags & { readonly all?: boolean },
 ): Promise<void> {
+  const target = await targetOf(session, flags);
   if (names.length > 0 === Boolean(flags.all) || names.some((name) => name.includes("=")))
     throw new ClusterError(
       "INVALID_ARGUMENT",
       "give either the names of variables, without values, or --all",
     );
-  const target = await targetOf(session, flags);
   const [stored, kept] = [Object.keys(target.values.Stored), keptNames(target.values.Inputs)];
   // After a rollback, the services may have a variable that is no longer stored.
   const known = [...stored, ...kept.keys(), ...Object.keys(target.values.Inputs?.Stored ?? {})];
@@ -97,15 +106,21 @@ async function unset(
 
 async function list(session: Session, flags: ListingFlags & ProjectFlags): Promise<void> {
   checkFormat(flags.format);
+  const starts = (flags.filter ?? ["name="]).map((text) => {
+    if (!text.startsWith("name=")) throw invalid("--filter", text, "key=value with the key name");
+    return text.slice("name=".length);
+  });
   const variables = await session.client.variables
     .list(await stackOf(flags))
     .catch(explainOldSwarm);
-  const rows = variables.map(({ Name, UpdatedAt, User }) => [
-    Name,
-    formatAge(session.now() - parseTime(UpdatedAt)),
-    User,
-    UpdatedAt,
-  ]);
+  const rows = variables
+    .filter(({ Name }) => starts.some((start) => Name.startsWith(start)))
+    .map(({ Name, UpdatedAt, User }) => [
+      Name,
+      formatAge(session.now() - parseTime(UpdatedAt)),
+      User,
+      UpdatedAt,
+    ]);
   printList(session, columns, rows, flags);
 }
 

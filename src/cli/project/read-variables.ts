@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
-import { hostname } from "node:os";
 import { dirname, join, relative } from "node:path";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
 import { decodeText } from "../../base/decode-text.ts";
+import { checkoutName } from "../../client/connection/client-name.ts";
 import { checkStackName } from "../../project/names.ts";
 import type { Checkout } from "../../project/variables/read-checkout.ts";
 import { publicNames } from "../../project/variables/read-inputs.ts";
@@ -81,7 +81,7 @@ export function checkoutOf({ sources, folder, envFiles = [], variables }: Projec
         ({ file, text }) => text === "" && (!existsSync(file) || existsSync(`${file}/`)),
       ),
     folderInRepository: relative(root, folder),
-    owner: `${hostname()}:${root}`,
+    owner: checkoutName(root),
   };
 }
 

@@ -9,3 +9,9 @@ export function clientName(): string {
     return hostname();
   }
 }
+
+/** The name of the checkout in the folder `top` of this machine. */
+export function checkoutName(top: string): string {
+  // Each job of CI has another host.
+  return `${process.env["CI"] ? "CI" : clientName()}:${top.slice(-200)}`;
+}

@@ -79,10 +79,14 @@ export function acceptRelease(
     timeoutMs: request.timeoutMs || defaultTimeoutMs,
     isLimited: request.isLimited,
     ...(request.ignoresTraffic && { ignoresTraffic: true }),
-    ...carriedChanges(releases, ({ kind, name }) =>
-      kind === "service"
-        ? request.keptServices.includes(name)
-        : !content.files.some((file) => file.name === name),
+    // A release of `skep env` starts from what runs, so it keeps all changes by hand.
+    ...carriedChanges(
+      releases,
+      ({ kind, name }) =>
+        Boolean(request.origin?.inputs?.basedOn) ||
+        (kind === "service"
+          ? request.keptServices.includes(name)
+          : !content.files.some((file) => file.name === name)),
     ),
     state: "RELEASE_DEPLOYING",
     failure: null,

@@ -74,3 +74,9 @@ export function gitCannotBring(folder: string, path: string): boolean {
   const { status, stdout } = spawnSync("git", args, { ...limits, cwd, encoding: "utf8" });
   return status === 0 && stdout === "";
 }
+
+/** Whether the repository around `cwd` has this file. */
+export function gitTracks(cwd: string, path: string): boolean {
+  const args = ["--literal-pathspecs", "ls-files", "--error-unmatch", "--", relative(cwd, path)];
+  return spawnSync("git", args, { ...limits, cwd }).status === 0;
+}

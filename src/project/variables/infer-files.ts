@@ -4,7 +4,7 @@ import type { InputFileJson, StackValuesJson } from "../../api/wire/variables.ts
 import { field } from "../../base/json-field.ts";
 import { configOf } from "../export/print-config.ts";
 import type { UpContext } from "../meaning/draft.ts";
-import { envText } from "./env-texts.ts";
+import { envText, valuesIn } from "./env-texts.ts";
 import { type ProjectSource, pathsOf, type Reading, readInputs } from "./read-inputs.ts";
 
 /** Marks count up from here. As numbers of ports, they are valid in most fields. */
@@ -60,6 +60,29 @@ export function inferFiles(
     files: [{ Kind: "dotenv", Path: ".env", Text: envText(values), Owner: "" }, ...files],
     unknown: unset.filter((name) => !seen.has(name)),
   };
+}
+
+/** Those of a checkout's `own` env files that give a variable another value than such a release has. */
+export function differingFiles(
+  source: ProjectSource,
+  own: readonly InputFileJson[],
+  cluster: StackValuesJson,
+  context: UpContext,
+) {
+  if (own.length === 0) return [];
+  const readText = (path: string, isEnv: boolean) =>
+    isEnv ? undefined : source.readText(path, isEnv);
+  const { files } = inferFiles({ ...source, envFiles: [], readText }, true, cluster, context);
+  return own.flatMap(({ Kind, Path, Text }) => {
+    const old = valuesIn(
+      files.find((one) => one.Kind === Kind && (Kind === "dotenv" || one.Path === Path))?.Text ??
+        "",
+    );
+    const names = [...valuesIn(Text)].flatMap(([name, value]) =>
+      (old.get(name) ?? value) === value || Object.hasOwn(cluster.Stored, name) ? [] : name,
+    );
+    return names.length === 0 ? [] : { path: Path, owner: "", names };
+  });
 }
 
 interface Place {

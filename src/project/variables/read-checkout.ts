@@ -6,7 +6,7 @@ import type { Variables } from "../load/substitute.ts";
 import type { UpContext } from "../meaning/draft.ts";
 import { Problems } from "../problems.ts";
 import { isEnvFile, joinedText, onlyAssignments, valuesIn } from "./env-texts.ts";
-import { inferFiles } from "./infer-files.ts";
+import { differingFiles, inferFiles } from "./infer-files.ts";
 import { type ProjectSource, publicNames, type Reading, readInputs } from "./read-inputs.ts";
 
 /** Larger compose files are not recorded, so `skep env` then needs their folder. */
@@ -24,6 +24,7 @@ export interface Checkout extends ProjectSource {
 /** An env file of another checkout, which this one has with other values. */
 export interface ReplacedFile {
   readonly path: string;
+  /** "" for the checkout of a release without inputs. */
   readonly owner: string;
   readonly names: readonly string[];
 }
@@ -63,7 +64,9 @@ export function readCheckout(
       files.find(({ Path }) => Path === path || kind === "dotenv")
     );
   };
-  const keptDotenv = checkout.lacksDotenv ? formerOf("dotenv", "") : undefined;
+  const dotenv = formerOf("dotenv", "");
+  // It may have come from `--env-file`, but it stands in for `.env` now.
+  const keptDotenv = checkout.lacksDotenv && dotenv ? { ...dotenv, Path: ".env" } : undefined;
   const kept = keptDotenv ? [keptDotenv] : [];
   const envFiles = keptDotenv
     ? [{ file: resolve(folder, keptDotenv.Path), text: keptDotenv.Text }]
@@ -82,7 +85,10 @@ export function readCheckout(
     context,
     stored.size > 0,
   );
-  const isUsed = (name: string) => reading.asked.has(name) || name.startsWith("COMPOSE_");
+  // A checkout that is a commit behind must not make the cluster forget a newer variable.
+  const recorded = valuesIn(dotenv?.Text ?? "");
+  const isUsed = (name: string) =>
+    reading.asked.has(name) || recorded.has(name) || name.startsWith("COMPOSE_");
   const own = reading.files.filter(
     (file) => isEnvFile(file) && !kept.some((one) => isSame(one, file)),
   );
@@ -98,13 +104,19 @@ export function readCheckout(
       Owner: "",
     });
   }
-  const replaced: ReplacedFile[] = [];
+  const replaced: ReplacedFile[] = cluster.Compose
+    ? differingFiles(checkout, own, cluster, context)
+    : [];
+  // Of a variable that this commit is the first to use, nobody knows what the other `.env` has.
+  const wasUsed = (name: string) =>
+    recorded.has(name) || cluster.Inputs?.Files.some(({ Text }) => Text.includes(name));
   const owned = own.map((file) => {
     const before = formerOf(file.Kind, file.Path);
     const now = valuesIn(file.Text);
     const old = valuesIn(before?.Text ?? "");
     const counts = (name: string) =>
-      file.Kind === "env" || (reading.asked.has(name) && shell(name) === undefined);
+      file.Kind === "env" ||
+      (reading.asked.has(name) && shell(name) === undefined && wasUsed(name));
     const names = [...new Set([...old.keys(), ...now.keys()])].filter(
       (name) => old.get(name) !== now.get(name) && !stored.has(name) && counts(name),
     );

@@ -15,6 +15,7 @@ const withoutFlag: Readonly<Record<string, readonly string[]>> = {
 };
 /** Lists that never shorten IDs. */
 const nothingToShorten = [
+  "env ls",
   "swarm address ls",
   "user ls",
   ...["node ls", "secret ls", "config ls", "stack ls", "context ls", "volume ls", "route ls"],

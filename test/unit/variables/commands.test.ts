@@ -41,6 +41,17 @@ describe("the variables of a stack", function () {
       await isUnchanged(ci, ann, ci);
       assert.doesNotMatch(JSON.stringify([...shop.view.all("release")]), /unrelated/);
     });
+
+    it(`are named before another checkout's file replaces them${isOld ? ", also after a deploy of 0.4.0" : ""}`, async () => {
+      await shop.skep(`deploy ${ann}`);
+      if (isOld) await shop.dropInputs();
+      const bob = checkout(compose, { ".env": files[".env"].replace("hunter1", "hunter2") });
+      assert.match(
+        await shop.skep(`deploy ${bob} --on-undo refuse`, 1),
+        /replaces the private \.env, sent from .* and so changes PW/,
+      );
+      await isUnchanged(ci);
+    });
   }
 
   it("of a missing file go in the ways that the deploy names", async () => {
@@ -61,6 +72,7 @@ describe("the variables of a stack", function () {
     assert.deepEqual(shop.container()?.env, ["DB_URL=a=b", "PW=hunter2", "URL=a=b"]);
     assert.match(await shop.skep("stack rm shop"), /Keeping the stored variables/);
     assert.match(await shop.skep("env ls -p shop"), /^DB_URL .*\nPW /m);
+    assert.equal(await shop.skep("env ls -q -p shop --filter name=DB"), "DB_URL");
     await shop.env("unset --all");
     assert.equal(shop.view.count("variables"), 0);
   });
@@ -81,6 +93,7 @@ describe("the variables of a stack", function () {
     await shop.skep("service update -d --env-add SIGNUPS=off shop_web");
     await shop.env("set PW=hunter2");
     assert.ok(shop.container()?.env.includes("SIGNUPS=off"));
+    assert.match(await shop.skep(`deploy ${ci} --dry-run`), /changed by hand .*SIGNUPS/);
     await shop.env("set SIGNUPS=on");
     assert.ok(shop.container()?.env.includes("SIGNUPS=on"));
   });

@@ -317,7 +317,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rest: [".env"],
     rows: { "--wait-timeout": [bad("--wait-timeout", "soon", duration)] },
   },
-  "env ls": { rest: [], rows: { "--format": format } },
+  "env ls": { rest: [], rows: list },
   "stack history": {
     rest: ["shop"],
     rows: { "--format": [bad("--format", "wide", "table, json")] },
