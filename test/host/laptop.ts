@@ -15,7 +15,14 @@ export async function runOnLaptop(
   variables: object = {},
 ): Promise<string> {
   const PATH = [join(laptopHome, "bin"), dirname(binaries.skep), process.env["PATH"]].join(":");
-  const env = { ...variables, ...noOwnDaemon(laptopHome), PATH, HOME: laptopHome };
+  // Nothing would end a shared login in this namespace.
+  const env = {
+    SKEP_SSH_PERSIST: "0",
+    ...variables,
+    ...noOwnDaemon(laptopHome),
+    PATH,
+    HOME: laptopHome,
+  };
   const args = [`--net=${laptopNamespace}`, "sh", "-ec", `exec 2>&1\n${script}`];
   const { exitCode, stdout } = await tryCommand("nsenter", args, {
     env,

@@ -113,9 +113,9 @@ async function deployProject(
     file: [...(flags.file ?? []), ...(flags.composeFile ?? [])],
   });
   rights.begin(project);
-  readAhead(session, project.stack);
   const { stack, folder, sources, unreadOverride } = project;
   if (flags.expires) await checkExpiry(session, stack, flags.expires);
+  readAhead(session, stack); // Not earlier: that check may wait for the stack to be removed.
   const read = await readUp(session, project, flags, named);
   const { model, warnings, lines, untouched } = read;
   printLines(session, flags, lines);

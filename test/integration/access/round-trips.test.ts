@@ -26,6 +26,13 @@ describe("commands by ssh", function () {
     assert.equal(logins, 1);
   });
 
+  it("carry large builds and archives, and the error of a build", async () => {
+    const script = `cp -r db large; head -c 20000000 /dev/urandom >large/text
+      skep build -t large large; skep save -o large.tar large; skep load -i large.tar
+      echo 'RUN exit 7' >>large/Dockerfile; skep build large 2>&1 || echo failed`;
+    assert.match((await project.run("near", script)).output, /Loaded image.*: 7\b.*failed\n$/s);
+  });
+
   for (const [command, limit] of Object.entries(roundTripsMax))
     it(`take at most ${limit} round trips in sequence for ${command}`, async () => {
       const trips = await project.roundTrips(command, limit);

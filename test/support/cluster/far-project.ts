@@ -46,6 +46,9 @@ export class FarProject {
     await laptop.run(
       `skep context create far --host ssh://root@${first.host.ip}; skep context use far`,
     );
+    await laptop.run(
+      "cd far; git init -q; git add .; git -c user.name=a -c user.email=a@test commit -qm first",
+    );
     return new FarProject(laptop);
   }
 
