@@ -79,7 +79,10 @@ export class Connector {
     const isLocal = kinds[0] === "unix" || (kinds[0] === "tcp" && !tls && !context);
     if (isLocal && kinds.length === 1 && !cluster) return;
     this.#failover = new (await import("./failover.ts")).Failover(this.#endpoint, {
-      ...{ clock, interrupted, warn, apiOf },
+      clock,
+      interrupted,
+      warn,
+      apiOf,
       hasTerminal: process.stderr.isTTY === true,
       remember: (...learned) => rememberCluster(contextsPath(process.env), ...learned),
     });
