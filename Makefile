@@ -61,6 +61,10 @@ bench-round-trips: deps-cluster deps-ssh compile
 bench-scheduler: deps-npm compile
 	@node dist/bench/scheduler.js
 
+## The work of `skep swarm check` for 50 nodes, with 200 and 2,000 tasks.
+bench-forecast: deps-npm compile
+	@node dist/bench/forecast.js
+
 ## Compares committed writes per second with Debian's etcd.
 bench-raft: deps-cluster deps-certificates deps-etcd compile
 	@node dist/bench/raft.js

@@ -122,6 +122,20 @@ describe("the console's service page, terminal and stack editor", function () {
     await see("web.2 <b>hello</b> from slot2");
   });
 
+  it("shows what the loss of each host would cost", async () => {
+    await until(
+      "a task of web",
+      60_000,
+      async () => (await cluster.containersOf("web")).length > 0,
+    );
+    await page.getByRole("link", { name: "Risks" }).click();
+    await page.getByRole("region", { name: "h1" }).getByText("loses its only manager").waitFor();
+    await page.getByRole("region", { name: "h2" }).getByText("service web stays down").waitFor();
+    await see("skep service update --constraint-rm node.role==worker web");
+    await assertAccessibleTwice("risks");
+    await visit(page, "services/web");
+  });
+
   it("opens a terminal on another node, which follows the window's size", async () => {
     await page.getByLabel("Terminal in web.2").click();
     await see("/ #");

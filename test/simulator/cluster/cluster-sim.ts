@@ -3,6 +3,7 @@ import { errorMessage } from "../../../src/base/errors.ts";
 import { checkLinearizable } from "../../support/raft/linearizability.ts";
 import { RegisterRecorder, registerModel } from "../../support/raft/linearizability-register.ts";
 import { EditingSim } from "../editing/editing-sim.ts";
+import { ForecastSim } from "../forecast/forecast-sim.ts";
 import type { SimProcess } from "../world/sim-timeline.ts";
 import { configKeys, SimClient, serviceKeys } from "./client.ts";
 import { profileOf, volumesProfileOf } from "./profile.ts";
@@ -21,6 +22,8 @@ export interface SimOptions extends WorldOptions {
   readonly volumes?: boolean | undefined;
   /** Runs a user who edits and deploys a project. The seed chooses the number of edits, and `steps` does not count. */
   readonly edits?: boolean | undefined;
+  /** Compares the forecast with the loss of hosts. `steps` does not count. */
+  readonly forecast?: boolean | undefined;
   /** Is called at the end of each round with the totals so far. */
   readonly onRound?: (soFar: SimRound) => void;
 }
@@ -45,7 +48,7 @@ const roundMs = 600_000;
 
 /** Runs one seed to its end. Rejects with the violation and its time. */
 export async function runClusterSim(options: SimOptions): Promise<SimResult> {
-  const sim = options.edits ? new EditingSim(options) : new ClusterSim(options);
+  const sim = simOf(options);
   const { timeline, counts } = sim.world;
   try {
     await sim.run();
@@ -55,6 +58,11 @@ export async function runClusterSim(options: SimOptions): Promise<SimResult> {
   }
   const { traceHash, steps, nowMs: simulatedMs } = timeline;
   return { traceHash, steps, simulatedMs, operations: sim.operations, counts };
+}
+
+function simOf(options: SimOptions) {
+  if (options.forecast) return new ForecastSim(options);
+  return options.edits ? new EditingSim(options) : new ClusterSim(options);
 }
 
 /** Rounds of faults, in which clients change configs, services and volumes. */

@@ -9,6 +9,7 @@ export interface WorkerTask {
   readonly heaviest: boolean;
   readonly volumes?: boolean | undefined;
   readonly edits?: boolean | undefined;
+  readonly forecast?: boolean | undefined;
 }
 
 export type WorkerAnswer =
@@ -65,7 +66,19 @@ const stuckCpuMs = 60_000;
 
 /** Runs the seeds on all cores, each in its own thread. */
 export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
-  const { from, seeds, steps, hours, heaviest, volumes, edits, jobs, onSeed, onProgress } = options;
+  const {
+    from,
+    seeds,
+    steps,
+    hours,
+    heaviest,
+    volumes,
+    edits,
+    forecast,
+    jobs,
+    onSeed,
+    onProgress,
+  } = options;
   const failures: string[] = [];
   const counts = new Map<string, number>();
   const total = { steps: 0, simulatedMs: 0, operations: 0 };
@@ -93,7 +106,7 @@ export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
   const threads = Math.min(jobs ?? availableParallelism(), seeds);
   await Promise.all(
     Array.from({ length: threads }, () =>
-      runThread({ steps, hours, heaviest, volumes, edits }, nextSeed, take),
+      runThread({ steps, hours, heaviest, volumes, edits, forecast }, nextSeed, take),
     ),
   );
   return { failures, ...total, counts };
@@ -101,8 +114,9 @@ export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
 
 /** Returns the command that repeats a failed seed. */
 export function replayCommand(seed: number, task: WorkerTask): string {
-  const { steps, hours, heaviest, volumes, edits } = task;
+  const { steps, hours, heaviest, volumes, edits, forecast } = task;
   if (edits) return `npm run test:sim -- --from ${seed} --seeds 1 --edits`;
+  if (forecast) return `npm run test:sim -- --from ${seed} --seeds 1 --forecast`;
   const kind = `${heaviest ? " --heaviest" : ""}${volumes ? " --volumes" : ""}`;
   const length = hours === undefined ? `--steps ${steps}` : `--hours ${hours}`;
   return `npm run test:sim -- --from ${seed} --seeds 1 ${length}${kind}`;

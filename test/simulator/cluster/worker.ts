@@ -10,7 +10,7 @@ import type { WorkerAnswer, WorkerTask } from "./runs.ts";
 Error.stackTraceLimit = 0;
 
 const port = must(parentPort ?? undefined, "a parent");
-const { steps, hours, heaviest, volumes, edits, events } = workerData as WorkerTask & {
+const { steps, hours, heaviest, volumes, edits, forecast, events } = workerData as WorkerTask & {
   events: Int32Array;
 };
 
@@ -29,6 +29,7 @@ async function run(seed: number): Promise<void> {
       heaviest,
       volumes,
       edits,
+      forecast,
       onEvent: () => Atomics.add(events, 0, 1),
       ...(hours === undefined ? {} : { hours, onRound }),
     });
