@@ -48,21 +48,22 @@ export function apiTlsWarnings(tls: ApiTls | undefined): string[] {
 }
 
 function factsOf({ ca, cert }: ApiTls, certFile: string): ApiCertificate {
-  const { subjectAltName = "" } = new X509Certificate(cert);
+  const { subject, subjectAltName = "" } = new X509Certificate(cert);
   const names = subjectAltName
     .split(", ")
     .flatMap((name) => /^(?:DNS|IP Address):(.+)/.exec(name)?.[1] ?? []);
   const folder = dirname(certFile);
   const isRenewable =
     basename(certFile) === "server.pem" &&
-    existsSync(join(folder, "ca-key.pem")) &&
+    subject === "CN=skepd" &&
     names.length > 0 &&
     names.join(" ").length <= namesLengthMax;
   return {
     // A chain ends with its first link. A file of authorities may still have one that was replaced.
     expiresAt: toTimestamp(Math.min(...endsOf(cert))),
     caExpiresAt: toTimestamp(Math.max(...endsOf(ca))),
-    ...(isRenewable ? { folder, names } : { folder: "", names: [] }),
+    names: isRenewable ? names : [],
+    folder: isRenewable && existsSync(join(folder, "ca-key.pem")) ? folder : "",
   };
 }
 

@@ -100,10 +100,13 @@ function apiExpiries(
   name: string,
 ): Expiry[] {
   const restart = '"systemctl restart skepd"';
+  const issue = (...words: string[]) =>
+    `"skep access server-cert ${words.map(shellWord).join(" ")}"`;
+  const source = names.length > 0 ? ` by those that ${issue(...names)} makes where the CA is` : "";
   const renew =
     folder === ""
-      ? "replace the files of --tlscert and --tlskey"
-      : `run "skep access server-cert --dir ${[folder, ...names].map(shellWord).join(" ")}"`;
+      ? `replace the files of --tlscert and --tlskey${source}`
+      : `run ${issue("--dir", folder, ...names)}`;
   return [
     {
       topic: "api-certificate",

@@ -18,7 +18,11 @@ describe("what expires", () => {
   const endMs = Date.parse(new X509Certificate(root).validTo);
   const [end, later] = [toTimestamp(endMs), toTimestamp(endMs + 100 * dayMs)];
   const ofNode = (days: number): Given => {
-    const { cert } = new OutsideCa().issue({ names: ["node.test"], fromMs: endMs - days * dayMs, untilMs: endMs });
+    const { cert } = new OutsideCa().issue({
+      names: ["node.test"],
+      fromMs: endMs - days * dayMs,
+      untilMs: endMs,
+    });
     return { node: { certificate: { certificate: Buffer.from(cert) } } };
   };
 
@@ -32,9 +36,37 @@ describe("what expires", () => {
   }
 
   const rows: Record<string, [Given, RegExp]> = {
-    "the API's certificate": [{ node: { description: { apiCertificate: { expiresAt: end, caExpiresAt: later, folder: "/tls", names: ["*.a.test", "::1"] } } } }, /server-cert --dir \/tls '\*.a.test' ::1"/],
-    "the API's CA": [{ node: { description: { apiCertificate: { expiresAt: later, caExpiresAt: end } } } }, /--tlscacert/],
-    "the swarm's root": [{ cluster: { rootCa: { caCert: Buffer.from(root), caKey: Buffer.from("key") } } }, /"skep swarm ca --rotate"/],
+    "the API's certificate": [
+      {
+        node: {
+          description: {
+            apiCertificate: {
+              expiresAt: end,
+              caExpiresAt: later,
+              folder: "/tls",
+              names: ["*.a.test", "::1"],
+            },
+          },
+        },
+      },
+      /server-cert --dir \/tls '\*.a.test' ::1"/,
+    ],
+    "one that was copied from another manager": [
+      {
+        node: {
+          description: { apiCertificate: { expiresAt: end, caExpiresAt: later, names: ["a"] } },
+        },
+      },
+      /server-cert a" makes where the CA is/,
+    ],
+    "the API's CA": [
+      { node: { description: { apiCertificate: { expiresAt: later, caExpiresAt: end } } } },
+      /--tlscacert/,
+    ],
+    "the swarm's root": [
+      { cluster: { rootCa: { caCert: Buffer.from(root), caKey: Buffer.from("key") } } },
+      /"skep swarm ca --rotate"/,
+    ],
     "the root for sites": [{ cluster: { siteCa: { certificate: root } } }, /site-ca --rotate/],
     "a node's certificate that was not renewed": [ofNode(365), /renewal is overdue/],
   };
@@ -46,6 +78,17 @@ describe("what expires", () => {
       assert.match((await ask(given, -1)).problems, /expired at/);
     });
   }
+
+  it("names a site's own certificate, but none that the cluster renews", async () => {
+    const { store, seed, clock } = createMemoryStore(new FakeClock(endMs - 20 * dayMs));
+    for (const issuer of ["ISSUER_SECRET", "ISSUER_CLUSTER"] as const) {
+      const served = { issuer, origin: "own", expiresAt: end };
+      seed("certificate", { id: issuer, wanted: issuer, served });
+    }
+    const { expiries } = await forecast(store.view(), { node: "", sites: new Map() }, clock);
+    const remedies = expiries.map(({ risk }) => risk?.remedy);
+    assert.deepEqual(remedies, ['run "skep secret update own FILE"']);
+  });
 
   it("leaves a short certificate alone that its node will renew", async () => {
     assert.deepEqual(await ask(ofNode(10), 2), { named: 0, problems: "" });
