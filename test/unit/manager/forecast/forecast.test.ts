@@ -221,7 +221,7 @@ const rows: Record<string, [Given, ...RegExp[]]> = {
       a: holder,
       cluster: {
         repository,
-        savedImages: { repositoryId: "r", images: [{ id, state: "IMAGE_SAVED" }] },
+        savedImages: { images: [{ id, state: "IMAGE_SAVED" }] },
       },
     },
     /pauses/,
