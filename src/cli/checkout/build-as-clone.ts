@@ -1,5 +1,5 @@
 import { lstatSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, dirname } from "node:path";
 import type { BuildLineJson } from "../../api/wire/build.ts";
 import type { WantedFiles } from "../../base/file-selection/match-source.ts";
 import { isSender, senderAt } from "../../project/checkout/checkout.ts";
@@ -38,8 +38,9 @@ export async function buildAsClone(
     modeOf: (...args) => files.modeOf(...args),
     isHidden(path) {
       const name = basename(path);
-      if (name === ".git" || ((isInstalled(name) || isLitter(name)) && checkout.isIgnored(path)))
-        hidden.add(path);
+      // In dist/vendor, a bundler has put what shall be served.
+      const isMade = isLitter(name) || (isInstalled(name) && !checkout.isIgnored(dirname(path)));
+      if (name === ".git" || (isMade && checkout.isIgnored(path))) hidden.add(path);
       return hidden.has(path);
     },
   };

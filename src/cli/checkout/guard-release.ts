@@ -1,9 +1,10 @@
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
 import { type OnUndo, onUndoChoices } from "../../project/schema/decode-objects.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { openChanges, undoneByHand } from "../../project/undoing/by-hand.ts";
 import { othersFiles } from "../../project/undoing/private-files.ts";
+import { parseChoice } from "../../project/values/values.ts";
 import { confirm } from "../input/confirm.ts";
 import { collect, type Session } from "../session.ts";
 import type { Turn } from "./open-checkout.ts";
@@ -17,19 +18,21 @@ export interface GuardFlags {
 
 /** Adds `--on-undo`, `--yes` and `--drop-file`. */
 export function withGuardFlags(command: Command): Command {
-  return command
-    .addOption(
-      new Option(
-        "--on-undo <action>",
-        "if it would undo the work of others (default: x-skep-on-undo, or else ask, which only warns without a terminal)",
-      ).choices(onUndoChoices),
-    )
-    .option("-y, --yes", "go on without a question")
+  return withDropFlag(command)
     .option(
-      "--drop-file <path>",
-      "remove an ignored file or folder that the cluster keeps and this checkout lacks",
-      collect,
-    );
+      "--on-undo <action>",
+      "ask, warn or refuse if it would undo the work of others (default: x-skep-on-undo, or else ask, which only warns without a terminal)",
+      (text) => parseChoice("--on-undo", text, onUndoChoices),
+    )
+    .option("-y, --yes", "go on without a question");
+}
+
+export function withDropFlag(command: Command): Command {
+  return command.option(
+    "--drop-file <path>",
+    "remove an ignored file or folder that the cluster keeps and this checkout lacks",
+    collect,
+  );
 }
 
 /** Makes the release with `create`, and names what it undoes of others. Throws if that is refused, with nothing changed. */

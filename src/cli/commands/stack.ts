@@ -9,6 +9,7 @@ import { hasChanges, type StackPlan } from "../../project/plan/plan-stack.ts";
 import { diffText, placementText } from "../../project/plan/print-diff.ts";
 import { resolveChoices } from "../../project/plan/resolve-images.ts";
 import { parseChoice, parseDuration } from "../../project/values/values.ts";
+import { withDropFlag } from "../checkout/guard-release.ts";
 import { buildImages } from "../deploy/build-images.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
 import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-values.ts";
@@ -170,7 +171,7 @@ function filesOf({ composeFile = [], ...flags }: FileOptions): Promise<ComposeFi
 
 /** Adds the flags that only the meaning of `skep deploy` has. The arguments of a diff name releases, so services need a flag. */
 function withDryDeployFlags(command: Command): Command {
-  return withBuildFlags(withUpFlags(command))
+  return withBuildFlags(withUpFlags(withDropFlag(command)))
     .option(
       "--service <name>",
       "only this service and those that it depends on; repeat the flag for several",

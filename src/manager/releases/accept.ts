@@ -79,15 +79,7 @@ export function acceptRelease(
     timeoutMs: request.timeoutMs || defaultTimeoutMs,
     isLimited: request.isLimited,
     ...(request.ignoresTraffic && { ignoresTraffic: true }),
-    // A release of `skep env` starts from what runs, so it keeps all changes by hand.
-    ...carriedChanges(
-      releases,
-      ({ kind, name }) =>
-        Boolean(request.origin?.inputs?.basedOn) ||
-        (kind === "service"
-          ? request.keptServices.includes(name)
-          : !content.files.some((file) => file.name === name)),
-    ),
+    ...carriedChanges(releases, request, content),
     state: "RELEASE_DEPLOYING",
     failure: null,
     endedAt: null,

@@ -1,9 +1,11 @@
+import type { CreateReleaseRequest } from "../../gen/skep/CreateReleaseRequest.ts";
 import type { HandChange } from "../../gen/skep/HandChange.ts";
 import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import { hasSucceeded, releasesOf, stackOfSpec } from "../../model/releases.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { Transaction } from "../../store/store-view.ts";
+import type { Content } from "./content.ts";
 
 /** Of one release. Beyond it, a change goes that a later one has overwritten, or else the oldest. */
 const changesMax = 50;
@@ -30,8 +32,15 @@ export function noteByHand(
 /** Pure: what a new release takes over of the changes by hand: those of the objects that it leaves as they run. */
 export function carriedChanges(
   releases: readonly Release[],
-  isLeft: (change: HandChange) => boolean,
+  { keptServices, origin }: CreateReleaseRequest,
+  { files }: Content,
 ): Pick<Release, "byHand"> {
+  // `skep env` changes only its variables in the specs that run.
+  const { basedOn = 0, changed = [] } = origin?.inputs ?? {};
+  const isLeft = ({ kind, name }: HandChange) =>
+    basedOn > 0 ||
+    (kind === "service" ? keptServices.includes(name) : !files.some((file) => file.name === name));
+  const stays = (field: string) => !changed.some((name) => field.endsWith(`.Env[${name}]`));
   const changes = releases
     .slice(0, releases.findIndex(hasSucceeded) + 1)
     .toReversed()
@@ -39,7 +48,8 @@ export function carriedChanges(
       ({ byHand }, at) => byHand?.changes.filter(({ isCarried }) => at === 0 || !isCarried) ?? [],
     )
     .filter(isLeft)
-    .map((change) => ({ ...change, isCarried: true }));
+    .map((change) => ({ ...change, fields: change.fields.filter(stays), isCarried: true }))
+    .filter(({ fields }) => fields.length > 0);
   return changes.length === 0 ? {} : { byHand: bounded(changes) };
 }
 

@@ -2,7 +2,9 @@
 
 /** What editors, interpreters and test runs leave behind. */
 export function isLitter(name: string): boolean {
-  return /^(__pycache__|\.(DS_Store|idea|vscode|tox|\w+_cache))$|\.(pyc|log|sw[op])$|~$/.test(name);
+  return /^(__pycache__|coverage|\.(DS_Store|idea|vscode|tox|cache|turbo|gradle|terraform|\w+_cache))$|\.(pyc|log|sw[op])$|~$/.test(
+    name,
+  );
 }
 
 /** The folders into which package managers install. */

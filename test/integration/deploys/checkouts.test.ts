@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import type { SecretJson } from "../../../src/api/wire/secret.ts";
 import { runCommand } from "../../../src/base/command.ts";
-import { skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { binaries } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
 
@@ -12,7 +13,7 @@ services:
     build: ${top}
     command: [sleep, "9999"]
     stop_signal: SIGKILL
-    environment: { PUID: "1000", SIGNUPS: "on" }
+    environment: { PUID: "1000", SIGNUPS: "on", MODE: "\${MODE:-plain}" }
     secrets: [token]
     volumes: [${top}/conf:/conf:ro, ${top}/htpasswd:/htpasswd:ro, ${top}/data:/data]
     deploy: { update_config: { monitor: 100ms } }
@@ -68,6 +69,18 @@ describe("deploys from several checkouts", function () {
       assert.match(output, text);
   });
 
+  it("returns neither ordinary secrets nor the files of another stack", async () => {
+    const secrets = await getJson<SecretJson[]>(cluster.first, "/secrets");
+    for (const [stack, name, status] of [
+      ["shop", "shop_token", 404],
+      ["other", "shop_conf", 404],
+    ] as const) {
+      const { ID } = secrets.find(({ Spec }) => Spec.Name.startsWith(name)) ?? assert.fail(name);
+      const answer = await cluster.first.api("POST", `/stacks/${stack}/files/read`, { ID });
+      assert.equal(answer.status, status);
+    }
+  });
+
   it("keeps the private files when such a clone changes the others", async () => {
     await sh(bob, `umask 077; echo new > conf/new; printf 2 > src/main; ${commit}`);
     assert.doesNotMatch(await bob.skep("deploy"), /this deploy/);
@@ -108,6 +121,7 @@ describe("deploys from several checkouts", function () {
   });
 
   it("warns a script, removes what it names, and keeps the volume when the file moves", async () => {
+    await ann.skep("env set MODE=festive");
     await inside("printf order > /data/orders");
     bob.write({ "deploy/compose.yaml": compose("..") });
     await sh(bob, `rm compose.yaml; ${commit}`);
@@ -115,5 +129,6 @@ describe("deploys from several checkouts", function () {
     assert.match(await bob.skep(`${deploy} --drop-file ../conf/tls`), /changed by hand/);
     assert.equal(await inside("cat /data/orders /htpasswd /env; ls /conf"), "orderbdlarge\nnew\n");
     assert.match(await bob.skep(deploy), /No changes/);
+    assert.match(await bob.skep("stack diff shop 2", 2), /by hand after release 2, by root@/);
   });
 });

@@ -32,7 +32,15 @@ describe("stack config and stack diff", function () {
   it("leave to deploy only the flags that concern the rollout", async () => {
     const flags = new Map((await allCommands()).map((one) => [one.path, flagNames(one.command)]));
     const own = flags.get("deploy")?.filter((flag) => !flags.get("stack diff")?.includes(flag));
-    assert.deepEqual(own?.sort(), ["--detach", "--dry-run", "--ignore-traffic", "--wait-timeout"]);
+    assert.deepEqual(own?.sort(), [
+      "--detach",
+      "--dry-run",
+      "--expires",
+      "--ignore-traffic",
+      "--on-undo",
+      "--wait-timeout",
+      "--yes",
+    ]);
   });
 
   for (const [words, want] of [

@@ -296,6 +296,8 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
         { args: ["--project-name=a/b"], want: /"a\/b" cannot be the name of a stack/ },
       ],
       "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
+      "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse")],
+      "--drop-file": { none: "only the cluster knows which files it keeps" },
       "--expires": ["", "3", "0", "0d", "3 days", "366d"].map((text) =>
         bad("--expires", text, "between 1s and 365d"),
       ),
@@ -354,6 +356,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rows: {
       "--profile": { none: "only the compose files say which profiles there are" },
       "--service": { none: "only the compose files say which services there are" },
+      "--drop-file": { none: "only the cluster knows which files it keeps" },
       "--env-from": { none: "it needs a project: see test/unit/variables/commands.test.ts" },
       "--compose-file": [bad("--compose-file", "/does/not/exist", file)],
       "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
