@@ -31,12 +31,12 @@ export async function changedFields(
   after: ServiceSpec | null,
 ): Promise<string[]> {
   if (!before || !after || stackOfSpec(before) === "") return [];
-  const ids = new Map<string, string | undefined>();
-  for (const { target: ref } of after.task?.networks ?? []) {
-    if (before.task?.networks.some(({ target }) => target === ref)) continue;
-    // The update itself reports an unknown network.
-    ids.set(ref, (await backend.cluster.getNetwork({ ref }).catch(() => undefined))?.network?.id);
-  }
+  const attached = new Set(before.task?.networks.map(({ target }) => target));
+  // A deployer may list networks, but not get one.
+  const networks = after.task?.networks.some(({ target }) => !attached.has(target))
+    ? (await backend.cluster.listNetworks({})).networks
+    : [];
+  const ids = new Map(networks.map(({ id, spec }) => [spec?.annotations?.name, id]));
   const flat = (spec: ServiceSpec) =>
     flattenSpec(
       serviceSpecJson(withDefaults(spec)),
