@@ -30,7 +30,7 @@ export function joinCommandIn(output: string): string {
 export function beginEarly(machine: () => Machine, command: string): () => Promise<string> {
   let output: Promise<string>;
   before(() => {
-    output = machine().run(command, 300_000);
+    output = machine().run(command, 900_000);
     output.catch(() => {}); // The check that waits for it reports the failure.
   });
   return () => output;

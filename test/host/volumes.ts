@@ -29,7 +29,7 @@ export function checkVolumes(hosts: () => Hosts): void {
       "touch /v/rows; n=$(wc -l </v/rows); while :; do n=$((n + 1)); echo $n >>/v/rows; sleep 2; done";
     await onManager(`set -e
       ssh-keygen -q -t ed25519 -N '' -f /root/backup-key
-      install -D -m 600 /root/backup-key.pub /root/.ssh/authorized_keys
+      cat /root/backup-key.pub >>/root/.ssh/authorized_keys
       skep volume create db-data
       echo kept >${data}/mark
       skep service create -d --no-resolve-image --name db --mount source=db-data,target=/v --stop-signal KILL \\
@@ -50,7 +50,6 @@ export function checkVolumes(hosts: () => Hosts): void {
     await onManager(`set -e
       skep service rm db
       skep swarm repository unset
-      until skep volume rm --cluster db-data; do sleep 2; done
-      systemctl stop ssh`);
+      until skep volume rm --cluster db-data; do sleep 2; done`);
   });
 }
