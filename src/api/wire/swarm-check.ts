@@ -82,6 +82,8 @@ export interface VolumeRiskJson extends RiskJson {
   readonly Volume: string;
   /** Absent if it has no backup. */
   readonly BackedUpAt?: string;
+  /** Why a drain could not move it. Only the check of one node has this. */
+  readonly Obstacle?: string;
 }
 
 export interface FindingJson extends RiskJson {

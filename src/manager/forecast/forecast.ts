@@ -88,7 +88,7 @@ export function* forecastSteps(
     nodes.push({
       ...present,
       ...(yield* serviceRisks({ view, node, outcome, images, soleHostOf })),
-      ...(yield* volumeRisks(view, node, agreedMs)),
+      ...(yield* volumeRisks(view, node, agreedMs, question.node !== "")),
       images,
       addresses: addressRisks(without, node, question.sites),
     });

@@ -11,12 +11,14 @@ import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
 import { policyOf } from "../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { backupObstacle } from "../backups/backup-obstacle.ts";
+import { drainObstacle } from "../volumes/plan-move.ts";
 
 /** Pure: the volumes whose home is the node, and those with data that the cluster does not keep. */
 export function* volumeRisks(
   view: StoreView,
   node: Node,
   nowMs: number,
+  triesMoves: boolean,
 ): Generator<void, Pick<NodeForecast, "volumes" | "localVolumes">> {
   const homed = [...view.all("volume")]
     .filter(({ home }) => home?.nodeId === node.id)
@@ -31,7 +33,8 @@ export function* volumeRisks(
       text: `volume ${volume.id} is lost, and ${backup}`,
       remedy: volumeRemedy(view, volume),
     };
-    volumes.push({ risk, volume: volume.id, backedUpAt });
+    const obstacle = triesMoves ? drainObstacle(view, volume) : "";
+    volumes.push({ risk, volume: volume.id, backedUpAt, obstacle });
     yield;
   }
   const localVolumes = localCopies(view, node, homed).map(({ name }) => ({
@@ -41,6 +44,7 @@ export function* volumeRisks(
     },
     volume: name,
     backedUpAt: null,
+    obstacle: "",
   }));
   return { volumes, localVolumes };
 }

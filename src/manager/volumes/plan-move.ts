@@ -74,6 +74,21 @@ export function planMove(
   return { volumes: moved(group, target, false, context) };
 }
 
+/** Pure: why a drain of its node could not move the volume; "" if it could, or if only the drain can tell. */
+export function drainObstacle(view: StoreView, volume: Volume): string {
+  const group = groupOf(view, volume);
+  const isAtRest = group.every((one) => one.transfer === null && isSettled(view, one));
+  if (!isAtRest || mountedAsGuest(view, group).length > 0) return "";
+  const trials: { obstacle: string }[] = [];
+  for (const node of view.all("node")) {
+    if (node.id === volume.home?.nodeId) continue;
+    const obstacle = moveObstacle(view, group, node, false);
+    if (obstacle === "") return "";
+    trials.push({ obstacle });
+  }
+  return summaryOf(trials);
+}
+
 /** Pure: the group with a move of those volumes that are not on the node yet. */
 export function moved(
   group: readonly Volume[],

@@ -200,14 +200,13 @@ describe("the events in the life of a host", function () {
     await skep(h(2).daemon, "service", "rm", "gone");
     assert.match(
       await run(1, "node retire h1"),
-      /volume rows .*no node can take it[\s\S]*keeps its role/,
+      /volume rows .*no node can take it[\s\S]*Nothing was changed/,
+    );
+    assert.match(
+      await run(1, "node reboot --move-volumes h1"),
+      /volume rows .*no node can take it[\s\S]*No host was rebooted/,
     );
     await skep(h(2).daemon, "node", "update", "--label-add=disk=ssd", "h2");
-    await until(
-      "a way for the volume",
-      waitMs,
-      async () => (await volume("rows"))?.State !== "blocked",
-    );
     assert.match(await run(0, "node retire h1"), /h4 will take the vote[\s\S]*h1 is retired/);
     assert.equal(await standing(), "h2 manager active disk, h3 manager active, h4 manager active");
     assert.equal((await swarmInfo(h(1).daemon)).LocalNodeState, "inactive");

@@ -163,6 +163,13 @@ describe("the first node of a swarm", () => {
         obstaclesOf(node(kind), noLoss, dataOn(node(kind), [volume], ["agent"])).length,
         count,
       );
+      if (Policy !== "follow" || State !== "ready") return;
+      const Volumes = [
+        { Volume: volume.ID, Text: "", Remedy: "", Obstacle: "no node can take it" },
+      ];
+      assert.deepEqual(obstaclesOf(node(kind), { ...noLoss, Volumes }, [volume]), [
+        `volume ${volume.ID} must move, but no node can take it`,
+      ]);
     });
   }
 });

@@ -37,7 +37,7 @@ export function dataOn(
 /** What cannot leave the node, each with its way out. `data` is from `dataOn`. */
 export function obstaclesOf(
   node: NodeJson,
-  { Unplaced }: LossJson,
+  { Unplaced, Volumes }: LossJson,
   data: readonly ClusterVolumeJson[],
 ): string[] {
   const name = nameOf(node);
@@ -55,12 +55,19 @@ export function obstaclesOf(
       ? [
           `volume ${ID} has the policy stay: give its mount the label skep.volume=follow, or remove it`,
         ]
-      : [];
+      : pinnedTexts(Volumes.filter(({ Volume }) => Volume === ID));
   };
   return [
     ...data.flatMap(ofVolume),
     ...Unplaced.filter(({ Cause }) => Cause === "no-node" || Cause === "host-path").map(riskText),
   ];
+}
+
+/** A line for each of these volumes that a drain could not move. */
+export function pinnedTexts(volumes: LossJson["Volumes"]): string[] {
+  return volumes.flatMap(({ Volume, Obstacle }) =>
+    Obstacle ? `volume ${Volume} must move, but ${Obstacle}` : [],
+  );
 }
 
 export function riskText({ Text, Remedy }: RiskJson): string {

@@ -6,6 +6,7 @@ import { nodeRefOf } from "../../input/node-ref.ts";
 import { patiently } from "../../patiently.ts";
 import type { Session } from "../../session.ts";
 import { warnOfLocalData } from "../../volumes/find-paths.ts";
+import { readLeavingVolumes } from "../../volumes/leaving-volumes.ts";
 import { changeNode, giveRole, readNode, readNodes } from "../change-node.ts";
 import { refreshContext } from "../choose-swarm.ts";
 import { eachHost, noting, persistently, withHosts } from "../each-host.ts";
@@ -19,6 +20,7 @@ import { managersAmong } from "../plan-managers.ts";
 import { isWorking, nameOf, nextNode } from "../upgrade-order.ts";
 import { checkNodes, lastingRisks, lossOf } from "./forecast.ts";
 import { quorumProblem, stepsFor, turnProblem } from "./plan-reboot.ts";
+import { pinnedTexts } from "./plan-retirement.ts";
 import { awaitDaemon, rebootHost } from "./reboot-host.ts";
 import { awaitServices, countTasks, spreadReplicas } from "./settle-services.ts";
 
@@ -148,9 +150,10 @@ async function check(
     const loss = checkOf(node)?.Loss;
     if (loss === undefined) continue;
     const name = nameOf(node);
-    const pauses = stepsFor(node, nodes, loss, run.movesVolumes).includes("drained")
-      ? []
-      : loss.Pauses;
+    const isDrained = stepsFor(node, nodes, loss, run.movesVolumes).includes("drained");
+    // A node that an earlier run has left drained may be the one that takes the volumes later.
+    if (isDrained && run.movesVolumes && !due.some(isRebooting)) await checkMoves(session, node);
+    const pauses = isDrained ? [] : loss.Pauses;
     for (const { Service, Resumes } of pauses)
       session.warn(
         `${Service} ${Resumes ? `may pause until it has started on another host than ${name}` : `pauses until ${name} is back`}`,
@@ -161,6 +164,16 @@ async function check(
   }
   if (due.length > 0) await confirm(`Reboot ${due.map(nameOf).join(", ")}?`, flags);
   return { chosen, due };
+}
+
+// A drain leaves the volumes that no service names.
+async function checkMoves(session: Session, node: NodeJson): Promise<void> {
+  const { Volumes } = await lossOf(session, node);
+  const { idle } = await readLeavingVolumes(session, node.ID);
+  const pinned = pinnedTexts(Volumes.filter(({ Volume }) => !idle.some(({ ID }) => ID === Volume)));
+  if (pinned.length === 0) return;
+  const list = [`Not everything can leave ${nameOf(node)}:`, ...pinned].join("\n  ");
+  throw new Error(`${list}\nWithout --move-volumes, their services wait until the host is back.`);
 }
 
 async function warnOfOnlyManager(session: Session, name: string): Promise<void> {

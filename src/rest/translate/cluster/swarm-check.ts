@@ -91,11 +91,12 @@ function lossJson({
   };
 }
 
-function volumeJson({ risk, volume, backedUpAt }: VolumeRisk): VolumeRiskJson {
+function volumeJson({ risk, volume, backedUpAt, obstacle }: VolumeRisk): VolumeRiskJson {
   return {
     ...riskJson(risk),
     Volume: volume,
     ...(backedUpAt && { BackedUpAt: timestampJson(backedUpAt) }),
+    ...(obstacle !== "" && { Obstacle: obstacle }),
   };
 }
 

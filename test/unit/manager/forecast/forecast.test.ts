@@ -262,6 +262,25 @@ describe("the forecast of a host's loss", () => {
     });
   }
 
+  for (const [name, disk, freeBytes, want] of [
+    ["nothing", "ssd", 2 ** 30, /^$/],
+    ["a constraint", "hdd", 2 ** 30, /^no node can take it: service web cannot run on node b/],
+    ["a full disk", "ssd", 0, /^no node can take it: node b has .* free/],
+  ] as const) {
+    it(`says that ${name} would hold a volume in a drain`, async () => {
+      const volumes = { address: "192.0.2.1:7947", copies: [{ id: "copy", name: "data" }] };
+      const { store, clock } = storeOf({
+        ...database,
+        task: { ...database.task, ...ssd },
+        a: { ...labelled("ssd"), description: { volumes } },
+        b: { ...labelled(disk), description: { volumes: { freeBytes } } },
+      });
+      const said = await forecast(store.view(), { node: "a", sites: new Map() }, clock);
+      const volume = must(swarmCheckJson(said, []).Nodes[0]?.Loss.Volumes[0], "the volume");
+      assert.match(volume.Obstacle ?? "", want);
+    });
+  }
+
   it("shows one instant while the store changes, and writes nothing", async () => {
     const { store, clock, proposer } = storeOf({ on: "aa" });
     const question = { node: "", sites: new Map() };
