@@ -269,10 +269,9 @@ describe("node add and node upgrade, from the npm package on a laptop without Li
     assertAllAnswered(await load.stop());
 
     assert.equal(stopped.match(/\w+(?= is back with)/g)?.[2], leader);
-    assert.match(
-      stopped,
-      /^h4 +worker +0\.3\.0 +ready\n\nThe upgrade has stopped\.\n10\.77\.0\.4: apt has failed/m,
-    );
+    assert.match(stopped, /^h4 +worker +0\.3\.0 +ready\n\nThe upgrade has stopped\.$/m);
+    // Before its error, the command may say that it has gone to another manager while its own restarted.
+    assert.match(stopped, /^10\.77\.0\.4: apt has failed/m);
     assert.deepEqual(finished.match(/\w+ is back with .*/g), [`h4 is back with ${skepVersion}`]);
     assert.deepEqual(await tasks(), before);
     assert.equal(readdirSync(home(".skep/backups")).length, 4);
