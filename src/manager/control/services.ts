@@ -7,7 +7,7 @@ import { withStopped } from "../../model/stopped-service.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { checkVersion, isPendingDelete, required, resolve } from "../common/resolve.ts";
-import { admitService } from "../expiry/admit.ts";
+import { admitRemoval, admitService } from "../expiry/admit.ts";
 import { checkServiceEdit } from "../handover/check-edit.ts";
 import { endHolds, holdBack } from "../handover/hold-back.ts";
 import { Holdings } from "../images/holdings.ts";
@@ -121,6 +121,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
 
 export function removeService(tx: Transaction, ref: string): void {
   const service = resolve(tx, "service", ref);
+  admitRemoval(tx, stackOfSpec(service.spec));
   writeRemoval(tx, service);
   endHolds(tx, service.id);
 }

@@ -10,6 +10,7 @@ import { isUnderWay, releasesOf, stackOfSpec } from "../../model/releases.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
 import { completeObject } from "../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { recordExternalVolumes } from "./external-volumes.ts";
 import { borrowedVolumes, earlierVolumes } from "./own-volumes.ts";
 
 /** The certificates of earlier hosts stay until they run out. */
@@ -22,6 +23,7 @@ export function admitExpiry(
   specs: readonly ServiceSpec[],
 ): string[] {
   checkNotEnding(tx, stack);
+  recordExternalVolumes(tx, stack, specs, { haveRun: false });
   if (lifetimeMs === undefined) admitService(tx, stack);
   const stored = tx.get("expiry", stack);
   if (!lifetimeMs) {
@@ -53,6 +55,12 @@ export function admitService(tx: Transaction, stack: string): void {
   checkNotEnding(tx, stack);
   if (tx.get("expiry", stack) === undefined || servicesOfStack(tx, stack).length > 0) return;
   if (!releasesOf(tx, stack).some(isUnderWay)) tx.remove("expiry", stack);
+}
+
+/** Before a service is removed: records what a later `stack rm --volumes` must know of its stack. */
+export function admitRemoval(tx: Transaction, stack: string): void {
+  const specs = servicesOfStack(tx, stack).flatMap(({ spec }) => spec ?? []);
+  recordExternalVolumes(tx, stack, specs, { haveRun: true });
 }
 
 /** Begins `stack rm --volumes`. */
@@ -104,6 +112,6 @@ function backupWarnings(specs: readonly ServiceSpec[]): string[] {
     .filter(({ volume }) => hasBackupSchedule(volume?.labels ?? {}))
     .map(
       ({ source }) =>
-        `the backups of volume ${source} will outlast the stack; turn them off, or delete them later with \`skep volume forget\``,
+        `the backups of volume ${source} will outlast the stack; turn them off, or let an administrator delete them later with \`skep volume forget\``,
     );
 }

@@ -17,6 +17,7 @@ export function ownVolumes(view: StoreView, expiry: StackExpiry): VolumeInfo[] {
     declaredOwnerOf({ labels }) === stack &&
     policy !== "external" &&
     !keptVolumes.includes(name) &&
+    !view.cluster()?.externalVolumes?.names.includes(name) &&
     copiesOf(view.all("node"), name).every(({ copy }) => makers.includes(declaredOwnerOf(copy))) &&
     view
       .volumesNamed(name)
@@ -37,7 +38,20 @@ export function borrowedVolumes(
   stack: string,
   specs: readonly ServiceSpec[],
 ): string[] {
-  const mounts = specs.flatMap((spec) =>
+  const mounts = volumeMountsOf(stack, specs);
+  return listVolumes(view).flatMap((volume) => {
+    const naming = mounts.filter(({ fits }) => fits(volume.name));
+    const isOwn = declaredOwnerOf(volume) === stack && naming.some(({ declares }) => declares);
+    return naming.length === 0 || isOwn ? [] : volume.name;
+  });
+}
+
+/** Pure: for each mount of a named volume, which names it means and whether the stack declares them. */
+export function volumeMountsOf(
+  stack: string,
+  specs: readonly ServiceSpec[],
+): { fits(name: string): boolean; declares: boolean }[] {
+  return specs.flatMap((spec) =>
     (spec.task?.container?.mounts ?? [])
       .filter(({ type, source }) => type === "VOLUME" && source !== "")
       .map(({ source, volume }) => ({
@@ -45,9 +59,4 @@ export function borrowedVolumes(
         declares: volume?.labels[stackLabel] === stack,
       })),
   );
-  return listVolumes(view).flatMap((volume) => {
-    const naming = mounts.filter(({ fits }) => fits(volume.name));
-    const isOwn = declaredOwnerOf(volume) === stack && naming.some(({ declares }) => declares);
-    return naming.length === 0 || isOwn ? [] : volume.name;
-  });
 }

@@ -146,6 +146,52 @@ describe("a stack with an expiry", () => {
     assert.deepEqual(new Set(deleted), new Set(["copy-shop_data", "copy-renamed"]));
   });
 
+  for (const [history, isKept] of [
+    ["declared", false],
+    ["declared, external", true],
+    ["declared, external, unmounted", true],
+    ["declared, external, declared", false],
+    ["external by Docker", true],
+  ] as const) {
+    it(`${isKept ? "keeps" : "deletes"} after a plain removal a volume that was ${history}`, async () => {
+      await report([{ name: "shop_data", labels }]);
+      for (const how of history.split(", ")) {
+        const volume = { labels: how === "declared" ? labels : {} };
+        const mount = { type: "VOLUME" as const, source: "shop_data", target: "/d", volume };
+        const container = { image: "web:1", mounts: how === "unmounted" ? [] : [mount] };
+        const web = step("web", "web:1", { replicated: { replicas: 0 }, task: { container } });
+        if (how.endsWith("Docker")) await cluster.control.createService({ spec: web.spec ?? null });
+        else await cluster.deploy({ services: [web] });
+      }
+      await removed();
+      await cluster.run(5);
+      await cluster.control.endStack({ stack: "shop" });
+      await cluster.run(5);
+      const deleted = [...cluster.view.all("volume")].flatMap((one) => one.discardedCopyIds);
+      assert.deepEqual([expiry(), deleted], [undefined, isKept ? [] : ["copy-shop_data"]]);
+    });
+  }
+
+  const ends: Record<string, [act: () => Promise<unknown>, left: string[]]> = {
+    "its date": [() => onDay(4), ["shop-eu"]],
+    "stack rm --volumes": [() => cluster.control.endStack({ stack: "shop" }), ["shop-eu"]],
+    "stack rm": [removed, ["shop", "shop-eu"]],
+  };
+  for (const [name, [act, left]] of Object.entries(ends)) {
+    it(`leaves the variables of ${left.join(" and ")} after ${name}`, async () => {
+      await cluster.deploy(copy);
+      for (const stack of ["shop", "shop-eu"])
+        await cluster.control.changeVariables({ stack, values: { KEY: "value" } });
+      await onDay(0);
+      await act();
+      await cluster.run(10);
+      assert.deepEqual(
+        [...cluster.view.all("variables")].map(({ id }) => id),
+        left,
+      );
+    });
+  }
+
   it("ends wholly, after whichever write the leader changes", async () => {
     const annotations = { name: "shop_web", labels: { ...labels, "skep.routes": "pr.test:80" } };
     const tables = [
