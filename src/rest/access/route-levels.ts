@@ -84,7 +84,6 @@ const table: readonly (readonly [Level, ByMethod])[] = [
       DELETE: [
         ...stackObjects.map((list) => `${list}/{id}`),
         "/swarm/volumes/{name}",
-        "/swarm/volumes/{name}/backups",
         "/stacks/{name}",
         "/stacks/{name}/releases",
         "/routes/maintenance",
@@ -130,6 +129,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         "/swarm/acme",
         "/swarm/addresses/{name}",
         "/swarm/users/{name}",
+        "/swarm/volumes/{name}/backups", // A deployer can delete the volume, so these are the only way back.
         "/swarm/repository",
         "/swarm/webhook",
         "/nodes/{id}",

@@ -171,16 +171,10 @@ describe("the routes of the cluster's volumes", () => {
       Object.assign(daemon.served.node, {
         repository: { ...daemon.served.node.repository, volumeBackups, forgetBackups },
       });
-      assert.equal(
-        await api.missingRight("bob", `DELETE /swarm/volumes/${id}/backups`),
-        "deploy=STACK",
-      );
-      assert.equal(
-        await api.missingRight("ci", "DELETE /swarm/volumes/shop_named_by_bank/backups"),
-        "deploy=bank",
-      );
-      await api.allowed("ci", `DELETE /swarm/volumes/${id}/backups`);
-      assert.deepEqual(forgotten, want);
+      const forget = `DELETE /swarm/volumes/${id}/backups`;
+      for (const user of ["bob", "ci"]) assert.equal(await api.missingRight(user, forget), "admin");
+      await api.allowed("root", forget);
+      assert.deepEqual(forgotten, ["", "shop", "bank"]);
       const backups = await api.allowed<{ ID: string }[]>("ci", `GET /swarm/volumes/${id}/backups`);
       assert.deepEqual(
         backups.map(({ ID }) => ID),

@@ -58,7 +58,6 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
         volumeBackups: (id, signal) =>
           ownBackups(cluster, deployer, id, () => node.repository.volumeBackups(id, signal)),
         openBackup: (...args) => node.repository.openBackup(...args), // The route lists the backups first.
-        forgetBackups: (...args) => node.repository.forgetBackups(...args), // So does this one.
       },
       "manage the repository",
     ),

@@ -16,11 +16,11 @@ export class GuardedApi {
   readonly entries: AuditEntry[] = [];
   readonly disconnected: string[] = [];
   accessFile: string;
-  readonly #app: RestApp;
+  readonly app: RestApp;
 
   constructor({ served }: ControlDaemon, accessFile: string, sources: RightSources = {}) {
     this.accessFile = accessFile;
-    this.#app = new RestApp({
+    this.app = new RestApp({
       ...{ backend: served, clock: this.clock, random: seededRandom(1), log: silentLogger },
       readPolicy: () => parsePolicy(`${this.accessFile}\nroot: admin`, "access"),
       ...sources,
@@ -39,7 +39,7 @@ export class GuardedApi {
     const [method = "", path = ""] = line.split(" ");
     const disconnect = () => this.disconnected.push(user);
     const caller: Caller = { user, via: "tls", from: "192.0.2.1", disconnect, ...more };
-    return inject(this.#app, { method, path, body, caller, headers });
+    return inject(this.app, { method, path, body, caller, headers });
   }
 
   async allowed<T>(user: string, line: string, body?: unknown): Promise<T> {
