@@ -87,10 +87,10 @@ export class Shop {
     return stdout + stderr;
   }
 
-  /** Lets the customers in at every node, and waits until they are served. */
-  async open(): Promise<void> {
-    this.#customers = new Customers(this.outside, this.cluster.members.map(addressOf));
-    await this.customers.served();
+  /** Lets the customers in at these nodes, and waits until they are served. They also try the hosts that join `later`. */
+  async open(at = this.cluster.members, later: readonly TestDaemon[] = []): Promise<void> {
+    this.#customers = new Customers(this.outside, [...at, ...later].map(addressOf));
+    await this.customers.served(at.map(addressOf));
   }
 
   /** The version of the web application that answers. */

@@ -12,6 +12,13 @@ import type { TestHost } from "./test-hosts.ts";
 /** Runs a script as root on a host of `startSshHost`, with that host's own /usr, /etc and /var. */
 export type HostShell = (script: string) => Promise<string>;
 
+/**
+ * Commands that show the checkout as /run/build and Node as /run/node/node, for an account that may be unable to enter the
+ * folders above them. They need a mount namespace with a /run of its own.
+ */
+export const showCheckout = `mkdir -p /run/node /run/build; touch /run/node/node
+  mount --bind -o ro '${projectRoot}' /run/build; mount --bind -o ro '${process.execPath}' /run/node/node`;
+
 /** The files of a laptop: a key, its known hosts, and `bin/ssh`, which uses them and notes its arguments in `ssh.log`. */
 export function makeSshHome(home: string, settings: readonly string[] = []): void {
   for (const name of ["bin", ".ssh"]) mkdirSync(join(home, name), { recursive: true });

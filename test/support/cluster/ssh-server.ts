@@ -2,10 +2,11 @@ import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { until } from "../until.ts";
-import { type HostShell, startSshHost } from "./ssh-hosts.ts";
+import { type HostShell, showCheckout, startSshHost } from "./ssh-hosts.ts";
 import { binaries, TestDaemon } from "./test-daemon.ts";
 import type { TestHost } from "./test-hosts.ts";
 
+const usersHome = "/var/lib/skep-user";
 const lookMs = 200;
 const sessions = "ss -Htnp sport :22 | grep -o 'pid=[0-9]*' | cut -c 5-";
 
@@ -102,13 +103,15 @@ export class SshServer {
     const { stateDir, name } = this.host;
     const docker = `--docker-socket ${stateDir}/k/s.sock --docker-data-root ${stateDir}/k/d`;
     const program = (file: string, words: string) =>
-      `rm -f ${file}; printf '#!/bin/sh\\nexec %s "$@"\\n' '${process.execPath} -- ${words}' >${file}; chmod 755 ${file}`;
+      `rm -f ${file}; printf '#!/bin/sh\\nexec %s "$@"\\n' '${words}' >${file}; chmod 755 ${file}`;
     const isNew = !existsSync(join(stateDir, "booted"));
     this.#shell = await startSshHost(this.host, this.#home);
     if (isNew)
-      await this.shell(`${program("/usr/bin/skep", `${binaries.skep}.cjs`)}
-        ${program("/usr/bin/skepd", [binaries.skepd, docker, ...this.#daemonArgs].join(" "))}`);
-    await this.shell("PATH=/usr/bin:$PATH systemctl start skepd");
+      await this.shell(`${program("/usr/bin/skep", "/run/node/node -- /run/build/bin/skep.cjs")}
+        useradd --system --user-group --home-dir ${usersHome} --shell /bin/sh --password '*' skep-user
+        install -d -m 750 -g skep-user ${usersHome} ${usersHome}/.ssh
+        ${program("/usr/bin/skepd", [`env SKEP_SSH_HOME=${usersHome}`, process.execPath, "--", binaries.skepd, docker, ...this.#daemonArgs].join(" "))}`);
+    await this.shell(`${showCheckout}; PATH=/usr/bin:$PATH systemctl start skepd`);
     await until(`the API of ${name}`, 120_000, () =>
       this.daemon.api("GET", "/_ping").then(Boolean, () => false),
     );

@@ -2,7 +2,8 @@ import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { until } from "../until.ts";
-import { projectRoot, type TestDaemon } from "./test-daemon.ts";
+import { showCheckout } from "./ssh-hosts.ts";
+import type { TestDaemon } from "./test-daemon.ts";
 
 export interface UserSshdOptions {
   /** For a host that has another sshd on port 22. */
@@ -38,10 +39,9 @@ export async function startUserSshd(
     { grep -E '^(root|sshd):' /etc/passwd; echo 'skep-user:*:64900:64900::${folder}/home:/bin/sh'; } >passwd
     mount --bind passwd /etc/passwd
     mount -t tmpfs -o mode=755 tmpfs /run
-    mkdir /run/sshd /run/node /run/build; touch /run/node/node
-    mount --bind "$0" /run/build; mount --bind "$1" /run/node/node
+    mkdir /run/sshd; ${showCheckout}
     exec /usr/sbin/sshd -D -E ${folder}/log -f ${folder}/config`;
-  const args = ["-m", "sh", "-ec", script, projectRoot, process.execPath];
+  const args = ["-m", "sh", "-ec", script];
   const { pid } = host.spawn("unshare", args, { stdio: "ignore" });
   const asked = `#!/bin/sh\nexec nsenter -t ${pid} -m /usr/sbin/sshd -f ${folder}/config "$@"\n`;
   writeFileSync(join(folder, "bin/sshd"), asked, { mode: 0o755 });

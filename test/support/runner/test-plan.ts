@@ -100,6 +100,8 @@ export const slowFiles = [
   "hosts/package-npm",
   "hosts/node-add",
   "hosts/life",
+  "deploys/expiring-copies",
+  "access/cluster-context",
   "consensus/recovery",
   "services/rolling-update",
   "upgrades/released",
