@@ -2,6 +2,8 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { matchesConstraints, parseConstraint } from "../../model/constraint.ts";
 import { stackOfSpec } from "../../model/releases.ts";
+import { atLeast } from "../../model/task-state.ts";
+import { currentUsersOf } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import type { LentLogins } from "./lent-logins.ts";
 
@@ -17,19 +19,33 @@ export function pullLogin(
 ): string {
   const node = view.get("node", nodeId);
   if (node === undefined) return "";
-  const tasks = view.tasksOfNode(nodeId).filter(({ spec }) => spec?.container?.image === reference);
-  const isOrdered = node.imageOrders.some((order) => order.reference === reference);
-  const users = [...view.all("service")].filter(
-    (service) =>
-      tasks.some(({ serviceId }) => serviceId === service.id) ||
-      (service.spec?.task?.container?.image === reference && maySeeLogin(node, service)),
+  const named = [...view.all("service")].filter(
+    (service) => service.spec?.task?.container?.image === reference && maySeeLogin(node, service),
   );
-  const stored = users
-    .map(({ spec }) => spec?.task?.container)
-    .filter((one) => isOrdered && one?.image === reference);
+  const copied = node.imageOrders.some((order) => order.reference === reference) ? named : [];
+  const tasks = view
+    .tasksOfNode(nodeId)
+    .filter(({ desiredState }) => !atLeast(desiredState, "SHUTDOWN"));
+  const arriving = [...view.all("volume")]
+    .filter(({ transfer }) => transfer?.toNodeId === nodeId)
+    .flatMap(currentUsersOf);
+  // Only the services for which this node needs the image count. Another stack may name the same one.
+  const users = [
+    ...tasks
+      .filter(({ spec }) => spec?.container?.image === reference)
+      .flatMap(
+        ({ serviceId, spec }) => view.get("service", spec?.oneOff?.serviceId ?? serviceId) ?? [],
+      ),
+    ...named.filter(
+      ({ id, spec }) =>
+        tasks.some(({ serviceId }) => serviceId === id) ||
+        arriving.includes(spec?.annotations?.name ?? ""),
+    ),
+    ...copied,
+  ];
   const logins = [
     ...users.map(({ spec }) => lent.find(stackOfSpec(spec), reference)),
-    ...stored.map((one) => one?.registryAuth),
+    ...copied.map(({ spec }) => spec?.task?.container?.registryAuth),
   ];
   return logins.find(Boolean) ?? "";
 }

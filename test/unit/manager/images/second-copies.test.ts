@@ -6,6 +6,7 @@ import { copyReconciler } from "../../../../src/manager/images/copy-reconciler.t
 import { checkReader, ImageCatalog } from "../../../../src/manager/images/image-catalog.ts";
 import { LentLogins } from "../../../../src/manager/images/lent-logins.ts";
 import { pullLogin } from "../../../../src/manager/images/pull-login.ts";
+import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { copied, down, made, node, pulled } from "./nodes.ts";
@@ -181,6 +182,28 @@ describe("a lent login", () => {
     assert.deepEqual(await seen(), ["w2 app:1@d", "", "secret"]);
     await clock.advance(16 * minuteMs);
     assert.deepEqual(await seen(), ["", "", ""]);
+  });
+
+  it("serves no task of another stack with the same image, and no build", () => {
+    const { store, seed, logins } = clusterOf([node("m"), node("w1"), node("w2")], login.reference);
+    const task = { container: { image: login.reference } };
+    for (const [id, nodeId] of [
+      ["shop", "w1"],
+      ["blog", "w2"],
+    ] as const) {
+      const annotations = { name: id, labels: { [stackLabel]: id } };
+      seed("service", aService({ id, spec: aServiceSpec({ annotations, task }) }));
+      seed("task", aTask({ id, serviceId: id, nodeId, spec: task }));
+    }
+    seed("task", aTask({ serviceId: "shop", nodeId: "w2", spec: task, desiredState: "SHUTDOWN" }));
+    logins.lend("shop", [login]);
+    assert.deepEqual(
+      ["w1", "w2", "m"].map((id) => pullLogin(store.view(), logins, id, login.reference)),
+      ["secret", "", ""],
+    );
+    const spec = { ...task, oneOff: { serviceId: "shop" } };
+    seed("task", aTask({ id: "command", serviceId: "", nodeId: "m", spec }));
+    assert.equal(pullLogin(store.view(), logins, "m", login.reference), "secret");
   });
 
   it("is refused if it is too large, and the former one stays", () => {
