@@ -95,6 +95,8 @@ function remedyOf({ node, image, reference, isOwn, spare }: LastCopy): string {
   if (spare === undefined)
     return `add a host with the same architecture, which gets a copy: ${addHost}`;
   const [here, there] = [node, spare].map((one) => `skep -H ssh://${hostnameOf(one)}`);
-  const command = isOwn ? `${here} save ${image.id} | ${there} load` : `${there} pull ${reference}`;
-  return `if no second copy appears within minutes, run "${command}"`;
+  const commands = isOwn
+    ? `"${here} save -o image.tar ${image.id}", then "${there} load -i image.tar"`
+    : `"${there} pull ${reference}"`;
+  return `if no second copy appears within minutes, run ${commands}`;
 }

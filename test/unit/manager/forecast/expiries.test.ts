@@ -10,10 +10,12 @@ import { dayMs, OutsideCa } from "../../../support/certificates/site-certificate
 import { aCluster, aNode } from "../../../support/fakes/builders.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
+import { advisedCommands, assertAccepted } from "../../../support/manual/advised-commands.ts";
 
 type Given = { readonly cluster?: ClusterInput; readonly node?: NodeInput };
 
-describe("what expires", () => {
+describe("what expires", function () {
+  this.timeout(60_000);
   const root = createRootCa(1_800_000_000_000).certificatePem;
   const endMs = Date.parse(new X509Certificate(root).validTo);
   const [end, later] = [toTimestamp(endMs), toTimestamp(endMs + 100 * dayMs)];
@@ -32,6 +34,7 @@ describe("what expires", () => {
     seed("node", aNode(node));
     const { expiries } = await forecast(store.view(), { node: "", sites: new Map() }, clock);
     const problems = (await listProblems(store.view(), clock)).map(({ text }) => text).join("\n");
+    await assertAccepted(advisedCommands(problems));
     return { named: expiries.length, problems };
   }
 
@@ -66,6 +69,10 @@ describe("what expires", () => {
     "the swarm's root": [
       { cluster: { rootCa: { caCert: Buffer.from(root), caKey: Buffer.from("key") } } },
       /"skep swarm ca --rotate"/,
+    ],
+    "a root whose key is elsewhere": [
+      { cluster: { rootCa: { caCert: Buffer.from(root) } } },
+      /--external-ca/,
     ],
     "the root for sites": [{ cluster: { siteCa: { certificate: root } } }, /site-ca --rotate/],
     "a node's certificate that was not renewed": [ofNode(365), /renewal is overdue/],

@@ -21,6 +21,7 @@ import {
 } from "../../../support/fakes/builders.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
+import { advisedCommands, assertAccepted } from "../../../support/manual/advised-commands.ts";
 
 /** The nodes a, b and perhaps c, and the service web, whose tasks run `on` these nodes. */
 interface Given {
@@ -211,7 +212,7 @@ const rows: Record<string, [Given, ...RegExp[]]> = {
   "the last copy of a built image": [
     { on: "a", task: built, a: holder, c: { ...holder, ...down } },
     /stays down/,
-    /cannot be had.*ssh:..b load"/,
+    /cannot be had.*ssh:..b load -i image.tar"/,
   ],
   "two copies of it": [{ task: built, a: holder, b: holder }],
   "a saved copy of it": [
@@ -253,12 +254,15 @@ const rows: Record<string, [Given, ...RegExp[]]> = {
   ],
 };
 
-describe("the forecast of a host's loss", () => {
+describe("the forecast of a host's loss", function () {
+  this.timeout(60_000);
+
   for (const [name, [given, ...want]] of Object.entries(rows)) {
     it(`judges ${name}`, async () => {
       const lines = await linesOf(given);
       assert.equal(lines.length, want.length, lines.join("\n"));
       for (const [at, pattern] of want.entries()) assert.match(lines[at] ?? "", pattern);
+      await assertAccepted(lines.flatMap(advisedCommands));
     });
   }
 
