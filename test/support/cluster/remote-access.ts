@@ -26,7 +26,7 @@ export function writeApiCertificates(folder: string, serverIp: string): void {
       $request -subj /CN=$1 -keyout $1/key.pem |
         openssl x509 -req -CA $2.pem -CAkey $2.key -days $3 -extfile extensions -out $1/cert.pem
     }
-    issue server ca 1 'serverAuth\\nsubjectAltName=IP:${serverIp}'
+    issue server ca 30 'serverAuth\\nsubjectAltName=IP:${serverIp}'
     issue good ca 30 clientAuth
     issue soon ca 3 clientAuth
     issue expired ca -1 clientAuth
