@@ -20,7 +20,7 @@ import { serviceProblems } from "./service-problems.ts";
 import { siteProblems } from "./site-problems.ts";
 import { spareVolumeProblems } from "./spare-volumes.ts";
 import { subnetProblems } from "./subnet-problems.ts";
-import { clearTrafficProblems, tunnelProblems } from "./traffic-problems.ts";
+import { clearTrafficProblems, natProblems, tunnelProblems } from "./traffic-problems.ts";
 import { verifyProblems } from "./verify-problems.ts";
 
 /** Further problems are only counted. */
@@ -38,6 +38,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield clockProblems(view);
   yield tunnelProblems(view);
   yield clearTrafficProblems(view);
+  yield natProblems(view);
   yield* subnetProblems(view);
   yield outdatedVolumeProblems(view);
   yield spareVolumeProblems(view);

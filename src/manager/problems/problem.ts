@@ -12,6 +12,7 @@ export type ProblemKind =
   | "node-clock"
   | "encryption"
   | "clear-traffic"
+  | "nat"
   | "subnet"
   | "replicas"
   | "crash-loop"

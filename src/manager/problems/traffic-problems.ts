@@ -2,7 +2,12 @@ import type { Network } from "../../gen/skep/Network.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import { hasFeature } from "../../model/features/features.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
-import { describeClearTraffic, encryptionRemedy } from "../../model/networks/clear-traffic.ts";
+import { isHiddenByNat } from "../../model/networks/behind-nat.ts";
+import {
+  describeClearTraffic,
+  encryptionRemedy,
+  listed,
+} from "../../model/networks/clear-traffic.ts";
 import { isEncrypted } from "../../model/networks/encrypted-network.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { encryptsAll } from "../../model/networks/network-settings.ts";
@@ -42,9 +47,8 @@ export function tunnelProblems(view: StoreView): Problem[] {
 
 /** Pure: that networks in use send clear text over public addresses, or against the swarm's setting. */
 export function clearTrafficProblems(view: StoreView): Problem[] {
-  const plain = [...view.all("network")].filter((one) => isOverlay(one) && !isEncrypted(one));
+  const plain = plainNetworks(view);
   if (plain.length === 0) return [];
-  const nameOf = ({ spec }: Network) => spec?.annotations?.name ?? "";
   // A leader of an earlier version stores the setting without applying it.
   if (encryptsAll(view.cluster()?.spec)) {
     const text = `the swarm shall be encrypted, but some networks are not: run "skep swarm update --encrypted" again for ${plain.map(nameOf).join(", ")}`;
@@ -54,6 +58,29 @@ export function clearTrafficProblems(view: StoreView): Problem[] {
   const used = plain.filter((network) => isInUse(view, network));
   const text = describeClearTraffic(used.map(nameOf), new Set(addresses));
   return text ? [problemOf(theSwarm, "clear-traffic", `${text}: ${encryptionRemedy}`)] : [];
+}
+
+/** Pure: the workers that plain networks do not reach. Unlike WireGuard, VXLAN does not answer where packets come from. */
+export function natProblems(view: StoreView): Problem[] {
+  const nodes = [...view.all("node")];
+  const leader = nodes.find(({ managerStatus }) => managerStatus?.leader);
+  const hidden = nodes.filter((node) => leader && isHiddenByNat(node, leader));
+  if (hidden.length === 0) return [];
+  const used = plainNetworks(view).filter((network) => isInUse(view, network));
+  if (used.length === 0) return [];
+  return hidden.map((node) => {
+    const name = hostnameOf(node);
+    const text = `node ${name} is behind NAT: it connects from ${node.status?.addr}, but other nodes send to ${node.description?.dataPathAddress}. So its requests are lost in networks without encryption (${listed(used.map(nameOf))}): ${encryptionRemedy}`;
+    return problemOf({ object: "node", objectId: node.id, name, stack: "" }, "nat", text);
+  });
+}
+
+function plainNetworks(view: StoreView): Network[] {
+  return [...view.all("network")].filter((one) => isOverlay(one) && !isEncrypted(one));
+}
+
+function nameOf({ spec }: Network): string {
+  return spec?.annotations?.name ?? "";
 }
 
 function isInUse(view: StoreView, { id, spec }: Network): boolean {

@@ -22,7 +22,8 @@ export function describeClearTraffic(
   return `the traffic of the ${noun} ${listed(networks)} is not encrypted, and travels between nodes over public addresses (${listed(exposed)})`;
 }
 
-function listed(names: readonly string[]): string {
+/** Such as "a, b, c and 2 more". */
+export function listed(names: readonly string[]): string {
   const first = names.toSorted((a, b) => a.localeCompare(b)).slice(0, namedMax);
   return first.join(", ") + (names.length > namedMax ? ` and ${names.length - namedMax} more` : "");
 }
