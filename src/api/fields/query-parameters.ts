@@ -12,6 +12,7 @@ const buildParameters: Fields = {
   ...each("rm forcerm", applied("no build leaves a container")),
   stack: applied("skips the build if a release of this stack has an image of the same inputs"),
   dryRun: applied("with stack, only says whether that is so"),
+  ofDeployers: applied("with dryRun, also finds a deployer's image that runs without privileges"),
   cachefrom: warned("builds use only the node's own cache", { except: ["[]", "null"] }),
   version: applied("with 2, the output is BuildKit's progress"),
   session: applied("with version 2, gives secrets, logins and ssh agents"),

@@ -20,6 +20,9 @@ export interface BuildLineJson {
  */
 export const buildSecretsHeader = "x-skep-build-secrets";
 
+/** Stands before the stored key of a deployer's build. */
+export const deployerKeyMark = "deployer:";
+
 export const secretIdPattern = /^[\w.-]{1,128}$/;
 
 /** The name under which `skep` adds the Dockerfile to a context, because it may be ignored or lie elsewhere. */

@@ -100,6 +100,8 @@ export interface HandChangeJson {
 export interface ReleaseServiceJson {
   readonly Name: string;
   readonly Image: string;
+  /** A user who may only deploy has built the image. */
+  readonly IsDeployersBuild?: boolean;
   /** "retry" runs a failed job or a paused update again. "record" gives a job its spec without running it. */
   readonly Action: "keep" | "create" | "update" | "retry" | "record" | "remove";
   readonly DependsOn: readonly DependencyJson[];

@@ -27,6 +27,8 @@ export interface BuildFlags {
   readonly pull?: boolean;
   readonly quiet?: boolean;
   readonly dryRun?: boolean;
+  /** A dry run also finds the running images that deployers have built. */
+  readonly ofDeployers?: boolean;
 }
 
 /** Builds the images of a stack on the daemon, each after its base images. If one build fails, the others are ended. `whole` is the project, if only a part of it is deployed. */
@@ -39,14 +41,24 @@ export async function buildImages(
     parallelMax = 0,
     whole = written,
     files,
-  }: { parallelMax?: number; whole?: StackModel; files?: BuildFiles } = {},
+    kept,
+  }: {
+    parallelMax?: number;
+    whole?: StackModel;
+    files?: BuildFiles;
+    kept?: BuiltStack["images"];
+  } = {},
 ): Promise<BuiltStack> {
   const builds = planBuilds(stack, written, whole);
   const bases = await basesOf(stack, builds);
   const results = new Map<PlannedBuild | undefined, BuiltImage | undefined>();
   const failed = new AbortController();
   const interrupted = AbortSignal.any([session.interrupted, failed.signal]);
+  const needed = new Set(builds.filter(({ images }) => !images.every((name) => kept?.has(name))));
+  // No build may begin with an image that is merely kept.
+  for (const planned of needed) for (const base of bases.get(planned) ?? []) needed.add(base);
   const build = async (planned: PlannedBuild) => {
+    if (!needed.has(planned)) return kept?.get(planned.images[0] ?? "");
     // A dry run has not made the base image, so the daemon would look for it in a registry.
     if (bases.get(planned)?.some((base) => results.get(base)?.id === "")) {
       session.print(`The image ${planned.images[0]} would be built.`);
@@ -189,6 +201,7 @@ export function buildQueryOf(
   const query = new URLSearchParams({
     stack,
     dryRun: String(flags.dryRun === true),
+    ...(flags.ofDeployers && { ofDeployers: "true" }),
     dockerfile: sentDockerfile,
     buildargs: JSON.stringify(settings.args ?? {}),
     labels: JSON.stringify(settings.labels ?? {}),

@@ -1,4 +1,5 @@
 import { covers } from "../../api/syntax/users/rights.ts";
+import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import { imageLabel } from "../../project/names.ts";
@@ -15,6 +16,7 @@ import type { Project } from "../project/open-project.ts";
 import { readUpOffline, type UpFlags } from "../project/read-up.ts";
 import type { Session } from "../session.ts";
 import { type BuildFlags, buildImages, buildQueryOf } from "./build-images.ts";
+import { deployersImages } from "./deployers-images.ts";
 
 type Flags = BuildFlags & UpFlags & { readonly envFrom?: string };
 
@@ -49,10 +51,11 @@ export class RightsCheck {
    * images that run. So only a deploy that builds spends time on the question.
    */
   async build(
-    { stack, services }: { stack: string; services: readonly ServiceJson[] },
+    running: { stack: string; services: readonly ServiceJson[]; releases: readonly ReleaseJson[] },
     model: StackModel,
     options: Parameters<typeof buildImages>[4],
   ): Promise<BuiltStack> {
+    const { stack, services } = running;
     const builds = planBuilds(stack, model, options?.whole);
     if (builds.length > 0 && !(await this.#rights).includes("admin")) {
       // The check below or the real builds will say why this fails.
@@ -71,6 +74,9 @@ export class RightsCheck {
       const specsOf = (isWanted: boolean) =>
         plan.services.filter((step) => needsRights(step) === isWanted).map(({ spec }) => spec);
       await this.#ask(stack, named, builds, specsOf(true), specsOf(false));
+    } else if (builds.length > 0) {
+      const kept = await deployersImages(this.#silent, running, model, this.#flags, options);
+      return await buildImages(this.#session, stack, model, this.#flags, { ...options, kept });
     }
     return await buildImages(this.#session, stack, model, this.#flags, options);
   }

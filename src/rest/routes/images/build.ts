@@ -2,6 +2,7 @@ import { PassThrough } from "node:stream";
 import { buildSessionPath } from "../../../api/wire/build-session.ts";
 import { isClusterError } from "../../../base/errors.ts";
 import type { BuildRequest, DeployBuild } from "../../../model/images/build-request.ts";
+import { withRunningKeys } from "../../access/stack/build-keys.ts";
 import { buildToLines, errorLines } from "../../build-session/build-lines.ts";
 import { detachedBody } from "../../http/body.ts";
 import { filterList, labelsAllow, parseFilters } from "../../http/filters.ts";
@@ -12,6 +13,7 @@ import type { RestContext, RestRequest, Route } from "../../http/request.ts";
 import { untilFilterMs } from "../../http/until-filter.ts";
 import { writeChunk } from "../../http/write-reply.ts";
 import { jsonLine } from "../../streams.ts";
+import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { admitQuery } from "../../translate/fields/admit-query.ts";
 import {
   readBuildRequest,
@@ -98,7 +100,11 @@ async function readDeploy(
     if (isClusterError(error, "UNIMPLEMENTED")) return { images: [] };
     throw fromCluster(error);
   });
-  return { stack, known, isDryRun, onResult() {} };
+  const deploy = { stack, known, isDryRun, onResult() {} };
+  if (!isDryRun || !queryFlag(query, "ofDeployers")) return deploy;
+  const { services } = await cluster.listServices({ filters: noFilters });
+  const specs = services.flatMap(({ spec }) => spec ?? []);
+  return { ...deploy, known: withRunningKeys(stack, known, specs) };
 }
 
 // Nothing in the cache has labels.

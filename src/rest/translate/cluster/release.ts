@@ -1,4 +1,5 @@
 import type { WhoAmIJson } from "../../../api/wire/access.ts";
+import { deployerKeyMark } from "../../../api/wire/build.ts";
 import type {
   ReleaseFileJson,
   ReleaseJson,
@@ -164,6 +165,7 @@ function stepJson({
   wasStopped,
   routeCheck,
   damage,
+  buildKey,
 }: ReleaseStep): ReleaseServiceJson {
   const failing = (routeCheck?.answers ?? [])
     .filter(({ status }) => !isWell(status))
@@ -171,6 +173,7 @@ function stepJson({
   return {
     Name: name,
     Image: image,
+    ...(buildKey.startsWith(deployerKeyMark) && { IsDeployersBuild: true }),
     Action: actions[action],
     ...(wasStopped && { WasStopped: true }),
     ...(damage && { WasBroken: true }),
