@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { pruneOf } from "../../project/load/locate-project.ts";
 import { checkSameProject } from "../../project/plan/check-project.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
-import { movedTagLines, withPullPeriods } from "../../project/plan/moved-tags.ts";
+import { movedTagLines, neverPulledLines, withPullPeriods } from "../../project/plan/moved-tags.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
 import { type BuiltImage, resolveChoices } from "../../project/plan/resolve-images.ts";
 import { parseChoice } from "../../project/values/values.ts";
@@ -161,7 +161,11 @@ async function deployProject(
     makePlan(session, stack, due.model, when, built.images),
   );
   const seen = endReadingAhead(session, stack);
-  printLines(session, flags, [...files.lines, ...movedTagLines(plan.services, built.images)]);
+  printLines(session, flags, [
+    ...files.lines,
+    ...movedTagLines(plan.services, built.images),
+    ...neverPulledLines(stack, plan.services, built),
+  ]);
   for (const warning of plan.warnings) session.warn(warning);
   const logins = flags.withRegistryAuth ? await readLogins(built) : undefined;
   const request = {

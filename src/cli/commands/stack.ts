@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { maskJson } from "../../api/syntax/variables/mask.ts";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { configOf, configText } from "../../project/export/print-config.ts";
@@ -33,7 +34,8 @@ import {
   withProjectFlags,
 } from "../project/open-project.ts";
 import { type ComposeFiles, readComposeFiles, readModel } from "../project/read-files.ts";
-import { readUpOffline, type UpFlags, withUpFlags } from "../project/read-up.ts";
+import { type UpFlags, withUpFlags } from "../project/read-up.ts";
+import { type ShownConfig, shownConfig } from "../project/shown-config.ts";
 import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
 import { deployStack } from "../rollout/deploy-stack.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -144,13 +146,14 @@ export function addStackCommands(program: Command, open: OpenSession): void {
     .action(
       async (named: string[], options: FileOptions & { json?: boolean }, command: Command) => {
         if (options.composeFile) refuseDeployFlags(command, "-c", named);
-        const { model, warnings } = options.composeFile
+        const { model, warnings, mask }: ShownConfig = options.composeFile
           ? readModel(await filesOf(options), "print")
-          : readUpOffline(await openProject(options), options, named);
+          : await shownConfig(open, await openProject(options), options, named);
+        const content = mask ? maskJson(configOf(model), mask) : configOf(model);
         for (const warning of warnings)
           process.stderr.write(`WARNING: ${escapeControlInLines(warning)}\n`);
         process.stdout.write(
-          `${options.json ? JSON.stringify(configOf(model)) : configText(model)}\n`,
+          `${options.json ? JSON.stringify(content) : configText(model, content)}\n`,
         );
       },
     );

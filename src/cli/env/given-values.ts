@@ -25,12 +25,14 @@ export async function valuesOfWords(
   return Object.fromEntries(values);
 }
 
-/** Pure: the variables of an env file, as a deploy reads them. Throws INVALID_ARGUMENT with the numbers of the lines. */
+/** Pure: the variables of an env file. Throws INVALID_ARGUMENT with the numbers of the lines. */
 export function valuesOfFile(
   bytes: Uint8Array,
   file: string,
 ): { readonly values: ValuesJson; readonly warnings: string[] } {
-  const parsed = parseDotenv(decodeText(bytes, file), () => undefined);
+  const parsed = parseDotenv(decodeText(bytes, file), () => undefined, undefined, {
+    keepsHash: true,
+  });
   const [problems, warnings] = [[...parsed.problems], [...parsed.warnings]];
   const values = new Map<string, string>();
   for (const [at, { name, value, line }] of parsed.assignments.entries()) {

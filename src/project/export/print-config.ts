@@ -14,8 +14,8 @@ const looksLikeNumber = /^[-+.]*\d[\w.:+-]*$/;
  * Pure: prints the model as one compose file in long syntax, with the same values as `docker stack config`. Strings are
  * quoted where any version of YAML would read them as another type.
  */
-export function configText(model: StackModel): string {
-  const document = new Document(configOf(model), { sortMapEntries: bySection, version: "1.1" });
+export function configText(model: StackModel, content = configOf(model)): string {
+  const document = new Document(content, { sortMapEntries: bySection, version: "1.1" });
   visit(document, {
     Scalar: (_, node) => {
       if (typeof node.value === "string" && looksLikeNumber.test(node.value)) {

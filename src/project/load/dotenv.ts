@@ -30,9 +30,15 @@ const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
  * after a blank starts a comment. Text in single quotes is literal; double quotes allow escapes and variables. Quoted
  * values may span lines. A `$` without a variable that is set stays unchanged, with a warning: other tools treat it
  * differently, and passwords contain it. A variable is looked up in `overrides`, the lines above, and `variables`.
+ * `A=#fff` is empty unless `keepsHash` is set, because stacks run with that meaning, which is not Compose's.
  */
-export function parseDotenv(text: string, variables: Variables, overrides?: Variables): Dotenv {
-  const reader = new DotenvReader(text.replaceAll(/\r\n?/g, "\n"), variables, overrides);
+export function parseDotenv(
+  text: string,
+  variables: Variables,
+  overrides?: Variables,
+  { keepsHash = false } = {},
+): Dotenv {
+  const reader = new DotenvReader(text.replaceAll(/\r\n?/g, "\n"), variables, keepsHash, overrides);
   while (reader.next());
   return reader;
 }
@@ -45,10 +51,12 @@ class DotenvReader implements Dotenv {
   readonly #own = new Map<string, string>();
   readonly #text: string;
   readonly #variables: Variables;
+  readonly #keepsHash: boolean;
   #offset = 0;
   #line = 1;
 
-  constructor(text: string, variables: Variables, overrides?: Variables) {
+  constructor(text: string, variables: Variables, keepsHash: boolean, overrides?: Variables) {
+    this.#keepsHash = keepsHash;
     this.#text = text;
     this.#variables = (name) => overrides?.(name) ?? this.#own.get(name) ?? variables(name);
   }
@@ -82,8 +90,11 @@ class DotenvReader implements Dotenv {
     const lineEnd = /[^\S\n]*(#|\n|$)/y;
     lineEnd.lastIndex = end + 1;
     if (end < 0 || !lineEnd.test(this.#text)) {
-      // `A= #fff` has a comment, and `A=#fff` a colour.
-      const blank = this.#text.charAt(this.#offset - 1) === "=" ? "" : " ";
+      const hasHash = this.#text.startsWith("=#", this.#offset - 1);
+      const message =
+        "this # begins a comment, so the value is empty; put the value in quotes to keep it, as Compose does, or a blank before the #";
+      if (hasHash && !this.#keepsHash) this.warnings.push({ line, message });
+      const blank = hasHash && this.#keepsHash ? "" : " ";
       return this.#filled(withoutComment(blank + this.#restOfLine()), line);
     }
     const inside = this.#text.slice(this.#offset + 1, end);

@@ -3,7 +3,7 @@ import type { ServiceJson } from "../../api/wire/service.ts";
 import { imageLabel, serviceNameOf } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import type { ServiceStep } from "./plan-stack.ts";
-import { type BuiltStack, imageOf } from "./resolve-images.ts";
+import { type BuiltStack, imageChoices, imageOf } from "./resolve-images.ts";
 
 /** Pure: a line for each service that gets another image, although the file names the same. */
 export function movedTagLines(
@@ -18,6 +18,21 @@ export function movedTagLines(
     const [before, after] = [present.Spec, spec].map((one) => imageOf(one).split("@")[1]);
     if (!before || !after || before === after) return [];
     return `service ${name} is upgraded, because the tag ${tag} has moved; \`pull_policy: missing\` keeps the image that runs`;
+  });
+}
+
+/** Pure: a line for each service with `pull_policy: never` that gets an image which a node may have to fetch. */
+export function neverPulledLines(
+  stack: string,
+  services: readonly ServiceStep[],
+  { model, images }: BuiltStack,
+): string[] {
+  const choiceOf = imageChoices(stack, model, "always");
+  return services.flatMap(({ name, spec, present }) => {
+    const tag = spec.Labels[imageLabel] ?? "";
+    if (choiceOf(spec) !== "never" || images.has(tag) || present?.Spec.Labels[imageLabel] === tag)
+      return [];
+    return `service ${name}: with \`pull_policy: never\` no deploy asks the registry for ${tag}, but a node that lacks the image still fetches it`;
   });
 }
 

@@ -49,7 +49,17 @@ describe("stack config and stack diff", function () {
     [["tool"], ["tool"]],
   ] as const) {
     it(`show ${want} for ${words.join(" ")}`, async () => {
-      const args = [main, "stack", "config", "--format=json", "-f", file(), ...words];
+      const args = [
+        main,
+        "-H",
+        daemon.address,
+        "stack",
+        "config",
+        "--format=json",
+        "-f",
+        file(),
+        ...words,
+      ];
       const { services } = JSON.parse(execFileSync(process.execPath, args, { encoding: "utf8" }));
       assert.deepEqual(new Set(Object.keys(services)), new Set(want));
       const flags = words.map((word) => (word.startsWith("-") ? word : `--service=${word}`));

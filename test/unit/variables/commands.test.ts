@@ -54,6 +54,13 @@ describe("the variables of a stack", function () {
     });
   }
 
+  it("may choose a pull policy, whose limit the first deploy names", async () => {
+    await shop.env("set PULL=never");
+    const deploy = `deploy ${oneService("pull_policy: $PULL")}`;
+    assert.match(await shop.skep(deploy), /shop_web: .*still fetches it/);
+    assert.doesNotMatch(await shop.skep(deploy), /still fetches/);
+  });
+
   it("of a missing file go in the ways that the deploy names", async () => {
     await shop.skep(`deploy ${ann}`);
     await shop.env("unset ROOT_PW");

@@ -1,0 +1,65 @@
+import { type Mask, maskOf } from "../../api/syntax/variables/mask.ts";
+import { errorMessage } from "../../base/errors.ts";
+import { noContext } from "../../project/meaning/draft.ts";
+import { chooseServices } from "../../project/plan/choose-services.ts";
+import type { StackModel } from "../../project/schema/stack-model.ts";
+import { readInputs } from "../../project/variables/read-inputs.ts";
+import type { OpenSession } from "../session.ts";
+import { lacksReleases } from "../stacks/release-calls.ts";
+import type { Project } from "./open-project.ts";
+import { readUp, readUpOffline, type UpFlags } from "./read-up.ts";
+import { checkoutOf } from "./read-variables.ts";
+
+/** After this time, the checkout alone is shown. */
+const answerMs = 10_000;
+
+export interface ShownConfig {
+  readonly model: StackModel;
+  readonly warnings: readonly string[];
+  /** Hides the stored values. */
+  readonly mask?: Mask;
+}
+
+/** Reads a project for `stack config`: with the variables and files that the cluster keeps, if one answers. */
+export async function shownConfig(
+  open: OpenSession,
+  project: Project,
+  flags: UpFlags,
+  named: readonly string[],
+): Promise<ShownConfig> {
+  const { stack } = project;
+  const { session, values, warning } = mayNeedCluster(project) ? await ask(open, stack) : {};
+  if (!session || !values || (values.Release === 0 && Object.keys(values.Stored).length === 0)) {
+    const { model, warnings } = readUpOffline(project, flags, named);
+    return { model, warnings: warnings.concat(warning ?? []) };
+  }
+  const { model, warnings } = await readUp(session, project, flags, named);
+  const chosen = chooseServices({ stack, services: [], releases: [] }, model, named, {
+    withDependencies: flags.deps ?? true,
+  });
+  const mask = maskOf(values.Hidden);
+  return { model: chosen.model, warnings: warnings.map(mask), mask };
+}
+
+function mayNeedCluster(project: Project): boolean {
+  const context = { ...noContext, stack: project.stack, profiles: ["*"] };
+  const { asked, users, problems } = readInputs(checkoutOf(project), {}, context, false);
+  const variables = [...asked].filter((name) => !name.startsWith("COMPOSE_"));
+  return variables.length + users.length + problems.errors.length > 0;
+}
+
+async function ask(open: OpenSession, stack: string) {
+  let isLocal = false;
+  try {
+    const session = open();
+    isLocal = session.client.host.startsWith("unix://");
+    const signal = AbortSignal.any([session.interrupted, AbortSignal.timeout(answerMs)]);
+    return { session, values: await session.client.variables.values(stack, { signal }) };
+  } catch (error) {
+    // A laptop without a context has no cluster, which is no fault.
+    if (isLocal || lacksReleases(error)) return {};
+    return {
+      warning: `this is the checkout alone, without what the cluster keeps for stack ${stack}: ${errorMessage(error)}`,
+    };
+  }
+}
