@@ -30,7 +30,7 @@ describe("running a service of an inactive profile", () => {
     const sent: boolean[] = [];
     const client = {
       get: (path: string) =>
-        /^\/(services|stacks)\//.test(path)
+        /^\/(services|stacks)\//.test(path) && !path.endsWith("/releases")
           ? Promise.reject(new ApiError(404, path))
           : Promise.resolve([]),
       post: (path: string, { headers = {} }: CallOptions) => {
