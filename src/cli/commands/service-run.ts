@@ -1,7 +1,8 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
-import { invalid } from "../../project/values/values.ts";
+import { resolveChoices } from "../../project/plan/resolve-images.ts";
+import { invalid, parseChoice } from "../../project/values/values.ts";
 import { withTool } from "../deploy/run-tool.ts";
 import { defaultTimeout } from "../deploy/stack-releases.ts";
 import type { ProjectFlags } from "../project/open-project.ts";
@@ -46,6 +47,7 @@ export function addServiceRun(service: Command, open: OpenSession): void {
     .passThroughOptions()
     .action(async (name: string, words: string[], options: RunOptions) => {
       checkExecOptions(options);
+      parseChoice("--resolve-image", options.resolveImage, resolveChoices);
       const command = words[0] === "--" ? words.slice(1) : words;
       if (options.entrypoint === "" && command.length === 0) {
         throw invalid("--entrypoint", "", "a program, or empty with a command after the service");

@@ -16,7 +16,7 @@ describe("the typed client", () => {
       { stream, get: by("GET") },
       { post: by("POST"), delete: by("DELETE") },
     );
-    const methods = Object.values(client).flatMap(Object.values);
+    const methods = Object.values(client).filter(Boolean).flatMap(Object.values);
     assert.ok(methods.length > 100);
     assert.equal(new Set(methods.map((call) => call("a/b", "1"))).size, methods.length);
   });

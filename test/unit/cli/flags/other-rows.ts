@@ -120,6 +120,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--filter": [bad("--filter", "web", "service=NAME"), bad("--filter", "node=", "node=NAME")],
     },
   },
+  "swarm check": { rest: [], rows: { "--format": [bad("--format", "yaml", "json")] } },
   "swarm init": {
     rest: [],
     rows: {
@@ -517,7 +518,11 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   "service exec": exec,
   "service run": {
     ...exec,
-    rows: { ...exec.rows, "--entrypoint": { none: "any program may be named" } },
+    rows: {
+      ...exec.rows,
+      "--entrypoint": { none: "any program may be named" },
+      "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
+    },
   },
   logs: { rest: ["web.1.abc"], rows: { ...logTimes, "--tail": tail } },
   inspect: { rest: ["web.1.abc"], rows: inspect },
