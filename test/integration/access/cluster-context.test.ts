@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { must } from "../../../src/base/assert.ts";
 import { writeApiCertificates } from "../../support/cluster/remote-access.ts";
 import { RemoteLaptop } from "../../support/cluster/remote-laptop.ts";
@@ -10,6 +11,9 @@ import { releasedBuild } from "../../support/released/released-build.ts";
 import { until } from "../../support/until.ts";
 
 const waitMs = 120_000;
+const printFeed = fileURLToPath(
+  new URL("../../support/console/print-feed-main.js", import.meta.url),
+);
 
 // Each case continues with what the one before has left.
 describe("a context that names a cluster", function () {
@@ -74,7 +78,7 @@ describe("a context that names a cluster", function () {
     }
   });
 
-  it("follows a deploy past a host that falls silent, where a stream ends with a message", async () => {
+  it("lets a deploy and the console go on past a host that falls silent, where a stream ends with a message", async () => {
     const app = {
       image: "skep-test",
       command: ["sh", "-c", "echo hello; exec sleep 1000"],
@@ -88,6 +92,10 @@ describe("a context that names a cluster", function () {
     await until("the container", waitMs, async () => (await containers()).length > 0);
     const following = laptop.sh(`skep -H ${url(1)} service logs -f shop_app >logs.out`);
     await appears("logs.out", /hello/);
+    await laptop.run("skep dashboard --no-open >console.out 2>&1 & echo $! >console.pid");
+    await appears("console.out", /#key=/);
+    await laptop.run(`node ${printFeed} "$(grep -om1 'http:.*' console.out)" >feed.out 2>&1 &`);
+    await appears("feed.out", /"name":"h1"/);
     await manager(1).host.partition();
     await skep(manager(2), "exec", must((await containers())[0], "it").id, "touch", "/dev/go");
     const [deploy, logs] = await Promise.all([deploying, following]);
@@ -95,6 +103,8 @@ describe("a context that names a cluster", function () {
     assert.match(deploy.stderr, /using ssh:.* instead/);
     assert.match(logs.stderr, /the connection to the Skep daemon at .* ended/);
     assert.equal(logs.exitCode, 1);
+    await appears("feed.out", /"name":"h[23]"/);
+    await laptop.run("kill $(cat console.pid)");
   });
 
   it("serves CI from a list of hosts, without a home", async () => {
