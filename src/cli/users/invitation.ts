@@ -15,7 +15,9 @@ export interface Door {
 export async function doorOf({ SSH, IP, Port, HostKeys: hostKeys }: LoginJson): Promise<Door> {
   const address = sshAddressOf(SSH);
   if (address === undefined) return { host: IP, port: Port || 22, hostKeys };
-  const settings = await promisify(execFile)("ssh", ["-G", ...sshDestination(address)], { timeout: 10_000 }).then(
+  const settings = await promisify(execFile)("ssh", ["-G", ...sshDestination(address)], {
+    timeout: 10_000,
+  }).then(
     ({ stdout }) => stdout,
     () => "",
   );

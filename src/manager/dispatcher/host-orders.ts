@@ -79,11 +79,9 @@ function unexamined({ id }: Node, reason: string, remedy: string): CheckedHost {
 function bounded({ rebootReason, problems }: HostFindings): HostFindings {
   return {
     rebootReason: rebootReason.slice(0, textMax),
-    problems: problems
-      .slice(0, problemsMax)
-      .map(({ text, remedy }) => ({
-        text: text.slice(0, textMax),
-        remedy: remedy.slice(0, textMax),
-      })),
+    problems: problems.slice(0, problemsMax).map(({ text, remedy }) => ({
+      text: text.slice(0, textMax),
+      remedy: remedy.slice(0, textMax),
+    })),
   };
 }

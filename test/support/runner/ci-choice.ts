@@ -12,7 +12,8 @@ const secondsBySuite: Readonly<Record<string, number>> = {
   host: 660,
 };
 const integrationSeconds = { usual: 10, slow: 22, slowest: 120 };
-const slowestFiles = /\/(life|outlives-hosts|node-add|package-npm|power-cuts|volume-faults)\.test\.js$/;
+const slowestFiles =
+  /\/(life|outlives-hosts|node-add|package-npm|power-cuts|volume-faults)\.test\.js$/;
 /** The emulated machines take most of that third, so only one commit in so many gets them by chance. */
 const commitsPerHostRun = 6;
 const hostPaths = /^(packaging\/|test\/host\/|scripts\/\w+-package|src\/cli\/hosts\/)/;
