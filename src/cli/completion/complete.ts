@@ -1,4 +1,5 @@
 import type { Argument, Command, Option } from "commander";
+import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { contextsPath, defaultContext, readContexts } from "../../client/connection/contexts.ts";
 import type { Session } from "../session.ts";
 import { sortKeys } from "../top/selection.ts";
@@ -36,7 +37,7 @@ const sources: Readonly<Record<string, NameSource>> = {
     const { Volumes } = await session.client.volumes.list();
     // Only managers know the volumes of other nodes.
     const ofCluster = await session.client.clusterVolumes
-      .list({ signal: AbortSignal.timeout(1_000) })
+      .list({ signal: timeoutSignal(1_000) })
       .catch(() => []);
     const local = (Volumes ?? []).flatMap(({ Name }) => Name ?? []);
     return [...new Set([...local, ...ofCluster.map(({ ID }) => ID)])];

@@ -1,4 +1,5 @@
 import type { InfoJson } from "../../api/wire/system.ts";
+import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
 import type { Session } from "../session.ts";
 import { eachHost } from "./each-host.ts";
@@ -78,5 +79,5 @@ export async function readDaemon(client: ApiClient): Promise<DaemonFacts> {
 
 /** Makes a call with a deadline. */
 export function ask<T>(call: (options: { signal: AbortSignal }) => Promise<T>): Promise<T> {
-  return call({ signal: AbortSignal.timeout(answerMsMax) });
+  return call({ signal: timeoutSignal(answerMsMax) });
 }

@@ -1,4 +1,5 @@
 import { type Mask, maskOf } from "../../api/syntax/variables/mask.ts";
+import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { noContext } from "../../project/meaning/draft.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
@@ -44,7 +45,7 @@ export async function shownConfig(
 function mayNeedCluster(project: Project): boolean {
   const context = { ...noContext, stack: project.stack, profiles: ["*"] };
   const { asked, users, problems } = readInputs(checkoutOf(project), {}, context, false);
-  const variables = [...asked].filter((name) => !name.startsWith("COMPOSE_"));
+  const variables = [...asked].filter((name) => !/^(COMPOSE_|PWD$|HOME$)/.test(name));
   return variables.length + users.length + problems.errors.length > 0;
 }
 
@@ -53,7 +54,7 @@ async function ask(open: OpenSession, stack: string) {
   try {
     const session = open();
     isLocal = session.client.host.startsWith("unix://");
-    const signal = AbortSignal.any([session.interrupted, AbortSignal.timeout(answerMs)]);
+    const signal = AbortSignal.any([session.interrupted, timeoutSignal(answerMs)]);
     return { session, values: await session.client.variables.values(stack, { signal }) };
   } catch (error) {
     // A laptop without a context has no cluster, which is no fault.

@@ -1,4 +1,5 @@
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { withDigest } from "../../project/plan/resolve-images.ts";
@@ -20,7 +21,7 @@ export async function pinImage(
 ): Promise<ServiceSpecJson> {
   const image = spec.TaskTemplate.ContainerSpec?.Image ?? "";
   if (image === "" || image.includes("@")) return spec;
-  const signal = AbortSignal.any([session.interrupted, AbortSignal.timeout(answerMs)]);
+  const signal = AbortSignal.any([session.interrupted, timeoutSignal(answerMs)]);
   try {
     const found = await session.client.images.resolve(image, { headers, signal });
     if (found.RegistryError) {

@@ -1,4 +1,5 @@
 import type { RemovedCopiesJson } from "../../api/wire/cluster-volume.ts";
+import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
@@ -62,7 +63,7 @@ export async function elsewhereText(
   verb: string,
 ): Promise<string | undefined> {
   try {
-    const signal = AbortSignal.timeout(lookupMsMax);
+    const signal = timeoutSignal(lookupMsMax);
     const volumes = await session.client.clusterVolumes.inspect(name, { signal });
     const self = await nodeRefOf(session, "self");
     const hosts = volumes

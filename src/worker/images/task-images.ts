@@ -1,4 +1,5 @@
 import type { Transfer } from "../../api/syntax/pull-note.ts";
+import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import type { Clock } from "../../base/clock.ts";
 import {
   ClusterError,
@@ -171,7 +172,7 @@ export class TaskImages {
       });
     }
     if (!isUntrusted) return undefined;
-    const soon = AbortSignal.any([signal, AbortSignal.timeout(briefPatienceMs)]);
+    const soon = AbortSignal.any([signal, timeoutSignal(briefPatienceMs)]);
     return await resolve(soon, briefPatienceMs).catch(() => undefined);
   }
 

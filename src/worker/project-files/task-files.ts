@@ -8,6 +8,7 @@ import {
   marksIn,
 } from "../../api/syntax/project-files/marks.ts";
 import { must } from "../../base/assert.ts";
+import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -120,7 +121,7 @@ export class TaskFiles {
   async save(task: Task, level: "debug" | "warn" = "warn"): Promise<void> {
     if (this.#kept.inMemory(task).length === 0) return;
     try {
-      await this.#kept.save(task, this.#filesOf(task, AbortSignal.timeout(handBackTimeoutMs)));
+      await this.#kept.save(task, this.#filesOf(task, timeoutSignal(handBackTimeoutMs)));
     } catch (error) {
       const fields = { taskId: task.id, err: errorMessage(error) };
       this.#deps.log[level](fields, "could not save what a task has written to a file");
@@ -203,7 +204,7 @@ export class TaskFiles {
           const staying = this.#stayingWith(mount, ended);
           if (staying.length === 0 || staying.some(({ secretId }) => secretId === version)) return;
           if (((await readLedger(at.root)).versions.get(at.subpath) ?? version) !== version) return;
-          await this.#lay(staying[0], at, AbortSignal.timeout(handBackTimeoutMs));
+          await this.#lay(staying[0], at, timeoutSignal(handBackTimeoutMs));
         });
       }
     } catch (error) {

@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { runCommand } from "../../base/command.ts";
 import { readMountTable } from "../../base/kernel/mount-table.ts";
 import { silentLogger } from "../../base/log.ts";
@@ -48,7 +49,7 @@ export async function useVolume(
   if (!needsMount(volume) || !hasRemoteMount(await readMountTable(), mountpoint)) {
     return await useHere(records, volume, use);
   }
-  const options = { signal: signal ?? AbortSignal.timeout(timeoutMs), timeoutMs: Infinity };
+  const options = { signal: signal ?? timeoutSignal(timeoutMs), timeoutMs: Infinity };
   try {
     // The usual case is answered by a far cheaper process.
     if (use.subpath === "" && fillings.length === 0) {

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { allCommands, flagNames } from "../../support/manual/cli-commands.ts";
@@ -60,7 +61,7 @@ describe("stack config and stack diff", function () {
         file(),
         ...words,
       ];
-      const { services } = JSON.parse(execFileSync(process.execPath, args, { encoding: "utf8" }));
+      const { services } = JSON.parse((await promisify(execFile)(process.execPath, args)).stdout);
       assert.deepEqual(new Set(Object.keys(services)), new Set(want));
       const flags = words.map((word) => (word.startsWith("-") ? word : `--service=${word}`));
       const { output } = await daemon.skep(

@@ -1,3 +1,4 @@
+import { timeoutSignal } from "../../../base/async/timeout-signal.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
 import { parseRegistryAuth } from "../../../model/images/registry-auth.ts";
@@ -54,7 +55,7 @@ async function preferRegistry(
   name: string,
   made: MadeImage,
 ): Promise<Resolved> {
-  const signal = AbortSignal.timeout(registryTimeoutMs);
+  const signal = timeoutSignal(registryTimeoutMs);
   const found = await askRegistry(request, backend, name, signal).catch((error: unknown) =>
     made.isPushed ? { ...made, registryError: errorMessage(error) } : made,
   );
