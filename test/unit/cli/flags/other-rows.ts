@@ -120,7 +120,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--filter": [bad("--filter", "web", "service=NAME"), bad("--filter", "node=", "node=NAME")],
     },
   },
-  "swarm check": { rest: [], rows: { "--format": [bad("--format", "yaml", "json")] } },
+  "swarm check": { rest: [], rows: inspect },
   "swarm init": {
     rest: [],
     rows: {
