@@ -20,6 +20,7 @@ import type { ExitStatus } from "../../runtime/container-spec.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskImages } from "../images/task-images.ts";
 import type { KeptFolders } from "../kept/kept-folders.ts";
+import { blameReplacedFile, pastReplacedFiles } from "../kept/replaced-files.ts";
 import type { KeptLogs } from "../logs/kept-logs.ts";
 import type { TaskFiles } from "../project-files/task-files.ts";
 import type { PrepareMounts } from "../volumes/mount-preparer.ts";
@@ -91,7 +92,8 @@ export class ContainerTasks implements TaskController {
     const id = containerIdOf(task.id);
     await this.#clear(id); // removes what an interrupted attempt has left
     const created = new AbortController();
-    await this.#create(id, task, signal, created.signal).finally(() => created.abort());
+    const create = () => this.#create(id, task, signal, created.signal);
+    await pastReplacedFiles(create).finally(() => created.abort());
     this.#emit("create", id);
   }
 
@@ -278,7 +280,7 @@ export class ContainerTasks implements TaskController {
         host: readHostNames(task, () => networking.gateway, networking.gatewayIps),
       });
       signal.throwIfAborted();
-      await runtime.create(spec);
+      await runtime.create(spec).catch((error: unknown) => blameReplacedFile(error, task, mounts));
     } catch (error) {
       await this.#clear(id);
       throw error;
