@@ -1,0 +1,37 @@
+/** A share is between 0 and 1. A count is the number of times since the previous reading, and is summed up. */
+export type Unit = "cores" | "bytes" | "bytes/s" | "1/s" | "share" | "ms" | "number" | "count";
+
+/** The figures that the swarm keeps curves of. The names are stored, so they never change. */
+export const measures = {
+  cpu: { unit: "cores", title: "processor" },
+  memory: { unit: "bytes", title: "memory" },
+  received: { unit: "bytes/s", title: "received" },
+  sent: { unit: "bytes/s", title: "sent" },
+  connections: { unit: "1/s", title: "connections" },
+  tasks: { unit: "number", title: "running tasks" },
+  restarts: { unit: "number", title: "restarts in an hour" },
+  nearestLimit: { unit: "share", title: "memory of the task nearest its limit" },
+  throttled: { unit: "share", title: "throttling" },
+  memoryKills: { unit: "count", title: "kills for memory" },
+  requests: { unit: "1/s", title: "requests" },
+  errors: { unit: "1/s", title: "answers with 5xx" },
+  latency: { unit: "ms", title: "mean latency" },
+  p50: { unit: "ms", title: "median latency" },
+  p95: { unit: "ms", title: "95th percentile of latency" },
+  p99: { unit: "ms", title: "99th percentile of latency" },
+  hostCpu: { unit: "share", title: "host's processor" },
+  steal: { unit: "share", title: "steal" },
+  load: { unit: "number", title: "load" },
+  hostMemory: { unit: "share", title: "host's memory" },
+  disk: { unit: "share", title: "disk in use" },
+  diskFree: { unit: "bytes", title: "free disk space" },
+  cpuPressure: { unit: "share", title: "pressure on the processor" },
+  memoryPressure: { unit: "share", title: "pressure on memory" },
+  ioPressure: { unit: "share", title: "pressure on the disk" },
+  size: { unit: "bytes", title: "size" },
+} as const satisfies Record<string, { readonly unit: Unit; readonly title: string }>;
+
+export type Measure = keyof typeof measures;
+
+export const subjectKinds = ["service", "node", "volume", "route"] as const;
+export type SubjectKind = (typeof subjectKinds)[number];

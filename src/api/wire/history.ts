@@ -1,0 +1,100 @@
+// The swarm's past: curves, the journal, and the timeline that joins them. None of this is part of Docker's API.
+// All times, also `since` and `until` in queries, are seconds since 1970 and may have a fraction.
+import type { Measure, SubjectKind } from "../syntax/measures.ts";
+import type { CurveJson } from "./metrics.ts";
+
+/** What curves are kept of. It is known by its name, so its past can be read after its removal. */
+export interface SubjectJson {
+  readonly Kind: SubjectKind;
+  /** A service's or volume's name, a node's hostname, or a route's host and path. */
+  readonly Name: string;
+  /** "" for nodes, and for what belongs to no stack. */
+  readonly Stack: string;
+  /** The names of the services that a volume or route belongs to. */
+  readonly Services: readonly string[];
+  /** The hostnames of the nodes that a service ran on, or a volume lay on, in the range of time. */
+  readonly Nodes: readonly string[];
+}
+
+/** The mean and the highest value of each step. For a measure that counts, `Mean` has the step's sum. */
+export interface MeanAndPeakJson {
+  readonly Mean: CurveJson;
+  readonly Peak: CurveJson;
+}
+
+export interface SubjectCurvesJson extends SubjectJson {
+  /** A measure without any value in the range is absent. */
+  readonly Curves: Readonly<Partial<Record<Measure, MeanAndPeakJson>>>;
+}
+
+/** The answer to GET /swarm/curves. `kind`, `name`, `stack`, `service` and `measures` restrict it. */
+export interface CurvesJson {
+  readonly StepSeconds: number;
+  /** The start of each step of the range, oldest first, also where nothing was measured. */
+  readonly Times: readonly number[];
+  readonly Subjects: readonly SubjectCurvesJson[];
+  readonly OmittedSubjects: number;
+}
+
+export type JournalKind =
+  | "release"
+  | "change"
+  | "restore"
+  | "failure"
+  | "job"
+  | "node"
+  | "election"
+  | "problem";
+
+export interface JournalEntryJson {
+  readonly Time: number;
+  readonly Kind: JournalKind;
+  /** What happened, as a sentence that names the thing. It may contain users' text. */
+  readonly Text: string;
+  /** Who did it; "" if the swarm did it by itself. */
+  readonly User: string;
+  /** What it concerns, by name. Each may be empty. */
+  readonly Stack: string;
+  readonly Services: readonly string[];
+  readonly Node: string;
+  readonly Volume: string;
+  /** Whether something went wrong, such as a failed run or the beginning of a problem. */
+  readonly IsFault: boolean;
+}
+
+/** The answer to GET /swarm/journal. `stack`, `service`, `node`, `volume`, `kind` and `limit` restrict it. */
+export interface JournalJson {
+  /** Oldest first. */
+  readonly Entries: readonly JournalEntryJson[];
+  /** Whether the range has earlier entries, which did not fit. */
+  readonly HasEarlier: boolean;
+}
+
+/** A time in which a figure was outside its usual range. */
+export interface UnusualJson {
+  readonly Subject: SubjectJson;
+  readonly Measure: Measure;
+  readonly From: number;
+  /** Null if it lasted until the end of the range. */
+  readonly To: number | null;
+  /** Null if the subject has no earlier values. */
+  readonly Usual: number | null;
+  /** The value farthest from the usual one, and its time. For a measure that counts, the sum. */
+  readonly Extreme: number;
+  readonly ExtremeAt: number;
+}
+
+/** A time without measurements of a node, or of any node if `Node` is "". */
+export interface GapJson {
+  readonly Node: string;
+  readonly From: number;
+  /** Null if it lasted until the end of the range. */
+  readonly To: number | null;
+}
+
+/** The answer to GET /swarm/timeline. `stack`, `service` or `node` restrict it to what can have affected them. */
+export interface TimelineJson extends JournalJson {
+  readonly Unusual: readonly UnusualJson[];
+  readonly OmittedUnusual: number;
+  readonly Gaps: readonly GapJson[];
+}
