@@ -64,6 +64,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     "base",
     "api",
     "client/routes",
+    "client/timeline",
     "cli/output/risk-lines.ts",
     "cli/output/units.ts",
     "cli/volumes/volume-texts.ts",
