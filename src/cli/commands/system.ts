@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import type { EventJson } from "../../api/wire/event.ts";
 import { buildCommit, skepVersion } from "../../base/version.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
-import { timeSeconds } from "../output/logs.ts";
+import { streamRange, timeExamples } from "../input/times.ts";
 import { collect, filterQuery, type OpenSession, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { formatTemplate, isTemplate } from "../text/list.ts";
@@ -31,21 +31,15 @@ export function addSystemCommands(program: Command, open: OpenSession): void {
   program
     .command("events")
     .description("Show events of this node and the swarm as they happen")
-    .option(
-      "--since <time>",
-      "include events since this time: RFC 3339, or a duration before now such as 10m",
-    )
+    .option("--since <time>", `include events since this time, such as ${timeExamples}`)
     .option("--until <time>", "stop at this time")
     .option("-f, --filter <filter>", "filter by key=value, such as type=service", collect)
     .option("--format <format>", "json, or a Go template: '{{.Type}} {{.Action}}'")
     .action(async (options: EventOptions) => {
       const session = open();
       const show = eventFormat(options.format);
-      const time = (flag: string, text: string | undefined): number | undefined =>
-        text === undefined ? undefined : timeSeconds(flag, text, session.now());
       const query = {
-        since: time("--since", options.since),
-        until: time("--until", options.until),
+        ...streamRange(options, session.now()),
         filters: filterQuery(options.filter),
       };
       const body = await session.client.system.events({ ...query, signal: session.interrupted });

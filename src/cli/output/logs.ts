@@ -1,6 +1,7 @@
 import type { Readable } from "node:stream";
 import type { Ref } from "../../client/routes/api.ts";
-import { invalid, parseDuration } from "../../project/values/values.ts";
+import { invalid } from "../../project/values/values.ts";
+import { streamRange } from "../input/times.ts";
 import type { Session } from "../session.ts";
 
 export interface LogFlags {
@@ -64,9 +65,7 @@ export function logRange(
 ): { tail: string; since: number | undefined; until: number | undefined } {
   if (tail !== "all" && !/^\d+$/.test(tail))
     throw invalid("--tail", tail, "a number of lines or all");
-  const time = (flag: string, text: string | undefined): number | undefined =>
-    text === undefined ? undefined : timeSeconds(flag, text, nowMs);
-  return { tail, since: time("--since", since), until: time("--until", until) };
+  return { tail, ...streamRange({ since, until }, nowMs) };
 }
 
 export interface Frame {
@@ -162,16 +161,4 @@ export async function prefixed(
   const others = pairs.split(",").filter((pair) => !pair.startsWith("com.docker.swarm."));
   const extra = shown && others.length > 0 ? `${others.join(",")} ` : "";
   return `${time}${await prefix(details)}    | ${extra}${text}`;
-}
-
-/** Parses a time, or a duration before now, as seconds since 1970. Throws INVALID_ARGUMENT with the flag's name. */
-export function timeSeconds(flag: string, text: string, nowMs: number): number {
-  if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
-  const timeMs = Date.parse(text);
-  if (!Number.isNaN(timeMs)) return timeMs / 1000;
-  try {
-    return (nowMs - parseDuration(flag, text) / 1e6) / 1000;
-  } catch {
-    throw invalid(flag, text, "an RFC 3339 time or a duration such as 10m");
-  }
 }

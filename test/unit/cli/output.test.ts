@@ -3,13 +3,7 @@ import { Readable } from "node:stream";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { elapsedInWords } from "../../../src/base/elapsed.ts";
 import { formatBytes } from "../../../src/base/size.ts";
-import {
-  type Frame,
-  frames,
-  inTimeOrder,
-  prefixed,
-  timeSeconds,
-} from "../../../src/cli/output/logs.ts";
+import { type Frame, frames, inTimeOrder, prefixed } from "../../../src/cli/output/logs.ts";
 import { taskNotes, taskRows } from "../../../src/cli/output/tasks.ts";
 import { parseTime, shortId } from "../../../src/cli/output/units.ts";
 import { sourceLabel } from "../../../src/cli/service/logs.ts";
@@ -323,13 +317,6 @@ describe("logs", () => {
     assert.equal(label({}), "web.1.task1abcdefg@host-a");
     assert.equal(label({ taskIds: false }), "web.1@host-a");
     assert.equal(label({ trunc: false }), "web.1.task1abcdefghijklmnopqrs@host-a");
-  });
-
-  it("parses times and durations", () => {
-    assert.equal(timeSeconds("--since", "2026-01-01T00:00:00Z", nowMs), nowMs / 1000 - 600);
-    assert.equal(timeSeconds("--since", "10m", nowMs), nowMs / 1000 - 600);
-    assert.equal(timeSeconds("--since", "1700000000", nowMs), 1_700_000_000);
-    assert.throws(() => timeSeconds("--since", "yesterday", nowMs), /--since/);
   });
 });
 

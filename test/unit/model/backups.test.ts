@@ -128,7 +128,7 @@ describe("the choice of a backup", () => {
     assert.equal(read("2h"), "2026-03-01T10:00:00.000Z");
     assert.equal(read("2026-02-01 14:30+01:00"), "2026-02-01T13:30:00.000Z");
     assert.equal(read("2026-02-01"), new Date(2026, 1, 1, 23, 59, 59).toISOString());
-    for (const text of ["", "yesterday", "2026-02-30", "2026-02-01 25:00", "99999999h"]) {
+    for (const text of ["", "soon", "2026-02-30", "2026-02-01 25:00", "99999999h"]) {
       assert.throws(() => read(text), /--at/, text);
     }
   });

@@ -20,7 +20,7 @@ const count = "a whole number of at least 0";
 const duration = "a duration such as 10s or 1m30s";
 const availability = "active, pause, drain";
 const file = "a file that can be read";
-const time = "an RFC 3339 time or a duration such as 10m";
+const time = "a time such as 02:00";
 const address = {
   none: "the daemon looks addresses up: see test/integration/clients/bad-values.test.ts",
 };
@@ -58,8 +58,8 @@ const prettyInspect: BadFlagTable = {
   "--format": [...format, { args: ["--pretty", "--format=json"], want: /omitted when --pretty/ }],
 };
 const logTimes: BadFlagTable = {
-  "--since": [bad("--since", "yesterday", time)],
-  "--until": [bad("--until", "yesterday", time)],
+  "--since": [bad("--since", "soon", time)],
+  "--until": [bad("--until", "soon", time)],
 };
 const tail = [bad("--tail", "some", "a number of lines or all"), bad("--tail", "-1", "or all")];
 const input = [
