@@ -1,6 +1,7 @@
 import { isDiskFault } from "../api/syntax/disk-faults.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { Shortage } from "../gen/skep/Shortage.ts";
+import type { Strain } from "../gen/skep/Strain.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { reasonOf } from "./reasons.ts";
 
@@ -17,6 +18,11 @@ const none: readonly Shortage[] = [];
 /** What the node has last reported to be short of. */
 export function shortagesOf({ description }: Pick<Node, "description">): readonly Shortage[] {
   return description?.pressure?.shortages ?? none;
+}
+
+/** The strains that the node has last reported. One that is down cannot take them back, and so has none. */
+export function strainsOf({ description, status }: Node): readonly Strain[] {
+  return status?.state === "DOWN" ? [] : (description?.strains?.list ?? []);
 }
 
 /** The shortage that says that a disk takes no writes, if there is one. */

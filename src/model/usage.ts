@@ -3,6 +3,9 @@ import type { Usage } from "../gen/skep/Usage.ts";
 /** How often nodes measure their tasks, and the leader adds to its history. */
 export const usageIntervalMs = 5_000;
 
+/** An older measurement no longer counts as current. */
+export const currentMs = 3 * usageIntervalMs;
+
 /** A node with more tasks sends further heartbeats. This many fit into the 64 KiB that the leader accepts. */
 export const usagesPerHeartbeatMax = 1_000;
 
@@ -34,7 +37,17 @@ export function usageAt(values: ArrayLike<number>, offset: number): Usage {
 /** Whether a task can have used this. Only its network rates may be unknown. */
 export function isPlausible(usage: Usage): boolean {
   if (Number.isNaN(usage.cpus + usage.memoryBytes)) return false;
-  return !usageValues(usage).some((value) => value < 0 || value > valueMax);
+  return usageValues(usage).every(isPossible);
+}
+
+/** Whether a node can have measured this. NaN stands for an unknown value, and is possible. */
+export function isPossible(value: number): boolean {
+  return !(value < 0 || value > valueMax);
+}
+
+/** How full a disk is. As in `df`, the blocks that only root may use do not count. */
+export function diskShareOf(usedBytes: number, freeBytes: number): number {
+  return usedBytes / (usedBytes + freeBytes);
 }
 
 /** A rate of the sum is unknown only if it is unknown in both. */

@@ -17,6 +17,7 @@ import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import type { TrafficFailure, TrafficFailureInput } from "../gen/skep/TrafficFailure.ts";
 import type { Trial, TrialInput } from "../gen/skep/Trial.ts";
 import type { Version } from "../gen/skep/Version.ts";
+import { withKills } from "../model/memory-kills.ts";
 import { taskStateOrder, taskStates } from "../model/task-state.ts";
 import { messageCodec } from "../rpc/load-proto.ts";
 import type { FieldReader, FieldWriter } from "./wire.ts";
@@ -113,6 +114,7 @@ function writeStatus(writer: FieldWriter, field: number, status: TaskStatus): vo
   writeTime(writer, 8, status.appliedAt);
   writeTime(writer, 9, status.runningAt);
   if (status.reason) writer.bytes(100, reasonCodec.encode(status.reason));
+  if (status.memoryKills) writer.number(173, status.memoryKills);
   writer.end(start);
 }
 
@@ -238,6 +240,7 @@ function readStatus(reader: FieldReader): TaskStatus {
   let appliedAt: Timestamp | null = null;
   let reason: TaskReason | undefined;
   let runningAt: Timestamp | null = null;
+  let kills = 0;
   while (reader.next()) {
     const { field } = reader;
     if (field === 1) timestamp = readTime(reader.inner());
@@ -250,6 +253,7 @@ function readStatus(reader: FieldReader): TaskStatus {
     else if (field === 8) appliedAt = readTime(reader.inner());
     else if (field === 9) runningAt = readTime(reader.inner());
     else if (field === 100) reason = reasonCodec.decode(reader.content());
+    else if (field === 173) kills = reader.value;
   }
   const status = {
     timestamp,
@@ -262,7 +266,7 @@ function readStatus(reader: FieldReader): TaskStatus {
     appliedAt,
     runningAt,
   };
-  return reason ? { ...status, reason, _reason: "reason" } : status;
+  return withKills(reason ? { ...status, reason, _reason: "reason" } : status, kills);
 }
 
 function readContainer(reader: FieldReader): ContainerStatus {

@@ -20,6 +20,37 @@ export interface TrafficJson {
   readonly LatencyMs: number | null;
 }
 
+/** The whole machine of a node, with all its processes. Shares are from 0 to 1. What cannot be measured is null. */
+export interface HostJson {
+  /** The share of all cores that was busy, and the share that the hypervisor gave to others. */
+  readonly CPU: number | null;
+  readonly Steal: number | null;
+  /** The load average of a minute. */
+  readonly Load: number | null;
+  /** Excludes what the kernel can take back. */
+  readonly MemoryBytes: number | null;
+  readonly MemoryTotalBytes: number | null;
+  /** The share in use, as in `df`, of the fullest file system that has the node's data. */
+  readonly Disk: number | null;
+  readonly DiskUsedBytes: number | null;
+  readonly DiskFreeBytes: number | null;
+  /** The share of the time in which some process waited for the resource; null on a kernel without PSI. */
+  readonly CPUPressure: number | null;
+  readonly MemoryPressure: number | null;
+  readonly IOPressure: number | null;
+}
+
+/** A volume on one node. The anonymous volumes of a service count together, as "SERVICE:anonymous". */
+export interface VolumeMetricsJson {
+  readonly Name: string;
+  readonly NodeID: string;
+  /** "" if it belongs to no stack. */
+  readonly Stack: string;
+  readonly Services: readonly string[];
+  /** The space that it takes on the disk. */
+  readonly SizeBytes: number;
+}
+
 export interface MetricsRowJson {
   readonly ID: string;
   /** The hostname of a node, the name of a service, or a task's name such as "web.2". */
@@ -28,6 +59,10 @@ export interface MetricsRowJson {
   readonly Usage: UsageJson | null;
   /** How many tasks the restart policy has replaced in the last hour. For a task, these are those of its slot. */
   readonly Restarts: number;
+  /** Processes killed for memory: of a service or node in the last hour, of a task since its start. Absent for none. */
+  readonly MemoryKills?: number;
+  /** Only with a CPU limit: the share of periods in which a task ran into it. A service has that of its worst task. */
+  readonly Throttled?: number;
   /** Only for a service with a route, and for its tasks. With `node=NAME`, only for the tasks. */
   readonly Traffic?: TrafficJson;
 }
@@ -41,6 +76,8 @@ export interface GroupMetricsJson extends MetricsRowJson {
 export interface ServiceMetricsJson extends GroupMetricsJson {
   /** Such as "running", "down" or "completed". Absent if the leader is too old to say. */
   readonly State?: string;
+  /** The task that uses the largest share of its memory limit, such as "web.2". Absent without a limit. */
+  readonly NearestLimit?: { readonly Task: string; readonly Share: number };
 }
 
 export interface NodeMetricsJson extends GroupMetricsJson {
@@ -48,6 +85,10 @@ export interface NodeMetricsJson extends GroupMetricsJson {
   readonly State: string;
   readonly TotalCPUs: number;
   readonly TotalMemoryBytes: number;
+  /** `Usage` has only the tasks. This is absent while the node is silent, and for versions before 0.5.0. */
+  readonly Host?: HostJson;
+  /** The kinds of its strains, as in api/syntax/strains.ts. Absent for none. */
+  readonly Strains?: readonly string[];
 }
 
 export interface TaskMetricsJson extends MetricsRowJson {
@@ -68,6 +109,8 @@ export interface ClusterMetricsJson {
   /** Running tasks. If there are too many for one answer, those that use the most CPU. */
   readonly Tasks: readonly TaskMetricsJson[];
   readonly OmittedTasks: number;
+  /** Absent in the answers of versions before 0.5.0. */
+  readonly Volumes?: readonly VolumeMetricsJson[];
 }
 
 /** One value for each of the `Times`; null where nothing was measured. */

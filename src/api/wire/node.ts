@@ -32,6 +32,8 @@ export interface NodeJson extends ObjectJson {
     Offers?: { AllowsPrivileged: boolean; AllowsDevices: boolean; Devices: string[] };
     /** What the node is short of. Docker does not have this. */
     Pressure?: { Resource: string; UsedUp: boolean; Message: string }[];
+    /** That the host is overloaded, or its disk nearly full or filling (api/syntax/strains.ts). Docker does not have this. */
+    Strains?: { Kind: string; Message: string }[];
   };
   Status: {
     State?: "unknown" | "down" | "ready" | "disconnected";

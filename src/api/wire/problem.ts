@@ -30,8 +30,12 @@ export interface FailureJson {
   readonly Image: string;
   readonly Time: string;
   readonly Cause: string;
-  /** How many tasks have failed since the previous item, including this one. */
+  /** How many failures there were since the previous item, including this one. */
   readonly Count: number;
+  /** How many processes of the task had been killed for memory by then. Absent for none. */
+  readonly MemoryKills?: number;
+  /** Set if the item is about such a kill, and not about the task's end. So a task may have several items. */
+  readonly IsKill?: boolean;
   readonly Log: readonly string[];
   /** Why the log could not be read, or "". */
   readonly LogError: string;

@@ -76,9 +76,10 @@ export function dispatcherHandlers(
       return { period: toDuration(periodMs), takesStream: true };
     },
     async streamHeartbeats(heartbeats, context) {
-      for await (const { sessionId, period, usages, clockMs } of heartbeats) {
+      for await (const { sessionId, period, usages, host, clockMs } of heartbeats) {
         const wantedMs = active().heartbeat(nodeIdOf(context), sessionId);
         active().clocks.report(nodeIdOf(context), clockMs);
+        if (host) active().metrics.hosts.add(nodeIdOf(context), host);
         if (usages.length > 0) active().metrics.report(nodeIdOf(context), usages);
         if (!fitsPeriod(durationMs(period, 0), wantedMs)) break;
       }

@@ -1,14 +1,21 @@
 import { BigMap } from "../../base/big-map.ts";
 import { type Clock, sleep, type Timer } from "../../base/clock.ts";
 import type { GetMetricsHistoryResponse } from "../../gen/skep/GetMetricsHistoryResponse.ts";
+import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskUsage } from "../../gen/skep/TaskUsage.ts";
+import type { VolumeMetrics } from "../../gen/skep/VolumeMetrics.ts";
+import { killsOf } from "../../model/memory-kills.ts";
 import { isPlausible, usageIntervalMs } from "../../model/usage.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { endedByItself, observedAtMs } from "../orchestrator/task-facts.ts";
+import { currentKills } from "./current-kills.ts";
 import { historyMs, widthWithTraffic } from "./history.ts";
 import { HistoryTable } from "./history-table.ts";
+import { HostReports } from "./host-reports.ts";
+import type { Reading } from "./reading.ts";
+import { ReadingRound } from "./reading-round.ts";
 import { RecentSamples } from "./recent-samples.ts";
 import { causesRestart, Restarts } from "./restarts.ts";
 import { type Scope, type TallyVisitor, tally } from "./tally.ts";
@@ -26,10 +33,14 @@ export interface ClusterMetricsDeps {
 
 /**
  * The metrics that the leader keeps in memory during one term. All times are those of its monotonic clock. Its timer
- * runs only while there are measured tasks.
+ * runs only while there are measured tasks or listeners.
  */
 export class ClusterMetrics implements TaskSamples {
   readonly traffic: TrafficRecords;
+  readonly hosts: HostReports;
+  readonly #listeners = new Set<(readings: readonly Reading[]) => void>();
+  /** The kills since the last readings, by the id of the service and by that of the node. */
+  #newKills = new Map<string, number>();
   readonly #deps: ClusterMetricsDeps;
   /** Has entries only for tasks that are running according to the store. */
   readonly #recent = new BigMap<string, RecentSamples>();
@@ -47,6 +58,7 @@ export class ClusterMetrics implements TaskSamples {
   constructor(deps: ClusterMetricsDeps) {
     this.#deps = deps;
     this.traffic = new TrafficRecords(deps);
+    this.hosts = new HostReports(deps.clock);
     this.#startedAtMs = deps.clock.now();
   }
 
@@ -55,11 +67,18 @@ export class ClusterMetrics implements TaskSamples {
     this.#timer?.cancel();
   }
 
+  /** `listener` gets the readings of all subjects about every 5 seconds, and must not throw. Returns a function that ends this. */
+  onReadings(listener: (readings: readonly Reading[]) => void): () => void {
+    this.#listeners.add(listener);
+    if (this.#timer === undefined) this.#recordAfter(usageIntervalMs);
+    return () => this.#listeners.delete(listener);
+  }
+
   /** Takes a node's measurements. Impossible values, and tasks that do not run on this node, are ignored. */
   report(nodeId: string, usages: readonly TaskUsage[]): void {
     const view = this.#deps.store.view();
     const nowMs = this.#deps.clock.monotonic();
-    for (const { taskId, usage } of usages) {
+    for (const { taskId, usage, throttled = 0 } of usages) {
       const task = view.get("task", taskId);
       if (task?.nodeId !== nodeId || task.status?.state !== "RUNNING") continue;
       if (usage === null || !isPlausible(usage)) continue;
@@ -69,6 +88,7 @@ export class ClusterMetrics implements TaskSamples {
         this.#recent.set(task.id, recent);
       }
       recent.add(nowMs, usage);
+      recent.throttled = throttled > 0 ? Math.min(1, throttled) : 0;
     }
     if (this.#timer === undefined) this.#recordAfter(0);
   }
@@ -78,6 +98,7 @@ export class ClusterMetrics implements TaskSamples {
     if (event.table !== "task" && event.table !== "service" && event.table !== "node") return;
     if (event.kind === "remove") {
       this.#recent.delete(event.object.id);
+      this.hosts.remove(event.object.id);
       this.traffic.remove(event.object.id);
       this.#histories[event.table].remove(event.object.id);
     } else if (event.table === "task" && event.previous !== undefined) {
@@ -104,8 +125,27 @@ export class ClusterMetrics implements TaskSamples {
     const usageOf = (taskId: string) => this.#recent.get(taskId)?.current(nowMs) ?? null;
     const trafficOf = (id: string) =>
       this.traffic.covers(trafficSeconds) ? this.traffic.trafficOf(id, trafficSeconds) : undefined;
-    const source = { store, restarts: this.#restarts, usageOf, trafficOf };
+    const source = {
+      store,
+      restarts: this.#restarts,
+      usageOf,
+      trafficOf,
+      throttlingOf: (taskId: string) => this.#recent.get(taskId)?.throttled ?? 0,
+      hostOf: (nodeId: string) => this.hosts.usageOf(nodeId),
+      recentKillsOf: (service: Service) =>
+        currentKills(service, store.view().tasksOfService(service.id), clock.now()).recent,
+    };
     await this.#inSlices(tally(source, scope, visitor));
+  }
+
+  /** The current sizes of the volumes in `scope`. */
+  volumes({ serviceId, nodeId }: Scope): VolumeMetrics[] {
+    const view = this.#deps.store.view();
+    const service = view.get("service", serviceId)?.spec?.annotations?.name ?? "";
+    return this.hosts
+      .volumes(view)
+      .filter((row) => nodeId === "" || row.nodeId === nodeId)
+      .filter((row) => serviceId === "" || row.services.includes(service));
   }
 
   history(
@@ -119,6 +159,11 @@ export class ClusterMetrics implements TaskSamples {
   }
 
   #taskChanged(previous: Task, task: Task): void {
+    const kills = killsOf(task) - killsOf(previous);
+    if (kills > 0 && this.#listeners.size > 0) {
+      for (const id of [task.serviceId, task.nodeId])
+        this.#newKills.set(id, (this.#newKills.get(id) ?? 0) + kills);
+    }
     if (previous.status?.state === task.status?.state) return;
     if (previous.status?.state === "RUNNING") {
       this.#recent.delete(task.id);
@@ -145,7 +190,7 @@ export class ClusterMetrics implements TaskSamples {
   }
 
   #recordAfter(delayMs: number): void {
-    const isIdle = this.#isStopped || this.#recent.size === 0;
+    const isIdle = this.#isStopped || this.#recent.size + this.#listeners.size === 0;
     this.#timer = isIdle
       ? undefined
       : this.#deps.clock.setTimer(delayMs, () => void this.#record());
@@ -158,17 +203,29 @@ export class ClusterMetrics implements TaskSamples {
     task.fit(this.#recent.size);
     service.fit(store.view().count("service"));
     node.fit(store.view().count("node"));
+    const round = this.#listeners.size > 0 ? new ReadingRound(this.#newKills) : undefined;
+    this.#newKills = new Map();
     await this.visit(
       { serviceId: "", nodeId: "" },
       {
-        task: ({ id }, totals) => {
-          if (this.#recent.has(id)) task.add(id, nowMs, totals);
+        task: (one, totals) => {
+          if (this.#recent.has(one.id)) task.add(one.id, nowMs, totals);
+          round?.task(one);
         },
-        service: ({ id }, totals) => service.add(id, nowMs, totals),
-        node: ({ id }, totals) => node.add(id, nowMs, totals),
+        service: (one, totals) => {
+          service.add(one.id, nowMs, totals);
+          round?.service(one, totals);
+        },
+        node: (one, totals) => {
+          node.add(one.id, nowMs, totals);
+          round?.node(one, totals);
+        },
       },
     );
     this.#recordAfter(usageIntervalMs);
+    if (round === undefined || this.#isStopped) return;
+    round.volumes(this.hosts.volumes(store.view()));
+    for (const listener of this.#listeners) listener(round.readings);
   }
 
   async #inSlices(steps: Iterable<void>): Promise<void> {

@@ -1,17 +1,17 @@
 import type { Usage } from "../../gen/skep/Usage.ts";
-import { usageAt, usageIntervalMs, usageValues } from "../../model/usage.ts";
+import { currentMs, usageAt, usageValues } from "../../model/usage.ts";
 import type { TaskSample } from "./task-samples.ts";
 
 const samplesMax = 6;
 /** A sample's time and the five values of its usage. */
 const width = 6;
-/** An older sample no longer counts as the task's current usage. */
-const currentMs = 3 * usageIntervalMs;
 
 /** The last samples of one task. They are plain numbers in a ring, so that they leave no garbage in the old heap. */
 export class RecentSamples {
   readonly #ring = new Array<number>(samplesMax * width).fill(Number.NaN);
   #added = 0;
+  /** The throttling in the last sample. */
+  throttled = 0;
 
   add(atMs: number, usage: Usage): void {
     let offset = offsetOf(this.#added++);

@@ -164,6 +164,7 @@ export class FakeCluster implements ClusterApi {
     nodes: [],
     services: [],
     tasks: [],
+    volumes: [],
     omittedTasks: 0,
   });
 

@@ -35,8 +35,12 @@ const statusFields = {
   appliedBy: text,
   appliedAt: time,
   runningAt: time,
+  memoryKills: fc.integer({ min: 1, max: 2 ** 32 - 1 }),
   reason: fc.record({ kind: text, fullSubnets: fc.array(text), allowedMs: whole }),
-} satisfies Record<Exclude<keyof TaskStatusInput, "_reason">, fc.Arbitrary<unknown>>;
+} satisfies Record<
+  Exclude<keyof TaskStatusInput, "_reason" | "_memoryKills">,
+  fc.Arbitrary<unknown>
+>;
 const status = fc.record(statusFields, { requiredKeys: [] });
 const taskFields = {
   id: text,

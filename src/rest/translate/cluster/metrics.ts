@@ -2,6 +2,7 @@ import type {
   ClusterMetricsJson,
   CurveJson,
   GroupMetricsJson,
+  HostJson,
   MetricsHistoryJson,
   MetricsRowJson,
   TrafficJson,
@@ -10,10 +11,12 @@ import type {
 import { must } from "../../../base/assert.ts";
 import type { GetMetricsHistoryResponse } from "../../../gen/skep/GetMetricsHistoryResponse.ts";
 import type { GetMetricsResponse } from "../../../gen/skep/GetMetricsResponse.ts";
+import type { HostUsage } from "../../../gen/skep/HostUsage.ts";
 import type { MetricsPoint } from "../../../gen/skep/MetricsPoint.ts";
 import type { MetricsRow } from "../../../gen/skep/MetricsRow.ts";
 import type { Traffic } from "../../../gen/skep/Traffic.ts";
 import type { Usage } from "../../../gen/skep/Usage.ts";
+import { diskShareOf } from "../../../model/usage.ts";
 import { nameFor, nodeStateNames } from "../fields/enum-names.ts";
 
 export function clusterMetricsJson(metrics: GetMetricsResponse): ClusterMetricsJson {
@@ -23,10 +26,18 @@ export function clusterMetricsJson(metrics: GetMetricsResponse): ClusterMetricsJ
       State: nameFor(nodeStateNames, node.state),
       TotalCPUs: node.nanoCpus / 1e9,
       TotalMemoryBytes: node.memoryBytes,
+      ...(node.row?.host && { Host: hostJson(node.row.host) }),
+      ...(node.strainKinds.length > 0 && { Strains: node.strainKinds }),
     })),
     Services: metrics.services.map((row) => ({
       ...groupJson(row),
       ...(row.state ? { State: row.state } : {}),
+      ...(row.nearestLimit && {
+        NearestLimit: {
+          Task: row.nearestLimit.taskName,
+          Share: rounded(row.nearestLimit.share, 4) ?? 0,
+        },
+      }),
     })),
     // Object.assign is several times as fast as a spread, and there may be thousands of tasks.
     Tasks: metrics.tasks.map((task) =>
@@ -38,6 +49,13 @@ export function clusterMetricsJson(metrics: GetMetricsResponse): ClusterMetricsJ
       }),
     ),
     OmittedTasks: metrics.omittedTasks,
+    Volumes: metrics.volumes.map(({ name, nodeId, stack, services, bytes }) => ({
+      Name: name,
+      NodeID: nodeId,
+      Stack: stack,
+      Services: services,
+      SizeBytes: bytes,
+    })),
   };
 }
 
@@ -61,12 +79,43 @@ export function historyJson({
   };
 }
 
+function hostJson(host: HostUsage): HostJson {
+  return {
+    CPU: rounded(host.cpu, 4),
+    Steal: rounded(host.steal, 4),
+    Load: rounded(host.load, 2),
+    MemoryBytes: rounded(host.memoryBytes, 0),
+    MemoryTotalBytes: rounded(host.memoryTotalBytes, 0),
+    Disk: rounded(diskShareOf(host.diskUsedBytes, host.diskFreeBytes), 4),
+    DiskUsedBytes: rounded(host.diskUsedBytes, 0),
+    DiskFreeBytes: rounded(host.diskFreeBytes, 0),
+    CPUPressure: rounded(host.cpuPressure, 4),
+    MemoryPressure: rounded(host.memoryPressure, 4),
+    IOPressure: rounded(host.ioPressure, 4),
+  };
+}
+
 function groupJson(row: MetricsRow): GroupMetricsJson {
   return { ...rowJson(row), RunningTasks: row.runningTasks, MeasuredTasks: row.measuredTasks };
 }
 
-function rowJson({ id, name, usage, restarts, traffic }: MetricsRow): MetricsRowJson {
-  const row = { ID: id, Name: name, Usage: usageJson(usage), Restarts: restarts };
+function rowJson({
+  id,
+  name,
+  usage,
+  restarts,
+  traffic,
+  memoryKills,
+  throttled,
+}: MetricsRow): MetricsRowJson {
+  const row = {
+    ID: id,
+    Name: name,
+    Usage: usageJson(usage),
+    Restarts: restarts,
+    ...(memoryKills ? { MemoryKills: memoryKills } : undefined),
+    ...(throttled !== undefined && { Throttled: rounded(throttled, 4) ?? 0 }),
+  };
   return traffic ? { ...row, Traffic: trafficJson(traffic) } : row;
 }
 

@@ -4,7 +4,7 @@ import type { NodeDescription } from "../../../gen/skep/NodeDescription.ts";
 import type { NodeSpec } from "../../../gen/skep/NodeSpec.ts";
 import type { NodeTlsInfo } from "../../../gen/skep/NodeTlsInfo.ts";
 import type { Shortage } from "../../../gen/skep/Shortage.ts";
-import { shortagesOf } from "../../../model/pressure.ts";
+import { shortagesOf, strainsOf } from "../../../model/pressure.ts";
 import { offersOf } from "../../../model/privileges/requirements.ts";
 import { objectJson, readAnnotations } from "../fields/common.ts";
 import {
@@ -23,11 +23,18 @@ export function nodeJson(node: Node): NodeJson {
   const { status, managerStatus } = node;
   // A node that is down cannot take its report back.
   const shortages = status?.state === "READY_NODE" ? shortagesOf(node) : [];
-  const message = status?.message || shortages.map((one) => one.message).join("; ");
+  const strains = strainsOf(node);
+  const message =
+    status?.message || [...shortages, ...strains].map((one) => one.message).join("; ");
   return {
     ...objectJson(node.id, node.meta),
     Spec: nodeSpecJson(node.spec),
-    Description: descriptionJson(node.description, shortages),
+    Description: {
+      ...descriptionJson(node.description, shortages),
+      ...(strains.length > 0 && {
+        Strains: strains.map((one) => ({ Kind: one.kind, Message: one.message })),
+      }),
+    },
     Status: {
       State: nameFor(nodeStateNames, status?.state ?? "UNKNOWN"),
       ...omitEmpty({ Message: message, Addr: status?.addr ?? "" }),

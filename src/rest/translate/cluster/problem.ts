@@ -27,6 +27,8 @@ export function failureJson(failure: Failure): FailureJson {
     Time: timestampJson(failure.at),
     Cause: failure.cause,
     Count: failure.count,
+    ...(failure.memoryKills ? { MemoryKills: failure.memoryKills } : {}),
+    ...(failure.isKill && { IsKill: true }),
     Log: failure.logLines,
     LogError: failure.logError,
   };

@@ -154,7 +154,7 @@ describe("the leader's metrics", () => {
       }
     };
     const { tasks, omittedTasks } = await currentRows(
-      { visit },
+      { visit, volumes: () => [] },
       { serviceId: "", nodeId: "" },
       true,
     );
