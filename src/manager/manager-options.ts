@@ -18,6 +18,8 @@ export interface ManagerOptions {
   readonly raftId: number;
   /** The "host:port" at which other managers reach this one. */
   readonly address: string;
+  /** Holds the curves and the journal. Without it, only the latest are kept, in memory. */
+  readonly historyFolder?: string;
   /** Set when the first manager of a new cluster starts for the first time. */
   readonly bootstrap?: Pick<NewCluster, "cluster" | "node">;
   /** Set when this manager becomes the only one, after a forced new cluster or a restore. Contains its certificate. */

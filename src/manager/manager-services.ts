@@ -9,6 +9,7 @@ import type { Dispatcher } from "./dispatcher/dispatcher.ts";
 import { dispatcherHandlers, dispatcherRoles } from "./dispatcher/dispatcher-server.ts";
 import type { LeaderNews } from "./dispatcher/leader-news.ts";
 import { taskExecHandlers, taskExecRoles } from "./exec/exec-server.ts";
+import { type HistoryRecord, historyRoles } from "./history/record/history-record.ts";
 import type { LogBroker } from "./logs/log-broker.ts";
 import { logBrokerHandlers, logBrokerRoles, logsHandlers, logsRoles } from "./logs/log-server.ts";
 import type { ManagerDeps } from "./manager-options.ts";
@@ -19,6 +20,7 @@ import { raftMembershipHandlers, raftMembershipRoles } from "./membership/raft-m
 export interface ServingParts {
   readonly store: Store;
   readonly news: LeaderNews;
+  readonly record: HistoryRecord;
   readonly signer: Signer;
   readonly isLeader: () => boolean;
   readonly leaderAddress: () => string | undefined;
@@ -62,6 +64,7 @@ export function addManagerServices(
   const logs = { active: parts.logBroker, leaderAddress };
   add("Logs", logsHandlers(logs), logsRoles);
   add("LogBroker", logBrokerHandlers(logs), logBrokerRoles);
+  add("History", parts.record.handlers(), historyRoles);
   return () => {
     for (const service of added.splice(0)) server.remove(service);
   };

@@ -8,6 +8,7 @@ import type { Problem } from "../gen/skep/Problem.ts";
 import type { RaftMember } from "../gen/skep/RaftMember.ts";
 import type { SubscribeLogsMessage } from "../gen/skep/SubscribeLogsMessage.ts";
 import type { SubscribeLogsRequestInput } from "../gen/skep/SubscribeLogsRequest.ts";
+import { clockAheadMs } from "../model/agreed-time.ts";
 import { requireFeature } from "../model/features/availability.ts";
 import type { NodeRoleName, PeerIdentity } from "../rpc/roles.ts";
 import { Store } from "../store/store.ts";
@@ -22,6 +23,7 @@ import { currentUnlockKey } from "./control/unlock-key.ts";
 import { LeaderNews } from "./dispatcher/leader-news.ts";
 import { EventHistory } from "./events/event-history.ts";
 import { execInTask, type RemoteProcess, type TaskCommand } from "./exec/exec-client.ts";
+import { HistoryRecord } from "./history/record/history-record.ts";
 import { LentLogins } from "./images/lent-logins.ts";
 import { Leadership } from "./leadership.ts";
 import type { LogBroker } from "./logs/log-broker.ts";
@@ -53,6 +55,7 @@ export class Manager {
   readonly lentLogins: LentLogins;
   /** The control API. It forwards requests to the leader. */
   readonly control: ControlApi;
+  readonly #record: HistoryRecord;
   readonly #options: ManagerOptions;
   readonly #deps: ManagerDeps;
   readonly #stopping = new AbortController();
@@ -82,6 +85,12 @@ export class Manager {
     });
     this.#clusterClock.follow(store);
     this.store = store;
+    this.#record = new HistoryRecord(options.historyFolder, {
+      ...deps,
+      peers: () =>
+        this.peers().flatMap((one) => (one.nodeId === options.nodeId ? [] : one.address)),
+      now: () => clock.now() - clockAheadMs(store.view(), options.nodeId),
+    });
     this.#history = new EventHistory({ clock });
     this.lentLogins = new LentLogins({ store, clock });
     this.#localControl = createControl({
@@ -227,6 +236,7 @@ export class Manager {
       });
     }
     await this.#leadership?.stop();
+    await this.#record.stop();
     this.#removeServices();
     this.lentLogins.stop();
     await this.#raft?.stop();
@@ -259,6 +269,7 @@ export class Manager {
       oldSnapshots: () => spec()?.keepOldSnapshots ?? 0,
     });
     this.#raft = raft;
+    this.#record.start();
     this.#history.start(this.store);
     let resolveReady: () => void = () => {};
     const ready = new Promise<void>((resolve) => {
@@ -315,6 +326,7 @@ export class Manager {
       {
         store: this.store,
         news: this.news,
+        record: this.#record,
         signer: this.#signer,
         isLeader: () => this.isLeader(),
         leaderAddress: () => this.leaderAddress(),

@@ -169,6 +169,7 @@ const matchesMessage = [
 ];
 /** The first file reads older nodes and dockerd. The others read the kernel, Node, libraries and other programs. */
 const mayMatchMessages = [
+  "manager/history/record/segment-files.ts",
   "api/syntax/reasons/from-texts.ts",
   "base/errors.ts",
   "project/load/parse.ts",

@@ -45,6 +45,7 @@ export interface ManagerHostOptions {
   readonly state: MemberState;
   /** Holds the Raft log and the snapshots. */
   readonly folder: string;
+  readonly historyFolder: string;
   /** For the restic that saves the cluster. */
   readonly resticFolder: string;
   /** Set on the first manager of a new cluster, at its first start. */
@@ -130,6 +131,7 @@ export class ManagerHost {
           nodeId: options.state.nodeId,
           raftId: options.state.raftId,
           address: options.state.advertiseAddress,
+          historyFolder: options.historyFolder,
           ...(options.bootstrap === undefined ? {} : { bootstrap: options.bootstrap }),
           ...(options.state.takingOver === undefined ? {} : { takeOver: identity.current() }),
         },

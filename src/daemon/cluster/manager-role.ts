@@ -58,6 +58,7 @@ export class ManagerRole {
       if (this.#node.identity.current().role === "worker") {
         await this.#stopHost();
         await this.#forgetRaft();
+        await this.#deps.stateDir.clearHistory();
         return;
       }
       const { raftId } = this.#node.record.state;
@@ -82,6 +83,7 @@ export class ManagerRole {
       {
         state: this.#node.record.state,
         folder: stateDir.raft,
+        historyFolder: stateDir.history,
         resticFolder: join(stateDir.root, "restic", "cluster"),
         bootstrap,
       },

@@ -39,6 +39,11 @@ export class StateDir {
     return join(this.raft, "log");
   }
 
+  /** A manager's copy of the curves and the journal. */
+  get history(): string {
+    return join(this.swarm, "history");
+  }
+
   get worker(): string {
     return join(this.swarm, "worker");
   }
@@ -121,6 +126,12 @@ export class StateDir {
   async clearRaft(): Promise<void> {
     this.checkOwnSwarm();
     await remove(this.raft);
+  }
+
+  /** Deletes the history of a manager that became a worker. */
+  async clearHistory(): Promise<void> {
+    this.checkOwnSwarm();
+    await remove(this.history);
   }
 
   /** Throws FAILED_PRECONDITION if Docker keeps its swarm in this data root. */

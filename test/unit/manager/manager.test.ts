@@ -90,6 +90,7 @@ describe("a manager", () => {
         "Control",
         "Dispatcher",
         "Health",
+        "History",
         "LogBroker",
         "Logs",
         "NodeCa",
