@@ -69,7 +69,7 @@ const lists = {
   route: {
     add: [
       "route",
-      "host name to serve by HTTPS: HOST[/PATH]:PORT[,sticky][,protocol=grpc][,http=serve][,allow=SUBNET]",
+      "host name to serve by HTTPS: HOST[/PATH]:PORT[,sticky][,protocol=grpc][,http=serve][,allow=SUBNET][,deny=SUBNET][,rate=100/m][,compress]",
     ],
     remove: ["host[/path]", "route"],
   },

@@ -2,8 +2,13 @@ import { isDeepStrictEqual } from "node:util";
 import type { Route } from "../../gen/skep/Route.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { requireOfNodes } from "../../model/features/availability.ts";
+import type { Feature } from "../../model/features/features.ts";
 import { describeLoop, redirectLoops } from "../../model/routes/redirect-loops.ts";
-import { filesOfRoutes, hasNewerOptions } from "../../model/routes/route-options.ts";
+import {
+  filesOfRoutes,
+  hasNewerOptions,
+  limitOptionsOf,
+} from "../../model/routes/route-options.ts";
 import type { OwnedRoute } from "../../model/routes/routes-in-force.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
 import { invalid } from "../../model/validate/common-checks.ts";
@@ -22,14 +27,17 @@ export function checkRouteOptions(
   isDryRun: boolean,
 ): void {
   const wanted = routesIn(spec);
-  if (!wanted.some(hasNewerOptions)) return;
+  const limits = limitOptionsOf(wanted);
+  if (!wanted.some(hasNewerOptions) && limits.length === 0) return;
   const subject = `route of service ${spec.annotations?.name}`;
   const stored = view.get("service", ownId);
   const present = routesIn(stored?.spec);
   if (isDeepStrictEqual(wanted, present)) return;
   // An old node must not hold up the rollback that brings a login back.
-  if (![...present, ...routesIn(stored?.previousSpec)].some(hasNewerOptions))
-    requireOfProxies(view, subject);
+  const known = [...present, ...routesIn(stored?.previousSpec)];
+  if (limits.some((option) => !limitOptionsOf(known).includes(option)))
+    requireOfProxies(view, subject, "route-limits");
+  if (wanted.some(hasNewerOptions) && !known.some(hasNewerOptions)) requireOfProxies(view, subject);
   const files = filesOfRoutes(wanted);
   if (files.length > filesMax)
     throw invalid(subject, `name at most ${filesMax} secrets and configs`);
@@ -49,11 +57,15 @@ export function checkRouteOptions(
 }
 
 /** Throws FAILED_PRECONDITION with the names of the nodes whose proxy is too old for options and maintenance. */
-export function requireOfProxies(view: StoreView, subject: string): void {
+export function requireOfProxies(
+  view: StoreView,
+  subject: string,
+  feature: Feature = "route-options",
+): void {
   const proxies = [...view.all("node")].filter(
     (node) => node.status?.state !== "DOWN" && getsRoutes(view, node),
   );
-  requireOfNodes(proxies, "route-options", subject);
+  requireOfNodes(proxies, feature, subject);
 }
 
 /** Pure: what has gone wrong with the options of routes since they were accepted, as by the removal of another route. */

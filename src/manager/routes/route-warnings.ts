@@ -6,7 +6,7 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { type Feature, hasFeature } from "../../model/features/features.ts";
 import { stopsAllAtOnce } from "../../model/networks/proxy-gap.ts";
 import { hasNewerSettings, isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
-import { hasNewerOptions } from "../../model/routes/route-options.ts";
+import { hasNewerOptions, limitOptionsOf } from "../../model/routes/route-options.ts";
 import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
@@ -15,6 +15,8 @@ const namedMax = 5;
 const tooOld = { ports: [], problems: ["this version of Skep has no routes: upgrade it"] };
 const lacksSettings =
   "this version of Skep ignores --route-trusted-proxies and --route-max-header-size: upgrade it";
+const lacksLimits =
+  "this version of Skep ignores rate and compress, and answers 403 to all clients of a route with deny: upgrade it";
 const lacksOptions =
   "this version of Skep ignores hsts, http2 and error-page, and answers 403 in place of a login, redirect, strip or maintenance: upgrade it";
 
@@ -48,6 +50,7 @@ export function proxyWarnings(view: StoreView): string[] {
     for (const problem of [
       ...(status?.problems ?? []),
       ...(lacks("route-options") && usesOptions(view) ? [lacksOptions] : []),
+      ...(lacks("route-limits") && usesLimits(view) ? [lacksLimits] : []),
       ...(lacks("proxy-settings") && hasNewerSettings(view.cluster()?.spec) ? [lacksSettings] : []),
     ]) {
       const names = nodesOf.get(problem) ?? [];
@@ -96,6 +99,12 @@ function usesOptions(view: StoreView): boolean {
   if (view.cluster()?.maintenance?.sites.length) return true;
   return [...view.all("service")].some(({ spec }) =>
     routesOf(spec?.annotations?.labels).some(hasNewerOptions),
+  );
+}
+
+function usesLimits(view: StoreView): boolean {
+  return [...view.all("service")].some(
+    ({ spec }) => limitOptionsOf(routesOf(spec?.annotations?.labels)).length > 0,
   );
 }
 

@@ -21,7 +21,7 @@ import { hasBoundPorts } from "../networks/service-ports.ts";
 import { usedPrivilegeKeys } from "../privileges/task-privileges.ts";
 import { usesProjectFiles } from "../project-files.ts";
 import { hasNewerSettings } from "../routes/proxy-nodes.ts";
-import { hasNewerOptions } from "../routes/route-options.ts";
+import { hasNewerOptions, limitOptionsOf } from "../routes/route-options.ts";
 import { routesOf } from "../routes/service-routes.ts";
 import { hasOptions, optionOf } from "../task-options.ts";
 import { policyOf } from "../volumes/volume-policy.ts";
@@ -168,6 +168,11 @@ const rows = {
     since: "0.4.0",
     task: (_, labels) => routesOf(labels).some(hasNewerOptions),
     cluster: ({ maintenance }) => Boolean(maintenance),
+  },
+  "route-limits": {
+    title: "the options deny, rate and compress of routes",
+    since: "0.5.0",
+    task: (_, labels) => limitOptionsOf(routesOf(labels)).length > 0,
   },
   "proxy-settings": {
     title: "--route-trusted-proxies and --route-max-header-size",

@@ -169,6 +169,24 @@ describe("the options of routes", function () {
     await client.until("https://staging.test/", 200, staff);
   });
 
+  it("limits clients without a new task, and keeps their counts through a reload", async () => {
+    const taskIds = async () => (await project.tasks()).map(({ ID }) => ID);
+    const before = await taskIds();
+    const add = (route: string) => project.skep(`service update -d --route-add ${route} shop_web`);
+    await add("few.test:80,rate=3/h");
+    await client.until("https://few.test/", 429);
+    await add("zip.test:80,compress,deny=192.0.2.1"); // Its backend takes a reload.
+    await client.until("https://zip.test/");
+    // Without the counts, all three would be admitted. The first may overtake them.
+    const statuses = [];
+    for (let count = 0; count < 3; count += 1) statuses.push(await statusOf("https://few.test/"));
+    assert.equal(statuses[2], 429);
+    await add(`few.test:80,rate=3/h,deny=${outside.ip}`);
+    await client.until("https://few.test/", 403);
+    assert.match(await project.skep("route ls"), /^few.test .* deny=\S+\/32,rate=3\/h$/m);
+    assert.deepEqual(await taskIds(), before);
+  });
+
   it("lets a node of 0.3.0 serve no site without its login", async () => {
     const old = must(cluster.spares[0], "a host");
     await old.restartAs(await releasedBuild("0.3.0"));
@@ -181,6 +199,15 @@ describe("the options of routes", function () {
     const { stdout, stderr } = await project.run("route ls");
     assert.match(stdout, /^other.test .* MAINTENANCE/m);
     assert.match(stderr, /routes on h2: .* answers 403 in place of a login/);
+  });
+
+  it("lets a node of 0.4.0 serve no site without its deny", async () => {
+    const old = must(cluster.spares[0], "a host");
+    await old.restartAs(await releasedBuild("0.4.0"));
+    const visitor = new SiteClient(outside, old);
+    await visitor.until("https://staging.test/", 401);
+    assert.equal((await visitor.visit("https://few.test/")).status, 403);
+    assert.match((await project.run("route ls")).stderr, /routes on h2: .* a route with deny/);
   });
 
   it("shows the user's page while no task serves", async () => {

@@ -22,6 +22,7 @@ describe("the text of a route", () => {
     ["*.example.com/Api/v1/:80", "*.example.com /Api/v1 80"],
     ["localhost/:1,protocol=grpc,sticky,http=serve", "localhost  1 protocol=h2c sticky http=serve"],
     ["a.test:80,allow=10.1.2.3/8,allow=::1", "a.test  80 allow=10.0.0.0/8 allow=::1/128"],
+    ["a.test:80,compress,rate=5/min,deny=::1", "a.test  80 deny=::1/128 rate=5/m compress"],
   ] as const) {
     it(`may be ${given}`, () => {
       const route = parseRoute(given);
@@ -55,7 +56,7 @@ describe("the text of a route", () => {
     "from 1 to 65535": ["a.test:0", "a.test:65536"],
     "the options are": ["a.test:80,", "a.test:80,stiky", "a.test:80,protocol=h3"],
     "redirects to itself": ["a.test,redirect=A.test", "a.test/x:80,redirect=a.test"],
-    "reaches no task": ["a.test,redirect=b.test,sticky"],
+    "reaches no task": ["a.test,redirect=b.test,sticky", "a.test,redirect=b.test,compress"],
     "strip needs a path": ["a.test/:80,strip"],
     "need HTTP/2": ["a.test:80,http2=off,protocol=grpc"],
     "redirect takes": ["https://b.test", "*.test", "b.test,redirect=c.test"].map(
@@ -75,6 +76,13 @@ describe("the text of a route", () => {
           "a\\",
           "9".repeat(300),
         ].map((value) => `a.test:80,${name}=${value}`),
+    ),
+    "deny takes": ["", "=", "=a.test", "=1.1.1.1 }", "=::ffff:1.2.3.4", "=::ffff:102:304"].map(
+      (rest) => `a.test:80,deny${rest}`,
+    ),
+    "deny at most 100": [`a.test:80${",deny=::1".repeat(101)}`],
+    "rate takes": ["", "=5", "=0/s", "=1.5/s", "=5/d", "=1000001/h", "=1/s,rate=9/m"].map(
+      (rest) => `a.test:80,rate${rest}`,
     ),
     "allow takes": ["a.test:80,allow=", "a.test:80,allow=10.0.0.0/33", "a.test:80,allow=1.1.1.1 }"],
   };

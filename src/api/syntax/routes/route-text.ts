@@ -4,12 +4,16 @@ import { routesLabel } from "../service-labels.ts";
 
 const routesMax = 1000;
 const subnetsMax = 100;
+const requestsMax = 1_000_000;
 const hostMax = 253;
 const pathMax = 255;
 /** One year, which the preload list of browsers asks for. */
 const hstsSeconds = 31_536_000;
 /** An error shows this much of a text. */
 const shownMax = 120;
+
+/** The units of the option `rate`, in seconds. */
+export const ratePeriods: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 
 /** See the message `Route`. */
 export interface RouteSpec {
@@ -26,6 +30,9 @@ export interface RouteSpec {
   login?: string;
   hsts?: { seconds: number; scope: string } | null;
   errorPage?: string;
+  denied?: { subnets: string[] } | null;
+  rate?: { requests: number; seconds: number } | null;
+  compresses?: boolean;
 }
 
 /** Reads "HOST[/PATH]:PORT[,OPTION…]". Throws INVALID_ARGUMENT, whose message calls the text `subject`. */
@@ -106,7 +113,10 @@ export function routeOptions(route: RouteSpec): string[] {
     ...(isSticky ? ["sticky"] : []),
     ...(servesHttp ? ["http=serve"] : []),
     ...allowed.map((subnet) => `allow=${subnet}`),
+    ...(route.denied?.subnets ?? []).map((subnet) => `deny=${subnet}`),
     ...[
+      route.rate && `rate=${route.rate.requests}/${unitOf(route.rate.seconds)}`,
+      route.compresses && "compress",
       route.refusesHttp2 && "http2=off",
       route.redirectTo && `redirect=${route.redirectTo}`,
       route.stripsPrefix && "strip",
@@ -151,13 +161,15 @@ function applyOption(route: RouteSpec, option: string, fail: Fail): void {
   else if (/^http=(redirect|serve)$/.test(option)) route.servesHttp = value === "serve";
   else if (/^http2=(on|off)$/.test(option)) route.refusesHttp2 = value === "off";
   else if (/^strip(=(true|false))?$/.test(option)) route.stripsPrefix = value !== "false";
-  else if (name === "allow") route.allowed = withSubnet(route.allowed, value ?? "", fail);
+  else if (/^compress(=(true|false))?$/.test(option)) route.compresses = value !== "false";
+  else if (name === "allow" || name === "deny") addSubnet(route, name, value, fail);
+  else if (name === "rate") route.rate = rateOf(route.rate, value, fail);
   else if (name === "hsts") route.hsts = hstsOf(route.hsts, value, fail);
   else if (Object.hasOwn(namingOptions, name))
     applyName(route, name as keyof typeof namingOptions, value, fail);
   else {
     throw fail(
-      "the options are sticky, protocol=grpc or h2c, http=serve, http2=off, strip, hsts, redirect=HOST, login=SECRET, error-page=CONFIG, and allow=SUBNET for each subnet",
+      "the options are sticky, protocol=grpc or h2c, http=serve, http2=off, strip, hsts, redirect=HOST, login=SECRET, error-page=CONFIG, compress, rate=100/m, and allow=SUBNET or deny=SUBNET for each subnet",
     );
   }
 }
@@ -184,11 +196,34 @@ function applyName(
   route[field] = option === "redirect" ? value.toLowerCase() : value;
 }
 
-function withSubnet(allowed: readonly string[], text: string, fail: Fail): string[] {
-  const subnet = readSubnet(text);
-  if (subnet === undefined) throw fail("allow takes an address or a subnet, such as 10.0.0.0/8");
-  if (allowed.length >= subnetsMax) throw fail(`a route may allow at most ${subnetsMax} subnets`);
-  return [...allowed, subnet];
+function addSubnet(
+  route: RouteSpec,
+  option: "allow" | "deny",
+  text: string | undefined,
+  fail: Fail,
+): void {
+  const subnet = readSubnet(text ?? "");
+  if (subnet === undefined)
+    throw fail(`${option} takes an address or a subnet, such as 10.0.0.0/8`);
+  const subnets = [...(option === "allow" ? route.allowed : (route.denied?.subnets ?? [])), subnet];
+  if (subnets.length > subnetsMax)
+    throw fail(`a route may ${option} at most ${subnetsMax} subnets`);
+  if (option === "allow") route.allowed = subnets;
+  // Some programs log clients so, but such an entry would keep nobody out.
+  else if (parseCidr(subnet).first >> 32n === 0xffffn)
+    throw fail("deny takes an address of IPv4 without ::ffff:");
+  else route.denied = { subnets };
+}
+
+function rateOf(before: RouteSpec["rate"], value: string | undefined, fail: Fail) {
+  const [, count, unit = ""] = /^([1-9]\d*)\/(s|m|min|h)$/.exec(value ?? "") ?? [];
+  const [requests, seconds] = [Number(count), ratePeriods[unit.charAt(0)]];
+  if (!before && seconds !== undefined && requests <= requestsMax) return { requests, seconds };
+  throw fail(`rate takes one limit of 1 to ${requestsMax} requests, such as 20/s, 100/m or 5000/h`);
+}
+
+function unitOf(seconds: number): string | undefined {
+  return Object.keys(ratePeriods).find((unit) => ratePeriods[unit] === seconds);
 }
 
 function hstsOf(before: RouteSpec["hsts"], value: string | undefined, fail: Fail) {
@@ -201,8 +236,11 @@ function hstsOf(before: RouteSpec["hsts"], value: string | undefined, fail: Fail
 
 function conflictOf(route: RouteSpec, isGrpc: boolean): string | undefined {
   if (route.redirectTo === route.host) return "it redirects to itself: name another host";
-  if (route.redirectTo && (route.isSticky || route.isHttp2 || route.errorPage)) {
-    return "a redirect reaches no task: remove sticky, protocol and error-page";
+  if (
+    route.redirectTo &&
+    (route.isSticky || route.isHttp2 || route.errorPage || route.compresses)
+  ) {
+    return "a redirect reaches no task: remove sticky, protocol, compress and error-page";
   }
   if (route.stripsPrefix && route.path === "")
     return "strip needs a path, as in shop.example.com/api:8000,strip";

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
+import { compressionLines } from "./compression.ts";
 import { type Content, type LoadedBackend, mapNames, type SiteCertificate } from "./content.ts";
 import { type FrontendSettings, frontendLines } from "./frontends.ts";
 import { pageAnswer } from "./pages.ts";
@@ -141,6 +142,7 @@ function backendLines(name: string, backend: LoadedBackend): string[] {
   const page = backend.errorPage ? [`http-error ${pageAnswer(backend.errorPage)}`] : [];
   return [
     `backend ${name}`,
+    ...(backend.compresses ? compressionLines.map(indented) : []),
     ...[...(backend.isSticky ? sticky : []), ...page, ...servers, sampleBackendLine].map(indented),
   ];
 }

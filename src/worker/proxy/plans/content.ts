@@ -1,9 +1,10 @@
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import { must } from "../../../base/assert.ts";
-import { parseCidr } from "../../../base/cidr.ts";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
+import { limitMaps } from "./client-limits.ts";
 import { guardedHosts, loginMaps, optionFields } from "./route-options.ts";
 import type { Backend, Server, Sites } from "./sites.ts";
+import { subnetKeys } from "./subnets.ts";
 
 /** HAProxy cannot add a backend without a reload, so it gets at least this many empty ones. */
 const sparesMin = 32;
@@ -16,6 +17,8 @@ export const mapNames = [
   "guards",
   "users",
   "salts",
+  "denied",
+  "limits",
   "routes",
   "hosts",
   "wildcards",
@@ -86,8 +89,9 @@ export function nextContent(
   }
   const spares = [...before.spares];
   for (const [key, backend] of unplaced) {
-    // The name of a sticky backend's cookie and an error page stand in the configuration.
-    const name = backend.isSticky || backend.errorPage ? undefined : spares.shift();
+    // The name of a sticky backend's cookie, an error page and compression stand in the configuration.
+    const name =
+      backend.isSticky || backend.errorPage || backend.compresses ? undefined : spares.shift();
     if (name === undefined) return undefined;
     backends.set(name, { ...backend, key, retired: new Map() });
   }
@@ -102,7 +106,8 @@ export function nextContent(
  *   `openRoute`, and "-" if the host is not guarded. SERVICE is the id of one that has an access log.
  * - users, salts, and the options of a route: see `route-options.ts`.
  * - guards: GUARD, by "HOST/PATH/" in lower case.
- * - allowed: an entry "GUARD|PREFIX" for each of the `hexPrefixes` of the route's subnets.
+ * - allowed: the `subnetKeys` of each GUARD.
+ * - denied, limits: see `client-limits.ts`.
  * - http, https: the backend, by the header Host, if all requests with that scheme and host go there without a check or a log.
  */
 function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps"] {
@@ -116,6 +121,7 @@ function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps
     hosts: empty(),
     wildcards: empty(),
     ...loginMaps(routes),
+    ...limitMaps(routes.map(({ route }) => route)),
     ...wholeHostMaps(routes, names),
   };
   for (const site of routes) {
@@ -131,7 +137,7 @@ function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps
     if (!guarded.has(host)) continue;
     const lowered = `${name.toLowerCase()}/`;
     if (guard !== openRoute || !maps.guards.has(lowered)) maps.guards.set(lowered, guard);
-    for (const prefix of allowed.flatMap(hexPrefixes)) maps.allowed.set(`${name}|${prefix}`, "1");
+    for (const key of subnetKeys(name, allowed)) maps.allowed.set(key, "1");
   }
   return maps;
 }
@@ -152,19 +158,4 @@ function wholeHostMaps(routes: Sites["routes"], backendNames: ReadonlyMap<string
     if (servesHttp) maps.http.set(host, backend).set(`${host}:80`, backend);
   }
   return maps;
-}
-
-/**
- * A map cannot look up a name and a subnet at once. So a subnet becomes the beginnings of its addresses in hexadecimal,
- * after the length of such an address.
- */
-function hexPrefixes(subnet: string): string[] {
-  const { family, first, prefix } = parseCidr(subnet);
-  const width = family === 4 ? 8 : 32;
-  const digits = Math.ceil(prefix / 4);
-  const start = first >> BigInt(4 * (width - digits));
-  return Array.from({ length: 2 ** (4 * digits - prefix) }, (_, index) => {
-    const hex = (start + BigInt(index)).toString(16).toUpperCase().padStart(digits, "0");
-    return `${width}|${hex.slice(0, digits)}`;
-  });
 }

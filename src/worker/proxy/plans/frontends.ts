@@ -1,5 +1,6 @@
 import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
 import { accessLogRules, accessLogSection, accessLogSettings, silenceRule } from "./access-log.ts";
+import { rateSections } from "./client-limits.ts";
 import { openRoute } from "./content.ts";
 import {
   forwardingRules,
@@ -12,6 +13,7 @@ import {
 import { sampleAnswerLines, sampleRequestLines } from "./samples.ts";
 import { singleRunLines, takesHop } from "./single-run.ts";
 import { smallBodyRule } from "./small-bodies.ts";
+import { clientRules, isListed } from "./subnets.ts";
 
 const healthPath = "/.well-known/skep/health";
 const challengePath = "/.well-known/acme-challenge/";
@@ -31,6 +33,7 @@ export interface FrontendSettings extends Omit<ProxyAssignment, "id"> {
   /** Whether there are `guardedHosts`. */
   readonly hasGuards: boolean;
   readonly hasAccessLogs: boolean;
+  readonly hasRates?: boolean;
   readonly optionLines?: readonly string[];
 }
 
@@ -38,6 +41,7 @@ export interface FrontendSettings extends Omit<ProxyAssignment, "id"> {
 export function frontendLines(settings: FrontendSettings): string[] {
   return [
     ...(settings.hasAccessLogs ? accessLogSection : []),
+    ...(settings.hasRates ? rateSections : []),
     ...frontend("http", settings),
     ...frontend("https", settings),
     "backend no_route",
@@ -121,16 +125,14 @@ function challengeRules(thumbprint: string): string[] {
 }
 
 const isGuarded = "{ var(txn.route),field(3,:) -m reg ^[^-] }";
-const lacksEntry = (guard: string) =>
-  `!{ ${guard},concat(|,txn.digits,|),concat(,txn.client),map_beg(allowed.map) -m found }`;
+const lacksEntry = (guard: string) => `!${isListed(guard, "allowed")}`;
 
 /**
  * An application may read "/%41dmin", "//admin" or "/x/../admin" as "/admin". So a client must also be allowed on the
  * route of the path as such an application reads it.
  */
 const guardRules = [
-  `set-var(txn.client) 'src,hex,regsub("^0{20}FFFF","")' if ${isGuarded}`,
-  `set-var(txn.digits) var(txn.client),length if ${isGuarded}`,
+  ...clientRules(isGuarded),
   `set-var(txn.read) 'path,url_dec,lower,regsub(";[^/]*","",g),regsub("[/\\x5c]+","/",g)' if ${isGuarded}`,
   `deny deny_status 403 if ${isGuarded} ${lacksEntry("var(txn.route),field(3,:)")}`,
   `deny deny_status 400 if ${isGuarded} !{ var(txn.read) -m found }`,

@@ -2,6 +2,7 @@ import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import type { Route } from "../../../gen/skep/Route.ts";
 import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
 import type { RouteLogin } from "../../../gen/skep/RouteLogin.ts";
+import { limitRules, limitsOf } from "./client-limits.ts";
 import { defaultMaintenancePage, keyOfText, pageAnswer } from "./pages.ts";
 
 /** A route, with what its service's assignment adds to it. */
@@ -25,6 +26,7 @@ const fields = {
   target: ({ route }) => route.redirectTo,
   hstsSeconds: ({ route }) => route.hsts && `${route.hsts.seconds}`,
   hstsScope: ({ route }) => route.hsts?.scope,
+  limits: ({ route }) => limitsOf(route),
 } satisfies Record<string, (site: RouteWithExtras) => unknown>;
 type Field = keyof typeof fields;
 
@@ -63,13 +65,15 @@ export function optionFields(site: RouteWithExtras): string[] {
   return values.some(Boolean) ? values.map((value) => value || none) : [];
 }
 
-/** Pure: the hosts with `allow`, and those on which another spelling of a path could get round a login. */
+/** Pure: the hosts with `allow`, and those on which another spelling of a path could get round a login or a limit. */
 export function guardedHosts(sites: readonly RouteWithExtras[]): Set<string> {
   const counts = new Map<string, number>();
   for (const { route } of sites) counts.set(route.host, 1 + (counts.get(route.host) ?? 0));
   return new Set(
-    sites.flatMap(({ route: { host, allowed }, login }) =>
-      allowed.length > 0 || (login && counts.get(host) !== 1) ? host : [],
+    sites.flatMap(({ route, login }) =>
+      route.allowed.length > 0 || ((login || limitsOf(route)) && counts.get(route.host) !== 1)
+        ? route.host
+        : [],
     ),
   );
 }
@@ -96,6 +100,11 @@ export function optionLines(sites: readonly RouteWithExtras[]): string[] {
   const scheme = "req.hdr(x-forwarded-proto)";
   const rules = [
     ...ifUsed("hstsScope", `set-var(txn.hsts) ${read("hstsScope")} if { ${scheme} -m str https }`),
+    // Before the login, so that a rate also limits the guessing of passwords.
+    ...limitRules(
+      sites.map(({ route }) => route),
+      read("limits"),
+    ),
     ...ifUsed("salt", ...loginRules),
     ...maintenanceRules(sites),
     ...used("depth").map(

@@ -20,13 +20,14 @@ export interface Backend {
   readonly isSticky: boolean;
   /** The HTML of its answer 503. */
   readonly errorPage?: string;
+  readonly compresses?: true;
   /** By "task id:port". */
   readonly servers: ReadonlyMap<string, Server>;
 }
 
 /** What the proxy shall serve. */
 export interface Sites {
-  /** By a key that is the same on all nodes. What follows "/" in it stands for the error page. */
+  /** By a key that is the same on all nodes. What follows "/" in it stands for the error page and compression. */
   readonly backends: ReadonlyMap<string, Backend>;
   readonly routes: readonly (RouteWithExtras & {
     readonly backendKey: string;
@@ -50,7 +51,7 @@ export function planSites(set: Pick<AssignmentSet, "route" | "endpoint">): Sites
     const { port, isHttp2, isSticky } = route;
     const site = withExtras(unmasked(route), service);
     const page = site.errorPage;
-    const backendKey = `${service.id}:${port}${isHttp2 ? ":h2" : ""}${isSticky ? ":sticky" : ""}${page ? `/${page.key}` : ""}`;
+    const backendKey = `${service.id}:${port}${isHttp2 ? ":h2" : ""}${isSticky ? ":sticky" : ""}${page ? `/${page.key}` : ""}${route.compresses ? "/gzip" : ""}`;
     if (!backends.has(backendKey)) {
       const servers = serversOf(service, port, tasks.get(service.id) ?? []);
       backends.set(backendKey, {
@@ -59,6 +60,7 @@ export function planSites(set: Pick<AssignmentSet, "route" | "endpoint">): Sites
         isSticky,
         servers,
         ...(page && { errorPage: page.html }),
+        ...(route.compresses && { compresses: true }),
       });
     }
     return { ...site, backendKey, logsAs: service.hasAccessLog ? service.id : "" };

@@ -27,6 +27,7 @@ export function planWanted(
     sockets,
     hasGuards,
     hasAccessLogs,
+    hasRates: sites.routes.some(({ route }) => route.rate),
     optionLines: optionLines(sites.routes),
   });
   const hasTls = sockets.some(({ port }) => port === 443);

@@ -5,6 +5,7 @@ import { must } from "../../../../src/base/assert.ts";
 import { listRoutes } from "../../../../src/manager/routes/list-routes.ts";
 import { routeAssignment } from "../../../../src/manager/routes/route-extras.ts";
 import { redirectLoops } from "../../../../src/model/routes/redirect-loops.ts";
+import { unmasked } from "../../../../src/model/routes/route-options.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { Deployer } from "../../../../src/rest/access/stack/deployer.ts";
 import { stackWrites } from "../../../../src/rest/access/stack/stack-writes.ts";
@@ -121,6 +122,33 @@ describe("the leader with options of routes", () => {
     await assert.rejects(
       as().createService({ spec: specOf("a.test:80,hsts") }),
       /node old .* upgrade it to 0.4.0/,
+    );
+  });
+
+  it("refuses limits beside a proxy of 0.4.0, and closes a route with deny on one that joins later", async () => {
+    const description = { hostname: "old", features: ["routes", "route-options"] };
+    leader.memory.seed(
+      "node",
+      aNode({ role: "WORKER", spec: { desiredRole: "WORKER" }, description }),
+    );
+    for (const option of ["deny=::1", "rate=1/s", "compress"]) {
+      await assert.rejects(
+        as().createService({ spec: specOf(`a.test:80,${option}`) }),
+        /node old .* upgrade it to 0.5.0/,
+      );
+    }
+    const service = aService({ spec: specOf("a.test:80,allow=10.0.0.0/8,deny=10.0.0.1") });
+    leader.memory.seed("service", service);
+    const view = leader.memory.store.view();
+    const route = must(routeAssignment(view, service)?.routes[0], "the route");
+    const nobody = ["255.255.255.255/32"];
+    assert.deepEqual(
+      [route.allowed, route.mask?.allowed, unmasked(route).allowed],
+      [nobody, nobody, ["10.0.0.0/8"]],
+    );
+    assert.match(
+      listRoutes(view, 0).warnings.join(),
+      /on old: .*403 to all clients of a route with deny/,
     );
   });
 
