@@ -56,7 +56,7 @@ async function run(
     for (const { id, nodeId } of running) metrics.report(nodeId, [{ taskId: id, usage }]);
     await clock.run(usageIntervalMs);
   }
-  const { stepSeconds } = metrics.history("task", must(running[0], "a task").id, 0);
+  const { stepSeconds } = metrics.taskHistory(must(running[0], "a task").id, 0);
   running.length = 0;
   const bytes = await usedBytes();
   metrics.stop();

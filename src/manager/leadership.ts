@@ -11,6 +11,7 @@ import { Autoscaler } from "./autoscaler/autoscaler.ts";
 import type { NewCluster } from "./cluster-init.ts";
 import { Dispatcher } from "./dispatcher/dispatcher.ts";
 import { FailureRecorder } from "./failures/failure-recorder.ts";
+import type { CurveRecorder } from "./history/curves/curve-recorder.ts";
 import type { LentLogins } from "./images/lent-logins.ts";
 import { startLeaderLoops } from "./leader-loops.ts";
 import { LogBroker } from "./logs/log-broker.ts";
@@ -38,6 +39,7 @@ export interface LeadershipDeps {
   /** The clock of the host, if `clock` is the cluster's. */
   readonly hostClock?: Clock;
   readonly random: Random;
+  readonly curves?: CurveRecorder;
   readonly lentLogins?: LentLogins;
   readonly proxies?: Proxies | undefined;
   readonly log: Logger;
@@ -173,6 +175,8 @@ export class Leadership {
       await dispatcher.stop();
       throw error;
     }
+    const { curves } = this.#deps;
+    if (curves) dispatcher.metrics.onReadings((readings) => void curves.add(readings));
     const autoscaler = new Autoscaler({ ...this.#deps, samples: dispatcher.metrics });
     autoscaler.start();
     const logBroker = new LogBroker({ store, clock, random });

@@ -23,6 +23,7 @@ import { currentUnlockKey } from "./control/unlock-key.ts";
 import { LeaderNews } from "./dispatcher/leader-news.ts";
 import { EventHistory } from "./events/event-history.ts";
 import { execInTask, type RemoteProcess, type TaskCommand } from "./exec/exec-client.ts";
+import { CurveRecorder } from "./history/curves/curve-recorder.ts";
 import { HistoryRecord } from "./history/record/history-record.ts";
 import { LentLogins } from "./images/lent-logins.ts";
 import { Leadership } from "./leadership.ts";
@@ -105,6 +106,7 @@ export class Manager {
       adoptionOrders: () => this.#leadership?.dispatcher?.orders.adoptions,
       autoscaler: () => this.#leadership?.autoscaler,
       metrics: () => this.#leadership?.dispatcher?.metrics,
+      curves: this.#record,
       proxies: deps.proxies,
       clock,
       random,
@@ -113,6 +115,7 @@ export class Manager {
       local: () => this.#localWhenLeading(),
       leaderAddress: () => this.leaderAddress(),
       leaderlessMs: () => this.#raft?.status().leaderlessMs ?? 0,
+      curves: this.#record,
       store,
       history: this.#history,
       channels,
@@ -284,6 +287,7 @@ export class Manager {
       takeOver: taking && ((tx) => takeOver(tx, { nodeId, raftId: ownId, address, ...taking })),
       lentLogins: this.lentLogins,
       peers: () => this.peers(),
+      curves: new CurveRecorder({ ...this.#deps, record: this.#record }),
       onLeading: () => resolveReady(),
       hostClock: this.#deps.clock,
       log,

@@ -106,7 +106,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
       "orchestrator",
     ],
     ["kept", "metrics", "recovery"],
-    ["autoscaler", "repository"],
+    ["autoscaler", "history", "repository"],
     ["file-versions", "volumes"],
     ["backups", "exec", "routes", "images"],
     ["expiry", "one-off", "floating", "users"],

@@ -1,7 +1,7 @@
 /** A share is between 0 and 1. A count is the number of times since the previous reading, and is summed up. */
 export type Unit = "cores" | "bytes" | "bytes/s" | "1/s" | "share" | "ms" | "number" | "count";
 
-/** The figures that the swarm keeps curves of. The names are stored, so they never change. */
+/** The figures that the swarm keeps curves of. The names are stored, so they never change. There is room for 32. */
 export const measures = {
   cpu: { unit: "cores", title: "processor" },
   memory: { unit: "bytes", title: "memory" },
@@ -9,6 +9,7 @@ export const measures = {
   sent: { unit: "bytes/s", title: "sent" },
   connections: { unit: "1/s", title: "connections" },
   tasks: { unit: "number", title: "running tasks" },
+  unmeasured: { unit: "number", title: "tasks without a measurement" },
   restarts: { unit: "number", title: "restarts in an hour" },
   nearestLimit: { unit: "share", title: "memory of the task nearest its limit" },
   throttled: { unit: "share", title: "throttling" },
@@ -32,6 +33,11 @@ export const measures = {
 } as const satisfies Record<string, { readonly unit: Unit; readonly title: string }>;
 
 export type Measure = keyof typeof measures;
+
+export const measureNames = Object.keys(measures) as readonly Measure[];
+
+/** The most steps that curves have unless a number is asked for, and in any case. */
+export const curvePoints = { usual: 400, max: 1_500 } as const;
 
 export const subjectKinds = ["service", "node", "volume", "route"] as const;
 export type SubjectKind = (typeof subjectKinds)[number];

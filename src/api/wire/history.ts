@@ -27,13 +27,20 @@ export interface SubjectCurvesJson extends SubjectJson {
   readonly Curves: Readonly<Partial<Record<Measure, MeanAndPeakJson>>>;
 }
 
-/** The answer to GET /swarm/curves. `kind`, `name`, `stack`, `service` and `measures` restrict it. */
+/**
+ * The answer to GET /swarm/curves, by default for the last hour, in at most `points` steps. `kind` and `measures` (both
+ * lists with commas), `name` and `stack` restrict it. `service` selects a service with its volumes and routes, and `node`
+ * a node with the services and volumes while they were on it.
+ */
 export interface CurvesJson {
   readonly StepSeconds: number;
   /** The start of each step of the range, oldest first, also where nothing was measured. */
   readonly Times: readonly number[];
+  /** Ordered by kind, name and stack. */
   readonly Subjects: readonly SubjectCurvesJson[];
   readonly OmittedSubjects: number;
+  /** Set if subjects did not fit. The same query with this as `after` gives the next ones. */
+  readonly Next?: string;
 }
 
 export type JournalKind =

@@ -7,6 +7,7 @@ import type { NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
 import type { ExpiryJson } from "../../api/wire/expiry.ts";
 import type { FileVersionJson } from "../../api/wire/file-version.ts";
+import type { CurvesJson } from "../../api/wire/history.ts";
 import type { HostReportJson } from "../../api/wire/host-report.ts";
 import type * as image from "../../api/wire/image.ts";
 import type { ClusterMetricsJson, MetricsHistoryJson } from "../../api/wire/metrics.ts";
@@ -71,6 +72,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     problems: this.at("/swarm/problems").get<problem.ProblemsJson>,
     check: this.at("/swarm/check").get<SwarmCheckJson, SwarmCheckQuery>,
     metrics: this.at("/swarm/metrics").get<ClusterMetricsJson, MetricsQuery>,
+    curves: this.at("/swarm/curves").get<CurvesJson, CurvesQuery>,
     paths: this.at("/swarm/paths").get<volume.FoundPathJson[], Filtered>,
   };
   readonly acme = {
@@ -284,6 +286,9 @@ type LogFlags = Flags<
 type Rotations = Flags<"rotateWorkerToken" | "rotateManagerToken" | "rotateManagerUnlockKey">;
 type Addresses = Texts<"advertiseAddr" | "listenAddr" | "dataPathAddr">;
 type MetricsQuery = Texts<"service" | "node"> & Flags<"tasks">;
+type CurvesQuery = Period &
+  Texts<"name" | "stack" | "service" | "node" | "after"> &
+  Record<"kind" | "measures", string | readonly string[]> & { points: number };
 type UseQuery = Texts<"node" | "copy"> & Flags<"empty">;
 type Restore = Texts<"at" | "node"> & Flags<"alone">;
 type ImageSource = Texts<

@@ -9,6 +9,8 @@ import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { createLeaderApi } from "../../rpc/leader-forward.ts";
 import type { EventHistory } from "../events/event-history.ts";
 import { type WatchedStore, watchStore } from "../events/watch.ts";
+import type { FrameTables } from "../history/curves/pieces.ts";
+import { queryCurves } from "../history/curves/query-curves.ts";
 import { listProblems } from "../problems/find-problems.ts";
 import { noLeaderProblem } from "../problems/node-problems.ts";
 import { listHidden } from "../variables/hidden.ts";
@@ -43,6 +45,8 @@ export interface ControlApiDeps {
   readonly leaderlessMs?: () => number;
   readonly store: WatchedStore;
   readonly history: Pick<EventHistory, "since">;
+  /** With this record, curves are read on this manager, which needs no leader. */
+  readonly curves?: FrameTables;
   readonly channels: Pick<ChannelPool, "unary">;
   readonly clock: Clock;
   readonly random: Random;
@@ -83,6 +87,8 @@ export function createControlApi(deps: ControlApiDeps): ControlApi {
   const unary = Object.fromEntries(methods) as UnaryApi<ControlClient>;
   return {
     ...unary,
+    getCurves: (request) =>
+      deps.curves ? queryCurves(deps.curves, request) : unary.getCurves(request),
     listConfigs: (request) =>
       deps.local() === undefined ? listConfigsInParts(unary, request) : unary.listConfigs(request),
     listProblems: (request) => unary.listProblems(request).catch(listOwnProblems(deps)),

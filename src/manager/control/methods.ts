@@ -10,6 +10,7 @@ import type { DiskOrders } from "../dispatcher/disk-orders.ts";
 import type { HostOrders } from "../dispatcher/host-orders.ts";
 import type { PathQuestions } from "../dispatcher/path-questions.ts";
 import type { AddressLoop } from "../floating/address-loop.ts";
+import type { FrameTables } from "../history/curves/pieces.ts";
 import type { LentLogins } from "../images/lent-logins.ts";
 import type { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import type { ProbeOrders } from "../network-check/probe-orders.ts";
@@ -47,6 +48,7 @@ export interface ControlDeps {
   readonly autoscaler?: () => Pick<Autoscaler, "explain"> | undefined;
   /** Undefined until the dispatcher runs. */
   readonly metrics?: () => ClusterMetrics | undefined;
+  readonly curves?: FrameTables;
   readonly clock: Clock;
   readonly random: Random;
   readonly lentLogins?: LentLogins;

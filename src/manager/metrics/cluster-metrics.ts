@@ -11,7 +11,7 @@ import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { endedByItself, observedAtMs } from "../orchestrator/task-facts.ts";
 import { currentKills } from "./current-kills.ts";
-import { historyMs, widthWithTraffic } from "./history.ts";
+import { historyMs } from "./history.ts";
 import { HistoryTable } from "./history-table.ts";
 import { HostReports } from "./host-reports.ts";
 import type { Reading } from "./reading.ts";
@@ -45,11 +45,7 @@ export class ClusterMetrics implements TaskSamples {
   /** Has entries only for tasks that are running according to the store. */
   readonly #recent = new BigMap<string, RecentSamples>();
   readonly #restarts = new Restarts();
-  readonly #histories = {
-    task: new HistoryTable(36e6),
-    service: new HistoryTable(17e6, widthWithTraffic),
-    node: new HistoryTable(12e6),
-  };
+  readonly #taskHistories = new HistoryTable(36e6);
   readonly #startedAtMs: number;
   #earlierRestarts: Promise<void> | undefined;
   #timer: Timer | undefined;
@@ -100,7 +96,7 @@ export class ClusterMetrics implements TaskSamples {
       this.#recent.delete(event.object.id);
       this.hosts.remove(event.object.id);
       this.traffic.remove(event.object.id);
-      this.#histories[event.table].remove(event.object.id);
+      this.#taskHistories.remove(event.object.id);
     } else if (event.table === "task" && event.previous !== undefined) {
       this.#taskChanged(event.previous, event.object);
     }
@@ -148,14 +144,11 @@ export class ClusterMetrics implements TaskSamples {
       .filter((row) => serviceId === "" || row.services.includes(service));
   }
 
-  history(
-    kind: "node" | "service" | "task",
-    id: string,
-    spanMs: number,
-  ): GetMetricsHistoryResponse {
+  /** The last hour of a task. Services and nodes are in the record of ../history. */
+  taskHistory(id: string, spanMs: number): GetMetricsHistoryResponse {
     const { clock } = this.#deps;
     const nowMs = clock.monotonic();
-    return this.#histories[kind].read(id, nowMs - Math.min(spanMs, historyMs), clock.now() - nowMs);
+    return this.#taskHistories.read(id, nowMs - Math.min(spanMs, historyMs), clock.now() - nowMs);
   }
 
   #taskChanged(previous: Task, task: Task): void {
@@ -168,7 +161,7 @@ export class ClusterMetrics implements TaskSamples {
     if (previous.status?.state === "RUNNING") {
       this.#recent.delete(task.id);
       this.traffic.end(task.id);
-      this.#histories.task.end(task.id);
+      this.#taskHistories.end(task.id);
     }
     if (!causesRestart(task, this.#deps.store.view())) return;
     const nowMs = this.#deps.clock.monotonic();
@@ -198,28 +191,19 @@ export class ClusterMetrics implements TaskSamples {
 
   async #record(): Promise<void> {
     const { store, clock } = this.#deps;
-    const { task, service, node } = this.#histories;
     const nowMs = clock.monotonic();
-    task.fit(this.#recent.size);
-    service.fit(store.view().count("service"));
-    node.fit(store.view().count("node"));
+    this.#taskHistories.fit(this.#recent.size);
     const round = this.#listeners.size > 0 ? new ReadingRound(this.#newKills) : undefined;
     this.#newKills = new Map();
     await this.visit(
       { serviceId: "", nodeId: "" },
       {
         task: (one, totals) => {
-          if (this.#recent.has(one.id)) task.add(one.id, nowMs, totals);
+          if (this.#recent.has(one.id)) this.#taskHistories.add(one.id, nowMs, totals);
           round?.task(one);
         },
-        service: (one, totals) => {
-          service.add(one.id, nowMs, totals);
-          round?.service(one, totals);
-        },
-        node: (one, totals) => {
-          node.add(one.id, nowMs, totals);
-          round?.node(one, totals);
-        },
+        service: (one, totals) => round?.service(one, totals),
+        node: (one, totals) => round?.node(one, totals),
       },
     );
     this.#recordAfter(usageIntervalMs);

@@ -1,8 +1,7 @@
 import { BigMap } from "../../base/big-map.ts";
 import type { GetMetricsHistoryResponse } from "../../gen/skep/GetMetricsHistoryResponse.ts";
-import type { MetricsPoint } from "../../gen/skep/MetricsPoint.ts";
 import { usageAt, usageValues } from "../../model/usage.ts";
-import { History, historyBytes, historyMs, usageWidth } from "./history.ts";
+import { History, historyBytes, historyMs } from "./history.ts";
 import type { Totals } from "./tally.ts";
 
 /** Each is a multiple of the one before. */
@@ -11,49 +10,37 @@ const stepsMs = [10_000, 20_000, 60_000, 300_000, 900_000] as const;
 const endedMax = 500;
 
 /** The step with which `count` histories fit. It gets shorter only with room to spare, so that it does not flap. */
-export function nextStepMs(
-  currentMs: number,
-  count: number,
-  bytesMax: number,
-  width = usageWidth,
-): number {
+export function nextStepMs(currentMs: number, count: number, bytesMax: number): number {
   const fits = (stepMs: number): boolean =>
-    count * historyBytes(stepMs, width) <= (stepMs < currentMs ? 0.8 : 1) * bytesMax;
+    count * historyBytes(stepMs) <= (stepMs < currentMs ? 0.8 : 1) * bytesMax;
   return stepsMs.find(fits) ?? historyMs;
 }
 
-/** The histories of one kind of object. When their values would exceed `bytesMax`, all get longer steps. */
+/** The histories of tasks. When their values would exceed `bytesMax`, all get longer steps. */
 export class HistoryTable {
   readonly #bytesMax: number;
-  readonly #width: number;
   readonly #live = new BigMap<string, History>();
   readonly #ended = new Map<string, History>();
   #stepMs: number = stepsMs[0];
 
-  constructor(bytesMax: number, width = usageWidth) {
-    this.#width = width;
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
   /** Chooses the step for this many objects. Each history adopts it with its next addition. */
   fit(count: number): void {
-    this.#stepMs = nextStepMs(this.#stepMs, count, this.#bytesMax, this.#width);
+    this.#stepMs = nextStepMs(this.#stepMs, count, this.#bytesMax);
   }
 
   /** A history begins with the object's first measurement or restart. */
-  add(id: string, nowMs: number, { usage, measuredTasks, restarts, traffic }: Totals): void {
+  add(id: string, nowMs: number, { usage, measuredTasks, restarts }: Totals): void {
     let history = this.#live.get(id);
-    if (history === undefined && measuredTasks + restarts === 0 && !traffic?.requestsPerSecond)
-      return;
+    if (history === undefined && measuredTasks + restarts === 0) return;
     if (history?.stepMs !== this.#stepMs) {
-      history = history?.withStep(this.#stepMs, nowMs) ?? new History(this.#stepMs, this.#width);
+      history = history?.withStep(this.#stepMs, nowMs) ?? new History(this.#stepMs);
       this.#live.set(id, history);
     }
     const values = [measuredTasks, restarts, ...(usage === null ? [] : usageValues(usage))];
-    if (traffic) {
-      values.length = usageWidth;
-      values.push(traffic.requestsPerSecond, traffic.errorsPerSecond, traffic.latencyMs);
-    }
     history.add(nowMs, values);
   }
 
@@ -67,7 +54,6 @@ export class HistoryTable {
         measuredTasks: values[0] ?? Number.NaN,
         restarts: values[1] ?? Number.NaN,
         usage: usageAt(values, 2),
-        ...trafficAt(values),
       })),
     };
   }
@@ -86,10 +72,4 @@ export class HistoryTable {
     this.#live.delete(id);
     this.#ended.delete(id);
   }
-}
-
-function trafficAt(values: ArrayLike<number>): Pick<MetricsPoint, "traffic"> {
-  const at = (index: number): number => values[usageWidth + index] ?? Number.NaN;
-  if (Number.isNaN(at(0))) return {};
-  return { traffic: { requestsPerSecond: at(0), errorsPerSecond: at(1), latencyMs: at(2) } };
 }

@@ -2,9 +2,7 @@
 export const historyMs = 3_600_000;
 
 /** The values of a point: the measured tasks, the restarts, and the five of `usageValues`. */
-export const usageWidth = 7;
-/** The points of a service also have the three values of its traffic. */
-export const widthWithTraffic = usageWidth + 3;
+const width = 7;
 
 export interface Point {
   /** The start of the step. */
@@ -13,14 +11,13 @@ export interface Point {
 }
 
 /** The size of the values of one history. */
-export function historyBytes(stepMs: number, width = usageWidth): number {
+export function historyBytes(stepMs: number): number {
   return (historyMs / stepMs) * width * Float32Array.BYTES_PER_ELEMENT;
 }
 
-/** An hour of one node, service or task: a ring with the means of each step. NaN stands for a missing value. */
+/** An hour of one task: a ring with the means of each step. NaN stands for a missing value. */
 export class History {
   readonly stepMs: number;
-  readonly #width: number;
   readonly #length: number;
   /** It grows to its full length as it fills, because many tasks end early. */
   #ring = new Float32Array(0);
@@ -29,8 +26,7 @@ export class History {
   /** How many additions the means of the last step include. */
   #additions = 0;
 
-  constructor(stepMs: number, width = usageWidth) {
-    this.#width = width;
+  constructor(stepMs: number) {
     this.stepMs = stepMs;
     this.#length = historyMs / stepMs;
   }
@@ -41,7 +37,7 @@ export class History {
     if (step > this.#lastStep) this.#advanceTo(step);
     this.#additions += 1;
     const offset = this.#offsetOf(step);
-    for (let index = 0; index < this.#width; index += 1) {
+    for (let index = 0; index < width; index += 1) {
       const value = values[index] ?? Number.NaN;
       if (Number.isNaN(value)) continue;
       const mean = this.#ring[offset + index] ?? Number.NaN;
@@ -60,7 +56,7 @@ export class History {
       const offset = this.#offsetOf(step);
       points.push({
         atMs: step * this.stepMs,
-        values: this.#ring.subarray(offset, offset + this.#width),
+        values: this.#ring.subarray(offset, offset + width),
       });
     }
     return points;
@@ -68,7 +64,7 @@ export class History {
 
   /** A copy up to `nowMs` with another step. Longer steps take means, and shorter ones repeat values. */
   withStep(stepMs: number, nowMs: number): History {
-    const copy = new History(stepMs, this.#width);
+    const copy = new History(stepMs);
     for (const { atMs, values } of this.since(0)) {
       const endMs = Math.min(atMs + this.stepMs, nowMs);
       for (let ms = atMs; ms < endMs; ms += stepMs) copy.add(ms, values);
@@ -82,20 +78,20 @@ export class History {
     const first = Math.max(this.#firstStep, this.#lastStep + 1, step - this.#length + 1);
     for (let cleared = first; cleared <= step; cleared += 1) {
       const offset = this.#offsetOf(cleared);
-      this.#ring.fill(Number.NaN, offset, offset + this.#width);
+      this.#ring.fill(Number.NaN, offset, offset + width);
     }
     this.#lastStep = step;
     this.#additions = 0;
   }
 
   #makeRoom(points: number): void {
-    if (this.#ring.length >= Math.min(points, this.#length) * this.#width) return;
-    const ring = new Float32Array(Math.min(8 * points, this.#length) * this.#width);
+    if (this.#ring.length >= Math.min(points, this.#length) * width) return;
+    const ring = new Float32Array(Math.min(8 * points, this.#length) * width);
     ring.set(this.#ring);
     this.#ring = ring;
   }
 
   #offsetOf(step: number): number {
-    return ((step - (this.#firstStep ?? 0)) % this.#length) * this.#width;
+    return ((step - (this.#firstStep ?? 0)) % this.#length) * width;
   }
 }

@@ -68,7 +68,7 @@ export class ReadingRound implements TallyVisitor {
     }
   }
 
-  #sums(id: string, { usage, runningTasks, restarts }: Totals): Values {
+  #sums(id: string, { usage, runningTasks, measuredTasks, restarts }: Totals): Values {
     return {
       cpu: usage?.cpus,
       memory: usage?.memoryBytes,
@@ -76,6 +76,7 @@ export class ReadingRound implements TallyVisitor {
       sent: usage?.sentBytesPerSecond,
       connections: usage?.connectionsPerSecond,
       tasks: runningTasks,
+      unmeasured: runningTasks - measuredTasks,
       restarts,
       memoryKills: this.#newKills.get(id) ?? 0,
     };

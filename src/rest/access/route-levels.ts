@@ -31,6 +31,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/tasks/{id}/logs",
           "/services/{id}/metrics",
           "/tasks/{id}/metrics",
+          "/swarm/curves",
           "/services/{id}/failures",
           "/swarm/problems",
           "/swarm/site-ca",

@@ -53,6 +53,7 @@ type ControlMethod =
   | "ListServiceCounts"
   | "GetMetrics"
   | "GetMetricsHistory"
+  | "GetCurves"
   | "ListProblems"
   | "ListFailures"
   | "GetWebhook"

@@ -5,6 +5,7 @@ import { clusterVolumeRoutes } from "./cluster-volumes.ts";
 import { containerArchiveRoutes } from "./containers/container-archive.ts";
 import { containerRoutes } from "./containers/containers.ts";
 import { execRoutes } from "./containers/exec.ts";
+import { curveRoutes } from "./curves.ts";
 import { diskRoutes } from "./disks.ts";
 import { doctorRoutes } from "./doctor.ts";
 import { dryRunRoutes } from "./dry-run.ts";
@@ -66,6 +67,7 @@ export const allRoutes: readonly Route[] = [
   ...privilegeRoutes,
   ...taskRoutes,
   ...metricsRoutes,
+  ...curveRoutes,
   ...problemRoutes,
   ...networkRoutes,
   ...networkEndpointRoutes,

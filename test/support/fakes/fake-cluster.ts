@@ -168,6 +168,15 @@ export class FakeCluster implements ClusterApi {
     omittedTasks: 0,
   });
 
+  getCurves: ClusterApi["getCurves"] = async () => ({
+    startMs: 0,
+    stepMs: 10_000,
+    steps: 0,
+    subjects: [],
+    omittedSubjects: 0,
+    next: "",
+  });
+
   getMetricsHistory: ClusterApi["getMetricsHistory"] = async () => ({
     stepSeconds: 10,
     points: [],

@@ -15,7 +15,7 @@ export interface TableLimits {
 /** The tables of the record, in the order in which a new manager copies them. Their names are those of folders. */
 export const tables = {
   journal: { segmentMs: dayMs, keepMs: 31 * dayMs, bytesMax: 40e6, batch: 200 },
-  "curves-12h": { segmentMs: 16 * dayMs, keepMs: 31 * dayMs, bytesMax: 10e6, batch: 8 },
+  "curves-12h": { segmentMs: 8 * dayMs, keepMs: 31 * dayMs, bytesMax: 10e6, batch: 8 },
   "curves-2h": { segmentMs: 4 * dayMs, keepMs: 31 * dayMs, bytesMax: 35e6, batch: 8 },
   "curves-30m": { segmentMs: dayMs, keepMs: 31 * dayMs, bytesMax: 95e6, batch: 8 },
   "curves-5m": { segmentMs: 4 * hourMs, keepMs: 6 * dayMs, bytesMax: 110e6, batch: 8 },

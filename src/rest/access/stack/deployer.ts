@@ -33,6 +33,10 @@ export class Deployer {
     return this.#rights.has("read");
   }
 
+  get deployRights(): string[] {
+    return deployedStacks(this.#rights).map((stack) => `deploy=${stack}`);
+  }
+
   deploys(stack: string): boolean {
     return covers(this.#rights, `deploy=${stack}`);
   }

@@ -81,6 +81,11 @@ export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<Clu
       checkVisible("metrics of the service", service?.spec ?? serviceOf(task));
       return cluster.getMetricsHistory({ ...request, ref: (service ?? task)?.id ?? "" });
     },
+    async getCurves(request) {
+      if (deployer.readsAll) return await cluster.getCurves(request);
+      if (request.stack) deployer.requireStack(request.stack);
+      return await cluster.getCurves({ ...request, deployer: { rights: deployer.deployRights } });
+    },
     async listFailures({ ref = "" }) {
       const { service } = await cluster.getService({ ref });
       checkVisible("failures of the service", service?.spec);

@@ -10,6 +10,7 @@ import { historyJson } from "../../../../src/rest/translate/cluster/metrics.ts";
 import { aNode, aService, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { aUsage, unknownRates } from "../../../support/fakes/usage.ts";
+import { recordedMeans } from "../../../support/history/recorded-means.ts";
 
 describe("the leader's metrics", () => {
   let memory: MemoryStore;
@@ -21,8 +22,7 @@ describe("the leader's metrics", () => {
     metrics.report(nodeId, [{ taskId, usage: aUsage(given) }]);
   const rows = (nodeId = "") => currentRows(metrics, { serviceId: "", nodeId }, true);
   const service = async (nodeId = "") => must((await rows(nodeId)).services[0], "the service");
-  const cpuCurve = (kind: "task" | "service", id: string) =>
-    historyJson(metrics.history(kind, id, 3_600_000)).CPUs;
+  const cpuCurve = (id: string) => historyJson(metrics.taskHistory(id, 3_600_000)).CPUs;
   const end = (id: string, state: TaskState) =>
     memory.store.update((tx) => {
       const { status } = aTask({ status: { state, appliedAt: toTimestamp(memory.clock.now()) } });
@@ -80,11 +80,13 @@ describe("the leader's metrics", () => {
 
   it("show a gap, and not zero, while a node is silent", async () => {
     report("node1", "a");
+    const means = recordedMeans(metrics, memory);
     await memory.clock.run(39_000);
     assert.equal((await service()).usage, null);
     report("node1", "a", { cpus: 2 });
     await memory.clock.run(5_000);
-    assert.deepEqual(cpuCurve("service", "service1"), [0.5, 0.5, null, null, 2]);
+    assert.deepEqual((await means("service1")).CPUs, [0.5, 0.5, null, null, 2]);
+    assert.deepEqual((await means("service1")).MeasuredTasks, [1, 1, 0, 0, 1]);
     metrics.stop();
     assert.equal(memory.clock.pending, 0);
   });
@@ -96,11 +98,11 @@ describe("the leader's metrics", () => {
     report("node1", "a");
     await memory.clock.run(20_000);
     assert.deepEqual(
-      [cpuCurve("task", "a"), metrics.recentSamples("a"), memory.clock.pending],
+      [cpuCurve("a"), metrics.recentSamples("a"), memory.clock.pending],
       [[0.5], [], 0],
     );
     await memory.store.update((tx) => tx.remove("task", "a"));
-    assert.deepEqual(cpuCurve("task", "a"), []);
+    assert.deepEqual(cpuCurve("a"), []);
   });
 
   const endings: { name: string; given?: TaskInput; state: TaskState; want: number }[] = [

@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import type { TrafficCount } from "../../../../src/gen/skep/TrafficCount.ts";
 import { ClusterMetrics } from "../../../../src/manager/metrics/cluster-metrics.ts";
 import { currentRows } from "../../../../src/manager/metrics/current-rows.ts";
-import { clusterMetricsJson, historyJson } from "../../../../src/rest/translate/cluster/metrics.ts";
+import { clusterMetricsJson } from "../../../../src/rest/translate/cluster/metrics.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { aUsage } from "../../../support/fakes/usage.ts";
+import { recordedMeans } from "../../../support/history/recorded-means.ts";
 
 describe("the leader's records of traffic", () => {
   let memory: MemoryStore;
@@ -35,6 +36,7 @@ describe("the leader's records of traffic", () => {
   it("add up the nodes, whenever their reports arrive", async () => {
     assert.equal((await current()).Services[0]?.Traffic, undefined);
     metrics.report("node1", [{ taskId: "a", usage: aUsage() }]);
+    const means = recordedMeans(metrics, memory);
     for (let tick = 1; tick <= 40; tick += 1) {
       await memory.clock.advance(700);
       const services = [count("service1", 7, 7, 40)];
@@ -50,7 +52,7 @@ describe("the leader's records of traffic", () => {
     );
     assert.equal(Tasks[0]?.Traffic?.RequestsPerSecond, 10);
     assert.equal(metrics.traffic.totalsOf("service1").requests, 1_120);
-    const history = historyJson(metrics.history("service", "service1", 60_000));
+    const history = await means("service1");
     assert.equal(history.Traffic?.RequestsPerSecond.at(-1), 40);
     await memory.clock.advance(9_000);
     const idle = { RequestsPerSecond: 0, ErrorsPerSecond: 0, LatencyMs: null };

@@ -1,0 +1,55 @@
+import { curvePoints, measureNames, subjectKinds } from "../../api/syntax/measures.ts";
+import { readCurves } from "../history/read-curves.ts";
+import { badRequest } from "../http/http-error.ts";
+import { queryInteger, queryTimeMs } from "../http/query.ts";
+import { ok, type Reply } from "../http/reply.ts";
+import type { RestContext, RestRequest, Route } from "../http/request.ts";
+
+/** The recorded curves, which are not part of Docker's API. */
+export const curveRoutes: readonly Route[] = [
+  { method: "GET", pattern: "/swarm/curves", handler: curves, cluster: true },
+];
+
+async function curves({ query }: RestRequest, context: RestContext): Promise<Reply> {
+  const [since, until] = ["since", "until"].map((name) => {
+    const ms = query.get(name) === "0" && name === "since" ? 0 : queryTimeMs(query, name);
+    return ms === undefined ? undefined : ms / 1_000;
+  });
+  if (since !== undefined && until !== undefined && until < since) {
+    throw badRequest("invalid until: it is before since");
+  }
+  const points = queryInteger(query, "points", curvePoints.usual);
+  if (points < 1) throw badRequest(`invalid points: ${points} is less than 1`);
+  const [name, stack, service, node, after] = ["name", "stack", "service", "node", "after"].map(
+    (key) => query.get(key) ?? "",
+  );
+  const kind = choices(query, "kind", subjectKinds);
+  const measures = choices(query, "measures", measureNames);
+  return ok(
+    await readCurves(context, {
+      since,
+      until,
+      points,
+      kind,
+      name,
+      stack,
+      service,
+      node,
+      measures,
+      after,
+    }),
+  );
+}
+
+/** The parameter may be repeated, or have several words with commas. */
+function choices<Word extends string>(
+  query: URLSearchParams,
+  name: string,
+  known: readonly Word[],
+): Word[] {
+  const words = query.getAll(name).flatMap((text) => (text === "" ? [] : text.split(",")));
+  const wrong = words.find((word) => !known.some((one) => one === word));
+  if (wrong !== undefined)
+    throw badRequest(`invalid ${name}: "${wrong}" is not one of ${known.join(", ")}`);
+  return known.filter((one) => words.includes(one));
+}
