@@ -65,6 +65,10 @@ bench-scheduler: deps-npm compile
 bench-forecast: deps-npm compile
 	@node dist/bench/forecast.js
 
+## Searches 1 GB of logs, beside grep.
+bench-log-search: deps-cluster compile
+	@node dist/bench/log-search.js
+
 ## Compares committed writes per second with Debian's etcd.
 bench-raft: deps-cluster deps-certificates deps-etcd compile
 	@node dist/bench/raft.js

@@ -69,6 +69,8 @@ export interface ServiceLogsRequest {
   readonly stack?: StackSelector;
   /** Includes the logs of removed tasks. */
   readonly withKept?: boolean;
+  /** Only the lines that match this, which `checkLogPattern` has accepted. */
+  readonly pattern?: string;
   readonly stdout: boolean;
   readonly stderr: boolean;
   readonly follow: boolean;
@@ -152,4 +154,6 @@ export interface LocalNode {
   prepareRelay(request: Pick<ExecCommandInput, "taskId" | "forwardPort" | "volumeFiles">): StartRun;
   /** Merged log lines of the requested tasks from all nodes. It ends after the last line unless `follow` is set. */
   serviceLogs(request: ServiceLogsRequest, signal: AbortSignal): AsyncIterable<LogMessage>;
+  /** Throws INVALID_ARGUMENT, or FAILED_PRECONDITION while a manager is too old for searches. */
+  checkLogPattern(pattern: string): Promise<void>;
 }

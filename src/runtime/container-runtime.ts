@@ -44,7 +44,7 @@ import { Limiter } from "./limiter.ts";
 import { ContainerLogs } from "./logs/container-logs.ts";
 import type { LogEntry } from "./logs/log-parser.ts";
 import { type LogOptions, readLog } from "./logs/log-reader.ts";
-import { readLines } from "./logs/whole-lines.ts";
+import { type LineOptions, readLines } from "./logs/whole-lines.ts";
 import { prepareHost, type RuntimeHostOptions } from "./prepare-host.ts";
 import { ReusableContainers } from "./reusable-containers.ts";
 import { StepRunner } from "./step-runner.ts";
@@ -259,7 +259,7 @@ export class ContainerRuntime {
   }
 
   /** Like `logs`, but in whole lines, for readers that put a time or a name before each. */
-  logLines(id: string, options: LogOptions): AsyncGenerator<LogEntry, void, void> {
+  logLines(id: string, options: LineOptions): AsyncGenerator<LogEntry, void, void> {
     return readLines(this.containerLogs.source(this.#get(id)), options);
   }
 

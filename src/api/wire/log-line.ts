@@ -10,9 +10,18 @@ export interface LogLineJson {
   readonly Stream: "stdout" | "stderr";
   /** Without the line break. */
   readonly Text: string;
+  /** The same in Base64, if the line is not valid UTF-8. */
+  readonly Bytes?: string;
 }
 
 /** The last line of a log that is incomplete. */
 export interface LogErrorJson {
   readonly error: string;
 }
+
+/** With `grep` and `follow`: a node's lines are missing for now, and those of the others go on. */
+export interface LogWarningJson {
+  readonly warning: string;
+}
+
+export type LogRecordJson = LogLineJson | LogErrorJson | LogWarningJson;

@@ -68,14 +68,23 @@ export class CallThread<M extends Methods> {
     this.#endLater();
   }
 
+  /** Ends the thread at once, whatever it is doing. Its calls throw CANCELLED. */
+  cancel(): void {
+    void this.#worker?.terminate();
+    this.#fail(new ClusterError("CANCELLED", "the thread was ended"));
+  }
+
+  #fail(error: ClusterError): void {
+    this.#worker = undefined;
+    for (const id of [...this.#pending.keys()]) this.#settle({ id, failure: failureOf(error) });
+  }
+
   #start(): Worker {
     const worker = new Worker(this.#module, { resourceLimits });
     worker.on("message", (answer: Answer) => this.#settle(answer));
     worker.on("error", (cause) => {
       if (this.#worker !== worker) return;
-      this.#worker = undefined;
-      const error = new ClusterError("INTERNAL", `a thread has failed: ${errorMessage(cause)}`);
-      for (const id of [...this.#pending.keys()]) this.#settle({ id, failure: failureOf(error) });
+      this.#fail(new ClusterError("INTERNAL", `a thread has failed: ${errorMessage(cause)}`));
     });
     return worker;
   }

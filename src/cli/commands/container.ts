@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { addInspect } from "../output/inspect.ts";
+import { logChoice, withChoiceFlags } from "../output/log-choice.ts";
 import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { formatAge, shortId } from "../output/units.ts";
 import { serviceInsteadOfContainer } from "../project/short-names.ts";
@@ -56,14 +57,9 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
       return { kind: "tasks", id: await taskIdOf(session, service) };
     },
   });
-  program
-    .command("logs")
+  withChoiceFlags(program.command("logs"))
     .description("Show the logs of a service, or of a container of this node")
     .argument("<container>")
-    .option("-f, --follow", "keep showing new lines")
-    .option("--since <time>", "first time to show: RFC 3339, or a duration before now such as 10m")
-    .option("--until <time>", "last time to show: RFC 3339, or a duration before now such as 10m")
-    .option("-n, --tail <n>", "number of lines to show from the end", "all")
     .option("-t, --timestamps", "show timestamps")
     .option("--details", "show the attributes that the logging driver adds")
     .action(async (name: string, options: LogFlags & { tail: string }) => {
@@ -78,6 +74,8 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
           trunc: true,
         });
       }
+      if (logChoice(options, session.now()).grep)
+        throw new Error("--grep searches services and tasks: pipe a container's log through grep");
       const { Config } = await session.client.containers.inspect(name);
       await copyLogs(session, { kind: "containers", id: name }, { ...options, tty: Config.Tty });
     });

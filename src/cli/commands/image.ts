@@ -6,6 +6,7 @@ import { formatBytes } from "../../base/size.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { checkPlatformFlag, splitReference } from "../../project/values/image-names.ts";
 import { checkFlagFile } from "../input/flag-file.ts";
+import { untilFilter } from "../input/times.ts";
 import { followProgress, tarHeaders } from "../output/image-progress.ts";
 import { addInspect } from "../output/inspect.ts";
 import { writeOutputFile } from "../output/output-file.ts";
@@ -143,8 +144,9 @@ function addPrune(parent: Command, open: OpenSession): void {
     .option("--filter <filter>", "filter by until, label or label!, as key=value", collect)
     .option("-f, --force", "accepted for compatibility; there is no question")
     .action(async ({ all = false, filter }: { all?: boolean; filter?: string[] }) => {
-      const filters = filterQuery(filter, { dangling: [String(!all)] });
       const session = open();
+      const texts = filter?.map((text) => untilFilter(text, session.now()));
+      const filters = filterQuery(texts, { dangling: [String(!all)] });
       const { ImagesDeleted, SpaceReclaimed } = await session.client.images.prune({ filters });
       for (const entry of ImagesDeleted ?? []) session.print(deletedLine(entry));
       session.print(`Total reclaimed space: ${formatBytes(SpaceReclaimed)}`);

@@ -61,6 +61,13 @@ export function streamRange({ since, until }: RangeFlags, nowMs: number): TimeRa
   return rangeOf({ since: inUtc(since), until: inUtc(until) }, nowMs);
 }
 
+/** Puts the time of a filter "until=…" in seconds, unless it has one of Docker's forms, which the daemon reads. */
+export function untilFilter(filter: string, nowMs: number): string {
+  const [, text] = /^until=(?!\d{4}-[\d-]+(?:T|$))(.+)/.exec(filter) ?? [];
+  if (text === undefined || readDurationNanos(text) !== undefined) return filter;
+  return `until=${timeSeconds("--filter until", text, nowMs)}`;
+}
+
 /** A number is in milliseconds since 1970. */
 type Typed = number | WallTime;
 

@@ -2,10 +2,12 @@ import { once } from "node:events";
 import type { Command } from "commander";
 import type { LogLineJson } from "../../api/wire/log-line.ts";
 import { jsonOption } from "../output/json-option.ts";
+import { logChoice, showRange, withChoiceFlags } from "../output/log-choice.ts";
 import type { LogFlags } from "../output/logs.ts";
 import { shortId } from "../output/units.ts";
 import type { Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
+import { LogOutput } from "../text/log-output.ts";
 import { type LogRoute, mergedLines } from "./merged-lines.ts";
 
 export interface LineFlags extends LogFlags {
@@ -15,12 +17,7 @@ export interface LineFlags extends LogFlags {
 
 /** Adds the flags that all commands for logs of the cluster have. */
 export function withLogFlags(command: Command): Command {
-  return command
-    .option("-f, --follow", "keep showing new lines")
-    .option("--since <time>", "first time to show: RFC 3339, or a duration before now such as 10m")
-    .option("--until <time>", "last time to show: RFC 3339, or a duration before now such as 10m")
-    .option("-n, --tail <n>", "number of lines to show from the end of each log", "all")
-    .addOption(jsonOption());
+  return withChoiceFlags(command).addOption(jsonOption());
 }
 
 /** Prints a merged log on standard output. The labels leave out `prefix`, which all services have. */
@@ -37,18 +34,22 @@ export async function printLines(
       session.warn(`node ${hosts.get(ID)} is down, so the logs that it has are missing`);
   }
   let width = 0;
-  const textOf = (line: LogLineJson): string => {
+  const textOf = (line: LogLineJson): string | Buffer => {
     const Node = hosts.get(line.NodeID) ?? shortId(line.NodeID);
-    if (flags.format === "json") return JSON.stringify({ ...line, Node });
+    if (flags.format === "json") return `${JSON.stringify({ ...line, Node })}\n`;
     const task = line.Task.replace(`.${line.NodeID}`, "") || shortId(line.TaskID);
     const label = escapeControl(
       `${task.slice(task.startsWith(prefix) ? prefix.length : 0)}@${Node}`,
     );
     width = Math.max(width, label.length);
     const time = flags.timestamps ? `${line.Time} ` : "";
-    return `${time}${flags.raw ? "" : `${label.padEnd(width)} | `}${line.Text}`;
+    const head = `${time}${flags.raw ? "" : `${label.padEnd(width)} | `}`;
+    if (line.Bytes === undefined) return `${head}${line.Text}\n`;
+    return Buffer.concat([Buffer.from(head), Buffer.from(line.Bytes, "base64"), Buffer.of(0x0a)]);
   };
+  showRange(logChoice(flags, session.now()));
+  const output = new LogOutput(process.stdout);
   for await (const line of mergedLines(session, route, flags)) {
-    if (!process.stdout.write(`${textOf(line)}\n`)) await once(process.stdout, "drain");
+    if (!output.write(textOf(line))) await once(process.stdout, "drain");
   }
 }

@@ -21,7 +21,7 @@ export async function* sortedByTime(
   try {
     for await (const line of lines) {
       run.push(line);
-      bytes += lineBytes + line.Text.length;
+      bytes += lineBytes + line.Text.length + (line.Bytes?.length ?? 0);
       if (bytes <= bytesMax) continue;
       files.push(await writeRun(takeRun()));
       bytes = 0;

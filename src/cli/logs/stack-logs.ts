@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { scopedName, serviceNameOf } from "../../project/names.ts";
-import { logRange } from "../output/logs.ts";
+import { logChoice } from "../output/log-choice.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import type { OpenSession, Session } from "../session.ts";
@@ -20,7 +20,7 @@ export function addStackLogs(parent: Command, open: OpenSession): void {
     .option("--raw", "show only the output, without the names of the tasks");
   withProjectFlags(command).action(async (words: string[], flags: LineFlags & ProjectFlags) => {
     const session = open();
-    logRange(flags, session.now());
+    logChoice(flags, session.now());
     const { stack, names } = await stackAndServices(session, words, flags);
     const route = await stackLogRoute(session, stack, names);
     await printLines(session, route, flags, scopedName(stack, ""));

@@ -1,14 +1,11 @@
+import { once } from "node:events";
 import type { Readable } from "node:stream";
 import type { Ref } from "../../client/routes/api.ts";
-import { invalid } from "../../project/values/values.ts";
-import { streamRange } from "../input/times.ts";
 import type { Session } from "../session.ts";
+import { LogOutput } from "../text/log-output.ts";
+import { type ChoiceFlags, logChoice, requireSearched, showRange } from "./log-choice.ts";
 
-export interface LogFlags {
-  readonly follow?: boolean;
-  readonly since?: string;
-  readonly until?: string;
-  readonly tail: string;
+export interface LogFlags extends ChoiceFlags {
   readonly timestamps?: boolean;
   /** Whether to show the attributes that the logging driver adds. */
   readonly details?: boolean;
@@ -36,36 +33,31 @@ export async function copyLogs(
     stdout: 1,
     stderr: 1,
     follow: flags.follow ? 1 : 0,
-    ...logRange(flags, session.now()),
+    ...logChoice(flags, session.now()),
     timestamps: timestamps || isOrdered ? 1 : 0,
     details: prefix === undefined && !details ? 0 : 1,
     ...(flags.kept && { kept: 1 }),
     ...(flags.access && { access: 1 }),
   };
   const body = await session.client[kind].logs(id, { ...query, signal: session.interrupted });
+  requireSearched(query.grep, body);
+  showRange(query);
+  const outputs = { stdout: new LogOutput(process.stdout), stderr: new LogOutput(process.stderr) };
   try {
     const read = frames(body, flags.tty === true);
     for await (const frame of isOrdered ? inTimeOrder(read) : read) {
       const data = isOrdered && !timestamps ? withoutTime(frame.data) : frame.data;
-      const text =
-        prefix === undefined
-          ? data
-          : await prefixed(data.toString(), { timestamps, details }, prefix);
-      (frame.stream === "stderr" ? process.stderr : process.stdout).write(text);
+      const line = prefix ? await prefixed(data, { timestamps, details }, prefix) : data;
+      // A task's last line may have no end, and the next match is not its rest.
+      const isOpen = query.grep !== undefined && line.at(-1) !== 0x0a;
+      if (!outputs[frame.stream].write(isOpen ? Buffer.concat([line, Buffer.of(0x0a)]) : line))
+        await once(process[frame.stream], "drain");
     }
   } catch (error) {
     if (!session.interrupted.aborted) throw error;
+  } finally {
+    for (const output of Object.values(outputs)) output.end();
   }
-}
-
-/** Pure: the parameters that choose a part of a log. Throws INVALID_ARGUMENT. */
-export function logRange(
-  { tail, since, until }: LogFlags,
-  nowMs: number,
-): { tail: string; since: number | undefined; until: number | undefined } {
-  if (tail !== "all" && !/^\d+$/.test(tail))
-    throw invalid("--tail", tail, "a number of lines or all");
-  return { tail, ...streamRange({ since, until }, nowMs) };
 }
 
 export interface Frame {
@@ -145,13 +137,13 @@ function withoutTime(data: Buffer): Buffer {
  * keeps the others.
  */
 export async function prefixed(
-  line: string,
+  line: Buffer,
   { timestamps, details: shown }: { readonly timestamps: boolean; readonly details: boolean },
   prefix: (details: ReadonlyMap<string, string>) => Promise<string>,
-): Promise<string> {
-  const match = /^(\S+ )?(\S*com\.docker\.swarm\.task\.id=\S*) ([\s\S]*)$/.exec(line);
+): Promise<Buffer> {
+  const match = /^(\S+ )?(\S*com\.docker\.swarm\.task\.id=\S*) /.exec(line.toString("latin1"));
   if (match === null || timestamps !== (match[1] !== undefined)) return line;
-  const [, time = "", pairs = "", text = ""] = match;
+  const [head, time = "", pairs = ""] = match;
   const details = new Map(
     pairs.split(",").map((pair) => {
       const index = pair.indexOf("=");
@@ -160,5 +152,6 @@ export async function prefixed(
   );
   const others = pairs.split(",").filter((pair) => !pair.startsWith("com.docker.swarm."));
   const extra = shown && others.length > 0 ? `${others.join(",")} ` : "";
-  return `${time}${await prefix(details)}    | ${extra}${text}`;
+  const label = Buffer.from(`${time}${await prefix(details)}    | ${extra}`);
+  return Buffer.concat([label, line.subarray(head.length)]);
 }

@@ -4,6 +4,7 @@ import { ApiError, hasStatus, ignoring } from "../../client/routes/api-error.ts"
 import type { LogRoute } from "../logs/merged-lines.ts";
 import { printLines } from "../logs/print-lines.ts";
 import { stackLogRoute } from "../logs/stack-logs.ts";
+import type { ChoiceFlags } from "../output/log-choice.ts";
 import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { noNames, type ObjectNames, objectNames, taskLabel } from "../output/tasks.ts";
 import { shortId } from "../output/units.ts";
@@ -11,14 +12,10 @@ import { type ProjectFlags, projectStack } from "../project/open-project.ts";
 import type { Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 
-export interface ServiceLogOptions extends ProjectFlags {
+export interface ServiceLogOptions extends ProjectFlags, ChoiceFlags {
   format?: string;
-  follow?: boolean;
-  since?: string;
-  until?: string;
   /** Shows the attributes that the logging driver adds. */
   details?: boolean;
-  tail: string;
   timestamps?: boolean;
   /** False for `--no-resolve`: IDs are shown instead of names. */
   resolve: boolean;
@@ -44,6 +41,8 @@ export async function showLogs(
   });
   if (!("tasks" in source) || options.format) return await printLines(session, source, options);
   const { tasks, tty } = source;
+  // Output without frames could not tell the matches from a warning.
+  if (tty && options.grep) return await printLines(session, source, options);
   const { resolve, taskIds, trunc, raw, ...flags } = options;
   let names = resolve ? await objectNames(session) : noNames;
   const tasksById = new Map(tasks.map((task) => [task.ID, task] as const));

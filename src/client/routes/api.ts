@@ -269,7 +269,11 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
 /** An object among several kinds that have the same method, as in `api[kind].logs(id)`. */
 export type Ref<Kind> = { readonly kind: Kind; readonly id: string };
 export type UpdateQuery = Versioned & { registryAuthFrom: "spec"; rollback: "previous" };
-export type LogQuery = Period & { tail: string | number; service: readonly string[] } & LogFlags;
+export type LogQuery = Period & {
+  tail: string | number;
+  service: readonly string[];
+  grep: string;
+} & LogFlags;
 
 type Texts<Name extends string> = Record<Name, string>;
 type Flags<Name extends string> = Record<Name, boolean | number>;

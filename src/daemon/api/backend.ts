@@ -20,6 +20,7 @@ import type { ClusterApi } from "../../rest/backend/cluster-api.ts";
 import type { NetworkBackend } from "../../rest/backend/networks.ts";
 import type { Backend, LocalNode, ServiceLogsRequest } from "../../rest/backend.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
+import { LogSearches } from "../../runtime/logs/search/log-searches.ts";
 import type { StandaloneContainers } from "../../worker/containers/standalone-containers.ts";
 import { addressProblemsOf } from "../cluster/address-problems.ts";
 import { makeBackup } from "../cluster/backup.ts";
@@ -104,6 +105,7 @@ function clusterApi(swarm: ClusterMembership): ClusterApi {
 }
 
 function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> {
+  const searches = new LogSearches();
   const { config, engineId, hostname, host, swarm, events, clock, random, log } = deps;
   const registries = { ...config.registries, clock };
   const containers = new NodeContainers({
@@ -206,6 +208,11 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     },
     prepareRelay: (request) => (stdin, signal) =>
       managerOf(swarm).exec({ ...request, stdin, signal }),
+    async checkLogPattern(pattern) {
+      // An older leader would drop the pattern.
+      requireFeature(managerOf(swarm).store.view(), "log-search", "--grep");
+      await searches.check(pattern);
+    },
     serviceLogs: (request, signal) => serviceLogs(swarm, request, signal),
   };
 }
@@ -233,6 +240,7 @@ async function* serviceLogs(
         ],
         follow,
         tail,
+        ...(request.pattern && { pattern: request.pattern }),
         since: sinceMs === undefined ? null : toTimestamp(sinceMs),
         until: untilMs === undefined ? null : toTimestamp(untilMs),
       },

@@ -79,7 +79,6 @@ function Service({ service, taskId, hasTerminal }: Props) {
   const of = selected ? ` of ${selected.name} (${selected.task.ID.slice(0, 12)})` : "";
   const names = new Map((selected ? [selected] : rows).map(({ task, name }) => [task.ID, name]));
   const task = selected?.task.Spec ?? Spec.TaskTemplate;
-  const tty = task.ContainerSpec?.TTY === true;
   const actions = (
     <>
       <ChangeImage service={service} onWarnings={setWarnings} />
@@ -101,7 +100,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
       <Failures service={service} />
       {Spec.TaskTemplate.ContainerSpec?.Mounts && <VolumesCard of="service" name={Spec.Name} />}
       <Metrics title={`Metrics${of}`} source={source} limits={task.Resources?.Limits} />
-      <Logs key={source.id} title={`Logs${of}`} source={source} tty={tty} names={names} />
+      <Logs key={source.id} title={`Logs${of}`} source={source} names={names} />
       <Settings task={task} />
     </Page>
   );

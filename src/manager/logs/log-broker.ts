@@ -7,12 +7,17 @@ import type { LogMessage } from "../../gen/skep/LogMessage.ts";
 import type { PublishLogsMessage } from "../../gen/skep/PublishLogsMessage.ts";
 import type { SubscribeLogsRequest } from "../../gen/skep/SubscribeLogsRequest.ts";
 import type { SubscriptionMessageInput } from "../../gen/skep/SubscriptionMessage.ts";
+import { timestampMs } from "../../model/time.ts";
 import type { Store } from "../../store/store.ts";
 import { isSelected, selectedNodes } from "./log-selection.ts";
+import { cannotSearch, incompleteText, notAvailable, upgradeReason } from "./missing-logs.ts";
 
 /** How long to wait for a node that sends nothing, unless the reader uses `--follow`. */
 const silenceMaxMs = 10_000;
 const commandsMax = 1_000;
+const reasonLengthMax = 300;
+/** Timers take no delay of weeks, and the wall clock may be set meanwhile. */
+const untilStepMs = 60_000;
 
 export interface LogBrokerDeps {
   readonly store: Store;
@@ -28,12 +33,15 @@ interface Subscription {
   readonly publishing: Map<string, AsyncIterable<PublishLogsMessage> | undefined>;
   /** Nodes that were asked for logs. */
   readonly asked: Set<string>;
-  /** Nodes that could not send all of their logs. */
-  readonly missing: Set<string>;
+  /** Nodes that could not send all of their logs, with the reasons. */
+  readonly missing: Map<string, string>;
   readonly finish: () => void;
   /** Number of messages that wait for the reader. */
   delivering: number;
   silence: Timer | undefined;
+  /** The reader follows, and `until` has not passed. */
+  isFollowing: boolean;
+  ending: Timer | undefined;
 }
 
 /** Connects readers of logs with the nodes that have them. Runs on the leader only. */
@@ -55,16 +63,18 @@ export class LogBroker {
   }
 
   /**
-   * Delivers the requested logs. With `follow`, it continues until `signal` is aborted. If nodes were missing, it
-   * throws UNAVAILABLE with Swarm's warning at the end.
+   * Delivers the requested logs. With `follow`, it continues up to `until`, or until `signal` is aborted. If nodes
+   * were missing, it throws UNAVAILABLE with Swarm's warning at the end.
    */
   async subscribe(
     request: SubscribeLogsRequest,
     deliver: (messages: LogMessage[]) => Promise<void>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { store, random } = this.#deps;
-    const { selector } = request;
+    const { store, random, clock } = this.#deps;
+    const { selector, options } = request;
+    const untilMs = options?.until ? timestampMs(options.until) : Infinity;
+    const follow = options?.follow === true && untilMs > clock.now();
     if (selector === null)
       throw new ClusterError("INVALID_ARGUMENT", "name a service, task or node");
     let finish: () => void = () => {};
@@ -73,19 +83,21 @@ export class LogBroker {
     });
     const subscription: Subscription = {
       id: newId(random),
-      request,
+      request: { selector, options: options && { ...options, follow } },
       deliver,
       publishing: new Map(),
       asked: new Set(),
-      missing: new Set(),
+      missing: new Map(),
       finish,
       delivering: 0,
       silence: undefined,
+      isFollowing: follow,
+      ending: undefined,
     };
     this.#subscriptions.set(subscription.id, subscription);
     signal.addEventListener("abort", finish);
     const unsubscribe = store.subscribe((events) => {
-      if (request.options?.follow !== true) return;
+      if (!subscription.isFollowing) return;
       for (const event of events) {
         if (event.table !== "task" || event.kind === "remove") continue;
         if (isSelected(event.object, selector)) this.#ask(subscription, event.object.nodeId);
@@ -96,8 +108,10 @@ export class LogBroker {
       // Any node may have the logs of removed tasks. One that is away does not fail the logs of a single service.
       for (const { id, status } of selector.withKept ? store.view().all("node") : []) {
         const isAsked = Boolean(selector.stack) || this.#listeners.has(id);
-        if (isAsked && status?.state !== "DOWN") this.#ask(subscription, id);
+        // A search that finds nothing must say where it could not look.
+        if (options?.pattern || (isAsked && status?.state !== "DOWN")) this.#ask(subscription, id);
       }
+      if (follow && options.until) this.#followUntil(subscription, untilMs);
       this.#settle(subscription);
       if (!signal.aborted && !this.#stopping.signal.aborted) await finished;
     } finally {
@@ -108,7 +122,9 @@ export class LogBroker {
     if (this.#stopping.signal.aborted) {
       throw new ClusterError("UNAVAILABLE", "the leader changed; ask for the logs again");
     }
-    if (!signal.aborted && subscription.missing.size > 0) throw incomplete(subscription.missing);
+    if (signal.aborted || subscription.missing.size === 0) return;
+    const text = incompleteText(store.view(), subscription.missing);
+    throw new ClusterError("UNAVAILABLE", `warning: ${text}`);
   }
 
   /** Sends a node its log subscriptions for as long as its stream is open. */
@@ -126,7 +142,7 @@ export class LogBroker {
     const onAbort = (): void => queue.close();
     signal.addEventListener("abort", onAbort);
     for (const subscription of this.#subscriptions.values()) {
-      if (subscription.request.options?.follow !== true) continue;
+      if (!subscription.isFollowing) continue;
       const wasMissing = subscription.missing.delete(nodeId);
       // The node has stopped its earlier publication, even if this broker has not noticed the broken connection yet.
       const wasPublishing = subscription.publishing.delete(nodeId);
@@ -139,7 +155,7 @@ export class LogBroker {
       if (this.#listeners.get(nodeId) === queue) {
         this.#listeners.delete(nodeId);
         for (const subscription of this.#subscriptions.values()) {
-          if (subscription.publishing.has(nodeId)) this.#done(subscription, nodeId, false);
+          if (subscription.publishing.has(nodeId)) this.#done(subscription, nodeId, notAvailable);
         }
       }
     }
@@ -148,9 +164,9 @@ export class LogBroker {
   /** Receives the logs that a node publishes. Throws NOT_FOUND when the subscription has ended. */
   async publish(nodeId: string, messages: AsyncIterable<PublishLogsMessage>): Promise<void> {
     let current: Subscription | undefined;
-    let isComplete = false;
+    let fault: string | undefined = notAvailable;
     try {
-      for await (const { subscriptionId, messages: lines, close } of messages) {
+      for await (const { subscriptionId, messages: lines, close, error } of messages) {
         const subscription = this.#subscriptions.get(subscriptionId);
         if (subscription === undefined || !subscription.asked.has(nodeId)) {
           throw new ClusterError("NOT_FOUND", `log subscription ${subscriptionId} has ended`);
@@ -159,13 +175,15 @@ export class LogBroker {
           subscription.publishing.set(nodeId, messages);
         }
         current = subscription;
-        const ownLines = lines.filter(({ context }) => context?.nodeId === nodeId);
+        const ownLines = lines.filter(
+          ({ context, warning }) => context?.nodeId === nodeId && !warning,
+        );
         await this.#deliver(current, ownLines);
-        if (close) isComplete = true;
+        if (close) fault = error && `could not search: ${error.slice(0, reasonLengthMax)}`;
       }
     } finally {
       // If the node was asked again meanwhile, it uses another stream now.
-      if (current?.publishing.get(nodeId) === messages) this.#done(current, nodeId, isComplete);
+      if (current?.publishing.get(nodeId) === messages) this.#done(current, nodeId, fault);
     }
   }
 
@@ -182,28 +200,55 @@ export class LogBroker {
 
   #ask(subscription: Subscription, nodeId: string): void {
     if (subscription.publishing.has(nodeId) || subscription.missing.has(nodeId)) return;
-    const isFollowing = subscription.request.options?.follow === true;
-    if (subscription.asked.has(nodeId) && !isFollowing) return;
+    if (subscription.asked.has(nodeId) && !subscription.isFollowing) return;
     const queue = this.#listeners.get(nodeId);
     const { id, request } = subscription;
+    const reason = queue && this.#isOld(nodeId) ? upgradeReason(request.options) : undefined;
+    if (reason) this.#miss(subscription, nodeId, reason);
+    // It would send all of its lines.
+    if (reason && request.options?.pattern) return;
     if (queue?.push({ id, selector: request.selector, options: request.options }) === true) {
       subscription.asked.add(nodeId);
       subscription.publishing.set(nodeId, undefined);
       this.#restartTimeout(subscription);
     } else {
-      subscription.missing.add(nodeId);
+      this.#miss(subscription, nodeId, notAvailable);
     }
   }
 
-  #done(subscription: Subscription, nodeId: string, isComplete: boolean): void {
+  #isOld(nodeId: string): boolean {
+    return cannotSearch(this.#deps.store.view().get("node", nodeId));
+  }
+
+  #miss(subscription: Subscription, nodeId: string, reason: string): void {
+    subscription.missing.set(nodeId, reason);
+    if (!subscription.isFollowing || !subscription.request.options?.pattern) return;
+    const warning = incompleteText(this.#deps.store.view(), [[nodeId, reason]]);
+    const empty = { context: null, timestamp: null, stream: "STDERR", data: Buffer.of() } as const;
+    subscription.deliver([{ ...empty, warning }]).catch(() => {}); // The reader has gone.
+  }
+
+  #followUntil(subscription: Subscription, untilMs: number): void {
+    const { clock } = this.#deps;
+    const delayMs = Math.min(untilMs - clock.now(), untilStepMs);
+    if (delayMs > 0) {
+      subscription.ending = clock.setTimer(delayMs, () => this.#followUntil(subscription, untilMs));
+      return;
+    }
+    subscription.isFollowing = false;
+    this.#restartTimeout(subscription);
+    this.#settle(subscription);
+  }
+
+  #done(subscription: Subscription, nodeId: string, fault: string | undefined): void {
     subscription.publishing.delete(nodeId);
-    if (!isComplete) subscription.missing.add(nodeId);
+    if (fault) this.#miss(subscription, nodeId, fault);
     this.#settle(subscription);
   }
 
   /** Without `follow`, the subscription ends when every node has finished. */
-  #settle({ request, publishing, finish }: Subscription): void {
-    if (request.options?.follow !== true && publishing.size === 0) finish();
+  #settle({ isFollowing, publishing, finish }: Subscription): void {
+    if (!isFollowing && publishing.size === 0) finish();
   }
 
   /**
@@ -212,27 +257,23 @@ export class LogBroker {
    */
   #restartTimeout(subscription: Subscription): void {
     subscription.silence?.cancel();
-    if (subscription.request.options?.follow === true || subscription.delivering > 0) return;
+    if (subscription.isFollowing || subscription.delivering > 0) return;
     if (!this.#subscriptions.has(subscription.id)) return;
     subscription.silence = this.#deps.clock.setTimer(silenceMaxMs, () => {
-      for (const nodeId of subscription.publishing.keys()) subscription.missing.add(nodeId);
+      for (const nodeId of subscription.publishing.keys()) {
+        const followsOn = subscription.request.options?.follow && this.#isOld(nodeId);
+        if (!followsOn) this.#miss(subscription, nodeId, notAvailable);
+      }
       subscription.finish();
     });
   }
 
   #close(subscription: Subscription): void {
     subscription.silence?.cancel();
+    subscription.ending?.cancel();
     this.#subscriptions.delete(subscription.id);
     for (const nodeId of subscription.asked) {
       this.#listeners.get(nodeId)?.push({ id: subscription.id, close: true });
     }
   }
-}
-
-function incomplete(missing: ReadonlySet<string>): ClusterError {
-  const reasons = [...missing].map((nodeId) => `node ${nodeId} is not available`).join(", ");
-  return new ClusterError(
-    "UNAVAILABLE",
-    `warning: incomplete log stream. some logs could not be retrieved for the following reasons: ${reasons}`,
-  );
 }

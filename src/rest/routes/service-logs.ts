@@ -1,3 +1,5 @@
+import { isUtf8 } from "node:buffer";
+import { searchedHeader } from "../../api/syntax/log-pattern.ts";
 import type { LogLineJson } from "../../api/wire/log-line.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
 import type { StackSelector } from "../../gen/skep/StackSelector.ts";
@@ -24,18 +26,21 @@ export interface LogSubject {
   readonly tty: boolean;
 }
 
-/** The reply for the logs of a service, task or stack. The parameters `kept` and `json` are not part of Docker's API. */
-export function serviceLogsReply(
+/** The reply for the logs of a service, task or stack. The parameters `kept`, `json` and `grep` are not part of Docker's API. */
+export async function serviceLogsReply(
   request: RestRequest,
   { backend }: RestContext,
   subject: LogSubject,
-): Reply {
+): Promise<Reply> {
   const { query, signal } = request;
   const stdout = queryFlag(query, "stdout");
   const stderr = queryFlag(query, "stderr");
   if (!stdout && !stderr) {
     throw badRequest("Bad parameters: you must choose at least one stream");
   }
+  const pattern = query.get("grep");
+  if (pattern) await backend.node.checkLogPattern(pattern);
+  const headers = pattern ? { [searchedHeader]: "1" } : {};
   const { stack } = subject;
   const withKept = !subject.accessLogOf && (stack !== undefined || queryFlag(query, "kept"));
   const options: LineOptions = {
@@ -51,6 +56,7 @@ export function serviceLogsReply(
       ...(subject.accessLogOf && { accessLogOf: subject.accessLogOf }),
       ...(stack && { stack }),
       ...(withKept && { withKept }),
+      ...(pattern && { pattern }),
       stdout,
       stderr,
       follow: queryFlag(query, "follow"),
@@ -62,7 +68,7 @@ export function serviceLogsReply(
   );
   if (stack !== undefined || queryFlag(query, "json")) {
     const lines = withErrorLine(jsonLines(messages), (error) => jsonLine({ error }), signal);
-    return stream("application/x-ndjson", lines);
+    return { ...stream("application/x-ndjson", lines), headers };
   }
   const chunks = withErrorLine<Uint8Array>(
     formatAll(messages, options),
@@ -70,12 +76,18 @@ export function serviceLogsReply(
     signal,
   );
   const framed = !subject.tty && request.apiVersion >= 42;
-  return stream(framed ? multiplexedType : rawType, chunks);
+  return { ...stream(framed ? multiplexedType : rawType, chunks), headers };
 }
 
 async function* jsonLines(messages: AsyncIterable<LogMessage>) {
-  for await (const { context, timestamp, stream: name, data } of messages) {
+  for await (const { context, timestamp, stream: name, data, warning } of messages) {
+    if (warning) {
+      yield jsonLine({ warning });
+      continue;
+    }
     const { taskName = "", taskId = "", nodeId = "" } = context ?? {};
+    const breakBytes = data.at(-1) === 0x0a ? 1 + Number(data.at(-2) === 0x0d) : 0;
+    const bytes = Buffer.from(data.subarray(0, data.length - breakBytes));
     const parts = taskName.split(".");
     yield jsonLine({
       Time: logTimestamp(timestamp?.seconds ?? 0, timestamp?.nanos ?? 0),
@@ -84,9 +96,8 @@ async function* jsonLines(messages: AsyncIterable<LogMessage>) {
       TaskID: taskId,
       NodeID: nodeId,
       Stream: name === "STDERR" ? "stderr" : "stdout",
-      Text: Buffer.from(data)
-        .toString()
-        .replace(/\r?\n$/, ""),
+      Text: bytes.toString(),
+      ...(!isUtf8(bytes) && { Bytes: bytes.toString("base64") }),
     } satisfies LogLineJson);
   }
 }
@@ -105,7 +116,11 @@ async function* formatAll(messages: AsyncIterable<LogMessage>, options: LineOpti
 
 /** Formats a log line: timestamp, attributes and text. It is framed unless `raw` is set. */
 function formatLogMessage(message: LogMessage, options: LineOptions): Uint8Array {
-  const { context, timestamp } = message;
+  const { context, timestamp, warning } = message;
+  if (warning) {
+    const text = Buffer.from(`WARNING: ${warning}\n`);
+    return options.raw ? text : frame("stderr", text);
+  }
   const details = logDetails({
     "com.docker.swarm.node.id": context?.nodeId ?? "",
     "com.docker.swarm.service.id": context?.serviceId ?? "",

@@ -149,7 +149,7 @@ class LogTailer {
  * Wakes a follower when the log grows, the container exits or the caller aborts. Calls `onReplaced` for each new log
  * file.
  */
-class ChangeSignal {
+export class ChangeSignal {
   readonly #clock: Clock;
   readonly #watcher: FSWatcher | undefined;
   #changed = false;

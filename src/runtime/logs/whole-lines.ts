@@ -1,9 +1,16 @@
 import type { LogEntry } from "./log-parser.ts";
 import { type LogOptions, type LogSource, readLog } from "./log-reader.ts";
+import { searchLog } from "./search/search-log.ts";
+import type { Sifter } from "./search/sift.ts";
 
 /** As in Docker, a longer line is passed on in parts of this size. */
 const lineBytesMax = 16 * 1024;
 const newline = 0x0a;
+
+export interface LineOptions extends LogOptions {
+  /** Chooses the lines before `tail` counts them. Without it, `tail` disregards `untilMs`, as in Docker. */
+  readonly search?: Sifter | undefined;
+}
 
 /**
  * Joins the parts of each line, under the time of the first. conmon makes an entry of each write, and programs such as
@@ -38,10 +45,15 @@ export class LineJoiner {
 export async function* readLines(
   source: LogSource,
   // Applied to lines, because it could cut one in two.
-  { sinceMs = Number.NEGATIVE_INFINITY, ...options }: LogOptions,
+  { sinceMs = Number.NEGATIVE_INFINITY, search, ...options }: LineOptions,
 ): AsyncGenerator<LogEntry, void, void> {
+  const entries = search
+    ? searchLog(source, { ...options, sinceMs }, search)
+    : readLog(source, options);
+  // A match stays whole, because its other parts would look like lines that do not match.
+  if (search?.hasPattern) return yield* entries;
   const joiner = new LineJoiner();
-  for await (const entry of readLog(source, options)) {
+  for await (const entry of entries) {
     for (const line of joiner.push(entry)) if (line.atMs >= sinceMs) yield line;
   }
   yield* joiner.unfinished().filter(({ atMs }) => atMs >= sinceMs);

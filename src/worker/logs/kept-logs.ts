@@ -11,8 +11,7 @@ import type { LogOwner } from "../../model/log-selector.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import { keptFiles } from "../../runtime/logs/kept-files.ts";
 import type { LogEntry } from "../../runtime/logs/log-parser.ts";
-import type { LogOptions } from "../../runtime/logs/log-reader.ts";
-import { readLines } from "../../runtime/logs/whole-lines.ts";
+import { type LineOptions, readLines } from "../../runtime/logs/whole-lines.ts";
 import { budgetBytes, expiredLogs, type KeptLog } from "./expiry.ts";
 
 const expireEveryMs = 10_000;
@@ -97,7 +96,7 @@ export class KeptLogs {
   }
 
   /** A log that has expired meanwhile has no lines. */
-  read(owner: LogOwner, options: LogOptions): AsyncIterable<LogEntry> {
+  read(owner: LogOwner, options: LineOptions): AsyncIterable<LogEntry> {
     const path = join(this.#folderOf(owner), logFile);
     const source = { path, ended: Promise.resolve(), clock: this.#deps.clock, onLost() {} };
     return readLines(source, { ...options, follow: false });

@@ -15,7 +15,8 @@ import { timestampMs } from "../../model/time.ts";
 import type { ChannelPool, UploadCall } from "../../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { LogEntry } from "../../runtime/logs/log-parser.ts";
-import type { LogOptions } from "../../runtime/logs/log-reader.ts";
+import { type LogSearch, LogSearches } from "../../runtime/logs/search/log-searches.ts";
+import type { LineOptions } from "../../runtime/logs/whole-lines.ts";
 import type { HealthProbe } from "../executor/health-watch.ts";
 import type { AccessLogFiles } from "../traffic/access-log-files.ts";
 import type { KeptLog } from "./expiry.ts";
@@ -25,9 +26,13 @@ import type { KeptLogs } from "./kept-logs.ts";
 const retryMs = 500;
 const newTaskPollMs = 250;
 const messagesPerPushMax = 100;
+const bytesPerPushMax = 256 * 1024;
+/** The leader gives up on nodes that are silent for ten seconds. */
+const signOfLifeMs = 2_000;
 
+type Upload = UploadCall<PublishLogsMessageInput, PublishLogsResponse>;
 type Source = Pick<LogOwner, "serviceId" | "taskId" | "taskName">;
-type Read = (options: LogOptions) => AsyncIterable<LogEntry> | Iterable<LogEntry>;
+type Read = (options: LineOptions) => AsyncIterable<LogEntry> | Iterable<LogEntry>;
 /** Sends one log, and resolves with the number of its lines. */
 type Send = (source: Source, read: Read) => Promise<number>;
 
@@ -46,6 +51,7 @@ export interface LogPublisherDeps {
 /** Sends the logs of this node's tasks to the leader while a client reads them there. */
 export class LogPublisher {
   readonly #deps: LogPublisherDeps;
+  readonly #searches = new LogSearches();
   #session: AbortController | undefined;
 
   constructor(deps: LogPublisherDeps) {
@@ -116,8 +122,17 @@ export class LogPublisher {
     );
     upload.response.catch(() => {}); // the writes below fail with the same error
     try {
-      await this.#readAll(subscription, upload, signal);
-      await upload.write({ subscriptionId: subscription.id, messages: [], close: true });
+      const failure = await this.#answer(subscription, upload, signal).catch((error: unknown) => {
+        // A leader that knows no patterns would overlook the reason, and take the log for complete.
+        if (signal.aborted || !subscription.options?.pattern) throw error;
+        return { error: errorMessage(error) };
+      });
+      await upload.write({
+        subscriptionId: subscription.id,
+        messages: [],
+        close: true,
+        ...failure,
+      });
       upload.end();
       await upload.response;
     } catch (error) {
@@ -127,16 +142,49 @@ export class LogPublisher {
     }
   }
 
+  async #answer(
+    subscription: SubscriptionMessage,
+    upload: Upload,
+    closed: AbortSignal,
+  ): Promise<undefined> {
+    const done = new AbortController();
+    const signal = anySignal(closed, done.signal);
+    const { pattern = "", since, until, tail = -1 } = subscription.options ?? {};
+    try {
+      // The last lines alone are found faster from the end.
+      const isSearch = pattern || until || (since && tail < 0);
+      const search = isSearch ? this.#searches.open(pattern, signal) : undefined;
+      if (search) this.#showLife(search, subscription.id, upload, signal).catch(() => {});
+      const send: Send = (owner, read) =>
+        this.#send((range) => read({ ...range, search }), owner, subscription, upload, signal);
+      await this.#readAll(subscription, send, signal);
+    } finally {
+      done.abort();
+    }
+  }
+
+  /** Rejects when the subscription ends. */
+  async #showLife(
+    search: LogSearch,
+    subscriptionId: string,
+    upload: Upload,
+    signal: AbortSignal,
+  ): Promise<never> {
+    for (;;) {
+      await sleep(this.#deps.clock, signOfLifeMs, signal);
+      if (search.hasWorked()) await upload.write({ subscriptionId, messages: [] });
+    }
+  }
+
   /** Reads the logs of all selected tasks. With `follow`, this includes tasks that start later. */
   async #readAll(
     subscription: SubscriptionMessage,
-    upload: UploadCall<PublishLogsMessageInput, PublishLogsResponse>,
+    send: Send,
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, runtime, accessLogs } = this.#deps;
     const { selector, options } = subscription;
     if (selector === null) return;
-    const send: Send = (owner, read) => this.#send(read, owner, subscription, upload, signal);
     const serviceId = selector.accessLogOf;
     if (serviceId) {
       await send({ serviceId, taskId: "", taskName: "" }, (range) =>
@@ -146,6 +194,8 @@ export class LogPublisher {
     }
     const begun = new Set<string>();
     const readers: Promise<unknown>[] = [];
+    const failures: unknown[] = [];
+    const untilMs = options?.until ? timestampMs(options.until) : Infinity;
     const isNew = (owner: LogOwner) => !begun.has(owner.taskId) && selects(selector, owner);
     for (;;) {
       for (const owner of this.#deps.tasks().map(logOwnerOf).filter(isNew)) {
@@ -153,13 +203,14 @@ export class LogPublisher {
         if (runtime.find(id) === undefined || runtime.spec(id).log?.driver === "none") continue;
         begun.add(owner.taskId);
         const reader = send(owner, (range) => runtime.logLines(id, range));
-        reader.catch(() => {}); // It is awaited below, unless the subscription ends before.
+        reader.catch((error: unknown) => failures.push(error)); // It is awaited below, unless the subscription ends before.
         readers.push(reader);
       }
       const kept = selector.withKept ? (await this.#deps.keptLogs.list()).filter(isNew) : [];
       for (const { taskId } of kept) begun.add(taskId);
       await this.#sendKept(kept, options, send);
-      if (options?.follow !== true) break;
+      if (options?.follow !== true || clock.now() > untilMs) break;
+      if (options.pattern && failures.length > 0) break;
       await sleep(clock, newTaskPollMs, signal);
     }
     await Promise.all(readers);
@@ -196,7 +247,7 @@ export class LogPublisher {
     read: Read,
     { serviceId, taskId, taskName }: Source,
     { id, options }: SubscriptionMessage,
-    upload: UploadCall<PublishLogsMessageInput, PublishLogsResponse>,
+    upload: Upload,
     signal: AbortSignal,
   ): Promise<number> {
     const streams = options?.streams ?? [];
@@ -211,21 +262,25 @@ export class LogPublisher {
     });
     const context = { serviceId, nodeId: this.#deps.nodeId, taskId, taskName };
     let count = 0;
+    let bytes = 0;
     let batch: LogMessageInput[] = [];
     const flush = async (): Promise<void> => {
       const messages = batch;
       batch = [];
+      bytes = 0;
       if (messages.length > 0) await upload.write({ subscriptionId: id, messages });
     };
     for await (const { atMs, nanos, stream, data } of entries) {
       count += 1;
+      bytes += data.length;
       batch.push({
         context,
         timestamp: { seconds: Math.floor(atMs / 1000), nanos },
         stream: stream === "stdout" ? "STDOUT" : "STDERR",
         data: Buffer.from(data),
       });
-      if (batch.length >= messagesPerPushMax || options?.follow === true) await flush();
+      const isFull = batch.length >= messagesPerPushMax || bytes >= bytesPerPushMax;
+      if (isFull || options?.follow === true) await flush();
     }
     await flush();
     return count;

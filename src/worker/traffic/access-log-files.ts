@@ -4,7 +4,7 @@ import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { LogEntry } from "../../runtime/logs/log-parser.ts";
-import { type LogOptions, readLog } from "../../runtime/logs/log-reader.ts";
+import { type LineOptions, readLines } from "../../runtime/logs/whole-lines.ts";
 
 /** A request in the access log of a service. */
 export interface AccessLine {
@@ -43,9 +43,9 @@ export class AccessLogFiles {
     });
   }
 
-  read(serviceId: string, options: LogOptions): AsyncIterable<LogEntry> {
+  read(serviceId: string, options: LineOptions): AsyncIterable<LogEntry> {
     const source = { path: this.#pathOf(serviceId), clock: this.#deps.clock, onLost: () => {} };
-    return readLog({ ...source, ended: new Promise(() => {}) }, options);
+    return readLines({ ...source, ended: new Promise(() => {}) }, options);
   }
 
   /** When a line was last written, also by an earlier daemon; 0 if never. */

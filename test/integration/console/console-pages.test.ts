@@ -101,8 +101,17 @@ describe("the console's service page, terminal and stack editor", function () {
     await visit(page, "services/broken");
     await see(/Previous task: .*non-zero exit \(3\)/);
     await page.getByLabel("Filter the log").fill("DATABASE");
+    await see("1 line matches.");
     await see("broken.1 no database");
     assert.equal(await page.locator(".log > div").count(), 1);
+    // The page has not loaded this line, which is one of the first.
+    await page.getByLabel("Regex").check();
+    await page.getByLabel("Filter the log").fill("^17$");
+    await see("broken.1 17");
+    await page.getByLabel("Filter the log").fill("(");
+    await see(/invalid pattern/);
+    await page.getByLabel("Filter the log").fill("absent");
+    await see("No line matches");
     await page.getByRole("link", { name: "broken.1", exact: true }).click();
     await page.getByRole("region", { name: "Logs of broken.1" }).getByText("no database").waitFor();
     await assertAccessible(page, "service-failing");

@@ -129,6 +129,7 @@ export class FakeBackend implements Backend {
       prepareRelay: () => () => Promise.reject(new Error("this node relays nothing")),
       prepareRun: async () => () => Promise.reject(new Error("this node runs no tasks")),
       execInTask: (taskId, options) => this.node.containers.exec(taskId, options),
+      checkLogPattern: async () => {},
       serviceLogs: (request, signal) => this.#serviceLogs(request.serviceIds, signal),
     };
   }

@@ -287,19 +287,19 @@ describe("logs", () => {
     map.get("com.docker.swarm.task.id") ?? "?";
   const plain = { timestamps: false, details: false };
   const timed = { timestamps: true, details: false };
+  const labelled = async (line: string, options: typeof plain) =>
+    String(await prefixed(Buffer.from(line), options, prefix));
+
   it("shows the attributes of the logging driver only on request", async () => {
     const line = `${details},color=red hi\n`;
-    assert.equal(await prefixed(line, plain, prefix), "t1    | hi\n");
-    assert.equal(
-      await prefixed(line, { ...plain, details: true }, prefix),
-      "t1    | color=red hi\n",
-    );
+    assert.equal(await labelled(line, plain), "t1    | hi\n");
+    assert.equal(await labelled(line, { ...plain, details: true }), "t1    | color=red hi\n");
   });
 
   it("shows the source of a line after its timestamp", async () => {
-    assert.equal(await prefixed(`${details} hello you\n`, plain, prefix), "t1    | hello you\n");
-    assert.equal(await prefixed(`T ${details} hi\n`, timed, prefix), "T t1    | hi\n");
-    assert.equal(await prefixed("plain text\n", plain, prefix), "plain text\n");
+    assert.equal(await labelled(`${details} hello you\n`, plain), "t1    | hello you\n");
+    assert.equal(await labelled(`T ${details} hi\n`, timed), "T t1    | hi\n");
+    assert.equal(await labelled("plain text\n", plain), "plain text\n");
   });
 
   it("labels lines with the task and the node", () => {

@@ -1,5 +1,11 @@
 import assert from "node:assert/strict";
-import { readLatestMs, streamRange, timeRange, timeSeconds } from "../../../src/cli/input/times.ts";
+import {
+  readLatestMs,
+  streamRange,
+  timeRange,
+  timeSeconds,
+  untilFilter,
+} from "../../../src/cli/input/times.ts";
 import { zonedTime } from "../../../src/cli/text/local-time.ts";
 
 describe("times as people type them", () => {
@@ -116,6 +122,12 @@ describe("times as people type them", () => {
   it("keeps the meaning of a date for logs, events and backups", () => {
     assert.equal(streamRange({ since: "2026-12-29" }, nowMs).since, at("12-29T00:00Z"));
     assert.equal(readLatestMs("tuesday", nowMs), at("12-29T23:59:59") * 1000);
+  });
+
+  it("converts the filters that the daemon could not read", () => {
+    assert.equal(untilFilter("until=3d", nowMs), `until=${at("12-27T03:00")}`);
+    for (const same of ["until=24h", "until=2026-12-29", "until=2026-12-29T02:00:00", "label=3d"])
+      assert.equal(untilFilter(same, nowMs), same);
   });
 
   it("takes back what it prints", () => {

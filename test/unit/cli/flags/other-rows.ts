@@ -62,6 +62,11 @@ const logTimes: BadFlagTable = {
   "--until": [bad("--until", "soon", time)],
 };
 const tail = [bad("--tail", "some", "a number of lines or all"), bad("--tail", "-1", "or all")];
+const logChoice: BadFlagTable = {
+  ...logTimes,
+  "--tail": tail,
+  "--grep": [bad("--grep", "x".repeat(501), "at most 500 characters")],
+};
 const input = [
   bad("--input", "/does/not/exist", file),
   bad("--input", "/tmp", "it is a directory"),
@@ -275,7 +280,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   "service ls": { rest: [], rows: list },
   "service ps": { rest: ["web"], rows: list },
   "service inspect": { rest: ["web"], rows: prettyInspect },
-  "service logs": { rest: ["web"], rows: { ...logTimes, "--tail": tail } },
+  "service logs": { rest: ["web"], rows: logChoice },
   "stack deploy": {
     rest: ["shop"],
     rows: {
@@ -334,7 +339,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rows: { "--wait-timeout": [bad("--wait-timeout", "soon", duration)] },
   },
   "volume cp": { rest: ["a", "v:/"], rows: { "--node": { none: "the leader looks nodes up" } } },
-  "stack logs": { rest: ["shop"], rows: { ...logTimes, "--tail": tail } },
+  "stack logs": { rest: ["shop"], rows: logChoice },
   rollback: {
     rest: ["shop"],
     rows: {
@@ -458,7 +463,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rows: { "--filter": [bad("--filter", "web", "key=value")] },
   },
   "image prune": { rest: [], rows: { "--filter": [bad("--filter", "old", "key=value")] } },
-  "route logs": { rest: ["web"], rows: { ...logTimes, "--tail": tail } },
+  "route logs": { rest: ["web"], rows: logChoice },
   "route maintenance on": {
     rest: ["shop.test"],
     rows: {
@@ -524,7 +529,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
     },
   },
-  logs: { rest: ["web.1.abc"], rows: { ...logTimes, "--tail": tail } },
+  logs: { rest: ["web.1.abc"], rows: logChoice },
   inspect: { rest: ["web.1.abc"], rows: inspect },
   version: { rest: [], rows: inspect },
   info: { rest: [], rows: inspect },

@@ -8,16 +8,20 @@ import type {
 import type { SubscriptionMessageInput } from "../../../../src/gen/skep/SubscriptionMessage.ts";
 import { Handoff } from "../../../../src/manager/logs/handoff.ts";
 import { LogBroker } from "../../../../src/manager/logs/log-broker.ts";
+import { toTimestamp } from "../../../../src/model/time.ts";
 import { messageCodec } from "../../../../src/rpc/load-proto.ts";
-import { aTask } from "../../../support/fakes/builders.ts";
+import { aNode, aTask } from "../../../support/fakes/builders.ts";
 import { settle } from "../../../support/fakes/fake-clock.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 
 const codec = messageCodec<SubscribeLogsRequestInput, SubscribeLogsRequest>("SubscribeLogsRequest");
-const request = (follow: boolean) =>
+const request = (follow: boolean, more: SubscribeLogsRequestInput["options"]) =>
   codec.decode(
-    codec.encode({ selector: { serviceIds: ["service1"] }, options: { follow, tail: -1 } }),
+    codec.encode({
+      selector: { serviceIds: ["service1"] },
+      options: { follow, tail: -1, ...more },
+    }),
   );
 const line = (nodeId: string, text: string): LogMessage => ({
   context: { serviceId: "service1", nodeId, taskId: "task1" },
@@ -50,17 +54,21 @@ describe("the log broker", () => {
     return { told, abort };
   }
 
-  function subscribe(follow: boolean, isReading: () => Promise<void> = async () => {}) {
+  function subscribe(
+    follow: boolean,
+    isReading: () => Promise<void> = async () => {},
+    more: SubscribeLogsRequestInput["options"] = {},
+  ) {
     const lines: string[] = [];
     const abort = new AbortController();
     aborts.push(abort);
     const result: { end?: unknown } = {};
     void broker
       .subscribe(
-        request(follow),
+        request(follow, more),
         async (messages) => {
           await isReading();
-          lines.push(...messages.map(({ data }) => data.toString()));
+          lines.push(...messages.map(({ data, warning }) => warning ?? data.toString()));
         },
         abort.signal,
       )
@@ -112,6 +120,44 @@ describe("the log broker", () => {
       String(reader.result.end),
       /warning: incomplete log stream. some logs could not be retrieved for the following reasons: node node2 is not available/,
     );
+  });
+
+  it("waits for a node that says that it is still searching", async () => {
+    const [one, two] = [listen("node1"), listen("node2")];
+    const reader = subscribe(false, undefined, { pattern: "a" });
+    await settle();
+    await broker.publish("node2", messages(two.told[0]?.id, "node2"));
+    async function* slowly(subscriptionId = ""): AsyncGenerator<PublishLogsMessage> {
+      for (let count = 0; count < 30; count += 1) {
+        await memory.clock.run(2_000);
+        yield { subscriptionId, messages: [], close: false };
+      }
+      yield* messages(subscriptionId, "node1", "a");
+    }
+    await broker.publish("node1", slowly(one.told[0]?.id));
+    await settle();
+    assert.deepEqual([reader.lines, reader.result.end], [["a"], "ended"]);
+  });
+
+  it("tells a reader who follows a search of old and lost nodes at once", async () => {
+    memory.seed("node", aNode({ description: { hostname: "old", features: ["routes"] } }));
+    const [one, two] = [listen("node1"), listen("node2")];
+    const reader = subscribe(true, undefined, { pattern: "a" });
+    two.abort.abort();
+    await settle();
+    assert.match(reader.lines.join(), /node1 needs Skep 0.5.0.*host old.*node2 is not available/);
+    assert.deepEqual([one.told, reader.result.end], [[], undefined]);
+  });
+
+  it("stops following at until, also where an old node goes on", async () => {
+    memory.seed("node", aNode({ description: { features: ["routes"] } }));
+    const [, two] = [listen("node1"), listen("node2")];
+    const reader = subscribe(true, undefined, { until: toTimestamp(memory.clock.now() + 90_000) });
+    await memory.clock.run(89_000);
+    await broker.publish("node2", messages(two.told[0]?.id, "node2"));
+    assert.equal(reader.result.end, undefined);
+    await memory.clock.run(11_001);
+    assert.equal(reader.result.end, "ended");
   });
 
   it("treats a node as missing when it disconnects or sends nothing", async () => {

@@ -1,0 +1,120 @@
+import assert from "node:assert/strict";
+import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { systemClock } from "../../src/base/clock.ts";
+import { LogSearches, searchesMax } from "../../src/runtime/logs/search/log-searches.ts";
+import { type LineOptions, readLines } from "../../src/runtime/logs/whole-lines.ts";
+
+describe("the search of a log", function () {
+  this.timeout(120_000);
+  const searches = new LogSearches();
+  let folder: string;
+  let path: string;
+  let ending: AbortController;
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "skep-search-"));
+    path = join(folder, "container.log");
+    ending = new AbortController();
+  });
+  afterEach(() => {
+    ending.abort();
+    rmSync(folder, { recursive: true });
+  });
+
+  const record = (atMs: number, text: string, kind = "stdout F") =>
+    `${new Date(atMs).toISOString()} ${kind} ${text}\n`;
+  const parts = (text: string) =>
+    (text.match(/.{1,8192}/g) ?? []).map((part) => record(1, part, "stdout P")).join("");
+  const open = (pattern: string) => searches.open(pattern, ending.signal);
+  const lines = (options: LineOptions) =>
+    readLines(
+      { path, clock: systemClock, ended: new Promise(() => {}), onLost() {} },
+      { ...options, signal: ending.signal },
+    );
+  async function texts(options: LineOptions): Promise<string[]> {
+    const all = [];
+    for await (const { data } of lines(options)) all.push(String(data));
+    return all;
+  }
+
+  it("gives what a filter of all lines gives, across files, chunks and parts", async () => {
+    const records = Array.from({ length: 3001 }, (_, n) => {
+      const kind = `${n % 5 === 1 ? "stderr" : "stdout"} ${n % 3 === 0 ? "P" : "F"}`;
+      // The clock jumps ahead, and back.
+      return record(n === 40 ? 9e9 : n, `ü${n}${"-".repeat(n % 7 === 0 ? 2000 : 9)}`, kind);
+    });
+    for (const [index, name] of [".1", ".2", ""].entries())
+      writeFileSync(path + name, records.slice(index * 1003, (index + 1) * 1003).join(""));
+    const all = [];
+    for await (const line of lines({})) all.push(line);
+    for (const pattern of ["", "ü\\d+0-", "02-+ü"]) {
+      const search = open(pattern);
+      for (const range of [{}, { sinceMs: 20, untilMs: 2500 }, { stderr: true }] as LineOptions[]) {
+        const { sinceMs = 0, untilMs = Infinity, stderr } = range;
+        const want: string[] = all
+          .filter(({ atMs }) => atMs >= sinceMs && atMs <= untilMs)
+          .filter(({ stream }) => !stderr || stream === "stderr")
+          .map(({ data }) => String(data))
+          .filter((text) => new RegExp(pattern).test(text));
+        assert.deepEqual(await texts({ ...range, search }), want);
+        for (const tail of [0, 1, 4, 700])
+          assert.deepEqual(await texts({ ...range, search, tail }), tail ? want.slice(-tail) : []);
+      }
+    }
+  });
+
+  it("finds a word across the parts of a long line, and after damage", async () => {
+    const long = `${"x".repeat(16_381)}needle${"y".repeat(200_000)}`;
+    const huge = `${"x".repeat(2 ** 20 + 8189)}needle`;
+    const [one, two] = [long, huge].map((text) => parts(text) + record(1, ""));
+    writeFileSync(path, `${one}${"\0".repeat(300_000)}\nneedle\n${two}`);
+    const found = await texts({ search: open("needle"), tail: 5 });
+    assert.deepEqual(found, [`${long}\n`, `${"x".repeat(4093)}needle\n`]);
+  });
+
+  it("matches the text that people see, and passes on the bytes", async () => {
+    const text = "\x1b[31mÄRGER\x1b[0m here\r";
+    writeFileSync(path, record(1, text) + record(2, "other"));
+    assert.deepEqual(await texts({ search: open("(?i)^ärger here$|stdout") }), [`${text}\n`]);
+  });
+
+  it("follows after the last matches, also into a new file", async () => {
+    writeFileSync(path, record(1, "hit 1") + record(2, "hit 2") + record(3, "h", "stdout P"));
+    const log = lines({ search: open("hit"), tail: 1, follow: true });
+    const next = async () => String((await log.next()).value?.data);
+    assert.equal(await next(), "hit 2\n");
+    appendFileSync(path, record(4, "it 3") + record(5, "miss"));
+    renameSync(path, `${path}.1`);
+    writeFileSync(path, record(6, "hit 4"));
+    assert.deepEqual([await next(), await next()], ["hit 3\n", "hit 4\n"]);
+    await log.return();
+  });
+
+  it("finishes a pattern on which backtracking would not", async () => {
+    writeFileSync(path, record(1, `${"a".repeat(5000)}!`));
+    assert.deepEqual(await texts({ search: open("^(a+)+$") }), []);
+  });
+
+  it("reports its work, and ends in the middle of it", async () => {
+    const search = open("x");
+    const begun = { stdout: undefined, stderr: undefined };
+    const job = { chunk: undefined, begun, streams: [], sinceMs: 0, untilMs: 0, onlyCounts: true };
+    assert.equal(search.hasWorked(), false);
+    const sifting = search.sift(job);
+    assert.deepEqual([search.hasWorked(), search.hasWorked()], [true, true]);
+    ending.abort();
+    await assert.rejects(sifting, { code: "CANCELLED" });
+  });
+
+  it("limits patterns, and the searches that run at once", async () => {
+    for (const pattern of ["(", "(a)\\1", "x".repeat(501), "(abcd){1000}"])
+      await assert.rejects(searches.check(pattern), /invalid pattern/);
+    for (let count = 0; count < searchesMax; count += 1) open("x");
+    assert.throws(() => open("x"), { code: "RESOURCE_EXHAUSTED" });
+    ending.abort();
+    ending = new AbortController();
+    assert.ok(open("x").hasPattern);
+  });
+});
