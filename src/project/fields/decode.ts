@@ -5,7 +5,7 @@ import type { Problems } from "../problems.ts";
 import { shellWords } from "../values/shell-words.ts";
 import { parseDuration, readNanoCpus } from "../values/values.ts";
 import type { Shape } from "./shape.ts";
-import { formatDuration } from "./units.ts";
+import { formatDuration } from "../../base/duration.ts";
 
 /**
  * Decodes the value at `path` ("services.web.image"). For an invalid value it reports a problem and returns undefined.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { fieldText } from "../../../src/api/specs/field-text.ts";
 import { flatFields } from "../../../src/project/plan/compare-specs.ts";
-import { fieldText } from "../../../src/project/plan/field-text.ts";
 
 describe("the values in a diff", () => {
   const rows: readonly (readonly [name: string, value: unknown, want: string])[] = [

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the variables of compose files look like this
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { formatDuration } from "../../../src/project/fields/units.ts";
+import { formatDuration } from "../../../src/base/duration.ts";
 import { parseDotenv } from "../../../src/project/load/dotenv.ts";
 import { parseShortPort } from "../../../src/project/load/short-ports.ts";
 import { parseShortVolume } from "../../../src/project/load/short-volumes.ts";

@@ -1,4 +1,4 @@
-import { formatDuration } from "../fields/units.ts";
+import { formatDuration } from "../../base/duration.ts";
 
 const durations = [
   ...["Delay", "Monitor", "Window", "StopGracePeriod"],
