@@ -13,6 +13,7 @@ import { withoutStoredValues } from "./access/hide-values.ts";
 import type { Backend } from "./backend.ts";
 import { DockerDeploys } from "./docker-deploys.ts";
 import { ExecRegistry } from "./exec-registry.ts";
+import { journaled } from "./history/journal/record-request.ts";
 import { apiVersionMax, apiVersionText, splitVersion } from "./http/api-version.ts";
 import { fromCluster, fromLocal, HttpError, notManagerError } from "./http/http-error.ts";
 import { type Reply, withWarnings } from "./http/reply.ts";
@@ -129,9 +130,11 @@ export class RestApp {
       signal: request.signal,
     };
     const [{ route }, { caller }, audit] = [found, request, this.#audit()];
-    const serve = (served: RestRequest) => this.#serve(caller, route, served);
+    const call = { caller, route, context: this.#context };
+    const serve = (heard: RestRequest) =>
+      journaled({ ...call, request: heard }, (served) => this.#serve(caller, route, served));
     if (audit === undefined) return serve(restRequest);
-    return audited({ audit, caller, route, request: restRequest, context: this.#context }, serve);
+    return audited({ ...call, audit, request: restRequest }, serve);
   }
 
   async #serve(caller: Caller, route: Route, request: RestRequest): Promise<Reply> {

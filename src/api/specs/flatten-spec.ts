@@ -48,6 +48,13 @@ export function flattenSpec(
   return flat;
 }
 
+/** Pure: the same for the spec of any other object, with plain values. */
+export function flattenObject(spec: object): Map<string, string> {
+  const flat = new Map<string, string>();
+  flatten(spec, "", flat, (_, value) => String(value));
+  return flat;
+}
+
 function flatten(
   value: unknown,
   path: string,

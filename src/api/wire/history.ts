@@ -67,7 +67,25 @@ export interface JournalEntryJson {
   readonly Volume: string;
   /** Whether something went wrong, such as a failed run or the beginning of a problem. */
   readonly IsFault: boolean;
+  /** Set if it has happened several times in a row: how often, and when last. `Text` says that too. */
+  readonly Count?: number;
+  readonly LastTime?: number;
+  /** How long a job's run or a release has taken. */
+  readonly Seconds?: number;
 }
+
+/** An entry must match all of these. Objects are given by their names. */
+export type JournalQuery = {
+  readonly since?: number | undefined;
+  readonly until?: number | undefined;
+  readonly stack?: string | undefined;
+  readonly service?: string | undefined;
+  readonly node?: string | undefined;
+  readonly volume?: string | undefined;
+  /** Kinds, separated by commas. With "job" alone, each run has its own entry. */
+  readonly kind?: string | undefined;
+  readonly limit?: number | undefined;
+};
 
 /** The answer to GET /swarm/journal. `stack`, `service`, `node`, `volume`, `kind` and `limit` restrict it. */
 export interface JournalJson {

@@ -7,7 +7,8 @@ import type { NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
 import type { ExpiryJson } from "../../api/wire/expiry.ts";
 import type { FileVersionJson } from "../../api/wire/file-version.ts";
-import type { CurvesJson } from "../../api/wire/history.ts";
+
+import type { CurvesJson, JournalJson, JournalQuery } from "../../api/wire/history.ts";
 import type { HostReportJson } from "../../api/wire/host-report.ts";
 import type * as image from "../../api/wire/image.ts";
 import type { ClusterMetricsJson, MetricsHistoryJson } from "../../api/wire/metrics.ts";
@@ -51,7 +52,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     ping: this.at("/_ping").getStream<Stream>,
     version: this.at("/version").get<VersionInfoJson>,
     info: this.at("/info").get<InfoJson>,
-    events: this.at("/events").getStream<Stream, Filtered & Period>,
+    events: this.at("/events").getStream<Stream, Filtered & Period & { tail?: number }>,
     logIn: this.at("/auth").send<void, Texts<"username" | "password" | "serveraddress">>,
     whoAmI: this.at("/access/whoami").get<WhoAmIJson>,
     doctor: this.at("/system/doctor").get<HostReportJson>,
@@ -70,6 +71,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     restore: this.at("/swarm/restore").post<RestoredSwarmJson, Addresses & { upload: Upload }>,
     adopt: this.at("/swarm/adopt").postStream<Stream, { name: string; secrets: boolean }>,
     problems: this.at("/swarm/problems").get<problem.ProblemsJson>,
+    journal: this.at("/swarm/journal").get<JournalJson, JournalQuery>,
     check: this.at("/swarm/check").get<SwarmCheckJson, SwarmCheckQuery>,
     metrics: this.at("/swarm/metrics").get<ClusterMetricsJson, MetricsQuery>,
     curves: this.at("/swarm/curves").get<CurvesJson, CurvesQuery>,

@@ -1,11 +1,11 @@
 import { isRow, noteSuffix, type Row, type Table, treatmentOf } from "../../api/fields/field.ts";
+import { formatDuration } from "../../base/duration.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { type Entry, kindName, type ScalarTree, type Tree } from "../load/tree.ts";
 import type { Problems } from "../problems.ts";
 import { shellWords } from "../values/shell-words.ts";
 import { parseDuration, readNanoCpus } from "../values/values.ts";
 import type { Shape } from "./shape.ts";
-import { formatDuration } from "../../base/duration.ts";
 
 /**
  * Decodes the value at `path` ("services.web.image"). For an invalid value it reports a problem and returns undefined.

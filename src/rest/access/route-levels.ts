@@ -35,6 +35,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/services/{id}/failures",
           "/swarm/problems",
           "/swarm/site-ca",
+          "/swarm/journal",
           "/expiries",
           "/swarm/volumes",
           "/releases",

@@ -3,6 +3,7 @@ import type { WhoAmIJson } from "../../api/wire/access.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
+import type { RequestFact } from "../../model/journal/entry.ts";
 import type { Intent } from "../backend/deploy-intent.ts";
 import type { Backend } from "../backend.ts";
 import type { DockerDeploys } from "../docker-deploys.ts";
@@ -29,7 +30,11 @@ export interface RestRequest {
   readonly onJson?: (body: unknown) => void;
   /** Adds a line to the audit log for something that the client starts on an upgraded connection. */
   readonly onAction?: (parameters: URLSearchParams) => void;
+  readonly onEffect?: (effect: Effect) => void;
 }
+
+/** What only the route knows of its change, for the journal. With no `changes` in the list, nothing is recorded. */
+export type Effect = Partial<Pick<RequestFact, "name" | "changes" | "replaces">>;
 
 /** The dependencies of routes. */
 export interface RestContext {

@@ -1,3 +1,4 @@
+import { journalRoute } from "../history/read-journal.ts";
 import type { Route } from "../http/request.ts";
 import { accessRoutes } from "./access.ts";
 import { adoptionRoutes } from "./adoption/adopt.ts";
@@ -47,6 +48,7 @@ export const allRoutes: readonly Route[] = [
   ...doctorRoutes,
   ...diskRoutes,
   ...eventRoutes,
+  journalRoute,
   ...swarmRoutes,
   ...adoptionRoutes,
   ...swarmBackupRoutes,

@@ -2,7 +2,8 @@ import { flattenSpec } from "../../api/specs/flatten-spec.ts";
 import { clientHeader } from "../../api/wire/release.ts";
 import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { stackOfSpec } from "../../model/releases.ts";
+import type { FieldChange } from "../../model/journal/entry.ts";
+import { fieldChanges } from "../history/journal/field-changes.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
 import { userOf } from "../translate/cluster/release.ts";
 import { withDefaults } from "../translate/services/service-defaults.ts";
@@ -24,13 +25,13 @@ export function handEdit(
   };
 }
 
-/** The fields in which an update changes the service of a stack. Clients may fill in defaults, and name networks. */
+/** The fields in which an update changes a service. Clients may fill in defaults, and name networks. */
 export async function changedFields(
   { backend }: RestContext,
   before: ServiceSpec | null,
   after: ServiceSpec | null,
-): Promise<string[]> {
-  if (!before || !after || stackOfSpec(before) === "") return [];
+): Promise<FieldChange[]> {
+  if (!before || !after) return [];
   const attached = new Set(before.task?.networks.map(({ target }) => target));
   // A deployer may list networks, but not get one.
   const networks = after.task?.networks.some(({ target }) => !attached.has(target))
@@ -43,8 +44,5 @@ export async function changedFields(
       (name) => ids.get(name),
       (_, value) => String(value),
     );
-  const [old, fresh] = [flat(before), flat(after)];
-  return [...new Set([...old.keys(), ...fresh.keys()])].filter(
-    (one) => old.get(one) !== fresh.get(one),
-  );
+  return fieldChanges(flat(before), flat(after));
 }

@@ -1,4 +1,5 @@
 import { must } from "../../base/assert.ts";
+import { objectChanges } from "../history/journal/field-changes.ts";
 import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { clusterGet } from "../http/http-error.ts";
@@ -6,7 +7,7 @@ import { queryFlag, queryVersion } from "../http/query.ts";
 import { empty, ok, okWithWarnings, type Reply } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import { acceptedFilters, nodeFilters } from "../translate/cluster/list-filters.ts";
-import { nodeJson, readNodeSpec } from "../translate/cluster/node.ts";
+import { nodeJson, nodeSpecJson, readNodeSpec } from "../translate/cluster/node.ts";
 
 /** /nodes and the paths below it */
 export const nodeRoutes: readonly Route[] = [
@@ -38,6 +39,7 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   const spec = readNodeSpec(await readJson(request));
   const node = await getNode(context, param(request, "id"));
   await context.backend.cluster.updateNode({ nodeId: node.id, version, spec });
+  request.onEffect?.({ changes: objectChanges(nodeSpecJson(node.spec), nodeSpecJson(spec)) });
   return empty(200);
 }
 

@@ -11,12 +11,13 @@ import type { SecretSpec } from "../../gen/skep/SecretSpec.ts";
 import type { Version } from "../../gen/skep/Version.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import type { ClusterApi } from "../backend/cluster-api.ts";
+import { objectChanges } from "../history/journal/field-changes.ts";
 import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { clusterGet } from "../http/http-error.ts";
 import { queryVersion } from "../http/query.ts";
 import { created, empty, ok, stream } from "../http/reply.ts";
-import { param, type RestContext, type Route } from "../http/request.ts";
+import { type Effect, param, type RestContext, type Route } from "../http/request.ts";
 import { configJson, readConfigSpec } from "../translate/cluster/config.ts";
 import { acceptedFilters, commonFilters } from "../translate/cluster/list-filters.ts";
 import { readSecretSpec, secretJson } from "../translate/cluster/secret.ts";
@@ -121,13 +122,14 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
       handler: async (request, context) => {
         const version = { index: queryVersion(request.query) };
         const spec = kind.readSpec(await readJson(request));
-        const { id } = await find(context, param(request, "id"));
+        const { id, spec: before } = await find(context, param(request, "id"));
         // This is how clients deploy the files of a stack. They look up its id again before they update the services.
         const deployedStack = stackOfSpec(spec);
         const isDeploy = deployedStack !== "" && spec.data.length > 0;
         const byHand = handEdit(request, context, ["content"]);
         const update = { version, byHand, spec, ...(isDeploy && { content: { deployedStack } }) };
         const answer = await kind.update(context.backend.cluster, id, update);
+        request.onEffect?.(effectOf(before, spec, answer.content));
         return answer.content ? ok(versionJson(noun, answer)) : empty(200);
       },
     },
@@ -141,10 +143,22 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
         const version = meta?.version ?? null;
         const byHand = handEdit(request, context, ["content"]);
         const update = { version, byHand, spec: { ...spec, data } as Spec, content: {} };
-        return ok(versionJson(noun, await kind.update(context.backend.cluster, id, update)));
+        const answer = await kind.update(context.backend.cluster, id, update);
+        request.onEffect?.(effectOf(spec, spec, answer.content));
+        return ok(versionJson(noun, answer));
       },
     },
   ];
+}
+
+function effectOf(
+  before: Pick<ConfigSpec, "annotations"> | null,
+  after: typeof before,
+  content: ContentOutcome | null | undefined,
+): Effect {
+  const labels = (spec: typeof before) => ({ Labels: spec?.annotations?.labels });
+  const changes = objectChanges(labels(before), labels(after));
+  return { changes: content?.isChanged ? [["content"], ...changes] : changes };
 }
 
 function versionJson(

@@ -2,6 +2,7 @@ import { must } from "../../base/assert.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceCounts } from "../../gen/skep/ServiceCounts.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { specEntryId } from "../../model/journal/entry.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
@@ -88,6 +89,11 @@ async function create(
   });
   const { id } = must(service, "the created service");
   dockerDeploys.noteWrite(request, id);
+  request.onEffect?.({
+    name: spec.annotations?.name ?? "",
+    changes: [["Image", "", spec.task?.container?.image ?? ""]],
+    replaces: specEntryId(id, "created"),
+  });
   return created({
     ID: id,
     Warnings: warningsJson(ignored, warnings, addressLabelWarnings(spec), await held),
@@ -143,8 +149,13 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   const added = body.endpoint?.ports.filter(({ publishedPort }) => !before.has(publishedPort));
   const held = context.backend.node.portWarnings?.(added ?? []);
   const next = rollback === "previous" ? service.previousSpec : privileged.spec;
+  const changes = await changedFields(context, service.spec, next);
   const { warnings } = await context.backend.cluster.updateService({
-    byHand: handEdit(request, context, await changedFields(context, service.spec, next)),
+    byHand: handEdit(
+      request,
+      context,
+      changes.map(([field]) => field),
+    ),
     serviceId: service.id,
     version,
     spec: withRegistryAuth(request, privileged.spec),
@@ -153,6 +164,11 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
     ...context.dockerDeploys.of(request),
   });
   context.dockerDeploys.noteWrite(request, service.id);
+  const isForced = next?.task?.forceUpdate !== service.spec?.task?.forceUpdate;
+  request.onEffect?.({
+    changes: isForced ? [...changes, ["ForceUpdate"]] : changes,
+    replaces: specEntryId(service.id, service.specVersion?.index ?? 0),
+  });
   return ok({
     Warnings: warningsJson(
       ignored,

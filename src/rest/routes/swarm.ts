@@ -2,12 +2,13 @@ import { encodeWarnings, warningHeader } from "../../api/wire/warning-header.ts"
 import { isClusterError } from "../../base/errors.ts";
 import { withKeptSettings } from "../../model/networks/network-settings.ts";
 import type { Backend } from "../backend.ts";
+import { objectChanges } from "../history/journal/field-changes.ts";
 import { readJson } from "../http/body.ts";
 import { badRequest, clusterCall, fromLocal, HttpError } from "../http/http-error.ts";
 import { queryFlag, queryVersion } from "../http/query.ts";
 import { empty, ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
-import { clusterJson, readClusterSpec } from "../translate/cluster/cluster.ts";
+import { clusterJson, clusterSpecJson, readClusterSpec } from "../translate/cluster/cluster.ts";
 import { tlsInfoJson } from "../translate/cluster/node.ts";
 import { availabilityNames } from "../translate/fields/enum-names.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
@@ -115,7 +116,7 @@ async function update(request: RestRequest, { backend }: RestContext): Promise<R
   const version = queryVersion(request.query);
   const body = readClusterSpec(await readJson(request));
   const { cluster } = await backend.cluster.getCluster({});
-  await clusterCall(
+  const updated = await clusterCall(
     backend.cluster.updateCluster({
       clusterId: cluster?.id ?? "",
       version: { index: version },
@@ -126,6 +127,13 @@ async function update(request: RestRequest, { backend }: RestContext): Promise<R
       rotateUnlockKey: queryFlag(request.query, "rotateManagerUnlockKey"),
     }),
   );
+  const specOf = (one: typeof cluster) => clusterSpecJson(one?.spec ?? null);
+  const rotated = ["WorkerToken", "ManagerToken", "ManagerUnlockKey"]
+    .filter((name) => queryFlag(request.query, `rotate${name}`))
+    .map((name) => [name] as const);
+  request.onEffect?.({
+    changes: [...objectChanges(specOf(cluster), specOf(updated.cluster)), ...rotated],
+  });
   return empty(200);
 }
 

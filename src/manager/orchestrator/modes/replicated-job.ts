@@ -39,7 +39,7 @@ export function reconcileReplicatedJob(
 }
 
 /** If the number of completions was increased during a scheduled run, the higher number applies to the next run. */
-function completionsOf({ spec, jobStatus }: Service): number {
+export function completionsOf({ spec, jobStatus }: Service): number {
   const wanted = spec?.replicatedJob?.totalCompletions ?? 0;
   return Math.min(wanted, jobStatus?.startedAs?.totalCompletions ?? wanted);
 }

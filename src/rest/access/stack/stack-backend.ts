@@ -4,7 +4,7 @@ import { lacks } from "../refusal.ts";
 import type { Deployer } from "./deployer.ts";
 import { judgeBuild } from "./judge-build.ts";
 import { judgeSpec } from "./judge-service.ts";
-import { shownTo, stackReads } from "./stack-reads.ts";
+import { shownTo, stackJournal, stackReads } from "./stack-reads.ts";
 import { stackReleases } from "./stack-releases.ts";
 import { stackVariables } from "./stack-variables.ts";
 import { ownBackups, stackVolumes } from "./stack-volumes.ts";
@@ -14,7 +14,7 @@ import { stackWrites } from "./stack-writes.ts";
  * The backend as a deployer may use it. The routes run on it unchanged, so it judges exactly the specs and objects that
  * they use, however the request spelled them.
  */
-export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Backend {
+export function stackBackend({ cluster, node, journal }: Backend, deployer: Deployer): Backend {
   // Every member that is not named refuses, also one that is added to the backend later.
   const only = <T extends object>(whole: T, allowed: Partial<T>, action: string): T =>
     new Proxy(whole, {
@@ -115,5 +115,9 @@ export function stackBackend({ cluster, node }: Backend, deployer: Deployer): Ba
   return {
     cluster: only(cluster, calls, "manage the cluster"),
     node: only(node, local, manageNode),
+    journal() {
+      const whole = journal?.();
+      return whole && only(whole, stackJournal(whole, deployer), "read the events");
+    },
   };
 }

@@ -1,6 +1,8 @@
 import type { ListFiltersInput } from "../../../gen/skep/ListFilters.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
+import type { Entry } from "../../../model/journal/entry.ts";
+import type { JournalApi } from "../../../model/journal/journal-api.ts";
 import type { IsShown } from "../../../model/shown.ts";
 import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
@@ -17,6 +19,21 @@ export function shownTo(deployer: Deployer): IsShown {
     deployer.deploys(stack) ||
     object === "node" ||
     (object === "swarm" && ofAllStacks.includes(kind));
+}
+
+/** The journal of a deployer: what has happened to the own stacks, also to removed ones, and to the nodes. */
+export function stackJournal(journal: JournalApi, deployer: Deployer): Partial<JournalApi> {
+  const isShown = ({ fact, stack = "", node, services }: Entry): boolean =>
+    fact.type === "problem"
+      ? shownTo(deployer)({ ...fact, stack })
+      : deployer.deploys(stack) || fact.type === "swarm-restored" || (!!node && !services);
+  return {
+    now: () => journal.now(),
+    search(search) {
+      if (search.stack) deployer.requireStack(search.stack);
+      return journal.search({ ...search, isWanted: (one) => isShown(one) && search.isWanted(one) });
+    },
+  };
 }
 
 /**

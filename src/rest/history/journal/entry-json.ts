@@ -1,0 +1,165 @@
+import { fieldText } from "../../../api/specs/field-text.ts";
+import type { JournalEntryJson, JournalKind } from "../../../api/wire/history.ts";
+import { formatDuration } from "../../../base/duration.ts";
+import type { Entry, Fact, FieldChange } from "../../../model/journal/entry.ts";
+import type { Series } from "../../../model/journal/journal-api.ts";
+import { deeds } from "./deeds.ts";
+
+/** Further items of a list are only counted. */
+const listedMax = 8;
+
+const kinds: Readonly<Record<Fact["type"], JournalKind>> = {
+  "release-begun": "release",
+  "release-ended": "release",
+  request: "change",
+  spec: "change",
+  autoscale: "change",
+  "stack-expired": "change",
+  transfer: "restore",
+  "swarm-restored": "restore",
+  failure: "failure",
+  "update-failed": "failure",
+  run: "job",
+  node: "node",
+  election: "election",
+  problem: "problem",
+};
+
+export const journalKinds: readonly string[] = [...new Set(Object.values(kinds))];
+
+/** Pure. It is undefined for a fact that only a newer manager knows. */
+export function kindOf(fact: Fact): JournalKind | undefined {
+  if (fact.type === "request") return deeds[fact.route]?.kind ?? kinds.request;
+  return fact.type === "transfer" && fact.kind === "TRANSFER_MOVE" ? "change" : kinds[fact.type];
+}
+
+/** Pure: a series in words, at the time of its first entry. */
+export function entryJson({ first, count, lastMs }: Series): JournalEntryJson {
+  const { atMs, fact, user = "", stack = "", services = [], node = "", volume = "" } = first;
+  const span = lastMs > atMs ? ` in ${timeText(lastMs - atMs)}` : "";
+  return {
+    Time: atMs / 1000,
+    Kind: kindOf(fact) ?? "change",
+    Text: textOf(first) + (count > 1 ? ` (${count} times${span})` : ""),
+    User: user,
+    Stack: stack,
+    Services: services,
+    Node: node,
+    Volume: volume,
+    IsFault: isFault(fact),
+    ...(count > 1 && { Count: count, LastTime: lastMs / 1000 }),
+    ...("tookMs" in fact && { Seconds: fact.tookMs / 1000 }),
+  };
+}
+
+function isFault(fact: Fact): boolean {
+  if (fact.type === "problem") return fact.lastedMs === undefined;
+  if (fact.type === "node") return fact.change === "down";
+  return kindOf(fact) === "failure" || ("error" in fact && fact.error !== undefined);
+}
+
+function textOf({ fact, stack, services: [service] = [], node, volume }: Entry): string {
+  switch (fact.type) {
+    case "release-begun":
+      return `Release ${fact.number} of stack ${stack} began${releaseText(fact)}`;
+    case "release-ended":
+      return `Release ${fact.number} of stack ${stack} ${outcomeText(fact, "was deployed")}`;
+    case "request": {
+      const details = Object.entries(fact.details).map((pair) => pair.join(" "));
+      const text = (deeds[fact.route]?.text ?? `${fact.route} %`).replace("%", () => fact.name);
+      return text + listText([...details, ...(fact.changes ?? []).map(changeText)]);
+    }
+    case "spec":
+      return `Service ${service} was ${fact.action}${listText(fact.changes.map(changeText))}`;
+    case "update-failed":
+      return `The update of service ${service} failed: ${fact.message}`;
+    case "autoscale":
+      return `Service ${service} was scaled from ${fact.from} to ${fact.to} replicas: ${fact.reason}`;
+    case "transfer": {
+      const done = {
+        TRANSFER_MOVE: `moved from ${fact.from} to ${node}`,
+        TRANSFER_RESTORE: `restored on ${node} from backup ${fact.backup.slice(0, 8)}`,
+        TRANSFER_USE: `switched to a copy on ${node}`,
+        TRANSFER_EMPTY: `replaced by an empty one on ${node}`,
+      }[fact.kind];
+      if (fact.error === undefined) return `Volume ${volume} was ${done}`;
+      return `Volume ${volume} could not be ${done}: ${fact.error}`;
+    }
+    case "swarm-restored":
+      return "The swarm went on from a backup";
+    case "stack-expired":
+      return `Stack ${stack} expired`;
+    case "failure":
+      return `Task ${fact.task} failed${node ? ` on ${node}` : ""}: ${fact.cause}`;
+    case "run":
+      return `Job ${service} ${outcomeText(fact, "completed")}`;
+    case "node":
+      return `Node ${node} ${nodeText(fact)}`;
+    case "election":
+      return `Manager ${node} became the leader`;
+    case "problem":
+      if (fact.lastedMs === undefined) return `A problem began: ${fact.text}`;
+      return `A problem was over after ${timeText(fact.lastedMs)}: ${fact.text}`;
+  }
+}
+
+function releaseText(fact: Extract<Fact, { type: "release-begun" }>): string {
+  const commit = fact.commit.replace(/^([\da-f]{8})[\da-f]+/, "$1");
+  const origin = fact.rollbackTo
+    ? ` as a rollback to release ${fact.rollbackTo}`
+    : commit && ` from commit ${commit}`;
+  const parts = [
+    ...fact.variables.map((name) => `variable ${name}`),
+    ...fact.steps.map(({ name, action, image }) =>
+      action === "STEP_REMOVE" ? `removes ${name}` : `${name} with ${shortDigests(image)}`,
+    ),
+    ...fact.files.map((name) => `new content of ${name}`),
+  ];
+  return origin + listText(parts);
+}
+
+function outcomeText(
+  fact: { tookMs: number; error?: string | undefined },
+  success: string,
+): string {
+  const took = timeText(fact.tookMs);
+  return fact.error === undefined ? `${success} in ${took}` : `failed after ${took}: ${fact.error}`;
+}
+
+function nodeText({ change, detail }: Extract<Fact, { type: "node" }>): string {
+  return {
+    joined: `joined as a ${detail}`,
+    removed: "was removed",
+    down: `went down${detail && `: ${detail}`}`,
+    back: "came back",
+    "shutting-down": "began to shut down",
+    promoted: "became a manager",
+    demoted: "became a worker",
+    version: `now runs version ${detail.replace(/.*\+skep\./, "")}`,
+  }[change];
+}
+
+function changeText([field, from, to]: FieldChange): string {
+  const name = field.replace(/^(TaskTemplate\.(ContainerSpec\.)?|Mode\.Replicated\.)/, "");
+  if (from === undefined || to === undefined) return name;
+  const shown = (value: string) =>
+    /^\d{1,16}$/.test(value)
+      ? fieldText(field.replace(/.*\./, ""), Number(value))
+      : shortDigests(value);
+  if (to === "") return `${name} removed`;
+  if (from === "") return to === "(present)" ? `${name} added` : `${name} set to ${shown(to)}`;
+  return `${name} from ${shown(from)} to ${shown(to)}`;
+}
+
+function listText(items: readonly string[]): string {
+  const more = items.length > listedMax ? `; and ${items.length - listedMax} more` : "";
+  return items.length === 0 ? "" : `: ${items.slice(0, listedMax).join("; ")}${more}`;
+}
+
+function shortDigests(text: string): string {
+  return text.replace(/sha256:([\da-f]{12})[\da-f]+/g, "$1");
+}
+
+function timeText(ms: number): string {
+  return formatDuration(ms < 1000 ? Math.round(ms) * 1e6 : Math.round(ms / 1000) * 1e9);
+}

@@ -1,0 +1,61 @@
+import type { JournalJson, JournalQuery } from "../../api/wire/history.ts";
+import type { Entry } from "../../model/journal/entry.ts";
+import { badRequest } from "../http/http-error.ts";
+import { queryInteger, queryTimeMs } from "../http/query.ts";
+import { ok } from "../http/reply.ts";
+import type { RestContext, Route } from "../http/request.ts";
+
+const limitDefault = 500;
+const limitMax = 5_000;
+
+/** The journal, which is not part of Docker's API. */
+export const journalRoute: Route = {
+  method: "GET",
+  pattern: "/swarm/journal",
+  cluster: true,
+  async handler({ query }, context) {
+    const text = (key: string) => query.get(key) || undefined;
+    return ok(
+      await readJournal(context, {
+        since: (queryTimeMs(query, "since") ?? 0) / 1000,
+        until: (queryTimeMs(query, "until") ?? Infinity) / 1000,
+        stack: text("stack"),
+        service: text("service"),
+        node: text("node"),
+        volume: text("volume"),
+        kind: text("kind"),
+        limit: queryInteger(query, "limit", limitDefault),
+      }),
+    );
+  },
+};
+
+/** The latest entries that match the query, of those that the caller may see. Throws status 400 or 403. */
+export async function readJournal(
+  { backend, identity }: RestContext,
+  query: JournalQuery,
+): Promise<JournalJson> {
+  const { entryJson, journalKinds, kindOf } = await import("./journal/entry-json.ts");
+  const { since = 0, until = Infinity, stack, service, node, volume, limit = limitDefault } = query;
+  const kinds = query.kind?.split(",") ?? journalKinds;
+  if (kinds.some((kind) => !journalKinds.includes(kind)))
+    throw badRequest(`invalid kind: use ${journalKinds.join(", ")}`);
+  if (limit < 1 || limit > limitMax) throw badRequest(`limit must be from 1 to ${limitMax}`);
+  if (since > until) throw badRequest("since must not be later than until");
+  const isAdmin = identity?.Rights.includes("admin") === true;
+  const isWanted = ({ fact, ...about }: Entry) =>
+    kinds.includes(kindOf(fact) ?? "") &&
+    (isAdmin || fact.type !== "request" || !fact.isForAdmins) &&
+    (!node || about.node === node) &&
+    (!volume || about.volume === volume);
+  const answer = await backend.journal?.()?.search({
+    sinceMs: Math.round(since * 1000),
+    untilMs: Math.round(until * 1000),
+    stack,
+    service,
+    isWanted,
+    listsRuns: query.kind === "job",
+    limit,
+  });
+  return { Entries: answer?.found.map(entryJson) ?? [], HasEarlier: answer?.hasEarlier ?? false };
+}
