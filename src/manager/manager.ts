@@ -21,11 +21,12 @@ import { createControl } from "./control/local-control.ts";
 import type { ControlMethods } from "./control/methods.ts";
 import { currentUnlockKey } from "./control/unlock-key.ts";
 import { LeaderNews } from "./dispatcher/leader-news.ts";
-import { EventHistory } from "./events/event-history.ts";
 import { execInTask, type RemoteProcess, type TaskCommand } from "./exec/exec-client.ts";
 import { CurveRecorder } from "./history/curves/curve-recorder.ts";
 import { HistoryRecord } from "./history/record/history-record.ts";
 import { LentLogins } from "./images/lent-logins.ts";
+import { Journal } from "./journal/journal.ts";
+import { ProblemWatch } from "./journal/problem-watch.ts";
 import { Leadership } from "./leadership.ts";
 import type { LogBroker } from "./logs/log-broker.ts";
 import { subscribeLogs } from "./logs/log-server.ts";
@@ -53,6 +54,7 @@ const pollMs = 5;
 export class Manager {
   readonly news = new LeaderNews();
   readonly store: Store;
+  readonly journal: Journal;
   readonly lentLogins: LentLogins;
   /** The control API. It forwards requests to the leader. */
   readonly control: ControlApi;
@@ -63,7 +65,7 @@ export class Manager {
   readonly #localControl: ControlMethods;
   readonly #signer: Signer;
   readonly #clusterClock: ClusterClock;
-  readonly #history: EventHistory;
+  #problemWatch: ProblemWatch | undefined;
   #raft: RaftControl | undefined;
   #leadership: Leadership | undefined;
   #notifier: Notifier | undefined;
@@ -81,6 +83,7 @@ export class Manager {
     const store = new Store({
       proposer: { propose: (data) => this.#propose(data) },
       clock: this.#clusterClock,
+      trueNow: () => this.journal.now(),
       log,
       stopwatch: this.#stopwatch,
     });
@@ -92,7 +95,7 @@ export class Manager {
         this.peers().flatMap((one) => (one.nodeId === options.nodeId ? [] : one.address)),
       now: () => clock.now() - clockAheadMs(store.view(), options.nodeId),
     });
-    this.#history = new EventHistory({ clock });
+    this.journal = new Journal({ store, tables: this.#record, clock, log });
     this.lentLogins = new LentLogins({ store, clock });
     this.#localControl = createControl({
       lentLogins: this.lentLogins,
@@ -117,7 +120,6 @@ export class Manager {
       leaderlessMs: () => this.#raft?.status().leaderlessMs ?? 0,
       curves: this.#record,
       store,
-      history: this.#history,
       channels,
       clock,
       random,
@@ -231,7 +233,7 @@ export class Manager {
     this.#stopping.abort();
     this.news.stop();
     this.#unmeter();
-    this.#history.stop();
+    this.#problemWatch?.stop();
     await this.#notifier?.stop();
     if (this.isLeader() && this.peers().length > 1) {
       await this.#raft?.transferLeadership().catch((error: unknown) => {
@@ -239,6 +241,7 @@ export class Manager {
       });
     }
     await this.#leadership?.stop();
+    this.journal.stop();
     await this.#record.stop();
     this.#removeServices();
     this.lentLogins.stop();
@@ -250,6 +253,7 @@ export class Manager {
     const { startRaft, onRaftId, stopping, log } = this.#deps;
     const clock = this.#clusterClock;
     this.#addServices();
+    this.journal.start();
     let ownId = raftId;
     let peers: readonly RaftMember[] = [];
     if (raftId === 0) {
@@ -273,7 +277,6 @@ export class Manager {
     });
     this.#raft = raft;
     this.#record.start();
-    this.#history.start(this.store);
     let resolveReady: () => void = () => {};
     const ready = new Promise<void>((resolve) => {
       resolveReady = resolve;
@@ -288,7 +291,10 @@ export class Manager {
       lentLogins: this.lentLogins,
       peers: () => this.peers(),
       curves: new CurveRecorder({ ...this.#deps, record: this.#record }),
-      onLeading: () => resolveReady(),
+      onLeading: () => {
+        this.journal.noteLeading(nodeId);
+        resolveReady();
+      },
       hostClock: this.#deps.clock,
       log,
       clock,
@@ -297,16 +303,16 @@ export class Manager {
     const isLeader = (): boolean => this.isLeader();
     const meter = this.#deps.meter ?? noMeter;
     this.#unmeter = meterTasks({ store: this.store, isLeader, clock, meter });
+    const hasLeader = (): boolean => this.leaderAddress() !== undefined;
+    const watching = { nodeId, store: this.store, isLeader, hasLeader, clock, log };
+    const problems = () => this.problems();
+    this.#problemWatch = new ProblemWatch({ ...watching, journal: this.journal, problems });
+    this.#problemWatch.start();
     this.#notifier = new Notifier({
-      nodeId,
-      store: this.store,
-      isLeader,
-      hasLeader: () => this.leaderAddress() !== undefined,
+      ...watching,
       readBarrier: () => this.#readBarrier(),
       post: postMessage,
       proxies: this.#deps.proxies,
-      clock,
-      log,
     });
     this.#notifier.start();
     if (isBootstrap || taking !== undefined) await ready;

@@ -42,6 +42,7 @@ export class StoreStateMachine {
   readonly codec = new SharingCodec();
   #tables: Tables = createTables();
   #index = 0;
+  #lastTime = { proposedAtMs: 0, aheadMs: 0 };
 
   constructor(listener: StateListener) {
     this.#listener = listener;
@@ -56,6 +57,11 @@ export class StoreStateMachine {
     return this.#index;
   }
 
+  /** The cluster's time of the entry that listeners are told of, and how far that was ahead of the true time. */
+  get lastTime(): { readonly proposedAtMs: number; readonly aheadMs: number } {
+    return this.#lastTime;
+  }
+
   view(): LiveView {
     return new LiveView(this.#tables, this.#index);
   }
@@ -67,7 +73,8 @@ export class StoreStateMachine {
   apply(entry: { readonly index: number; readonly data: Uint8Array }): number {
     this.#index = entry.index;
     if (entry.data.length === 0) return entry.index;
-    const { changes, proposedAtMs } = decodeEntry(entry.data, this.codec);
+    const { changes, proposedAtMs, trueAtMs = proposedAtMs } = decodeEntry(entry.data, this.codec);
+    this.#lastTime = { proposedAtMs, aheadMs: proposedAtMs - trueAtMs };
     checkChanges(this.#tables, changes);
     // All objects of the entry share one version and time.
     const stamp = { version: { index: entry.index }, now: toTimestamp(proposedAtMs) };

@@ -17,17 +17,21 @@ export type StoreChange = {
 
 const kinds = ["create", "update", "remove"] as const; // in the order of StoreActionKind
 /** Field numbers of `StoreEntry` and `StoreAction` (store.proto). */
-const fields = { actions: 1, proposedAtMs: 2, kind: 1, expectedIndex: 2 } as const;
+const fields = { actions: 1, proposedAtMs: 2, trueAtMs: 3, kind: 1, expectedIndex: 2 } as const;
+const sameTimeMs = 1_000;
 
 /** Encodes changes as a `StoreEntry`, the data of a raft entry. */
 export function encodeEntry(
   changes: readonly StoreChange[],
   proposedAtMs: number,
   codec: SharingCodec = new SharingCodec(),
+  trueAtMs = proposedAtMs,
 ): Buffer {
   const parts = changes.flatMap((change) =>
     bytesField(fields.actions, encodeAction(change, codec)),
   );
+  if (Math.abs(trueAtMs - proposedAtMs) > sameTimeMs)
+    parts.push(numberField(fields.trueAtMs, Math.floor(trueAtMs)));
   return Buffer.concat([...parts, numberField(fields.proposedAtMs, Math.floor(proposedAtMs))]);
 }
 
@@ -38,19 +42,22 @@ export function decodeEntry(
 ): {
   readonly changes: readonly StoreChange[];
   readonly proposedAtMs: number;
+  readonly trueAtMs?: number;
 } {
   const changes: StoreChange[] = [];
   let proposedAtMs = 0;
+  let trueAtMs = 0;
   try {
     const reader = new FieldReader(data);
     while (reader.next()) {
       if (reader.field === fields.actions) changes.push(decodeAction(reader.content(), codec));
       else if (reader.field === fields.proposedAtMs) proposedAtMs = reader.value;
+      else if (reader.field === fields.trueAtMs) trueAtMs = reader.value;
     }
   } catch (error) {
     throw new ClusterError("INTERNAL", "the log entry is not a store entry", { cause: error });
   }
-  return { changes, proposedAtMs };
+  return { changes, proposedAtMs, ...(trueAtMs > 0 && { trueAtMs }) };
 }
 
 function encodeAction(change: StoreChange, codec: SharingCodec): Buffer {

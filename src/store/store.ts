@@ -28,6 +28,8 @@ export interface Proposer {
 export interface StoreDeps {
   readonly proposer: Proposer;
   readonly clock: Pick<Clock, "now">;
+  /** The time by which the journal dates changes, if `clock` may be ahead of it. */
+  readonly trueNow?: () => number;
   readonly log: Logger;
   /** Measures how long writes take. */
   readonly stopwatch?: Stopwatch;
@@ -214,7 +216,12 @@ export class Store {
   #encode(changes: readonly StoreChange[]): Buffer {
     const view = this.view();
     const logged = changes.map((change) => asPatch(change, view));
-    return encodeEntry(logged, this.#deps.clock.now(), this.stateMachine.codec);
+    return encodeEntry(
+      logged,
+      this.#deps.clock.now(),
+      this.stateMachine.codec,
+      this.#deps.trueNow?.(),
+    );
   }
 
   #notify<L>(listeners: ReadonlySet<L>, call: (listener: L) => void): void {

@@ -117,7 +117,7 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["standing"],
     ["releases"],
     ["problems"],
-    ["alerts", "forecast"],
+    ["alerts", "forecast", "journal"],
     ["control"],
   ],
   builder: [

@@ -77,7 +77,10 @@ const byRoutes: Readonly<Record<string, Fields>> = {
   },
   "POST /images/load": { quiet: applied(), platform: applied("only that of the node") },
   "POST /commit": all("container repo tag comment author pause changes"),
-  "GET /events": all("since until filters"),
+  "GET /events": {
+    ...all("since until filters"),
+    tail: applied("with since, skips all but so many stored events of the swarm"),
+  },
   "GET /system/df": { type: applied(), verbose: applied("the answer always has the details") },
   "GET /networks/{id}": all("verbose scope"),
   "DELETE /volumes/{name}, DELETE /nodes/{id}, POST /swarm/leave": all("force"),

@@ -7,7 +7,6 @@ import type { NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
 import type { ExpiryJson } from "../../api/wire/expiry.ts";
 import type { FileVersionJson } from "../../api/wire/file-version.ts";
-
 import type { CurvesJson, JournalJson, JournalQuery } from "../../api/wire/history.ts";
 import type { HostReportJson } from "../../api/wire/host-report.ts";
 import type * as image from "../../api/wire/image.ts";

@@ -63,7 +63,11 @@ export function makeBackend(deps: BackendDeps): { backend: Backend; collector: C
   const node = makeLocalNode(deps);
   const { collector, carryOutDiskOrder } = openDisk(node, deps);
   return {
-    backend: { cluster: clusterApi(deps.swarm), node: { ...node, carryOutDiskOrder } },
+    backend: {
+      cluster: clusterApi(deps.swarm),
+      node: { ...node, carryOutDiskOrder },
+      journal: () => deps.swarm.member()?.manager()?.journal,
+    },
     collector,
   };
 }
@@ -100,7 +104,7 @@ function clusterApi(swarm: ClusterMembership): ClusterApi {
       admit(request.spec);
       return await unary.updateService(request);
     },
-    watch: (signal, sinceMs) => managerOf(swarm).control.watch(signal, sinceMs),
+    watch: (signal) => managerOf(swarm).control.watch(signal),
   };
 }
 

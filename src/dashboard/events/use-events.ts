@@ -6,11 +6,11 @@ import { api } from "../api/daemon.ts";
 import { whenVisible } from "../state/visible.ts";
 import { type EventRow, eventRow } from "./event-row.ts";
 
-/** As many as a manager keeps. Older ones are dropped. */
+/** Older events are dropped. */
 const eventsMax = 1000;
 const drawEveryMs = 500;
 const retryMs = 3000;
-const query = { since: 1, filters: JSON.stringify({ scope: ["swarm"] }) };
+const query = { since: 1, tail: eventsMax, filters: JSON.stringify({ scope: ["swarm"] }) };
 
 export type KeyedEvent = EventRow & { readonly key: number };
 

@@ -7,7 +7,6 @@ import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
 import type { UnaryApi } from "../../rpc/api.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { createLeaderApi } from "../../rpc/leader-forward.ts";
-import type { EventHistory } from "../events/event-history.ts";
 import { type WatchedStore, watchStore } from "../events/watch.ts";
 import type { FrameTables } from "../history/curves/pieces.ts";
 import { queryCurves } from "../history/curves/query-curves.ts";
@@ -31,11 +30,8 @@ const unknownOutcome =
 
 /** The control API. It works on every manager, and the REST API uses it. */
 export interface ControlApi extends UnaryApi<ControlClient> {
-  /**
-   * Returns all changes from now on, until `signal` is aborted. With `sinceMs`, the recorded changes since then come
-   * first.
-   */
-  watch(signal: AbortSignal, sinceMs?: number): AsyncIterable<WatchMessage>;
+  /** Returns all changes from now on, until `signal` is aborted. */
+  watch(signal: AbortSignal): AsyncIterable<WatchMessage>;
 }
 
 export interface ControlApiDeps {
@@ -44,7 +40,6 @@ export interface ControlApiDeps {
   readonly leaderAddress: () => string | undefined;
   readonly leaderlessMs?: () => number;
   readonly store: WatchedStore;
-  readonly history: Pick<EventHistory, "since">;
   /** With this record, curves are read on this manager, which needs no leader. */
   readonly curves?: FrameTables;
   readonly channels: Pick<ChannelPool, "unary">;
@@ -97,10 +92,7 @@ export function createControlApi(deps: ControlApiDeps): ControlApi {
       const own = () => listHidden(deps.store.view());
       return hasLeader() ? await unary.listHiddenValues(request).catch(own) : own();
     },
-    watch: (signal, sinceMs) =>
-      watchStore(deps.store, clock, signal, () =>
-        sinceMs === undefined ? [] : deps.history.since(sinceMs),
-      ),
+    watch: (signal) => watchStore(deps.store, clock, signal),
   };
 }
 

@@ -15,20 +15,25 @@ import { failureEvents, onlyRecordsFailures } from "./failure-events.ts";
 const messagesMax = 10_000;
 
 /** The part of the store that events come from. */
-export type WatchedStore = Pick<Store, "subscribe" | "onReset" | "view">;
+export type WatchedStore = Pick<Store, "subscribe" | "onReset" | "view" | "stateMachine">;
 
 /**
  * Calls `onEvent` with each event from now on. Returns a function that unsubscribes. When this manager was so far
  * behind that it received the whole state as a snapshot, the differences become events, sorted by time. The first state
- * that it receives causes none.
+ * that it receives causes none. All other events have a key, and are the same on every manager.
  */
 export function subscribeEvents(
   store: WatchedStore,
   clock: Pick<Clock, "now">,
-  onEvent: (message: WatchMessage) => void,
+  onEvent: (message: WatchMessage, key?: string) => void,
 ): () => void {
-  const unsubscribe = store.subscribe((events, _index, isRestored) => {
-    if (!isRestored) for (const message of describeEvents(events, clock.now())) onEvent(message);
+  const unsubscribe = store.subscribe((events, index, isRestored) => {
+    if (isRestored) return;
+    const { proposedAtMs, aheadMs } = store.stateMachine.lastTime;
+    for (const [at, message] of [...describeEvents(events, proposedAtMs)].entries()) {
+      const time = toTimestamp(timestampMs(message.time) - aheadMs);
+      onEvent({ ...message, time }, eventKey(message, index, at));
+    }
   });
   const endResets = store.onReset((before) => {
     if (before.index === 0) return;
@@ -42,38 +47,53 @@ export function subscribeEvents(
   };
 }
 
+/** Tells an event from all others, and orders those of one time. A failure's is also the id of its entry in the journal. */
+export function eventKey(
+  { action, attributes }: WatchMessage,
+  index: number,
+  position = 0,
+): string {
+  if (action === "fail") return `failure/${attributes["task.id"]}`;
+  return index.toString(36).padStart(8, "0") + position.toString(36).padStart(2, "0");
+}
+
 /**
- * Returns the events of `past`, followed without a gap by all new ones until `signal` is aborted. This works on any
- * manager, because all managers see the same changes. Throws RESOURCE_EXHAUSTED when the reader is 10,000 events
- * behind.
+ * Returns all events from this call until `signal` is aborted. This works on any manager, because all managers see the
+ * same changes. Throws RESOURCE_EXHAUSTED when the reader is 10,000 events behind.
  */
-export async function* watchStore(
+export function watchStore(
   store: WatchedStore,
   clock: Pick<Clock, "now">,
   signal: AbortSignal,
-  past: () => readonly WatchMessage[] = () => [],
+  isKnown: (key: string) => boolean = () => false,
 ): AsyncGenerator<WatchMessage, void, void> {
-  const queue = new BoundedQueue<WatchMessage>({ itemsMax: messagesMax, onFull: "refuse" });
-  const unsubscribe = subscribeEvents(store, clock, (message) => {
-    if (!queue.push(message)) queue.close();
+  const queue = new BoundedQueue<[WatchMessage, string]>({
+    itemsMax: messagesMax,
+    onFull: "refuse",
   });
-  const onAbort = (): void => queue.close();
-  signal.addEventListener("abort", onAbort);
-  if (signal.aborted) queue.close();
-  const before = past();
-  try {
-    yield* before;
-    yield* queue;
-    if (!signal.aborted) {
+  const unsubscribe = subscribeEvents(store, clock, (message, key = "") => {
+    if (!queue.push([message, key])) end();
+  });
+  const end = (): void => {
+    queue.close();
+    unsubscribe();
+    signal.removeEventListener("abort", end);
+  };
+  signal.addEventListener("abort", end);
+  if (signal.aborted) end();
+  async function* read(): AsyncGenerator<WatchMessage, void, void> {
+    try {
+      for await (const [message, key] of queue) if (!isKnown(key)) yield message;
+      if (signal.aborted) return;
       throw new ClusterError(
         "RESOURCE_EXHAUSTED",
         "the reader is too slow for the events; start it again",
       );
+    } finally {
+      end();
     }
-  } finally {
-    unsubscribe();
-    signal.removeEventListener("abort", onAbort);
   }
+  return read();
 }
 
 function* describeEvents(events: Iterable<StoreEvent>, nowMs: number): Generator<WatchMessage> {
@@ -112,7 +132,7 @@ function isShown(event: StoreEvent): event is ShownEvent {
   return shownTables.some((table) => table === event.table);
 }
 
-// All managers use the time of the write, even if they apply it later. A removed object has no such time.
+// All managers use the time of the write, even if they apply it later. A removed object has no such time, but its entry has.
 function timeOf(event: StoreEvent): number {
   return event.kind === "remove" ? 0 : timestampMs(event.object.meta?.updatedAt);
 }

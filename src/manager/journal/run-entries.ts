@@ -33,7 +33,7 @@ export function* runEntries(
     node: task && hostOf(view, task.nodeId),
     fact: { type: "run", tookMs: Math.max(0, atMs - sinceMs), error },
   });
-  const keyOf = (job: Service) => `${job.id}/${view.index}`;
+  const keyOf = (job: Service) => `${view.index}/${job.id.slice(0, 6)}`;
   const jobs = new Map<Service, Task>();
   for (const event of events) {
     if (event.kind !== "update" || event.previous === undefined) continue;

@@ -1,4 +1,5 @@
 import { type Mask, maskOf } from "../../api/syntax/variables/mask.ts";
+import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
 import type { Entry } from "../../model/journal/entry.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { listHidden, stackMask } from "../variables/hidden.ts";
@@ -33,6 +34,15 @@ export function safeEntry(entry: Entry, mask: Mask): Entry {
     );
   };
   return safe(entry, false) as Entry;
+}
+
+/** Pure: the event without the values of variables, which it would otherwise show after their stack is gone. */
+export function safeEvent(message: WatchMessage, mask: Mask): WatchMessage {
+  const attributes = Object.entries(message.attributes).map(([key, value]) => [
+    key,
+    /^(image|cause|autoscale)/.test(key) ? mask(value) : value,
+  ]);
+  return { ...message, attributes: Object.fromEntries(attributes) };
 }
 
 function cut(text: string): string {

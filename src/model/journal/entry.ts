@@ -31,6 +31,8 @@ export interface RequestFact {
   readonly changes?: readonly FieldChange[] | undefined;
   /** The id of the entry that tells of the same change without its user. */
   readonly replaces?: string | undefined;
+  /** It has reached into a task or volume, and has left the specs as they were. */
+  readonly isAccess?: boolean | undefined;
   /** Only administrators may read the object. */
   readonly isForAdmins?: boolean | undefined;
 }

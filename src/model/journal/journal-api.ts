@@ -55,8 +55,8 @@ export interface JournalApi {
   /** The time by which entries are dated. */
   now(): number;
   find(kind: TargetKind, ref: string): Target | undefined;
-  /** Never rejects. */
-  record(entry: Entry): Promise<void>;
+  /** Sends the entry to the disk and to the other managers at once, and waits for neither. */
+  record(entry: Entry): void;
   /** The latest series, oldest first. */
   search(search: JournalSearch): Promise<{ found: Series[]; hasEarlier: boolean }>;
   events(range: EventRange, signal: AbortSignal): EventFeed;

@@ -4,6 +4,7 @@ import { type Mask, maskOf } from "../../api/syntax/variables/mask.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import { field } from "../../base/json-field.ts";
 import type { HiddenValues } from "../../gen/skep/HiddenValues.ts";
+import { clockToleranceMs } from "../../model/agreed-time.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import type { Reply } from "../http/reply.ts";
 import type { RestContext, Route } from "../http/request.ts";
@@ -26,16 +27,21 @@ export async function withoutStoredValues(
   reply: Reply,
   { pattern }: Route,
   rights: readonly string[],
-  { backend }: RestContext,
+  { backend, clock }: RestContext,
 ): Promise<Reply> {
   if (rights.includes("admin") || !quotesSpecs.test(pattern)) return reply;
   // Of other stacks, a mere deployer sees only these objects.
   if (!rights.includes("read") && !/^\/(networks|secrets|configs)\b/.test(pattern)) return reply;
   // The values are asked for after the answer, so that they include all that it can have.
+  let known: { stacks: HiddenValues[] } | undefined;
+  const pastSeconds = (clock.now() - clockToleranceMs) / 1000;
   const shown = async (json: unknown) => {
-    const known = backend.node.swarmState().manager
-      ? await backend.cluster.listHiddenValues({})
-      : undefined;
+    // One look serves a month of stored events.
+    const isPast = Array.isArray(json) && Number(field(json[0], "time")) < pastSeconds;
+    if (!isPast || !known)
+      known = backend.node.swarmState().manager
+        ? await backend.cluster.listHiddenValues({})
+        : undefined;
     return shownJson(json, known?.stacks, (stack) => covers(rights, `deploy=${stack}`));
   };
   if (reply.kind === "json") return { ...reply, body: await shown(reply.body) };

@@ -101,6 +101,6 @@ type UnaryCalls = {
  * that no leader can be reached. Specs in requests must have all fields of the decoded message.
  */
 export interface ClusterApi extends UnaryCalls {
-  /** Committed changes from now on, until `signal` is aborted. With `sinceMs`, stored changes since then come first. */
-  watch(signal: AbortSignal, sinceMs?: number): AsyncIterable<WatchMessage>;
+  /** Committed changes from now on, until `signal` is aborted. */
+  watch(signal: AbortSignal): AsyncIterable<WatchMessage>;
 }

@@ -1,9 +1,12 @@
 import type { EventJson } from "../../api/wire/event.ts";
 import { sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
+import type { EventFeed, EventRange } from "../../model/journal/journal-api.ts";
 import { timestampMs } from "../../model/time.ts";
+import type { LocalEvent } from "../backend.ts";
 import { type Filters, filterList, matchesLabels, parseFilters } from "../http/filters.ts";
-import { queryTimeMs } from "../http/query.ts";
+import { badRequest } from "../http/http-error.ts";
+import { queryInteger, queryTimeMs } from "../http/query.ts";
 import { type Reply, stream } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { mergeIterables } from "../streams.ts";
@@ -32,73 +35,85 @@ async function events(request: RestRequest, context: RestContext): Promise<Reply
   const filters = parseFilters(request.query, acceptedFilters);
   const sinceMs = queryTimeMs(request.query, "since");
   const untilMs = queryTimeMs(request.query, "until");
+  // This parameter is not part of Docker's API.
+  const tail = queryInteger(request.query, "tail", 0);
+  if (tail < 0) throw badRequest("tail must not be negative");
   const ending = new AbortController();
   if (untilMs !== undefined) {
-    // If `until` is in the past, stored events still need some time to be sent.
+    // If `until` is in the past, this manager may still have to apply the last changes.
     const leftMs = Math.max(100, untilMs - context.clock.now());
     const timer = context.clock.setTimer(leftMs, () => ending.abort());
     request.signal.addEventListener("abort", () => timer.cancel(), { once: true });
   }
   const signal = AbortSignal.any([request.signal, ending.signal]);
-  return stream("application/json", eventLines(context, filters, sinceMs, untilMs, signal));
-}
-
-async function* eventLines(
-  context: RestContext,
-  filters: Filters,
-  sinceMs: number | undefined,
-  untilMs: number | undefined,
-  signal: AbortSignal,
-): AsyncGenerator<string, void, void> {
-  const sources = [localEvents(context, sinceMs, signal)];
-  if (context.backend.node.swarmState().manager) {
-    sources.push(clusterEvents(context, sinceMs, signal));
-  }
-  // Stored events come from two sources. They can be sorted by time only when no new events follow.
-  const isPast = untilMs !== undefined && untilMs <= context.clock.now();
-  const past: EventJson[] = [];
-  try {
-    for await (const event of mergeIterables(sources)) {
-      if (signal.aborted) break;
-      if (untilMs !== undefined && event.timeNano / 1e6 > untilMs) continue;
-      if (!matchesEvent(event, filters)) continue;
-      if (isPast) past.push(event);
-      else yield `${JSON.stringify(event)}\n`;
+  const range = sinceMs === undefined ? undefined : { sinceMs, untilMs, tail };
+  async function* lines(): AsyncGenerator<string, void, void> {
+    try {
+      for await (const event of allEvents(context, range, signal)) {
+        if (request.signal.aborted) break;
+        if (untilMs !== undefined && event.timeNano / 1e6 > untilMs) continue;
+        if (matchesEvent(event, filters)) yield `${JSON.stringify(event)}\n`;
+      }
+    } finally {
+      ending.abort();
     }
-  } catch (error) {
-    if (!signal.aborted) throw error;
   }
-  past.sort((a, b) => a.timeNano - b.timeNano);
-  for (const event of past) yield `${JSON.stringify(event)}\n`;
+  return stream("application/json", lines());
 }
 
-async function* localEvents(
-  { backend }: RestContext,
-  sinceMs: number | undefined,
+/** The stored events of the swarm and of this node in the order of time, and then new ones until `signal`. */
+async function* allEvents(
+  context: RestContext,
+  range: EventRange | undefined,
   signal: AbortSignal,
 ): AsyncGenerator<EventJson, void, void> {
-  for await (const event of backend.node.events(sinceMs, signal)) yield localEventJson(event);
+  const { node, journal } = context.backend;
+  const feed = range && journal?.()?.events(range, signal);
+  const told = new WeakSet<LocalEvent>();
+  if (feed) {
+    const local: LocalEvent[] = [];
+    for await (const event of node.events(range.sinceMs, AbortSignal.abort())) local.push(event);
+    for await (const message of feed.past) {
+      while (local[0] && local[0].atMs < timestampMs(message.time)) {
+        told.add(local[0]);
+        yield* local.splice(0, 1).map(localEventJson);
+      }
+      yield clusterEventJson(message);
+    }
+  }
+  async function* localEvents(): AsyncGenerator<EventJson, void, void> {
+    for await (const event of node.events(range?.sinceMs, signal)) {
+      if (!told.has(event)) yield localEventJson(event);
+    }
+  }
+  const sources = [localEvents()];
+  if (node.swarmState().manager) sources.push(clusterEvents(context, feed?.live, signal));
+  yield* mergeIterables(sources);
 }
 
 // A watch fails when this manager stops or the client reads too slowly. It is then resumed after the last event.
 async function* clusterEvents(
   { backend, clock, log }: RestContext,
-  sinceMs: number | undefined,
+  first: EventFeed["live"] | undefined,
   signal: AbortSignal,
 ): AsyncGenerator<EventJson, void, void> {
-  let fromMs = sinceMs;
-  while (!signal.aborted) {
+  let sinceMs = clock.now();
+  let feed: Partial<EventFeed> | undefined = first && { live: first };
+  for (;;) {
     try {
-      for await (const message of backend.cluster.watch(signal, fromMs)) {
-        fromMs = timestampMs(message.time) + 1;
-        yield clusterEventJson(message);
+      for (const source of [feed?.past ?? [], feed?.live ?? backend.cluster.watch(signal)]) {
+        for await (const message of source) {
+          sinceMs = timestampMs(message.time) + 1;
+          yield clusterEventJson(message);
+        }
       }
       return;
     } catch (error) {
-      if (signal.aborted) return;
       log.debug({ err: errorMessage(error) }, "cluster watch broke");
     }
-    await sleep(clock, 1000, signal);
+    await sleep(clock, 1000, signal).catch(() => {});
+    if (signal.aborted) return;
+    feed = backend.journal?.()?.events({ sinceMs }, signal);
   }
 }
 

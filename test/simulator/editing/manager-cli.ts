@@ -29,7 +29,6 @@ export class ManagerCli extends ApiClient {
       ...{ store, clock, random },
       local: () => control,
       leaderAddress: () => undefined,
-      history: { since: () => [] },
       channels: { unary: () => Promise.reject(new Error("requests are not forwarded")) },
     });
     this.#app = new RestApp({ backend: { cluster, node: new FakeBackend(deps).node }, ...deps });

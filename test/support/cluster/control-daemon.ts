@@ -54,7 +54,6 @@ export class ControlDaemon {
       local: () => methods,
       leaderAddress: () => undefined,
       store,
-      history: { since: () => [] },
       channels: {
         unary: async () => {
           throw new Error("there is no other manager");

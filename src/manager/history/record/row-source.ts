@@ -59,7 +59,7 @@ export async function* keyPages(
 ): AsyncGenerator<readonly string[]> {
   for (let range = keyRange(times); ; ) {
     const page = await source.keys(table, range);
-    yield page;
+    yield page.filter((key) => times.hasId?.(key.slice(timeDigits + 1)) ?? true);
     const last = page[pageKeys - 1];
     if (last === undefined) return;
     range = range.isNewestFirst ? { ...range, before: last } : { ...range, after: last };

@@ -14,7 +14,10 @@ export interface TableLimits {
 
 /** The tables of the record, in the order in which a new manager copies them. Their names are those of folders. */
 export const tables = {
-  journal: { segmentMs: dayMs, keepMs: 31 * dayMs, bytesMax: 40e6, batch: 200 },
+  journal: { segmentMs: dayMs, keepMs: 31 * dayMs, bytesMax: 14e6, batch: 200 },
+  "journal-repeats": { segmentMs: dayMs, keepMs: 31 * dayMs, bytesMax: 16e6, batch: 200 },
+  events: { segmentMs: dayMs, keepMs: 31 * dayMs, bytesMax: 10e6, batch: 200 },
+  "events-repeats": { segmentMs: dayMs, keepMs: 31 * dayMs, bytesMax: 10e6, batch: 200 },
   "curves-12h": { segmentMs: 8 * dayMs, keepMs: 31 * dayMs, bytesMax: 10e6, batch: 8 },
   "curves-2h": { segmentMs: 4 * dayMs, keepMs: 31 * dayMs, bytesMax: 35e6, batch: 8 },
   "curves-30m": { segmentMs: dayMs, keepMs: 31 * dayMs, bytesMax: 95e6, batch: 8 },
@@ -51,6 +54,8 @@ export interface TimeRange {
   readonly sinceMs: number;
   readonly untilMs: number;
   readonly isNewestFirst?: boolean;
+  /** Other rows are skipped without the cost of reading them. */
+  readonly hasId?: (id: string) => boolean;
 }
 
 /**

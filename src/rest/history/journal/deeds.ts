@@ -49,7 +49,9 @@ export const deeds: Readonly<Record<string, Deed>> = {
   "POST /services/{id}/start": service("Service % was started"),
   "POST /services/{id}/run": service("A one-off task of service % was run", { details: program }),
   "POST /tasks/{id}/exec": task("A command was run in task %", { details: program }),
-  "POST /tasks/{id}/debug": task("Task % was opened for debugging", { details: program }),
+  "POST /tasks/{id}/debug": task("Task % was opened for debugging", {
+    details: (body) => ({ image: body.text("Image"), ...program(body) }),
+  }),
   "POST /tasks/{id}/forward": task("A port of task % was forwarded", { parameters: ["port"] }),
   "POST /containers/{id}/exec": container("A command was run in task %", { details: program }),
   "POST /containers/{id}/kill": container("Task % was sent a signal", { parameters: ["signal"] }),

@@ -64,12 +64,13 @@ export async function journaled(
     route,
     name: target.name,
     details: Object.fromEntries(details.filter(([, value]) => value)),
+    isAccess: /\/(exec|debug|run|forward|files|fetch|backup)$/.test(route) || undefined,
     isForAdmins: deed.isForAdmins,
     ...(request.method === "DELETE" && target.id && { replaces: removalId(target.id) }),
     ...seen.effect,
   };
   const stamp = { id: newId(context.random), atMs: begunMs ?? journal.now() };
-  await journal.record({ ...target.about, ...stamp, user: authorOf(call), fact });
+  journal.record({ ...target.about, ...stamp, user: authorOf(call), fact });
   return reply;
 }
 

@@ -27,7 +27,6 @@ describe("a write while the other managers disappear", () => {
       leaderAddress: () => undefined,
       leaderlessMs: () => clock.monotonic() - untilMs,
       store,
-      history: { since: () => [] },
       channels: { unary: () => assert.fail("there is nobody to call") },
       clock,
       random,

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import type { Failure } from "../../../../src/gen/skep/Failure.ts";
-import { EventHistory } from "../../../../src/manager/events/event-history.ts";
 import { FailureRecorder } from "../../../../src/manager/failures/failure-recorder.ts";
 import { failureOf, withFailure } from "../../../../src/manager/failures/failure-records.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import { eventsIn, startJournal } from "../../../support/fakes/memory-journal.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { exit1, task } from "./tasks.ts";
 
@@ -56,7 +56,6 @@ describe("the records of failures", () => {
 describe("the failure recorder", () => {
   let memory: MemoryStore;
   let recorder: FailureRecorder;
-  let history: EventHistory;
   let log: (taskId: string) => string[];
   let counts: { tasks: number; reads: number; writes: number };
 
@@ -103,24 +102,27 @@ describe("the failure recorder", () => {
       if (events.some(({ table, kind }) => table === "service" && kind === "update"))
         counts.writes += 1;
     });
-    history = new EventHistory(memory);
-    history.start(memory.store);
     log = (taskId) => [`log of ${taskId}`];
     start();
   });
   afterEach(() => recorder.stop());
 
   it("writes the first failure at once, as an event that is no update", async () => {
+    const journal = startJournal(memory);
     await fail();
     await memory.clock.run(0);
     assert.deepEqual(records()[0]?.logLines, ["log of t1"]);
-    const shown = history
-      .since(0)
-      .map(({ action, attributes: { task, node, cause } }) => [action, task, node, cause]);
+    const shown = (await eventsIn(journal)).map(({ action, attributes: { task, node, cause } }) => [
+      action,
+      task,
+      node,
+      cause,
+    ]);
     assert.deepEqual(shown, [["fail", "web.1", "host1", exit1]]);
-    const afterRestart = new EventHistory(memory);
-    afterRestart.start(memory.store);
-    assert.deepEqual(afterRestart.since(0), history.since(0));
+    const upgraded = createMemoryStore(memory.clock);
+    const afterUpgrade = startJournal(upgraded);
+    await upgraded.store.stateMachine.restore(memory.store.stateMachine.snapshot());
+    assert.deepEqual(await eventsIn(afterUpgrade), await eventsIn(journal));
     await memory.clock.run(2000);
     assert.equal(memory.clock.pending, 0);
   });

@@ -156,7 +156,6 @@ describe("problems, failures and the webhook in the API", () => {
         ...daemon.memory,
         local: () => undefined,
         leaderAddress: () => "leader",
-        history: { since: () => [] },
         channels: { unary: () => Promise.reject(new ClusterError(code, "no")) },
         random: seededRandom(1),
       });

@@ -18,7 +18,11 @@ export class GuardedApi {
   accessFile: string;
   readonly app: RestApp;
 
-  constructor({ served }: ControlDaemon, accessFile: string, sources: RightSources = {}) {
+  constructor(
+    { served }: Pick<ControlDaemon, "served">,
+    accessFile: string,
+    sources: RightSources = {},
+  ) {
     this.accessFile = accessFile;
     this.app = new RestApp({
       ...{ backend: served, clock: this.clock, random: seededRandom(1), log: silentLogger },

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { WatchMessage } from "../../../../src/gen/skep/WatchMessage.ts";
-import { EventHistory, keptEventsMax } from "../../../../src/manager/events/event-history.ts";
 import { watchStore } from "../../../../src/manager/events/watch.ts";
 import { aNode, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
+import { eventsIn, MemoryTables, startJournal } from "../../../support/fakes/memory-journal.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 describe("the event history", () => {
@@ -13,57 +13,42 @@ describe("the event history", () => {
       memory.seed("service", aService({ id, spec: aServiceSpec({ annotations: { name: id } }) }));
   };
   const ids = (messages: readonly WatchMessage[]) => messages.map(({ id }) => id);
-  const setUp = () => {
-    const clock = new FakeClock();
-    const memory = createMemoryStore(clock);
-    return { clock, memory, history: new EventHistory({ clock }) };
-  };
 
-  it("contains the events between its start and its stop", () => {
-    const { memory, history } = setUp();
-    add(memory, "old");
-    history.start(memory.store);
-    add(memory, "a", "b");
-    history.stop();
+  it("outlasts a restart, and returns a range or the latest events", async () => {
+    const memory = createMemoryStore();
+    const tables = new MemoryTables(memory.clock);
+    const first = startJournal(memory, tables);
+    const sinceMs = memory.clock.now();
+    for (let count = 0; count < 1_200; count += 1) {
+      add(memory, `s${count}`);
+      memory.clock.advance(1_800_000);
+    }
+    first.stop();
     add(memory, "late");
-    assert.deepEqual(ids(history.since(0)), ["a", "b"]);
+    const journal = startJournal(createMemoryStore(), tables);
+    assert.equal((await eventsIn(journal)).length, 1_200);
+    assert.deepEqual(
+      ids(await eventsIn(journal, { sinceMs: sinceMs + 1, untilMs: sinceMs + 3_600_000 })),
+      ["s1", "s2"],
+    );
+    assert.deepEqual(ids(await eventsIn(journal, { sinceMs, tail: 2 })), ["s1198", "s1199"]);
   });
 
-  it("returns the events since a given time", () => {
-    const { clock, memory, history } = setUp();
-    history.start(memory.store);
-    add(memory, "a");
-    clock.advance(5_000);
-    const sinceMs = clock.now();
-    add(memory, "b");
-    assert.deepEqual(ids(history.since(sinceMs)), ["b"]);
-    assert.deepEqual(ids(history.since(sinceMs + 1)), []);
-  });
-
-  it("drops the oldest events", () => {
-    const { memory, history } = setUp();
-    history.start(memory.store);
-    for (let count = 0; count < keptEventsMax + 2; count += 1) add(memory, `s${count}`);
-    const kept = ids(history.since(0));
-    assert.equal(kept.length, keptEventsMax);
-    assert.equal(kept[0], "s2");
-  });
-
-  it("contains the differences when the state was replaced by a snapshot", async () => {
+  it("tells watchers the differences when the state was replaced by a snapshot", async () => {
     const clock = new FakeClock();
     const leader = createMemoryStore(clock);
     const follower = createMemoryStore(clock);
-    const history = new EventHistory({ clock });
-    history.start(follower.store);
+    const tables = new MemoryTables(clock);
+    const journal = startJournal(follower, tables);
     const abort = new AbortController();
     const watch = watchStore(follower.store, clock, abort.signal);
-    const first = watch.next(); // this subscribes
     const catchUp = () => follower.store.stateMachine.restore(leader.store.stateMachine.snapshot());
 
     add(leader, "stays", "changes", "goes");
     leader.seed("node", aNode());
     await catchUp();
-    assert.deepEqual(history.since(0), []);
+    assert.deepEqual(await eventsIn(journal), []);
+    startJournal(leader, tables);
 
     clock.advance(1_000);
     await leader.store.update((tx) => {
@@ -77,30 +62,31 @@ describe("the event history", () => {
     leader.seed("service", aService({ id: "came and went", pendingDelete: true }));
     clock.advance(1_000);
     await catchUp();
-    const told = history.since(0);
+    abort.abort();
+    const told: WatchMessage[] = [];
+    for await (const message of watch) told.push(message);
     assert.deepEqual(
       told.map(({ action, id }) => `${action} ${id}`),
       ["update changes", "create comes", "remove goes"],
     );
     assert.equal(told[0]?.attributes["replicas.new"], "7");
-
-    abort.abort();
-    const watched = [must((await first).value ?? undefined, "an event")];
-    for await (const message of watch) watched.push(message);
-    assert.deepEqual(watched, told);
+    assert.deepEqual(ids(await eventsIn(journal)), ["changes", "goes", "comes", "came and went"]);
   });
 
   it("is followed by new events without gaps or duplicates", async () => {
-    const { clock, memory, history } = setUp();
-    history.start(memory.store);
-    add(memory, "a", "b");
+    const memory = createMemoryStore();
+    const journal = startJournal(memory);
+    add(memory, "a");
     const abort = new AbortController();
-    const watch = watchStore(memory.store, clock, abort.signal, () => history.since(0));
+    const { past, live } = journal.events({ sinceMs: 0 }, abort.signal);
+    add(memory, "b");
     const seen: string[] = [];
-    for await (const { id } of watch) {
-      seen.push(id);
-      if (id === "a") add(memory, "c");
-      if (id === "c") abort.abort();
+    for (const source of [past, live]) {
+      for await (const { id } of source) {
+        seen.push(id);
+        if (id === "a") add(memory, "c");
+        if (id === "c") abort.abort();
+      }
     }
     assert.deepEqual(seen, ["a", "b", "c"]);
   });
