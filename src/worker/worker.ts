@@ -31,8 +31,7 @@ import { shutDownTasks } from "./executor/shut-down-tasks.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
 import { NodeAddresses } from "./floating/node-addresses.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
-import { KeptLogs } from "./logs/kept-logs.ts";
-import { LogPublisher } from "./logs/log-publisher.ts";
+import { NodeLogs } from "./logs/node-logs.ts";
 import { NodeProxy } from "./proxy/node-proxy.ts";
 import { createTaskStorage } from "./task-storage.ts";
 import { NodeTraffic } from "./traffic/node-traffic.ts";
@@ -63,7 +62,7 @@ export class Worker implements SessionListener {
   readonly #orders: NodeOrders;
   readonly #adoption: NodeAdoption;
   readonly #client: DispatcherClient;
-  readonly #logs: LogPublisher;
+  readonly #logs: NodeLogs;
   readonly #traffic: NodeTraffic;
   #leaderWatch: AbortController | undefined;
   #hasSession = false;
@@ -111,10 +110,9 @@ export class Worker implements SessionListener {
       hasSession: () => this.#hasSession,
       onReports: () => this.describeAgain(),
     });
-    const keptLogs = new KeptLogs(join(options.stateDir, "logs"), deps);
     this.#controller = new ContainerTasks({
       ...deps,
-      keptLogs,
+      keptLogs: { keep: (owner, path) => this.#logs.keep(owner, path) },
       nodeId: options.nodeId,
       taskImages: this.sharing.tasks,
       networking: this.#networking,
@@ -156,6 +154,7 @@ export class Worker implements SessionListener {
         docker: this.#adoption.facts,
         ...this.proxy.describe(),
         ...this.floating.describe(),
+        ...this.#logs.describe(),
       }),
       listener: this,
       meter: new UsageMeter({
@@ -174,14 +173,14 @@ export class Worker implements SessionListener {
       networkPath: (networkId) => deps.overlay.networkPath(networkId),
       log: deps.log.child({ module: "traffic" }),
     });
-    this.#logs = new LogPublisher({
+    this.#logs = new NodeLogs({
       ...deps,
-      keptLogs,
+      ...options,
       failedCheckOf: (id) => this.#controller.failedCheckOf(id),
       accessLogs: this.#traffic.accessLogs,
-      nodeId: options.nodeId,
       tasks: () => this.#executor.tasks(),
-      log: deps.log.child({ module: "log-publisher" }),
+      assignments: () => this.#set,
+      describeAgain: () => this.describeAgain(),
     });
   }
 
@@ -193,7 +192,7 @@ export class Worker implements SessionListener {
     const store = await AssignmentStore.open(join(options.stateDir, "tasks"));
     const worker = new Worker(options, deps, store);
     try {
-      worker.#logs.start();
+      await worker.#logs.start();
       await worker.#adopt();
       const { sharing, volumeSource } = worker;
       // The first inventory of volumes needs the listener's address: without one, the leader undoes this node's moves.
@@ -211,6 +210,7 @@ export class Worker implements SessionListener {
     }
     await worker.proxy.readVersion();
     worker.floating.start();
+    worker.#logs.resume();
     worker.#adoption.start(() => worker.describeAgain());
     worker.#client.start();
     return worker;
@@ -250,7 +250,7 @@ export class Worker implements SessionListener {
   async stop(): Promise<void> {
     this.#execs.stop();
     await this.#stopAgents();
-    await Promise.all([this.floating.stop(), this.proxy.stop()]);
+    await Promise.all([this.floating.stop(), this.proxy.stop(), this.#logs.stop()]);
     await this.#executor.stop();
     // Tells the leader not to wait for further heartbeats.
     if (this.#isShuttingDown) await this.#client.leave();
@@ -262,7 +262,7 @@ export class Worker implements SessionListener {
     await this.#stopAgents();
     await Promise.all([this.floating.remove(), this.proxy.remove()]);
     await this.#executor.clear();
-    await this.#client.leave();
+    await Promise.all([this.#logs.stop(), this.#client.leave()]);
     await this.#store.close();
   }
 
@@ -299,7 +299,7 @@ export class Worker implements SessionListener {
     this.sharing.useLeader(address);
     this.attachments.connected(attach);
     this.#reporter.connected(send, this.#executor.statuses());
-    this.#logs.connected(address);
+    this.#logs.publisher.connected(address);
     this.#traffic.meter.useLeader(address);
     this.#execs.connected(address);
     this.#orders.connected(address);
@@ -313,7 +313,7 @@ export class Worker implements SessionListener {
     this.sharing.useLeader(undefined);
     this.attachments.connected(undefined);
     this.#reporter.disconnected();
-    this.#logs.disconnected();
+    this.#logs.publisher.disconnected();
     this.#traffic.meter.useLeader(undefined);
     this.#leaderWatch?.abort();
   }
@@ -335,6 +335,7 @@ export class Worker implements SessionListener {
     for (const id of message.execIds) this.#execs.take(id);
     this.#volumes.hostPaths.follow(message.pathQuestion);
     this.#orders.follow(message);
+    this.#logs.follow(message);
   }
 
   async assignments(message: AssignmentsMessage): Promise<void> {
@@ -364,7 +365,6 @@ export class Worker implements SessionListener {
     this.#adoption.stop();
     await this.#volumes.stop();
     await this.sharing.stop();
-    await this.#logs.stop();
     this.#traffic.stop();
     await this.#client.stop();
   }

@@ -11,6 +11,7 @@ import { addAddressCommands } from "../swarm/swarm-address.ts";
 import { addBackupCommand } from "../swarm/swarm-backup.ts";
 import { addCaCommand, type CaFlags, externalCaHelp, readCaFlags } from "../swarm/swarm-ca.ts";
 import { addCheckCommand } from "../swarm/swarm-check.ts";
+import { type CollectorFlags, withCollector } from "../swarm/swarm-logs.ts";
 import {
   checkEncrypted,
   encryptedHelp,
@@ -51,7 +52,7 @@ interface InitOptions extends SettingFlags, CaFlags {
   forceNewCluster?: boolean;
 }
 
-interface UpdateOptions extends SettingFlags {
+interface UpdateOptions extends SettingFlags, CollectorFlags {
   externalCa?: string[];
 }
 
@@ -134,6 +135,14 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
     )
     .option("--encrypted [true|false]", encryptedHelp)
     .option("--data-path-from <senders>", sendersHelp)
+    .option(
+      "--log-collector <url>",
+      "syslog server for the logs of all tasks: tcp://, tls:// or udp://HOST[:PORT], or off",
+    )
+    .option(
+      "--log-collector-ca <file>",
+      "PEM file with the root certificate of a tls:// collector, or off for the public ones",
+    )
     .option("--route-nodes <label>", "serve routes only on nodes with this KEY[=VALUE], or on all")
     .option(
       "--route-proxy-protocol <subnets>",
@@ -281,6 +290,7 @@ function joinCommand(token: string, address: string): string {
 async function update(session: Session, options: UpdateOptions): Promise<void> {
   const swarm = await session.client.swarm.inspect();
   const spec = withSettings(swarm.Spec, options);
+  spec.Labels = await withCollector(session, spec.Labels, options);
   const changed = options.externalCa === undefined ? {} : { externalCa: options.externalCa };
   const body = { ...spec, CAConfig: { ...spec.CAConfig, ...(await readCaFlags(changed)) } };
   await requireNetworkFlags(session, options);

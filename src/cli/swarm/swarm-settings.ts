@@ -17,5 +17,5 @@ export async function updateSwarm(
     rotateManagerToken: rotation === "manager-token",
     rotateManagerUnlockKey: rotation === "unlock-key",
   };
-  await session.client.swarm.update(spec, query);
+  await session.client.swarm.update(spec, { ...query, onWarning: session.warn });
 }

@@ -13,6 +13,7 @@ import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Peer } from "../../gen/skep/Peer.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
 import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
+import { logCollectorOf } from "../../model/log-collector.ts";
 import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
@@ -331,6 +332,7 @@ export class Dispatcher {
       node: view.get("node", session.nodeId) ?? null,
       managers: this.#deps.peers().map((peer) => ({ peer, weight: 1 })),
       rootCa: rootCa ? bundleOf(rootCa) : Buffer.alloc(0),
+      logCollector: logCollectorOf(cluster?.spec) ?? null,
       formerRaftIds: formerRaftIds(cluster, session.nodeId),
       ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
       ...this.orders.ordersFor(session.nodeId),

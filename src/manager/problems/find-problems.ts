@@ -9,6 +9,7 @@ import {
   swarmBackupProblems,
   volumeBackupProblems,
 } from "./backup-problems.ts";
+import { collectorProblems } from "./collector-problems.ts";
 import { expiryProblems } from "./expiries.ts";
 import { idleScheduleProblems } from "./idle-schedules.ts";
 import { imageProblems } from "./image-problems.ts";
@@ -53,6 +54,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield swarmBackupProblems(view, agreedMs);
   yield repositoryProblems(view);
   yield imageProblems(view);
+  yield collectorProblems(view);
   yield [...view.all("volume")].flatMap(verifyProblems);
   if (view.cluster()?.webhook?.error) {
     const text = 'the webhook does not take messages: "skep swarm webhook show" says why';

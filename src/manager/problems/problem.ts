@@ -26,6 +26,7 @@ export type ProblemKind =
   | "certificate"
   | "expiry"
   | "backup"
+  | "log-collector"
   | "webhook"
   | "heartbeat"
   | "more";

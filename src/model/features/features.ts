@@ -12,6 +12,7 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { policyTextOf, prometheusUrlOf } from "../autoscale.ts";
 import { jobTimeoutMs } from "../job-timeout.ts";
+import { logCollectorOf } from "../log-collector.ts";
 import { hasBalancerLabels, hasStopDelayLabel } from "../networks/balancer-labels.ts";
 import { isEncrypted } from "../networks/encrypted-network.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
@@ -116,6 +117,11 @@ const rows = {
     cluster: ({ spec }) => encryptsAll(spec),
   },
   users: { title: "users of the swarm", since: "0.5.0", cluster: ({ users }) => Boolean(users) },
+  "log-collector": {
+    title: "--log-collector",
+    since: "0.5.0",
+    cluster: ({ spec }) => logCollectorOf(spec) !== undefined,
+  },
   "host-checks": { title: "swarm check", since: "0.5.0" },
   "stopping-drains": { title: "node drain --stop-blocked", since: "0.4.0" },
   "floating-addresses": {

@@ -31,16 +31,6 @@ export function checkNetworkSettings(spec: ClusterSpec): void {
   throw new ClusterError("INVALID_ARGUMENT", `label ${encryptedLabel}: give true or false`);
 }
 
-/** Pure: some clients send a whole spec without the labels that they have read, which must not end a protection. */
-export function withKeptSettings(spec: ClusterSpec, before: Spec): ClusterSpec {
-  const kept = Object.entries(before?.annotations?.labels ?? {}).filter(([key]) =>
-    [encryptedLabel, sendersLabel, defaultSendersLabel].includes(key),
-  );
-  if (kept.length === 0) return spec;
-  const labels = { ...Object.fromEntries(kept), ...spec.annotations?.labels };
-  return { ...spec, annotations: { name: "default", ...spec.annotations, labels } };
-}
-
 function readSenders(spec: Spec): "any" | string[] {
   const labels = spec?.annotations?.labels ?? {};
   const text = labels[sendersLabel] ?? labels[defaultSendersLabel] ?? "any";

@@ -4,6 +4,7 @@ import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 import type { ExternalCa } from "../../gen/skep/ExternalCa.ts";
 import { checkPrometheusUrl } from "../autoscale.ts";
 import { defaultAddressPools, defaultSubnetSize } from "../defaults.ts";
+import { checkLogCollector } from "../log-collector.ts";
 import { checkNetworkSettings } from "../networks/network-settings.ts";
 import { parseProxySettings } from "../routes/proxy-nodes.ts";
 import { durationMs } from "../time.ts";
@@ -22,6 +23,7 @@ export function validateClusterSpec(spec: ClusterSpec): void {
   checkPrometheusUrl(spec);
   parseProxySettings(spec);
   checkNetworkSettings(spec);
+  checkLogCollector(spec);
   const heartbeatMs = durationMs(spec.dispatcher?.heartbeatPeriod, 0);
   if (heartbeatMs !== 0 && !(heartbeatMs >= heartbeatMinMs)) {
     throw invalid("dispatcher-heartbeat", "give at least 1s");

@@ -7,6 +7,7 @@ import { checkCanary } from "../canary.ts";
 import { checkSchedule } from "../job-schedule.ts";
 import { checkJobTimeout } from "../job-timeout.ts";
 import { keptBackupsOf } from "../kept/labels.ts";
+import { checkCollectLogs } from "../log-collector.ts";
 import { checkBalancerLabels } from "../networks/balancer-labels.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { checkRebalance } from "../rebalance-label.ts";
@@ -51,6 +52,7 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkEndpoint(spec.endpoint);
   if (usesHostNetwork(task)) checkHostNetwork(spec);
   checkOptions(spec);
+  checkCollectLogs(task.container.labels);
   checkBackupLabels(`of service ${spec.annotations?.name}`, keptBackupsOf(spec));
   checkSchedule(spec);
   checkRebalance(spec);

@@ -1,6 +1,9 @@
 import { encodeWarnings, warningHeader } from "../../api/wire/warning-header.ts";
 import { isClusterError } from "../../base/errors.ts";
-import { withKeptSettings } from "../../model/networks/network-settings.ts";
+import { isManager, requireOfNodes } from "../../model/features/availability.ts";
+import { hasFeature } from "../../model/features/features.ts";
+import { withKeptSettings } from "../../model/kept-settings.ts";
+import { logCollectorOf } from "../../model/log-collector.ts";
 import type { Backend } from "../backend.ts";
 import { objectChanges } from "../history/journal/field-changes.ts";
 import { readJson } from "../http/body.ts";
@@ -56,7 +59,12 @@ async function init(request: RestRequest, { backend }: RestContext): Promise<Rep
     throw new HttpError(503, alreadyMember);
   }
   const nodeId = await swarmCall(backend.node.initSwarm(options));
-  return { kind: "json", status: 200, body: nodeId, headers: warnings(backend) };
+  return {
+    kind: "json",
+    status: 200,
+    body: nodeId,
+    headers: warnings(backend.node.swarmWarnings()),
+  };
 }
 
 // Docker's range. Lower ports are privileged, and higher ones are ephemeral.
@@ -95,12 +103,11 @@ async function join(request: RestRequest, { backend }: RestContext): Promise<Rep
     if (isClusterError(error, "DEADLINE_EXCEEDED")) throw new HttpError(503, error.message);
     throw error;
   }
-  return { kind: "empty", status: 200, headers: warnings(backend) };
+  return { kind: "empty", status: 200, headers: warnings(backend.node.swarmWarnings()) };
 }
 
 // Docker's clients expect the usual body, so warnings are sent in a header.
-function warnings({ node }: Backend): Record<string, string> {
-  const texts = node.swarmWarnings();
+function warnings(texts: readonly string[]): Record<string, string> {
   return texts.length === 0 ? {} : { [warningHeader]: encodeWarnings(texts) };
 }
 
@@ -116,6 +123,8 @@ async function update(request: RestRequest, { backend }: RestContext): Promise<R
   const version = queryVersion(request.query);
   const body = readClusterSpec(await readJson(request));
   const { cluster } = await backend.cluster.getCluster({});
+  const addsCollector = logCollectorOf(body) && !logCollectorOf(cluster?.spec);
+  const texts = addsCollector ? await clusterCall(admitCollector(backend)) : [];
   const updated = await clusterCall(
     backend.cluster.updateCluster({
       clusterId: cluster?.id ?? "",
@@ -134,7 +143,18 @@ async function update(request: RestRequest, { backend }: RestContext): Promise<R
   request.onEffect?.({
     changes: [...objectChanges(specOf(cluster), specOf(updated.cluster)), ...rotated],
   });
-  return empty(200);
+  return { kind: "empty", status: 200, headers: warnings(texts) };
+}
+
+/** Returns warnings. The managers are checked here too, because a leader of an earlier version would accept the label. */
+async function admitCollector({ cluster }: Backend): Promise<string[]> {
+  const { nodes } = await cluster.listNodes({});
+  requireOfNodes(nodes.filter(isManager), "log-collector", "the swarm's settings");
+  return nodes.flatMap(({ description }) =>
+    description && !hasFeature(description, "log-collector")
+      ? `node ${description.hostname} sends no logs to the collector until it is upgraded`
+      : [],
+  );
 }
 
 async function unlockKey(_: RestRequest, { backend }: RestContext): Promise<Reply> {

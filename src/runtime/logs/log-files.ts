@@ -106,7 +106,7 @@ export class LogFiles {
   }
 }
 
-function openIfThere(path: string): number | undefined {
+export function openIfThere(path: string): number | undefined {
   try {
     return openSync(path, "r");
   } catch (error) {

@@ -95,6 +95,12 @@ export class KeptLogs {
     });
   }
 
+  /** The newest file of a task's log, if it is kept. */
+  pathOf(taskId: string): string | undefined {
+    const kept = this.#logs.get(taskId);
+    return kept && join(this.#folderOf(kept), logFile);
+  }
+
   /** A log that has expired meanwhile has no lines. */
   read(owner: LogOwner, options: LineOptions): AsyncIterable<LogEntry> {
     const path = join(this.#folderOf(owner), logFile);

@@ -44,14 +44,14 @@ export class AccessLogFiles {
   }
 
   read(serviceId: string, options: LineOptions): AsyncIterable<LogEntry> {
-    const source = { path: this.#pathOf(serviceId), clock: this.#deps.clock, onLost: () => {} };
+    const source = { path: this.pathOf(serviceId), clock: this.#deps.clock, onLost: () => {} };
     return readLines({ ...source, ended: new Promise(() => {}) }, options);
   }
 
   /** When a line was last written, also by an earlier daemon; 0 if never. */
   async writtenAtMs(): Promise<number> {
     const times = (await this.#serviceIds()).map(async (serviceId) => {
-      const stats = await stat(this.#pathOf(serviceId)).catch(() => undefined);
+      const stats = await stat(this.pathOf(serviceId)).catch(() => undefined);
       return stats?.mtimeMs ?? 0;
     });
     return Math.max(0, ...(await Promise.all(times)));
@@ -67,7 +67,7 @@ export class AccessLogFiles {
   }
 
   async #write(serviceId: string, text: string): Promise<void> {
-    const path = this.#pathOf(serviceId);
+    const path = this.pathOf(serviceId);
     const stats = await stat(path).catch(() => undefined);
     if (stats === undefined) {
       await mkdir(join(this.#deps.folder, serviceId), { recursive: true, mode: 0o700 });
@@ -93,7 +93,7 @@ export class AccessLogFiles {
     return readdir(this.#deps.folder).catch(() => []);
   }
 
-  #pathOf(serviceId: string): string {
+  pathOf(serviceId: string): string {
     return join(this.#deps.folder, serviceId, "access.log");
   }
 }

@@ -39,8 +39,9 @@ export async function socketExists(path: string, waiter?: Waiter): Promise<boole
   return isOfSystem ? existsSync(path) : await pathAnswers(path, waiter);
 }
 
-function connectSyslog(
-  { address, verifiesServer }: SyslogSettings,
+/** A `Connect` for callers that have the TLS files. */
+export function connectSyslog(
+  { address, verifiesServer }: Pick<SyslogSettings, "address" | "verifiesServer">,
   [ca, cert, key]: TlsFiles,
   clock: Clock,
 ): Writable {

@@ -8,6 +8,13 @@ export interface SyslogSender {
   readonly pid: number;
 }
 
+/** What the swarm's collector is told with each line. `task` is "" for the access log of a service. */
+export type SwarmSender = Readonly<Record<(typeof swarmFields)[number], string>>;
+
+const swarmFields = ["stack", "service", "task", "node"] as const;
+/** Skep has no enterprise number, and uses the one that RFC 5612 reserves for examples. */
+const dataId = "skep@32473";
+const daemonFacility = 3;
 const severities = { stdout: 6, stderr: 3 };
 
 /** Pure: a line of output as a syslog message, in the formats that Docker sends. */
@@ -16,29 +23,64 @@ export function syslogMessage(
   { address, facility, format }: SyslogSettings,
   sender: SyslogSender,
 ): Buffer {
+  const isCounted = address.protocol === "tcp+tls" && format.startsWith("rfc5424");
+  return framed(entry, facility, header(entry, format, sender), isCounted);
+}
+
+/** Pure: lines as messages of RFC 5424. The header repeats the structured data, for collectors that drop them. */
+export function collectorMessages(
+  lines: readonly LogEntry[],
+  { protocol }: SyslogSettings["address"],
+  sender: SwarmSender,
+): Buffer[] {
+  const names = `${word(sender.node, 255)} ${word(sender.service, 48)} ${word(sender.task, 128)}`;
+  const data = swarmFields.map((name) => `${name}="${parameter(sender[name])}"`).join(" ");
+  return lines.map((line) => {
+    const kind = sender.task === "" ? "access" : line.stream;
+    const head = `1 ${timeOf(line, true)} ${names} ${kind} [${dataId} ${data}]`;
+    return framed(line, daemonFacility, head, protocol === "tcp+tls");
+  });
+}
+
+// RFC 5424 §6
+function word(text: string, lengthMax: number): string {
+  return text.slice(0, lengthMax).replace(/[^!-~]/g, "_") || "-";
+}
+
+// RFC 5424 §6.3.3. The name of a stack is a label, which may have any text.
+function parameter(text: string): string {
+  return text
+    .slice(0, 255)
+    .replace(/\p{Cc}/gu, " ")
+    .replace(/["\\\]]/g, "\\$&");
+}
+
+function timeOf({ atMs, nanos }: LogEntry, hasFraction: boolean): string {
+  const fraction = hasFraction ? `.${String(nanos).padStart(9, "0").slice(0, 6)}` : "";
+  return `${new Date(atMs).toISOString().slice(0, 19)}${fraction}Z`;
+}
+
+function framed(entry: LogEntry, facility: number, head: string, isCounted: boolean): Buffer {
   const priority = facility * 8 + severities[entry.stream];
   const message = Buffer.concat([
-    Buffer.from(`<${priority}>${header(entry, format, sender)} `),
+    Buffer.from(`<${priority}>${head} `),
     entry.data,
     Buffer.from(entry.data.at(-1) === 0x0a ? "" : "\n"),
   ]);
   // RFC 5425 §4.3
-  const isCounted = address.protocol === "tcp+tls" && format.startsWith("rfc5424");
   return isCounted ? Buffer.concat([Buffer.from(`${message.length} `), message]) : message;
 }
 
 function header(
-  { atMs, nanos }: LogEntry,
+  entry: LogEntry,
   format: SyslogSettings["format"],
   { tag, hostname, pid }: SyslogSender,
 ): string {
-  const date = new Date(atMs);
   if (format.startsWith("rfc5424")) {
-    const fraction = format === "rfc5424" ? "" : `.${String(nanos).padStart(9, "0").slice(0, 6)}`;
-    return `1 ${date.toISOString().slice(0, 19)}${fraction}Z ${hostname} ${tag} ${pid} ${tag} -`;
+    return `1 ${timeOf(entry, format !== "rfc5424")} ${hostname} ${tag} ${pid} ${tag} -`;
   }
   // These formats have the local time, as in "Jan  2 15:04:05".
-  const [, month, day = "", , time] = date.toString().split(" ");
+  const [, month, day = "", , time] = new Date(entry.atMs).toString().split(" ");
   const host = format === "rfc3164" ? ` ${hostname}` : "";
   return `${month} ${day.replace(/^0/, " ")} ${time}${host} ${tag}[${pid}]:`;
 }

@@ -164,6 +164,22 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rest: [],
     rows: {
       ...settings,
+      "--log-collector": [
+        "",
+        "logs:514",
+        "http://logs",
+        "tcp://a:b@logs",
+        "tcp://logs:0",
+        "tcp://logs:70000",
+        "unix:///dev/log",
+      ].map((text) => bad("--log-collector", text, "HOST")),
+      "--log-collector-ca": [
+        {
+          args: ["--log-collector-ca=/does/not/exist"],
+          want: /for --log-collector-ca: .*can be read/,
+        },
+        { args: ["--log-collector-ca=off"], want: /needs --log-collector tls:/ },
+      ],
       "--route-nodes": [bad("--route-nodes", "node.labels.edge==true", "KEY=VALUE")],
       "--route-proxy-protocol": [bad("--route-proxy-protocol", "10.0.0.1 #", "subnets")],
       "--route-trusted-proxies": [

@@ -1,0 +1,43 @@
+import { refusal } from "./routes/route-text.ts";
+import type { Labels } from "./service-labels.ts";
+
+/** Labels of the swarm. An update without them keeps them, so "off" and "" stand for none. */
+export const collectorLabel = "skep.log-collector";
+export const collectorCaLabel = "skep.log-collector.ca";
+/** A label of a service's containers. */
+export const collectLogsLabel = "skep.collect-logs";
+
+const addressLengthMax = 300;
+const protocols = new Map<string, CollectorAddress["protocol"]>([
+  ["udp:", "udp"],
+  ["tcp:", "tcp"],
+  ["tls:", "tcp+tls"],
+  ["tcp+tls:", "tcp+tls"],
+]);
+
+export interface CollectorAddress {
+  readonly protocol: "udp" | "tcp" | "tcp+tls";
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The swarm's setting as it was written, or undefined without a collector. */
+export function collectorIn(labels?: Labels): { address: string; ca: string } | undefined {
+  const address = labels?.[collectorLabel] ?? "off";
+  return address === "off" ? undefined : { address, ca: labels?.[collectorCaLabel] ?? "" };
+}
+
+/** "true" or "false" in a valid spec, or undefined if Skep decides. */
+export const collectLogsIn = (labels?: Labels) => labels?.[collectLogsLabel];
+
+/** Throws INVALID_ARGUMENT, whose message calls the text `subject`. */
+export function parseCollector(text: string, subject = "log-collector"): CollectorAddress {
+  const isPlain = /^[a-z+]+:\/\/(\w[\w.-]*|\[[\da-f:.]+\])(:\d+)?$/i.test(text);
+  const url =
+    isPlain && text.length <= addressLengthMax && URL.canParse(text) ? new URL(text) : undefined;
+  const protocol = protocols.get(url?.protocol ?? "");
+  if (url === undefined || protocol === undefined || url.port === "0")
+    throw refusal(subject, text, "give tcp://, tls:// or udp://HOST[:PORT], or off");
+  const port = Number(url.port || (protocol === "tcp+tls" ? 6514 : 514));
+  return { protocol, host: url.hostname.replace(/^\[|\]$/g, ""), port };
+}

@@ -1,0 +1,45 @@
+import {
+  collectorCaLabel,
+  collectorIn,
+  collectorLabel,
+  parseCollector,
+} from "../../api/syntax/log-collector.ts";
+import type { Labels } from "../../api/syntax/service-labels.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { requireFeature } from "../../client/connection/daemon-features.ts";
+import { invalid } from "../../project/values/values.ts";
+import { readFlagFile } from "../input/flag-file.ts";
+import type { Session } from "../session.ts";
+
+export interface CollectorFlags {
+  readonly logCollector?: string;
+  readonly logCollectorCa?: string;
+}
+
+/** The labels of the swarm with the flags for the collector. Throws if the daemon would store them without effect. */
+export async function withCollector(
+  { client }: Session,
+  labels: Labels,
+  { logCollector, logCollectorCa }: CollectorFlags,
+): Promise<Labels> {
+  if (logCollector === undefined && logCollectorCa === undefined) return labels;
+  const before = collectorIn(labels);
+  const address = logCollector ?? before?.address ?? "off";
+  const hasTls =
+    address !== "off" && parseCollector(address, "--log-collector").protocol === "tcp+tls";
+  const ca = logCollectorCa === undefined ? before?.ca : await readCa(logCollectorCa);
+  if (logCollectorCa !== undefined && !hasTls) {
+    const text = "--log-collector-ca needs --log-collector tls://HOST[:PORT]";
+    throw new ClusterError("INVALID_ARGUMENT", text);
+  }
+  const text = `the daemon at ${client.host} has no --log-collector: upgrade it first`;
+  await requireFeature(client, "log-collector", text);
+  return { ...labels, [collectorLabel]: address, [collectorCaLabel]: hasTls ? (ca ?? "") : "" };
+}
+
+async function readCa(path: string): Promise<string> {
+  if (path === "off") return "";
+  const pem = await readFlagFile("--log-collector-ca", path);
+  if (pem === "") throw invalid("--log-collector-ca", path, "a file with PEM certificates");
+  return pem;
+}

@@ -1,0 +1,106 @@
+import { existsSync } from "node:fs";
+import { dirname } from "node:path";
+import { type CollectorAddress, collectLogsIn } from "../../../api/syntax/log-collector.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { logOwnerOf } from "../../../model/log-selector.ts";
+import { usesHostNetwork } from "../../../model/networks/host-network.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
+import type { FeedSource } from "../../../runtime/logs/forward/log-feed.ts";
+import type { AssignmentSet } from "../../agent/assignment-set.ts";
+import type { AccessLogFiles } from "../../traffic/access-log-files.ts";
+import type { KeptLogs } from "../kept-logs.ts";
+import { listens, publishes } from "./own-output.ts";
+
+/** Whose log it is. Nodes store this. */
+export interface Origin {
+  /** The id of a task, or that of the service whose access log it is. */
+  readonly id: string;
+  readonly stack: string;
+  readonly service: string;
+  /** This and the container's id are "" for an access log. */
+  readonly task: string;
+  readonly containerId: string;
+}
+
+/** The logs of a node. */
+export interface LogSources {
+  /** Those of its present tasks and routes. */
+  present(): readonly Origin[];
+  /** Also finds the log of a task that was removed. Undefined if there is none. */
+  locate(origin: Origin): FeedSource | undefined;
+  isCollector(origin: Origin, address: CollectorAddress): Promise<boolean>;
+}
+
+export interface LogSourcesDeps {
+  readonly runtime: Pick<ContainerRuntime, "find" | "spec" | "logPath" | "top">;
+  readonly keptLogs: Pick<KeptLogs, "pathOf">;
+  readonly accessLogs: Pick<AccessLogFiles, "pathOf">;
+  readonly tasks: () => readonly Task[];
+  readonly assignments: () => AssignmentSet;
+}
+
+export class NodeLogSources implements LogSources {
+  readonly #deps: LogSourcesDeps;
+  readonly #origins = new WeakMap<Task, Origin>();
+
+  constructor(deps: LogSourcesDeps) {
+    this.#deps = deps;
+  }
+
+  present(): Origin[] {
+    const routed = [...this.#deps.assignments().route.values()];
+    const tasks = this.#deps.tasks().filter((task) => wishOf(task) !== "false");
+    return [
+      ...tasks.map((task) => this.#originOf(task)),
+      ...routed.map(({ id, stack, serviceName }) => ({
+        id,
+        stack,
+        service: serviceName,
+        task: "",
+        containerId: "",
+      })),
+    ];
+  }
+
+  locate({ id, containerId }: Origin): FeedSource | undefined {
+    const { runtime, keptLogs, accessLogs } = this.#deps;
+    if (containerId === "") {
+      const path = accessLogs.pathOf(id);
+      return existsSync(dirname(path)) ? { path, hasEnded: false } : undefined;
+    }
+    const kept = keptLogs.pathOf(id);
+    if (kept !== undefined) return { path: kept, hasEnded: true };
+    const info = runtime.find(containerId);
+    if (info === undefined || runtime.spec(containerId).log?.driver === "none") return undefined;
+    return { path: runtime.logPath(containerId), hasEnded: info.state === "exited" };
+  }
+
+  async isCollector({ id, containerId }: Origin, address: CollectorAddress): Promise<boolean> {
+    const { tasks, assignments, runtime } = this.#deps;
+    const task = tasks().find((one) => one.id === id);
+    if (task === undefined || wishOf(task) === "true") return false;
+    if (usesHostNetwork(task.spec)) {
+      const processes = await runtime.top(containerId).catch(() => []);
+      return await listens(
+        processes.map(({ pid }) => pid),
+        address,
+      );
+    }
+    const { ports = [], boundPorts = [] } = assignments().service.get(task.serviceId) ?? {};
+    return publishes([...(task.endpoint?.ports ?? []), ...ports, ...boundPorts], address);
+  }
+
+  #originOf(task: Task): Origin {
+    const known = this.#origins.get(task);
+    if (known) return known;
+    const { taskId: id, stack, serviceName: service, taskName } = logOwnerOf(task);
+    const origin = { id, stack, service, task: taskName, containerId: containerIdOf(id) };
+    this.#origins.set(task, origin);
+    return origin;
+  }
+}
+
+function wishOf(task: Task): string | undefined {
+  return collectLogsIn(task.spec?.container?.labels);
+}
