@@ -30,8 +30,8 @@ import { StateDir } from "./config/state-dir.ts";
 import { openStandalone } from "./containers/open-standalone.ts";
 import { type HostParts, openHostParts } from "./host-parts.ts";
 import { KeyVault } from "./keys/key-vault.ts";
-import { DaemonMetrics } from "./metrics.ts";
-import { serveMetrics } from "./metrics-server.ts";
+import { DaemonMetrics } from "./metrics/daemon-metrics.ts";
+import { serveMetrics } from "./metrics/metrics-server.ts";
 import { versionData } from "./node-info.ts";
 
 /** The composition root of `skepd`: creates every part with what it depends on. */

@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
-import { DaemonMetrics } from "../../../src/daemon/metrics.ts";
-import { serveMetrics } from "../../../src/daemon/metrics-server.ts";
+import { DaemonMetrics } from "../../../src/daemon/metrics/daemon-metrics.ts";
+import { serveMetrics } from "../../../src/daemon/metrics/metrics-server.ts";
 import { problemOf, theSwarm } from "../../../src/manager/problems/problem.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";

@@ -1,11 +1,11 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
-import type { Meter } from "../base/meter.ts";
-import type { Problem } from "../gen/skep/Problem.ts";
-import type { TrafficRecords } from "../manager/metrics/traffic-records.ts";
-import { isRouted } from "../model/routes/service-routes.ts";
-import { taskStates } from "../model/task-state.ts";
-import type { ContainerRuntime } from "../runtime/container-runtime.ts";
-import type { StoreView } from "../store/store-view.ts";
+import type { Meter } from "../../base/meter.ts";
+import type { Problem } from "../../gen/skep/Problem.ts";
+import type { TrafficRecords } from "../../manager/metrics/traffic-records.ts";
+import { isRouted } from "../../model/routes/service-routes.ts";
+import { taskStates } from "../../model/task-state.ts";
+import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
+import type { StoreView } from "../../store/store-view.ts";
 
 /** What the metrics show of a manager. */
 export interface MetricsManager {

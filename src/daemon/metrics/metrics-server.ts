@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
-import { ClusterError, errorMessage } from "../base/errors.ts";
-import { splitHostPort } from "../base/ip.ts";
-import type { DaemonMetrics } from "./metrics.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { splitHostPort } from "../../base/ip.ts";
+import type { DaemonMetrics } from "./daemon-metrics.ts";
 
 const defaultPort = 9323;
 
