@@ -101,6 +101,10 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
       load: async () => (await import("./commands/top.ts")).addTopCommand,
     },
     {
+      words: { timeline: "Show what happened, who did it, and which figures were unusual" },
+      load: async () => (await import("./commands/timeline.ts")).addTimelineCommand,
+    },
+    {
       words: { dashboard: "Open the console of the swarm in a browser" },
       load: async () => (await import("./commands/dashboard.ts")).addDashboardCommand,
     },

@@ -119,6 +119,8 @@ export interface GapJson {
 
 /** The answer to GET /swarm/timeline. `stack`, `service` or `node` restrict it to what can have affected them. */
 export interface TimelineJson extends JournalJson {
+  /** How exact the times of figures and gaps are. */
+  readonly StepSeconds: number;
   readonly Unusual: readonly UnusualJson[];
   readonly OmittedUnusual: number;
   readonly Gaps: readonly GapJson[];

@@ -73,6 +73,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   status: ["skep status", "skep status --format json"],
   "service failures": ["skep service failures web"],
   "swarm leave": ["skep swarm leave", "skep swarm leave --force"],
+  timeline: [
+    "skep timeline --since 02:00 --until 04:00",
+    "skep timeline web --since 3d",
+    "skep timeline --node host2 --since yesterday",
+  ],
   top: [
     "skep top",
     "skep top tasks --filter service=web --sort memory",

@@ -7,7 +7,12 @@ import type { NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
 import type { DryRunResponseJson } from "../../api/wire/dry-run.ts";
 import type { ExpiryJson } from "../../api/wire/expiry.ts";
 import type { FileVersionJson } from "../../api/wire/file-version.ts";
-import type { CurvesJson, JournalJson, JournalQuery } from "../../api/wire/history.ts";
+import type {
+  CurvesJson,
+  JournalJson,
+  JournalQuery,
+  TimelineJson,
+} from "../../api/wire/history.ts";
 import type { HostReportJson } from "../../api/wire/host-report.ts";
 import type * as image from "../../api/wire/image.ts";
 import type { ClusterMetricsJson, MetricsHistoryJson } from "../../api/wire/metrics.ts";
@@ -73,6 +78,10 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     journal: this.at("/swarm/journal").get<JournalJson, JournalQuery>,
     check: this.at("/swarm/check").get<SwarmCheckJson, SwarmCheckQuery>,
     metrics: this.at("/swarm/metrics").get<ClusterMetricsJson, MetricsQuery>,
+    timeline: this.at("/swarm/timeline").get<
+      TimelineJson,
+      Period & Texts<"stack" | "service" | "node">
+    >,
     curves: this.at("/swarm/curves").get<CurvesJson, CurvesQuery>,
     paths: this.at("/swarm/paths").get<volume.FoundPathJson[], Filtered>,
   };

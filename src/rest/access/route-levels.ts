@@ -32,6 +32,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/services/{id}/metrics",
           "/tasks/{id}/metrics",
           "/swarm/curves",
+          "/swarm/timeline",
           "/services/{id}/failures",
           "/swarm/problems",
           "/swarm/site-ca",

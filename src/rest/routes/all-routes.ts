@@ -35,6 +35,7 @@ import { swarmCheckRoutes } from "./swarm-check.ts";
 import { swarmRepositoryRoutes } from "./swarm-repository.ts";
 import { systemRoutes } from "./system.ts";
 import { taskRoutes } from "./tasks.ts";
+import { timelineRoutes } from "./timeline.ts";
 import { userRoutes } from "./users.ts";
 import { variableRoutes } from "./variables.ts";
 import { volumeBackupRoutes } from "./volume-backups.ts";
@@ -70,6 +71,7 @@ export const allRoutes: readonly Route[] = [
   ...taskRoutes,
   ...metricsRoutes,
   ...curveRoutes,
+  ...timelineRoutes,
   ...problemRoutes,
   ...networkRoutes,
   ...networkEndpointRoutes,

@@ -550,6 +550,15 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   version: { rest: [], rows: inspect },
   info: { rest: [], rows: inspect },
   events: { rest: [], rows: { ...list, ...logTimes } },
+  timeline: {
+    rest: [],
+    rows: {
+      ...logTimes,
+      "--format": [bad("--format", "yaml", "json")],
+      "--project-name": [bad("--project-name", "a b", "a b")],
+      "--node": [bad("--node", "nowhere", "there is no node nowhere", "daemon")],
+    },
+  },
   status: { rest: [], rows: inspect },
   "swarm webhook set": {
     rest: ["http://127.0.0.1:9/hook"],

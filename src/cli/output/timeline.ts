@@ -1,0 +1,35 @@
+import type { TimelineJson } from "../../api/wire/history.ts";
+import { timelineRows } from "../../client/timeline/rows.ts";
+import { localTime, zonedTime, zoneName } from "../text/local-time.ts";
+import { formatTable } from "../text/table.ts";
+
+/** Pure: the output of `skep timeline` for a range in seconds since 1970. */
+export function timelineText(timeline: TimelineJson, since: number, until: number): string {
+  const { HasEarlier, OmittedUnusual, StepSeconds, Unusual } = timeline;
+  const [sinceMs, untilMs] = [since * 1_000, until * 1_000];
+  const dayOf = (ms: number) => localTime(ms).slice(0, 10);
+  const clock = (seconds: number): string => {
+    const ms = seconds * 1_000;
+    if (zoneName(ms) !== zoneName(untilMs)) return zonedTime(ms);
+    const isOneDay = dayOf(ms) === dayOf(sinceMs) && dayOf(ms) === dayOf(untilMs);
+    return localTime(ms).slice(isOneDay ? 11 : 0);
+  };
+  const rows = timelineRows(timeline, clock).map(({ time, kind, user, text }) => [
+    clock(time),
+    kind,
+    user || "-",
+    text,
+  ]);
+  const lines = [
+    `From ${zonedTime(sinceMs)} to ${zonedTime(untilMs)}`,
+    rows.length === 0
+      ? "Nothing happened, and all figures were in their usual range."
+      : formatTable(["TIME", "KIND", "WHO", "WHAT"], rows),
+  ];
+  if (Unusual.length > 0 && StepSeconds > 60)
+    lines.push(`The times of figures are rounded down to ${StepSeconds / 60} minutes.`);
+  if (HasEarlier) lines.push("Earlier entries did not fit. Choose an earlier --until to see them.");
+  if (OmittedUnusual > 0)
+    lines.push(`${OmittedUnusual} more figures did not fit. Name a service, or a shorter range.`);
+  return lines.join("\n");
+}
