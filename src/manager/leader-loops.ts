@@ -25,6 +25,7 @@ import { imageRecorder } from "./images/saved/record-images.ts";
 import { tagUpgrader } from "./images/tag-records.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
 import { RoleManager } from "./membership/role-manager.ts";
+import { type SlowVerdicts, slowReconciler } from "./metrics/routes/slow-reconciler.ts";
 import type { TaskAnswers } from "./orchestrator/judging/task-answers.ts";
 import { startOrchestration } from "./orchestrator/orchestration.ts";
 import { releaseReconciler } from "./releases/release-reconciler.ts";
@@ -41,6 +42,7 @@ export interface LeaderLoopDeps {
   readonly proxies?: Proxies | undefined;
   readonly log: Logger;
   readonly answers: TaskAnswers;
+  readonly slowVerdicts: SlowVerdicts;
   readonly runHook: RunHook;
 }
 
@@ -63,6 +65,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const ends = new ReconcileLoop(endReconciler(removals), deps);
   const verify = new ReconcileLoop(verifyReconciler, deps);
   const features = new ReconcileLoop(featureRecorder, deps);
+  const slowRoutes = new ReconcileLoop(slowReconciler(deps.slowVerdicts), deps);
   const tags = new ReconcileLoop(tagUpgrader(), deps);
   // By then the tasks of a new service have their nodes, which may fetch the image anyway.
   const copies = new ReconcileLoop(copyReconciler(deps.lentLogins), { ...deps, debounceMs: 2_000 });
@@ -72,6 +75,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
     debounceMs: 10,
   });
   features.start();
+  slowRoutes.start();
   tags.start();
   copies.start();
   savedImages.start();
@@ -100,6 +104,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         certificates.stop(),
         acme.stop(),
         features.stop(),
+        slowRoutes.stop(),
         tags.stop(),
         copies.stop(),
         savedImages.stop(),

@@ -190,6 +190,7 @@ export class Leadership {
       failures,
       loops: startLeaderLoops({
         ...this.#deps,
+        slowVerdicts: dispatcher.metrics.traffic.routes,
         answers: dispatcher.metrics.traffic,
         runHook: hookRunner(this.#deps, dispatcher.oneOffs),
       }),

@@ -105,6 +105,7 @@ export class Manager {
       paths: () => this.#leadership?.dispatcher?.paths,
       floating: () => this.#leadership?.dispatcher?.floating,
       diskOrders: () => this.#leadership?.dispatcher?.orders.disks,
+      routeTopOrders: () => this.#leadership?.dispatcher?.orders.routeTops,
       hostOrders: () => this.#leadership?.dispatcher?.orders.hosts,
       adoptionOrders: () => this.#leadership?.dispatcher?.orders.adoptions,
       autoscaler: () => this.#leadership?.autoscaler,

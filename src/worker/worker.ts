@@ -134,7 +134,7 @@ export class Worker implements SessionListener {
     });
     this.#execs = new ExecRunner(deps);
     this.#adoption = new NodeAdoption(deps);
-    this.#orders = new NodeOrders(deps, this.#adoption);
+    this.#orders = new NodeOrders(deps, this.#adoption, (order) => this.#traffic.top(order));
     this.#reporter = new Reporter({ clock, log: deps.log.child({ module: "reporter" }) });
     this.#executor = new Executor({
       controller: new Controllers(this.#controller, this.attachments, deps.disk),

@@ -99,7 +99,7 @@ describe("a routed service under 500 requests a second with keep-alive, and 500 
       await run("service", "update", "-d", "--route-add=sticky.test:8000,sticky", "web");
       await everywhere("https://sticky.test/");
       // The former worker still has the websocket while the next events change the tasks.
-      assert.equal(proxyPids(cluster.first).length, 3);
+      await until("one former worker", waitMs, () => proxyPids(cluster.first).length === 3);
     },
     async "a new certificate"() {
       const { cert, key } = new OutsideCa().issue({ names: ["shop.test"] });

@@ -51,6 +51,16 @@ export interface VolumeMetricsJson {
   readonly SizeBytes: number;
 }
 
+/** Of the time until an answer begins, in the last minute. Each is at most 5% too high. */
+export interface PercentilesJson {
+  readonly P50Ms: number;
+  readonly P95Ms: number;
+  readonly P99Ms: number;
+}
+
+/** Tasks have no percentiles, nor has what got no request in the last minute. */
+export type CurrentTrafficJson = TrafficJson & Partial<PercentilesJson>;
+
 export interface MetricsRowJson {
   readonly ID: string;
   /** The hostname of a node, the name of a service, or a task's name such as "web.2". */
@@ -64,7 +74,7 @@ export interface MetricsRowJson {
   /** Only with a CPU limit: the share of periods in which a task ran into it. A service has that of its worst task. */
   readonly Throttled?: number;
   /** Only for a service with a route, and for its tasks. With `node=NAME`, only for the tasks. */
-  readonly Traffic?: TrafficJson;
+  readonly Traffic?: CurrentTrafficJson;
 }
 
 export interface GroupMetricsJson extends MetricsRowJson {

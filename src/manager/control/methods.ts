@@ -8,6 +8,7 @@ import type { AdoptionOrders } from "../adoption/adoption-orders.ts";
 import type { Autoscaler } from "../autoscaler/autoscaler.ts";
 import type { DiskOrders } from "../dispatcher/disk-orders.ts";
 import type { HostOrders } from "../dispatcher/host-orders.ts";
+import type { RouteTopOrders } from "../dispatcher/route-top-orders.ts";
 import type { PathQuestions } from "../dispatcher/path-questions.ts";
 import type { AddressLoop } from "../floating/address-loop.ts";
 import type { FrameTables } from "../history/curves/pieces.ts";
@@ -41,6 +42,7 @@ export interface ControlDeps {
   readonly probeOrders?: () => ProbeOrders | undefined;
   readonly diskOrders?: () => DiskOrders | undefined;
   readonly hostOrders?: () => HostOrders | undefined;
+  readonly routeTopOrders?: () => RouteTopOrders | undefined;
   readonly adoptionOrders?: () => AdoptionOrders | undefined;
   readonly floating?: () => AddressLoop | undefined;
   readonly paths?: () => PathQuestions | undefined;

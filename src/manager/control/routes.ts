@@ -1,4 +1,7 @@
+import { routeName } from "../../api/syntax/routes/route-text.ts";
 import { sleep } from "../../base/clock.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { usageIntervalMs } from "../../model/usage.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
 import { required } from "../common/resolve.ts";
@@ -16,11 +19,26 @@ export function routeMethods({
   store,
   readBarrier,
   clock,
-}: ControlDeps): Pick<ControlMethods, "listRoutes" | "setMaintenance"> {
+  metrics,
+  routeTopOrders,
+}: ControlDeps): Pick<ControlMethods, "listRoutes" | "getRouteTop" | "setMaintenance"> {
   return {
-    async listRoutes() {
+    async listRoutes({ withTraffic }) {
       await readBarrier();
-      return listRoutes(store.view(), clock.now());
+      const answer = listRoutes(store.view(), clock.now());
+      const records = withTraffic ? metrics?.()?.traffic.routes : undefined;
+      for (const listed of answer.routes) {
+        const { serviceId, route } = listed;
+        const traffic = route && records?.trafficOf(serviceId, routeName(route), usageIntervalMs / 1_000);
+        if (traffic) listed.traffic = traffic;
+      }
+      return answer;
+    },
+    async getRouteTop(order) {
+      await readBarrier();
+      const orders = routeTopOrders?.();
+      if (orders === undefined) throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
+      return orders.check(order);
     },
     async setMaintenance(request) {
       await store.update((tx) => {

@@ -33,6 +33,7 @@ export const dispatcherRoles = {
   ReportDisk: "worker",
   ReportHost: "worker",
   ReportAdoption: "worker",
+  ReportRouteTop: "worker",
   ReportTraffic: "worker",
   WatchLeader: "worker",
 } as const satisfies Readonly<Record<string, RoleRule>>;
@@ -126,6 +127,10 @@ export function dispatcherHandlers(
     },
     async reportAdoption(request, context) {
       active().orders.adoptions.report(nodeIdOf(context), request);
+      return {};
+    },
+    async reportRouteTop(request, context) {
+      active().orders.routeTops.report(nodeIdOf(context), request);
       return {};
     },
     async reportTraffic(request, context) {

@@ -2,16 +2,19 @@ import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
 import { AdoptionOrders } from "../adoption/adoption-orders.ts";
 import { DiskOrders, type DiskOrdersDeps } from "./disk-orders.ts";
 import { HostOrders } from "./host-orders.ts";
+import { RouteTopOrders } from "./route-top-orders.ts";
 
-/** The orders of `skep adopt`, `skep swarm check`, `skep system df` and `skep system prune`. */
+/** The orders of `skep adopt`, `skep route top`, `skep swarm check`, `skep system df` and `skep system prune`. */
 export class NodeOrders {
   readonly disks: DiskOrders;
   readonly hosts: HostOrders;
+  readonly routeTops: RouteTopOrders;
   readonly adoptions: AdoptionOrders;
 
   constructor(deps: DiskOrdersDeps, wakeSession: (nodeId: string) => void) {
     this.disks = new DiskOrders(deps, wakeSession);
     this.hosts = new HostOrders(deps, wakeSession);
+    this.routeTops = new RouteTopOrders(deps, wakeSession);
     this.adoptions = new AdoptionOrders(deps, wakeSession);
   }
 
@@ -20,6 +23,7 @@ export class NodeOrders {
     return {
       ...this.disks.ordersFor(nodeId),
       ...this.hosts.ordersFor(nodeId),
+      ...this.routeTops.ordersFor(nodeId),
       ...this.adoptions.ordersFor(nodeId),
     };
   }

@@ -18,6 +18,7 @@ import type { Second } from "../orchestrator/judging/verdict.ts";
 import { nextStreak, type Outcomes, type Streak } from "../orchestrator/outages/streak.ts";
 import { shouldRun } from "../orchestrator/task-facts.ts";
 import { lagSeconds, RateWindow } from "./rate-window.ts";
+import { RouteRecords } from "./routes/route-records.ts";
 import { TaskVisitors } from "./task-visitors.ts";
 
 /** What a service has answered since this manager became the leader. */
@@ -43,6 +44,7 @@ const noTraffic: Traffic = { requestsPerSecond: 0, errorsPerSecond: 0, latencyMs
 
 /** The requests of routes, as the proxies of all nodes report them. It has no timer, and nothing without traffic. */
 export class TrafficRecords implements TaskAnswers {
+  readonly routes: RouteRecords;
   readonly #deps: TrafficRecordsDeps;
   readonly #rates = new Map<string, RateWindow>();
   readonly #totals = new Map<string, TrafficTotals>();
@@ -56,6 +58,7 @@ export class TrafficRecords implements TaskAnswers {
 
   constructor(deps: TrafficRecordsDeps) {
     this.#deps = deps;
+    this.routes = new RouteRecords(deps);
     this.#startedAtMs = deps.clock.monotonic();
   }
 
@@ -67,6 +70,7 @@ export class TrafficRecords implements TaskAnswers {
     const node = view.get("node", nodeId);
     if (durationMs === 0 || !node || !isProxyNode(node, proxySettingsOf(view.cluster()?.spec)))
       return;
+    this.routes.report(nodeId, request.routes ?? [], durationMs);
     for (const count of services.filter(isPossible)) {
       if (view.get("service", count.id) === undefined) continue;
       this.#addRate(count, durationMs);
@@ -88,9 +92,11 @@ export class TrafficRecords implements TaskAnswers {
     }
   }
 
-  /** The recent means of a service or task. */
+  /** The recent means of a service or task, and a service's percentiles. */
   trafficOf(id: string, seconds: number): Traffic {
-    return this.#rates.get(id)?.traffic(this.#deps.clock.monotonic(), seconds) ?? noTraffic;
+    const means = this.#rates.get(id)?.traffic(this.#deps.clock.monotonic(), seconds) ?? noTraffic;
+    const percentiles = this.routes.percentilesOf(id);
+    return percentiles ? { ...means, percentiles } : means;
   }
 
   /** Whether this leader has listened long enough for the means of so many seconds. Before, they are too low. */
@@ -144,6 +150,7 @@ export class TrafficRecords implements TaskAnswers {
 
   /** Must be called when a service or task leaves the store. */
   remove(id: string): void {
+    this.routes.remove(id);
     for (const table of [this.#rates, this.#totals, this.#seconds, this.#ended]) table.delete(id);
     for (const table of [this.#waits, this.#probes, this.#streaks, this.#visitors])
       table.delete(id);

@@ -18,7 +18,7 @@ import { outdatedVolumeProblems } from "./outdated-volumes.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 import { releaseProblems } from "./release-problems.ts";
 import { serviceProblems } from "./service-problems.ts";
-import { siteProblems } from "./site-problems.ts";
+import { siteProblems, slowRouteProblems } from "./site-problems.ts";
 import { spareVolumeProblems } from "./spare-volumes.ts";
 import { subnetProblems } from "./subnet-problems.ts";
 import { clearTrafficProblems, natProblems, tunnelProblems } from "./traffic-problems.ts";
@@ -47,6 +47,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield releaseProblems(view, nowMs);
   yield addressProblems(view);
   yield siteProblems(view, nowMs);
+  yield [...view.all("service")].flatMap(slowRouteProblems);
   const agreedMs = agreedNowMs(view, nowMs);
   yield* expiryProblems(view, agreedMs);
   for (const volume of [...view.all("volume")]) yield volumeBackupProblems(view, volume, agreedMs);

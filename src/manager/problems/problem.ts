@@ -22,6 +22,7 @@ export type ProblemKind =
   | "update"
   | "release"
   | "route"
+  | "slow-route"
   | "address"
   | "certificate"
   | "expiry"

@@ -1,5 +1,6 @@
-import { routeName } from "../../api/syntax/routes/route-text.ts";
+import { boundText, routeName } from "../../api/syntax/routes/route-text.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
+import type { Service } from "../../gen/skep/Service.ts";
 import { certificateState } from "../../model/certificates/certificate-state.ts";
 import { rankRoutes } from "../../model/routes/routes-in-force.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -7,7 +8,7 @@ import { missingHookText } from "../common/hook.ts";
 import { optionProblems } from "../routes/check-options.ts";
 import { routeItem } from "../routes/route-items.ts";
 import { proxyWarnings } from "../routes/route-warnings.ts";
-import { problemOf, theSwarm } from "./problem.ts";
+import { problemOf, serviceSubject, theSwarm } from "./problem.ts";
 
 /** Pure: the routes that are not served, and the certificates that somebody must see to. */
 export function siteProblems(view: StoreView, nowMs: number): Problem[] {
@@ -34,6 +35,17 @@ export function siteProblems(view: StoreView, nowMs: number): Problem[] {
     }
   }
   return problems;
+}
+
+/** Pure: the routes of a service that the leader has found slower than their bounds. */
+export function slowRouteProblems(service: Service): Problem[] {
+  if (service.pendingDelete) return [];
+  return (service.slowRoutes?.routes ?? []).map(({ route, boundMs }) => {
+    const subject = serviceSubject(service);
+    const word = route.startsWith("*") ? `'${route}'` : route;
+    const text = `the route ${route} of service ${subject.name} is slow: more than 5% of its requests get no answer within ${boundText(boundMs)}; "skep route top ${word}" shows the slowest paths`;
+    return problemOf(subject, "slow-route", text, `slow:${route}`);
+  });
 }
 
 function certificateProblems(

@@ -13,6 +13,7 @@ import type { StoreView } from "../../store/store-view.ts";
 /** A warning names this many nodes, and counts the others. */
 const namedMax = 5;
 const tooOld = { ports: [], problems: ["this version of Skep has no routes: upgrade it"] };
+const lacksBounds = "this version of Skep does not measure its requests for slow=: upgrade it";
 const lacksSettings =
   "this version of Skep ignores --route-trusted-proxies and --route-max-header-size: upgrade it";
 const lacksLimits =
@@ -51,6 +52,7 @@ export function proxyWarnings(view: StoreView): string[] {
       ...(status?.problems ?? []),
       ...(lacks("route-options") && usesOptions(view) ? [lacksOptions] : []),
       ...(lacks("route-limits") && usesLimits(view) ? [lacksLimits] : []),
+      ...(lacks("route-latency") && usesBounds(view) ? [lacksBounds] : []),
       ...(lacks("proxy-settings") && hasNewerSettings(view.cluster()?.spec) ? [lacksSettings] : []),
     ]) {
       const names = nodesOf.get(problem) ?? [];
@@ -105,6 +107,12 @@ function usesOptions(view: StoreView): boolean {
 function usesLimits(view: StoreView): boolean {
   return [...view.all("service")].some(
     ({ spec }) => limitOptionsOf(routesOf(spec?.annotations?.labels)).length > 0,
+  );
+}
+
+function usesBounds(view: StoreView): boolean {
+  return [...view.all("service")].some(({ spec }) =>
+    routesOf(spec?.annotations?.labels).some(({ slowMs }) => slowMs),
   );
 }
 

@@ -27,6 +27,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
           "/access/whoami",
           "/networks/",
           "/routes",
+          "/routes/top",
           "/services/{id}/logs",
           "/tasks/{id}/logs",
           "/services/{id}/metrics",

@@ -27,6 +27,7 @@ type ControlMethod =
   | "GetForecast"
   | "CheckAdoption"
   | "ListRoutes"
+  | "GetRouteTop"
   | "SetMaintenance"
   | "GetSecret"
   | "ListSecrets"

@@ -6,6 +6,8 @@ import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { empty, ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
+import { queryFlag } from "../http/query.ts";
+import { trafficJson } from "../translate/cluster/metrics.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { timestampJson } from "../translate/fields/time.ts";
 import { plainly } from "./plain-errors.ts";
@@ -13,6 +15,7 @@ import { plainly } from "./plain-errors.ts";
 /** The routes from host names to services. Docker's API has no such paths. */
 export const siteRoutes: readonly Route[] = [
   { method: "GET", pattern: "/routes", handler: list },
+  { method: "GET", pattern: "/routes/top", handler: plainly(top), cluster: true },
   { method: "POST", pattern: "/routes/maintenance", handler: plainly(maintain), cluster: true },
   { method: "DELETE", pattern: "/routes/maintenance", handler: plainly(maintain), cluster: true },
 ];
@@ -29,7 +32,7 @@ async function list({ query }: RestRequest, { backend }: RestContext): Promise<R
     filters.get("name")?.some((prefix) => (Host + Path).startsWith(prefix)) !== false &&
     filters.get("service")?.includes(ServiceName) !== false &&
     filters.get("stack")?.includes(Stack) !== false;
-  const { routes, proxies, warnings } = await backend.cluster.listRoutes({});
+  const { routes, proxies, warnings } = await backend.cluster.listRoutes({ withTraffic: queryFlag(query, "traffic") });
   return ok({
     Routes: routes.map(routeJson).filter(matches),
     Proxies: proxies.map(({ nodeId, hostname, status }) => ({
@@ -40,6 +43,11 @@ async function list({ query }: RestRequest, { backend }: RestContext): Promise<R
     })),
     Warnings: warnings,
   } satisfies RouteListJson);
+}
+
+async function top(request: RestRequest, context: RestContext): Promise<Reply> {
+  const { routeTop } = await import("./route-top.ts");
+  return await routeTop(request, context);
 }
 
 async function maintain(request: RestRequest, { backend }: RestContext): Promise<Reply> {
@@ -67,6 +75,7 @@ function routeJson(listed: ListedRoute): RouteJson {
     ServingTasks: listed.servingTasks,
     Problem: listed.problem,
     ...(listed.isInMaintenance && { Maintenance: true }),
+    ...(listed.traffic && { Traffic: trafficJson(listed.traffic) }),
     Certificate: certificateJson(listed),
   };
 }

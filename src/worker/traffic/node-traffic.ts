@@ -1,9 +1,12 @@
 import { join } from "node:path";
 import type { Timer } from "../../base/clock.ts";
+import type { RouteTopOrder } from "../../gen/skep/RouteTopOrder.ts";
+import type { RouteTopReport } from "../../gen/skep/RouteTopReport.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { RunningProxy } from "../proxy/proxy-deps.ts";
 import { AccessLogFiles } from "./access-log-files.ts";
 import { AccessLogTap } from "./access-log-tap.ts";
+import type { RouteWatch } from "./requests/route-watch.ts";
 import { RouteProber, type RouteProberDeps } from "./route-prober.ts";
 import { TrafficMeter, type TrafficMeterDeps } from "./traffic-meter.ts";
 
@@ -15,7 +18,7 @@ export interface NodeTrafficDeps extends TrafficMeterDeps, RouteProberDeps {
   readonly proxy: () => RunningProxy | undefined;
 }
 
-/** Reads the counters and the access log of this node's proxy. It has a timer only while the node should run one. */
+/** Reads the counters and the logs of this node's proxy. It has a timer only while the node should run one. */
 export class NodeTraffic {
   readonly meter: TrafficMeter;
   readonly prober: RouteProber;
@@ -24,12 +27,15 @@ export class NodeTraffic {
   readonly #tap: AccessLogTap;
   /** Undefined until the first complete set. */
   #routes: AssignmentSet["route"] | undefined;
+  readonly #startedAtMs: number;
+  #watch: RouteWatch | undefined;
   #hasLogs = false;
   #timer: Timer | undefined;
 
   constructor(deps: NodeTrafficDeps) {
     const { stateDir, clock, log } = deps;
     this.#deps = deps;
+    this.#startedAtMs = clock.monotonic();
     this.meter = new TrafficMeter(deps);
     this.prober = new RouteProber(deps, (probe) => this.meter.send({ probes: [probe] }));
     const folder = join(stateDir, "access-logs");
@@ -50,7 +56,13 @@ export class NodeTraffic {
       if (hasLost) void this.accessLogs.keepOnly((serviceId) => route.has(serviceId));
     }
     if (proxy.size === 0) this.#stopLooking();
-    else if (this.#timer === undefined) this.#lookLater();
+    else if (this.#timer === undefined) this.#startLooking();
+  }
+
+  /** This node's part of `skep route top`. */
+  async top(order: RouteTopOrder): Promise<RouteTopReport> {
+    const uptimeSeconds = Math.ceil((this.#deps.clock.monotonic() - this.#startedAtMs) / 1_000);
+    return { top: (await this.#watch?.top(order)) ?? null, uptimeSeconds };
   }
 
   stop(): void {
@@ -58,7 +70,22 @@ export class NodeTraffic {
     this.#stopLooking();
   }
 
+  #startLooking(): void {
+    const { clock, proxy, log } = this.#deps;
+    const deps = { clock, proxy, sinceMs: clock.now(), routes: () => this.#routes };
+    this.#lookLater();
+    import("./requests/route-watch.ts").then(
+      (loaded) => {
+        if (this.#timer === undefined) return;
+        this.#watch ??= new loaded.RouteWatch({ ...deps, send: (report) => this.meter.send(report) });
+      },
+      (err: unknown) => log.error({ err }, "could not load the code that measures routes"),
+    );
+  }
+
   #stopLooking(): void {
+    this.#watch?.stop();
+    this.#watch = undefined;
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#tap.listenTo(undefined);
@@ -71,6 +98,7 @@ export class NodeTraffic {
         this.#tap.listenTo(this.#hasLogs ? proxy.socketPath : undefined);
         await this.meter.measure(proxy);
       }
+      await this.#watch?.look();
       if (this.#timer === timer) this.#lookLater();
     };
     const timer = this.#deps.clock.setTimer(intervalMs, () => void look());

@@ -48,6 +48,7 @@ export function visitsOf(
     waits: [],
     probes: [],
     visits: [],
+    routes: [],
   };
   for (const { task, sinceMs } of running) {
     const service = view.get("service", task.serviceId);

@@ -187,6 +187,7 @@ export class FakeCluster implements ClusterApi {
     proxies: [],
     warnings: [],
   });
+  readonly getRouteTop: ClusterApi["getRouteTop"] = async () => ({ isComplete: true, top: null, warnings: [] });
   readonly setMaintenance: ClusterApi["setMaintenance"] = async () => ({});
   readonly listProblems: ClusterApi["listProblems"] = async () => ({ problems: [] });
   readonly listFailures: ClusterApi["listFailures"] = async () => ({ records: [] });

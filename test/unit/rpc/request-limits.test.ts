@@ -61,6 +61,7 @@ describe("the size of requests", function () {
       reportHost: async () => ({}),
       reportDisk: async () => ({}),
       reportAdoption: async () => ({}),
+      reportRouteTop: async () => ({}),
       reportTraffic: async () => ({}),
     };
     const membership: ServiceHandlers<RaftMembershipHandlers> = {

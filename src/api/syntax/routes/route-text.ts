@@ -1,10 +1,13 @@
 import { familyOf, formatCidr, parseCidr } from "../../../base/cidr.ts";
+import { readDurationNanos } from "../../../base/duration.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import { routesLabel } from "../service-labels.ts";
 
 const routesMax = 1000;
 const subnetsMax = 100;
 const requestsMax = 1_000_000;
+/** The proxy waits an hour for an answer. */
+const boundMaxMs = 1_800_000;
 const hostMax = 253;
 const pathMax = 255;
 /** One year, which the preload list of browsers asks for. */
@@ -25,6 +28,7 @@ export interface RouteSpec {
   servesHttp: boolean;
   allowed: string[];
   refusesHttp2?: boolean;
+  slowMs?: number;
   redirectTo?: string;
   stripsPrefix?: boolean;
   login?: string;
@@ -120,12 +124,18 @@ export function routeOptions(route: RouteSpec): string[] {
       route.refusesHttp2 && "http2=off",
       route.redirectTo && `redirect=${route.redirectTo}`,
       route.stripsPrefix && "strip",
+      route.slowMs && `slow=${boundText(route.slowMs)}`,
       route.login && `login=${route.login}`,
       hsts && (hsts.seconds === hstsSeconds ? "hsts" : `hsts=${hsts.seconds}`),
       hsts && hsts.scope !== "host" && `hsts=${hsts.scope}`,
       route.errorPage && `error-page=${route.errorPage}`,
     ].flatMap((option) => option || []),
   ];
+}
+
+/** The value of `slow=`. */
+export function boundText(ms: number): string {
+  return ms % 1_000 === 0 ? `${ms / 1_000}s` : `${ms}ms`;
 }
 
 /** An address or subnet as a subnet in canonical form; undefined for any other text. */
@@ -165,11 +175,12 @@ function applyOption(route: RouteSpec, option: string, fail: Fail): void {
   else if (name === "allow" || name === "deny") addSubnet(route, name, value, fail);
   else if (name === "rate") route.rate = rateOf(route.rate, value, fail);
   else if (name === "hsts") route.hsts = hstsOf(route.hsts, value, fail);
+  else if (name === "slow") route.slowMs = boundOf(route.slowMs, value, fail);
   else if (Object.hasOwn(namingOptions, name))
     applyName(route, name as keyof typeof namingOptions, value, fail);
   else {
     throw fail(
-      "the options are sticky, protocol=grpc or h2c, http=serve, http2=off, strip, hsts, redirect=HOST, login=SECRET, error-page=CONFIG, compress, rate=100/m, and allow=SUBNET or deny=SUBNET for each subnet",
+      "the options are sticky, protocol=grpc or h2c, http=serve, http2=off, strip, hsts, redirect=HOST, login=SECRET, error-page=CONFIG, compress, rate=100/m, slow=500ms, and allow=SUBNET or deny=SUBNET for each subnet",
     );
   }
 }
@@ -226,6 +237,12 @@ function unitOf(seconds: number): string | undefined {
   return Object.keys(ratePeriods).find((unit) => ratePeriods[unit] === seconds);
 }
 
+function boundOf(before: number | undefined, value: string | undefined, fail: Fail): number {
+  const ms = (readDurationNanos(value ?? "") ?? 0) / 1e6;
+  if (before === undefined && ms >= 1 && ms <= boundMaxMs) return Math.round(ms);
+  throw fail("slow takes one duration from 1ms to 30m, such as slow=500ms or slow=2s");
+}
+
 function hstsOf(before: RouteSpec["hsts"], value: string | undefined, fail: Fail) {
   const hsts = before ?? { seconds: hstsSeconds, scope: "host" };
   if (value === undefined || (value === "subdomains" && hsts.scope === "preload")) return hsts;
@@ -242,6 +259,7 @@ function conflictOf(route: RouteSpec, isGrpc: boolean): string | undefined {
   ) {
     return "a redirect reaches no task: remove sticky, protocol, compress and error-page";
   }
+  if (route.redirectTo && route.slowMs) return "a redirect reaches no task: remove slow";
   if (route.stripsPrefix && route.path === "")
     return "strip needs a path, as in shop.example.com/api:8000,strip";
   return isGrpc && route.refusesHttp2 ? "clients of gRPC need HTTP/2: remove http2=off" : undefined;

@@ -81,6 +81,12 @@ export function stackReads(cluster: ClusterApi, deployer: Deployer): Partial<Clu
       const answer = await cluster.listRoutes(request);
       return { ...answer, routes: answer.routes.filter(({ stack }) => deployer.deploys(stack)) };
     },
+    async getRouteTop(order) {
+      for (const ref of new Set(order.routes?.map(({ serviceId = "" }) => serviceId))) {
+        checkVisible("requests of the service", (await cluster.getService({ ref })).service?.spec);
+      }
+      return cluster.getRouteTop(order);
+    },
     async getTask(request) {
       const answer = await cluster.getTask(request);
       checkVisible("tasks of the service", serviceOf(answer.task));

@@ -1,5 +1,6 @@
 import type {
   ClusterMetricsJson,
+  CurrentTrafficJson,
   CurveJson,
   GroupMetricsJson,
   HostJson,
@@ -119,11 +120,13 @@ function rowJson({
   return traffic ? { ...row, Traffic: trafficJson(traffic) } : row;
 }
 
-function trafficJson(traffic: Traffic): TrafficJson {
+export function trafficJson(traffic: Traffic): CurrentTrafficJson {
+  const { percentiles: at } = traffic;
   return {
     RequestsPerSecond: rounded(traffic.requestsPerSecond, 2) ?? 0,
     ErrorsPerSecond: rounded(traffic.errorsPerSecond, 2) ?? 0,
     LatencyMs: rounded(traffic.latencyMs, 1),
+    ...(at && { P50Ms: at.p50Ms, P95Ms: at.p95Ms, P99Ms: at.p99Ms }),
   };
 }
 

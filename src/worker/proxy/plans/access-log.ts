@@ -1,23 +1,22 @@
+import { requestFields } from "./request-log.ts";
+
 /** The id of the route's service if that has an access log, and otherwise empty. */
 const loggedService = "var(txn.route),field(4,:)";
 
 /** After the time and the service, it is the "combined" format with the host in front, and two more fields. */
-const format = `%[date(0,ms)] %[${loggedService}] %[var(txn.host)] %ci - - [%trg] "%HM %HPO%HQ %HV" %ST %B "%{+E}[var(txn.referer)]" "%{+E}[var(txn.agent)]" %Ta %s`;
+export const accessLogFormat = `%[date(0,ms)] %[${loggedService}] %[var(txn.host)] %ci - - [%trg] "%HM %HPO%HQ %HV" %ST %B "%{+E}[var(txn.referer)]" "%{+E}[var(txn.agent)]" %Ta %s`;
 
 /** The buffer in HAProxy's memory. It holds some 15,000 lines while no daemon reads it, and then drops the oldest. */
-export const accessLogSection = ["ring access", "  format raw", "  maxlen 4096", "  size 4194304"];
+export const accessLogSection = ["ring access", "  format raw", "  maxlen 4608", "  size 6291456"];
 
-export const accessLogSettings = [
-  "log ring@access len 4096 format raw local0",
-  `log-format '${format}'`,
-];
+/** The requests that are only drawn for the sample have a lower level. */
+export const accessLogLine = "log ring@access len 4608 format raw local0 warning";
 
-/** The first rule of a frontend. */
-export const silenceRule = "set-log-level silent";
+const linePattern = new RegExp(`^(?:[^ ]+ ){${requestFields.length}}(\\d{1,15}) (\\w+) (.*)$`, "s");
 
-/** These follow the choice of the route. */
+/** These follow `requestLogRules`. */
 export const accessLogRules = [
-  "set-log-level info",
+  "set-log-level warning",
   "set-var(txn.referer) req.fhdr(referer),bytes(0,500)",
   "set-var(txn.agent) req.fhdr(user-agent),bytes(0,500)",
 ].map((rule) => `${rule} if { ${loggedService} -m reg . }`);
@@ -29,7 +28,7 @@ export const accessLogCommand = "set timeout cli 24h;show events access -w";
 export function parseAccessLine(
   line: Buffer,
 ): { serviceId: string; atMs: number; text: string } | undefined {
-  const [, time, serviceId, rest] = /^(\d{1,15}) (\w+) (.*)$/s.exec(line.toString("latin1")) ?? [];
+  const [, time, serviceId, rest] = linePattern.exec(line.toString("latin1")) ?? [];
   if (serviceId === undefined || rest === undefined) return undefined;
   const text = rest
     .replace(/ (\w{12})\w*:\d+$| <NOSRV>$/, (_, taskId = "-") => ` ${taskId}`)

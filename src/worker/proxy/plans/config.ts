@@ -4,6 +4,7 @@ import { compressionLines } from "./compression.ts";
 import { type Content, type LoadedBackend, mapNames, type SiteCertificate } from "./content.ts";
 import { type FrontendSettings, frontendLines } from "./frontends.ts";
 import { pageAnswer } from "./pages.ts";
+import { requestLogGlobal } from "./request-log.ts";
 import { sampleBackendLine } from "./samples.ts";
 import { singleRunGlobals, singleRunServerWords } from "./single-run.ts";
 import type { Backend, Server } from "./sites.ts";
@@ -31,6 +32,7 @@ const globalLines = [
   "ssl-default-bind-options ssl-min-ver TLSv1.2",
   "ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20",
   "ssl-load-extra-files none",
+  requestLogGlobal,
   ...singleRunGlobals,
   ".if version_atleast(2.8)",
   `tune.h2.fe.initial-window-size ${uploadWindowBytes}`,

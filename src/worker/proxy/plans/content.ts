@@ -2,6 +2,7 @@ import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import { must } from "../../../base/assert.ts";
 import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
 import { limitMaps } from "./client-limits.ts";
+import { keyOfRoute } from "./request-log.ts";
 import { guardedHosts, loginMaps, optionFields } from "./route-options.ts";
 import type { Backend, Server, Sites } from "./sites.ts";
 import { subnetKeys } from "./subnets.ts";
@@ -19,6 +20,7 @@ export const mapNames = [
   "salts",
   "denied",
   "limits",
+  "keys",
   "routes",
   "hosts",
   "wildcards",
@@ -105,6 +107,7 @@ export function nextContent(
  * - routes: "BACKEND:serve|redirect:GUARD[:SERVICE[:OPTION…]]", by "HOST/PATH/". GUARD is the route's name if it has `allow`, else
  *   `openRoute`, and "-" if the host is not guarded. SERVICE is the id of one that has an access log.
  * - users, salts, and the options of a route: see `route-options.ts`.
+ * - keys: the `keyOfRoute`, by "HOST/PATH/".
  * - guards: GUARD, by "HOST/PATH/" in lower case.
  * - allowed: the `subnetKeys` of each GUARD.
  * - denied, limits: see `client-limits.ts`.
@@ -117,6 +120,7 @@ function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps
   const maps = {
     allowed: empty().set(`${openRoute}|`, "1"),
     guards: empty(),
+    keys: empty(),
     routes: empty(),
     hosts: empty(),
     wildcards: empty(),
@@ -133,6 +137,7 @@ function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps
     else maps.hosts.set(host, host);
     const fields = [names.get(backendKey), servesHttp ? "serve" : "redirect"];
     fields.push(guarded.has(host) ? guard : "-", logsAs, ...optionFields(site));
+    maps.keys.set(`${name}/`, keyOfRoute(name));
     maps.routes.set(`${name}/`, fields.join(":").replace(/:$/, ""));
     if (!guarded.has(host)) continue;
     const lowered = `${name.toLowerCase()}/`;

@@ -1,5 +1,5 @@
 import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
-import { accessLogRules, accessLogSection, accessLogSettings, silenceRule } from "./access-log.ts";
+import { accessLogFormat, accessLogLine, accessLogRules, accessLogSection } from "./access-log.ts";
 import { rateSections } from "./client-limits.ts";
 import { openRoute } from "./content.ts";
 import {
@@ -10,6 +10,7 @@ import {
   type Scheme,
   trustLines,
 } from "./forwarding.ts";
+import { requestFields, requestLogLines, requestLogRules, requestLogSections, wholeHostRules } from "./request-log.ts";
 import { sampleAnswerLines, sampleRequestLines } from "./samples.ts";
 import { singleRunLines, takesHop } from "./single-run.ts";
 import { smallBodyRule } from "./small-bodies.ts";
@@ -42,6 +43,7 @@ export function frontendLines(settings: FrontendSettings): string[] {
   return [
     ...(settings.hasAccessLogs ? accessLogSection : []),
     ...(settings.hasRates ? rateSections : []),
+    ...requestLogSections,
     ...frontend("http", settings),
     ...frontend("https", settings),
     "backend no_route",
@@ -65,12 +67,13 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
           `${wholeHost(otherScheme(scheme))} if ${hasOtherScheme}`,
         ]
       : [wholeHost(scheme)]),
-    "allow if { var(txn.backend) -m found }",
+    ...wholeHostRules,
     "set-var(txn.path) path",
     `set-var(txn.host) ${plainHost} if ${isOneHost}`,
     "set-var(txn.site) var(txn.host),map_str(hosts.map)",
     "set-var(txn.site) var(txn.host),field(2,.,0),map_str(wildcards.map) unless { var(txn.site) -m found }",
     "set-var(txn.route) var(txn.site),concat(,txn.path,/),map_beg(routes.map)",
+    ...requestLogRules,
     ...(hasAccessLogs ? accessLogRules : []),
     ...redirectRules(scheme, settings),
     ...(hasGuards ? guardRules : []),
@@ -86,8 +89,7 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
     ...(proxyProtocolFrom.length === 0
       ? []
       : [`  tcp-request connection expect-proxy layer4 if { src ${proxyProtocolFrom.join(" ")} }`]),
-    ...(hasAccessLogs ? accessLogSettings.map((line) => `  ${line}`) : []),
-    ...(hasAccessLogs ? [`  http-request ${silenceRule}`] : []),
+    ...logLines(hasAccessLogs).map((line) => `  ${line}`),
     `  http-request ${smallBodyRule}`,
     // The current process judges the requests that a former one passes on.
     "  http-request allow if { stopping }",
@@ -105,6 +107,11 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
     "  option http-server-close",
     `  server current abns@skep-${scheme} send-proxy-v2`,
   ];
+}
+
+function logLines(hasAccessLogs: boolean): string[] {
+  const format = [...requestFields, ...(hasAccessLogs ? [accessLogFormat] : [])].join(" ");
+  return [`log-format '${format}'`, ...(hasAccessLogs ? [accessLogLine] : []), ...requestLogLines];
 }
 
 /** For the clients that have come without TLS. */

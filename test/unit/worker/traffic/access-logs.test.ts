@@ -17,7 +17,7 @@ describe("a line of the access log", () => {
     "No such event sink": undefined,
   })) {
     it(`reads ${JSON.stringify(given)}`, () => {
-      const line = parseAccessLine(Buffer.from(given, "latin1"));
+      const line = parseAccessLine(Buffer.from(`- 200 -- 0 0 0 3 3 ${given}`, "latin1"));
       assert.deepEqual(line, want && { serviceId: "web", atMs: 17, text: want });
     });
   }

@@ -1,0 +1,116 @@
+import { routeName, routeNameIn } from "../../api/syntax/routes/route-text.ts";
+import { topLimits } from "../../api/syntax/routes/top-limits.ts";
+import type { RequestCountsJson, RouteTopJson } from "../../api/wire/route.ts";
+import { must } from "../../base/assert.ts";
+import { backoffMs } from "../../base/async/backoff.ts";
+import { sleep } from "../../base/clock.ts";
+import { isClusterError } from "../../base/errors.ts";
+import { newId } from "../../base/ids.ts";
+import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
+import type { RequestRow } from "../../gen/skep/RequestRow.ts";
+import type { RouteTop } from "../../gen/skep/RouteTop.ts";
+import { emptyRow, ranked, rankings } from "../../model/routes/request-rows.ts";
+import type { ClusterApi } from "../backend/cluster-api.ts";
+import { badRequest, HttpError, notFound } from "../http/http-error.ts";
+import { queryInteger } from "../http/query.ts";
+import { ok, type Reply } from "../http/reply.ts";
+import type { RestContext, RestRequest } from "../http/request.ts";
+import { trafficJson } from "../translate/cluster/metrics.ts";
+
+const polls = { initialMs: 50, maxMs: 500 };
+const nameLengthMax = 600;
+
+/** Answers GET /routes/top. */
+export async function routeTop({ query, signal }: RestRequest, { backend, clock, random }: RestContext): Promise<Reply> {
+  const [seconds, limit] = [bounded(query, "seconds"), bounded(query, "limit")];
+  const listed = await findRoutes(backend.cluster, query.get("name") ?? "");
+  const routes = listed.map((one) => ({ serviceId: one.serviceId, route: nameOf(one) }));
+  const order = { id: newId(random), routes, seconds };
+  // The leader gives up on each node after some time, so this ends.
+  for (let tries = 1; ; tries += 1) {
+    const { isComplete, top, warnings } = await backend.cluster.getRouteTop(order).catch(explain);
+    if (isComplete) {
+      return ok({
+        Routes: listed.map((one) => ({
+          Route: nameOf(one),
+          ServiceName: one.serviceName,
+          Traffic: one.traffic ? trafficJson(one.traffic) : null,
+        })),
+        Seconds: seconds,
+        ...listsJson(top, limit),
+        Warnings: warnings,
+      } satisfies RouteTopJson);
+    }
+    await sleep(clock, backoffMs(polls, tries), signal);
+  }
+}
+
+/** Pure: all routes of "HOST", or the one that serves "HOST/PATH". A wildcard's routes serve a host that has none. */
+export function routesAt<T extends Pick<ListedRoute, "route">>(routes: readonly T[], address: string): T[] {
+  const text = address.replace(/^https?:\/\//, "");
+  const [host = "", ...segments] = routeNameIn(text).split("/");
+  const of = (one: string) => routes.filter(({ route }) => route?.host === one);
+  const ofHost = of(host).length > 0 ? of(host) : of(host.replace(/^[^.]+/, "*"));
+  if (!text.includes("/")) return ofHost;
+  const path = ["", ...segments, ""].join("/");
+  const fitting = ofHost.filter(({ route }) => path.startsWith(`${route?.path}/`));
+  const longest = Math.max(...fitting.map(({ route }) => route?.path.length ?? 0));
+  return fitting.filter(({ route }) => route?.path.length === longest);
+}
+
+async function findRoutes(cluster: ClusterApi, name: string): Promise<ListedRoute[]> {
+  if (name === "" || name.length > nameLengthMax) throw badRequest("invalid name: give a host or a service");
+  const { routes } = await cluster.listRoutes({ withTraffic: true });
+  const ofHost = routesAt(routes, name);
+  if (ofHost.length > 0) return ofHost;
+  const { service } = await cluster.getService({ ref: name }).catch((error: unknown) => {
+    if (!isClusterError(error, "NOT_FOUND")) throw error;
+    throw notFound(`no route or service is named ${JSON.stringify(name)}: "skep route ls" lists them`);
+  });
+  const ofService = routes.filter(({ serviceId }) => serviceId === service?.id);
+  if (ofService.length > 0) return ofService;
+  throw notFound(`service ${service?.spec?.annotations?.name} has no route: "skep route ls" lists those that have`);
+}
+
+function bounded(query: URLSearchParams, name: keyof typeof topLimits): number {
+  const { usual, max } = topLimits[name];
+  const value = queryInteger(query, name, usual);
+  if (value < 1 || value > max) throw badRequest(`invalid ${name}: give a number from 1 to ${max}`);
+  return value;
+}
+
+function nameOf({ route }: ListedRoute): string {
+  return routeName(must(route, "a listed route"));
+}
+
+function listsJson(top: RouteTop | null, limit: number) {
+  const list = (of: "clients" | "paths", by: keyof typeof rankings) =>
+    ranked(top?.[of] ?? [], rankings[by], limit).map((row) => ({ Name: row.name, ...countsJson(row) }));
+  return {
+    IsSampled: top?.isSampled ?? false,
+    Total: countsJson(top?.total ?? emptyRow("")),
+    BusiestClients: list("clients", "busiest"),
+    RefusedClients: list("clients", "refused"),
+    BusiestPaths: list("paths", "busiest"),
+    SlowestPaths: list("paths", "slowest"),
+    FailingPaths: list("paths", "failing"),
+  };
+}
+
+function countsJson(row: RequestRow): RequestCountsJson {
+  return {
+    Requests: row.requests,
+    Limited: row.limited,
+    Refused: row.refused,
+    ClientErrors: row.clientErrors,
+    Errors: row.errors,
+    Unanswered: row.unanswered,
+    MeanMs: row.timed > 0 ? Math.round(row.sumMs / row.timed) : null,
+    MaxMs: row.timed > 0 ? row.maxMs : null,
+  };
+}
+
+function explain(error: unknown): never {
+  if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
+  throw new HttpError(501, 'the leader runs a version of Skep without "route top": run "skep node upgrade"');
+}
