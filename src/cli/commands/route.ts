@@ -11,6 +11,7 @@ import {
 import { checkFormat, formatHelp } from "../text/list.ts";
 import { addRouteLogs } from "./route-logs.ts";
 import { addRouteMaintenance } from "./route-maintenance.ts";
+import { addRouteTop } from "./route-top.ts";
 
 const columns = [
   ["ROUTE", "Route"],
@@ -34,6 +35,7 @@ export function addRouteCommands(program: Command, open: OpenSession): void {
     .option("-q, --quiet", "print only the routes")
     .option("--format <format>", formatHelp)
     .action((options: ListingFlags) => list(open(), options));
+  addRouteTop(route, open);
   addRouteLogs(route, open);
   addRouteMaintenance(route, open);
 }

@@ -138,6 +138,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep route maintenance on --page back-soon.html --allow 203.0.113.7 shop.example.com",
   ],
   "route maintenance off": ["skep route maintenance off shop.example.com"],
+  "route top": ["skep route top shop.example.com", "skep route top --since 1h --format json web"],
   "route logs": ["skep route logs --follow --tail 10 web"],
   "service restart": ["skep service restart web"],
   "service forward": ["skep service forward db 5432", "skep service forward web.2 8080:80 :9090"],

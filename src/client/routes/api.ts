@@ -29,7 +29,7 @@ import type {
 import type * as release from "../../api/wire/release.ts";
 import type { LentLoginsJson } from "../../api/wire/release.ts";
 import type * as body from "../../api/wire/requests.ts";
-import type { MaintenanceJson, RouteListJson } from "../../api/wire/route.ts";
+import type { MaintenanceJson, RouteListJson, RouteTopJson } from "../../api/wire/route.ts";
 import type { SecretJson } from "../../api/wire/secret.ts";
 import type * as service from "../../api/wire/service.ts";
 import type { SwarmJson, SwarmSpecJson, UnlockKeyJson } from "../../api/wire/swarm.ts";
@@ -188,7 +188,8 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     removeAll: this.at("/stacks/{name}/releases").delete<void>,
   };
   readonly routes = {
-    list: this.at("/routes").get<RouteListJson, Filtered>,
+    list: this.at("/routes").get<RouteListJson, Filtered & Flags<"traffic">>,
+    top: this.at("/routes/top").get<RouteTopJson, { name: string; seconds: number; limit: number }>,
     startMaintenance: this.at("/routes/maintenance").send<void, MaintenanceJson, Texts<"names">>,
     endMaintenance: this.at("/routes/maintenance").delete<void, Texts<"names">>,
   };

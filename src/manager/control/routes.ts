@@ -1,9 +1,9 @@
 import { routeName } from "../../api/syntax/routes/route-text.ts";
 import { sleep } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { usageIntervalMs } from "../../model/usage.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
+import { usageIntervalMs } from "../../model/usage.ts";
 import { required } from "../common/resolve.ts";
 import { listRoutes } from "../routes/list-routes.ts";
 import { planMaintenance } from "../routes/plan-maintenance.ts";
@@ -29,7 +29,8 @@ export function routeMethods({
       const records = withTraffic ? metrics?.()?.traffic.routes : undefined;
       for (const listed of answer.routes) {
         const { serviceId, route } = listed;
-        const traffic = route && records?.trafficOf(serviceId, routeName(route), usageIntervalMs / 1_000);
+        const traffic =
+          route && records?.trafficOf(serviceId, routeName(route), usageIntervalMs / 1_000);
         if (traffic) listed.traffic = traffic;
       }
       return answer;

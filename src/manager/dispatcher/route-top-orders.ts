@@ -43,7 +43,9 @@ export class RouteTopOrders {
     const answers = this.#orders.poll(order, proxies.filter(isNew));
     if (answers === undefined) return { isComplete: false, top: null, warnings: [] };
     const warnings = proxies.filter((node) => !isNew(node)).map((node) => missing(node, "old"));
-    const ages = order.routes.map(({ serviceId }) => this.#ageSeconds(view.get("service", serviceId)));
+    const ages = order.routes.map(({ serviceId }) =>
+      this.#ageSeconds(view.get("service", serviceId)),
+    );
     const seconds = Math.min(order.seconds, Math.max(...ages));
     const sum = new RequestRows();
     for (const { node, report } of answers) {
@@ -73,7 +75,9 @@ export class RouteTopOrders {
   }
 
   #ageSeconds(object: Pick<Node, "meta"> | undefined): number {
-    return Math.floor((this.#deps.clock.now() - timestampMs(object?.meta?.createdAt ?? null)) / 1_000);
+    return Math.floor(
+      (this.#deps.clock.now() - timestampMs(object?.meta?.createdAt ?? null)) / 1_000,
+    );
   }
 }
 

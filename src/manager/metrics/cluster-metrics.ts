@@ -18,6 +18,7 @@ import type { Reading } from "./reading.ts";
 import { ReadingRound } from "./reading-round.ts";
 import { RecentSamples } from "./recent-samples.ts";
 import { causesRestart, Restarts } from "./restarts.ts";
+import { currentRoutes } from "./routes/current-routes.ts";
 import { type Scope, type TallyVisitor, tally } from "./tally.ts";
 import type { RequestRate, TaskSample, TaskSamples } from "./task-samples.ts";
 import { TrafficRecords } from "./traffic-records.ts";
@@ -202,7 +203,10 @@ export class ClusterMetrics implements TaskSamples {
           if (this.#recent.has(one.id)) this.#taskHistories.add(one.id, nowMs, totals);
           round?.task(one);
         },
-        service: (one, totals) => round?.service(one, totals),
+        service: (one, totals) => {
+          round?.service(one, totals);
+          round?.routes(one, currentRoutes(one, totals.traffic, this.traffic.routes));
+        },
         node: (one, totals) => round?.node(one, totals),
       },
     );

@@ -3,6 +3,11 @@ import type { TrafficCount } from "../../gen/skep/TrafficCount.ts";
 
 /** Rates end so many seconds ago, because the reports about later ones may still be on their way. */
 export const lagSeconds = 3;
+export const noTraffic: Traffic = {
+  requestsPerSecond: 0,
+  errorsPerSecond: 0,
+  latencyMs: Number.NaN,
+};
 const length = 16;
 /** A second's requests, errors and milliseconds of latency. */
 const width = 3;

@@ -2,6 +2,7 @@ import type { HostUsage } from "../../gen/skep/HostUsage.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import type { Traffic } from "../../gen/skep/Traffic.ts";
 import type { VolumeMetrics } from "../../gen/skep/VolumeMetrics.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { diskShareOf } from "../../model/usage.ts";
@@ -16,6 +17,7 @@ export class ReadingRound implements TallyVisitor {
   readonly readings: Reading[] = [];
   readonly #newKills: ReadonlyMap<string, number>;
   readonly #nodeIds = new Map<string, Set<string>>();
+  readonly #routes = new Map<string, { readonly index: number; readonly requests: number }>();
   readonly #hostnames = new Map<string, string>();
 
   /** `newKills` are those since the previous round, by the id of the service and by that of the node. */
@@ -47,11 +49,20 @@ export class ReadingRound implements TallyVisitor {
         ...this.#sums(id, totals),
         nearestLimit: totals.nearestLimit?.share,
         throttled: totals.throttled,
-        requests: totals.traffic?.requestsPerSecond,
-        errors: totals.traffic?.errorsPerSecond,
-        latency: totals.traffic?.latencyMs,
+        ...(totals.traffic && trafficValues(totals.traffic)),
       },
     );
+  }
+
+  /** While two services have the same route, its reading is that of the one that gets the requests. */
+  routes({ id, spec }: Service, routes: ReadonlyMap<string, Traffic>): void {
+    const [stack, services] = [stackOfSpec(spec), [spec?.annotations?.name ?? id]];
+    for (const [name, traffic] of routes) {
+      const { index = this.readings.length, requests = -1 } = this.#routes.get(name) ?? {};
+      if (traffic.requestsPerSecond <= requests) continue;
+      this.#routes.set(name, { index, requests: traffic.requestsPerSecond });
+      this.#add({ kind: "route", name, stack, services, nodes: [] }, trafficValues(traffic), index);
+    }
   }
 
   /** Volumes of one name on several nodes are one subject, with the sum of their sizes. */
@@ -82,10 +93,21 @@ export class ReadingRound implements TallyVisitor {
     };
   }
 
-  #add(subject: Subject, values: Values): void {
+  #add(subject: Subject, values: Values, index = this.readings.length): void {
     const known = Object.entries(values).filter(([, value]) => Number.isFinite(value));
-    this.readings.push({ subject, values: Object.fromEntries(known) });
+    this.readings[index] = { subject, values: Object.fromEntries(known) };
   }
+}
+
+function trafficValues(traffic: Traffic): Values {
+  return {
+    requests: traffic.requestsPerSecond,
+    errors: traffic.errorsPerSecond,
+    latency: traffic.latencyMs,
+    p50: traffic.percentiles?.p50Ms,
+    p95: traffic.percentiles?.p95Ms,
+    p99: traffic.percentiles?.p99Ms,
+  };
 }
 
 function hostValues(host: HostUsage): Values {

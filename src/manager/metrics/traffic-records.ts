@@ -17,7 +17,7 @@ import type {
 import type { Second } from "../orchestrator/judging/verdict.ts";
 import { nextStreak, type Outcomes, type Streak } from "../orchestrator/outages/streak.ts";
 import { shouldRun } from "../orchestrator/task-facts.ts";
-import { lagSeconds, RateWindow } from "./rate-window.ts";
+import { lagSeconds, noTraffic, RateWindow } from "./rate-window.ts";
 import { RouteRecords } from "./routes/route-records.ts";
 import { TaskVisitors } from "./task-visitors.ts";
 
@@ -40,7 +40,6 @@ const endedMax = 1_000;
 /** How long nodes may need to find a new leader. */
 const connectMs = 5_000;
 const latencyMaxMs = 86_400_000;
-const noTraffic: Traffic = { requestsPerSecond: 0, errorsPerSecond: 0, latencyMs: Number.NaN };
 
 /** The requests of routes, as the proxies of all nodes report them. It has no timer, and nothing without traffic. */
 export class TrafficRecords implements TaskAnswers {

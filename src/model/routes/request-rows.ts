@@ -13,16 +13,31 @@ export const rankings = {
   refused: ({ limited, refused }) => limited + refused,
   slowest: ({ timed, sumMs }) => (timed === 0 ? 0 : 1 + sumMs / timed),
   // However many pages scanners miss, those come after the site's own faults.
-  failing: ({ errors, unanswered, clientErrors }) => errors + unanswered + clientErrors / (1 + clientErrors),
+  failing: ({ errors, unanswered, clientErrors }) =>
+    errors + unanswered + clientErrors / (1 + clientErrors),
 } satisfies Record<string, Ranking>;
 
 export function emptyRow(name: string): RequestRow {
-  return { name, requests: 0, limited: 0, refused: 0, clientErrors: 0, errors: 0, unanswered: 0, timed: 0, sumMs: 0, maxMs: 0 };
+  return {
+    name,
+    requests: 0,
+    limited: 0,
+    refused: 0,
+    clientErrors: 0,
+    errors: 0,
+    unanswered: 0,
+    timed: 0,
+    sumMs: 0,
+    maxMs: 0,
+  };
 }
 
 /** Pure: the first rows of a ranking. Equal ones stay in their order. */
 export function ranked(rows: Iterable<RequestRow>, by: Ranking, count: number): RequestRow[] {
-  return [...rows].filter((row) => by(row) > 0).sort((a, b) => by(b) - by(a)).slice(0, count);
+  return [...rows]
+    .filter((row) => by(row) > 0)
+    .sort((a, b) => by(b) - by(a))
+    .slice(0, count);
 }
 
 /** Adds up requests by client and by path. The total is exact; a row that was trimmed away starts again from 0. */
@@ -56,7 +71,9 @@ export class RequestRows {
     const kept = (rows: Map<string, RequestRow>, ...all: Ranking[]) =>
       rows.size <= count
         ? rows
-        : new Map(all.flatMap((by) => ranked(rows.values(), by, count)).map((row) => [row.name, row]));
+        : new Map(
+            all.flatMap((by) => ranked(rows.values(), by, count)).map((row) => [row.name, row]),
+          );
     this.#clients = kept(this.#clients, rankings.busiest, rankings.refused);
     this.#paths = kept(this.#paths, rankings.busiest, rankings.slowest, rankings.failing);
     return this;

@@ -21,7 +21,10 @@ const polls = { initialMs: 50, maxMs: 500 };
 const nameLengthMax = 600;
 
 /** Answers GET /routes/top. */
-export async function routeTop({ query, signal }: RestRequest, { backend, clock, random }: RestContext): Promise<Reply> {
+export async function routeTop(
+  { query, signal }: RestRequest,
+  { backend, clock, random }: RestContext,
+): Promise<Reply> {
   const [seconds, limit] = [bounded(query, "seconds"), bounded(query, "limit")];
   const listed = await findRoutes(backend.cluster, query.get("name") ?? "");
   const routes = listed.map((one) => ({ serviceId: one.serviceId, route: nameOf(one) }));
@@ -46,7 +49,10 @@ export async function routeTop({ query, signal }: RestRequest, { backend, clock,
 }
 
 /** Pure: all routes of "HOST", or the one that serves "HOST/PATH". A wildcard's routes serve a host that has none. */
-export function routesAt<T extends Pick<ListedRoute, "route">>(routes: readonly T[], address: string): T[] {
+export function routesAt<T extends Pick<ListedRoute, "route">>(
+  routes: readonly T[],
+  address: string,
+): T[] {
   const text = address.replace(/^https?:\/\//, "");
   const [host = "", ...segments] = routeNameIn(text).split("/");
   const of = (one: string) => routes.filter(({ route }) => route?.host === one);
@@ -59,17 +65,22 @@ export function routesAt<T extends Pick<ListedRoute, "route">>(routes: readonly 
 }
 
 async function findRoutes(cluster: ClusterApi, name: string): Promise<ListedRoute[]> {
-  if (name === "" || name.length > nameLengthMax) throw badRequest("invalid name: give a host or a service");
+  if (name === "" || name.length > nameLengthMax)
+    throw badRequest("invalid name: give a host or a service");
   const { routes } = await cluster.listRoutes({ withTraffic: true });
   const ofHost = routesAt(routes, name);
   if (ofHost.length > 0) return ofHost;
   const { service } = await cluster.getService({ ref: name }).catch((error: unknown) => {
     if (!isClusterError(error, "NOT_FOUND")) throw error;
-    throw notFound(`no route or service is named ${JSON.stringify(name)}: "skep route ls" lists them`);
+    throw notFound(
+      `no route or service is named ${JSON.stringify(name)}: "skep route ls" lists them`,
+    );
   });
   const ofService = routes.filter(({ serviceId }) => serviceId === service?.id);
   if (ofService.length > 0) return ofService;
-  throw notFound(`service ${service?.spec?.annotations?.name} has no route: "skep route ls" lists those that have`);
+  throw notFound(
+    `service ${service?.spec?.annotations?.name} has no route: "skep route ls" lists those that have`,
+  );
 }
 
 function bounded(query: URLSearchParams, name: keyof typeof topLimits): number {
@@ -85,7 +96,10 @@ function nameOf({ route }: ListedRoute): string {
 
 function listsJson(top: RouteTop | null, limit: number) {
   const list = (of: "clients" | "paths", by: keyof typeof rankings) =>
-    ranked(top?.[of] ?? [], rankings[by], limit).map((row) => ({ Name: row.name, ...countsJson(row) }));
+    ranked(top?.[of] ?? [], rankings[by], limit).map((row) => ({
+      Name: row.name,
+      ...countsJson(row),
+    }));
   return {
     IsSampled: top?.isSampled ?? false,
     Total: countsJson(top?.total ?? emptyRow("")),
@@ -112,5 +126,8 @@ function countsJson(row: RequestRow): RequestCountsJson {
 
 function explain(error: unknown): never {
   if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
-  throw new HttpError(501, 'the leader runs a version of Skep without "route top": run "skep node upgrade"');
+  throw new HttpError(
+    501,
+    'the leader runs a version of Skep without "route top": run "skep node upgrade"',
+  );
 }

@@ -4,9 +4,9 @@ import { must } from "../../base/assert.ts";
 import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
 import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
+import { queryFlag } from "../http/query.ts";
 import { empty, ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
-import { queryFlag } from "../http/query.ts";
 import { trafficJson } from "../translate/cluster/metrics.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { timestampJson } from "../translate/fields/time.ts";
@@ -32,7 +32,9 @@ async function list({ query }: RestRequest, { backend }: RestContext): Promise<R
     filters.get("name")?.some((prefix) => (Host + Path).startsWith(prefix)) !== false &&
     filters.get("service")?.includes(ServiceName) !== false &&
     filters.get("stack")?.includes(Stack) !== false;
-  const { routes, proxies, warnings } = await backend.cluster.listRoutes({ withTraffic: queryFlag(query, "traffic") });
+  const { routes, proxies, warnings } = await backend.cluster.listRoutes({
+    withTraffic: queryFlag(query, "traffic"),
+  });
   return ok({
     Routes: routes.map(routeJson).filter(matches),
     Proxies: proxies.map(({ nodeId, hostname, status }) => ({

@@ -18,7 +18,11 @@ export class NodeOrders {
   readonly #adoptions: OrderRunner<AdoptionOrder>;
   readonly #routeTops: OrderRunner<RouteTopOrder>;
 
-  constructor(deps: WorkerDeps, adoption: Pick<NodeAdoption, "carryOut">, topOf: (order: RouteTopOrder) => Promise<RouteTopReport>) {
+  constructor(
+    deps: WorkerDeps,
+    adoption: Pick<NodeAdoption, "carryOut">,
+    topOf: (order: RouteTopOrder) => Promise<RouteTopReport>,
+  ) {
     const carryOut = async (order: DiskOrder) => ({ report: await deps.carryOutDiskOrder(order) });
     this.#probes = new OrderRunner(new Prober(deps), deps);
     this.#disks = new OrderRunner({ method: "ReportDisk", announces: true, carryOut }, deps);
@@ -44,7 +48,13 @@ export class NodeOrders {
     this.#adoptions.connected(leaderAddress);
   }
 
-  follow({ probeOrder, diskOrders, hostOrders, adoptionOrders, routeTopOrders }: SessionMessage): void {
+  follow({
+    probeOrder,
+    diskOrders,
+    hostOrders,
+    adoptionOrders,
+    routeTopOrders,
+  }: SessionMessage): void {
     this.#probes.follow(probeOrder ? [probeOrder] : []);
     this.#disks.follow(diskOrders);
     this.#routeTops.follow(routeTopOrders);

@@ -77,7 +77,10 @@ export class NodeTraffic {
     import("./requests/route-watch.ts").then(
       (loaded) => {
         if (this.#timer === undefined) return;
-        this.#watch ??= new loaded.RouteWatch({ ...deps, send: (report) => this.meter.send(report) });
+        this.#watch ??= new loaded.RouteWatch({
+          ...deps,
+          send: (report) => this.meter.send(report),
+        });
       },
       (err: unknown) => log.error({ err }, "could not load the code that measures routes"),
     );

@@ -187,7 +187,11 @@ export class FakeCluster implements ClusterApi {
     proxies: [],
     warnings: [],
   });
-  readonly getRouteTop: ClusterApi["getRouteTop"] = async () => ({ isComplete: true, top: null, warnings: [] });
+  readonly getRouteTop: ClusterApi["getRouteTop"] = async () => ({
+    isComplete: true,
+    top: null,
+    warnings: [],
+  });
   readonly setMaintenance: ClusterApi["setMaintenance"] = async () => ({});
   readonly listProblems: ClusterApi["listProblems"] = async () => ({ problems: [] });
   readonly listFailures: ClusterApi["listFailures"] = async () => ({ records: [] });

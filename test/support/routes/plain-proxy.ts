@@ -17,7 +17,10 @@ import type { Assignment, AssignmentInput } from "../../../src/gen/skep/Assignme
 import type { ProxyAssignmentInput } from "../../../src/gen/skep/ProxyAssignment.ts";
 import type { RouteExtrasInput } from "../../../src/gen/skep/RouteExtras.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
-import { emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts";
+import {
+  type AssignmentSet,
+  emptyAssignmentSet,
+} from "../../../src/worker/agent/assignment-set.ts";
 import { Driver } from "../../../src/worker/proxy/driver.ts";
 import { ask } from "../../../src/worker/proxy/haproxy/ask.ts";
 import { makeFolder, proxyUid } from "../../../src/worker/proxy/haproxy/folder.ts";
@@ -36,6 +39,7 @@ export interface PlainProxyOptions {
   readonly version: HaproxyVersion;
   /** As in the label. They lead to the loopback address of the host. */
   readonly routes: string;
+  readonly hasAccessLog?: boolean;
   readonly extras?: RouteExtrasInput;
   readonly settings?: ProxyAssignmentInput;
 }
@@ -45,6 +49,8 @@ export interface PlainProxy {
   readonly ports: { readonly http: number; readonly https: number };
   readonly pid: number;
   readonly socketPath: string;
+  /** The first routes, as a node gets them. */
+  readonly assigned: AssignmentSet["route"];
   /** Replaces the routes by commands. */
   change(routes: string): Promise<void>;
   stop(): Promise<void>;
@@ -105,6 +111,7 @@ export async function startPlainProxy(
     ports: { http: http.port, https: https.port },
     pid: Number(pid),
     socketPath: join(folder, socket),
+    assigned: assignedFor(options),
     change: async (routes) =>
       assert.ok(await driver.change(wantedFor({ ...options, routes })), "it takes no reload"),
     stop,
@@ -117,7 +124,13 @@ function listener(): { fd: number; port: number } {
   return { fd, port: boundPort(fd, loopback) };
 }
 
-function wantedFor({ routes: label, settings = {}, extras = {} }: PlainProxyOptions) {
+function assignedFor({ routes, extras = {}, hasAccessLog = false }: PlainProxyOptions) {
+  const route = { id: "s", routes: parseRoutes(routes), extras, hasAccessLog };
+  return new Map([["s", must(decoded({ route }).route, "routes")]]);
+}
+
+function wantedFor(options: PlainProxyOptions) {
+  const { routes: label, settings = {} } = options;
   const routes = parseRoutes(label);
   const routed = { ports: routes.map(({ port }) => port) };
   const endpoint = { taskId: "t", serviceId: "s", serving: true, address: `${loopback}/8`, routed };
@@ -128,7 +141,7 @@ function wantedFor({ routes: label, settings = {}, extras = {} }: PlainProxyOpti
   });
   const set = {
     ...emptyAssignmentSet,
-    route: new Map([["s", must(decoded({ route: { id: "s", routes, extras } }).route, "routes")]]),
+    route: assignedFor(options),
     endpoint: new Map([["t", must(decoded({ endpoint }).endpoint, "a task")]]),
     certificate: new Map(certificates),
   };

@@ -4,7 +4,7 @@ import { compressionLines } from "./compression.ts";
 import { type Content, type LoadedBackend, mapNames, type SiteCertificate } from "./content.ts";
 import { type FrontendSettings, frontendLines } from "./frontends.ts";
 import { pageAnswer } from "./pages.ts";
-import { requestLogGlobal } from "./request-log.ts";
+import { openRequestLine, requestLogGlobal } from "./request-log.ts";
 import { sampleBackendLine } from "./samples.ts";
 import { singleRunGlobals, singleRunServerWords } from "./single-run.ts";
 import type { Backend, Server } from "./sites.ts";
@@ -40,6 +40,8 @@ const globalLines = [
   `tune.h2.initial-window-size ${uploadWindowBytes}`,
   ".endif",
 ];
+
+const everyBackend = [openRequestLine, sampleBackendLine];
 
 const defaultLines = [
   "mode http",
@@ -92,7 +94,7 @@ export function planFiles(head: string, content: Content, socket: string): Map<s
     head,
     indented(`stats socket unix@${socket} mode 600 level admin`),
     ...[...content.backends].flatMap(([name, backend]) => backendLines(name, backend)),
-    ...content.spares.flatMap((name) => [`backend ${name}`, indented(sampleBackendLine)]),
+    ...content.spares.flatMap((name) => [`backend ${name}`, ...everyBackend.map(indented)]),
   ];
   const text = (lines: readonly string[]) => lines.map((line) => `${line}\n`).join("");
   return new Map([
@@ -145,7 +147,7 @@ function backendLines(name: string, backend: LoadedBackend): string[] {
   return [
     `backend ${name}`,
     ...(backend.compresses ? compressionLines.map(indented) : []),
-    ...[...(backend.isSticky ? sticky : []), ...page, ...servers, sampleBackendLine].map(indented),
+    ...[...(backend.isSticky ? sticky : []), ...page, ...servers, ...everyBackend].map(indented),
   ];
 }
 

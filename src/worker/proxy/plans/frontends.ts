@@ -10,7 +10,13 @@ import {
   type Scheme,
   trustLines,
 } from "./forwarding.ts";
-import { requestFields, requestLogLines, requestLogRules, requestLogSections, wholeHostRules } from "./request-log.ts";
+import {
+  requestFields,
+  requestLogLines,
+  requestLogRules,
+  requestLogSections,
+  wholeHostRules,
+} from "./request-log.ts";
 import { sampleAnswerLines, sampleRequestLines } from "./samples.ts";
 import { singleRunLines, takesHop } from "./single-run.ts";
 import { smallBodyRule } from "./small-bodies.ts";

@@ -1,6 +1,5 @@
 // HAProxy's counters know neither routes nor percentiles. So it logs requests into a buffer: all of a quiet route, and a
 // random one in so many of a busy route, together with that weight (decision 0183).
-// These rules use the sticky counters sc1 and sc2.
 import { keyOfText } from "./pages.ts";
 
 /** About so many requests of each route are logged in a second. The daemon lowers it while many routes are busy. */
@@ -12,7 +11,7 @@ const routeKey = "var(txn.site),concat(,txn.path,/),map_beg(keys.map)";
 /** It has no blank, and is unique. */
 const description = `%[${routeKey}],%[date(0,ms)],%[rand(1000000)],%[var(txn.weight)],%[src],%[method,bytes(0,16)],%[path,bytes(0,${pathBytes}),ub64enc]`;
 const isWholeHost = "{ var(txn.backend) -m found }";
-const weightRule = "set-var(txn.weight) sc2_http_req_rate,div(proc.quota),add(1)";
+const weightRule = "set-var(txn.weight) sc0_http_req_rate,div(proc.quota),add(1)";
 const draw = "rand,mod(txn.weight) -m int";
 
 /** The words with which each line begins. A frontend has only one format, so the access log's words follow. */
@@ -37,24 +36,29 @@ export const requestLogSections = [
 export const requestLogLines = [
   "log ring@requests len 512 format raw local0 notice",
   "http-request set-log-level silent",
-  "http-response sc-inc-gpc0(1)",
+  "http-response sc-inc-gpc0(2)",
 ];
 
 /** For a host with a single open route. Only the requests that are drawn go on to further rules. */
 export const wholeHostRules = [
-  `track-sc2 req.fhdr(host) table route_rates if ${isWholeHost}`,
+  `track-sc0 req.fhdr(host) table route_rates if ${isWholeHost}`,
   weightRule,
   `allow if { ${draw} gt 0 }`,
 ];
 
 /** These follow the choice of the route, and come before any rule that answers or refuses. */
 export const requestLogRules = [
-  `track-sc2 ${routeKey} table route_rates`,
+  `track-sc0 ${routeKey} table route_rates`,
   `${weightRule} unless ${isWholeHost}`,
   `set-var-fmt(txn.drawn) "${description}" if ${isWholeHost} || { ${draw} eq 0 }`,
-  "track-sc1 var(txn.drawn) table open_requests",
-  "set-log-level notice if { sc1_tracked }",
+  "set-log-level notice if { var(txn.drawn) -m found }",
 ];
+
+/**
+ * A line of each backend of a service. A request has only three sticky counters. So this comes after `client-limits.ts`,
+ * which takes sc2 for a path with an odd spelling; such a request is then seen only at its end.
+ */
+export const openRequestLine = "http-request track-sc2 var(txn.drawn) table open_requests";
 
 /** Makes a command socket send the lines of the buffer, and all further ones. */
 export const requestLogCommand = "set timeout cli 24h;show events requests -w";

@@ -29,7 +29,8 @@ export function readEnded(line: string): SeenRequest | undefined {
   const [id = "", status, ending = "", ...timers] = line.split(" ", 8);
   // A timer is -1 if its phase was not completed.
   const [receiveMs = 0, queueMs = 0, connectMs = 0, answerMs = 0, totalMs] = timers.map(Number);
-  if (totalMs === undefined || Number.isNaN(receiveMs + queueMs + connectMs + answerMs + totalMs)) return undefined;
+  if (totalMs === undefined || Number.isNaN(receiveMs + queueMs + connectMs + answerMs + totalMs))
+    return undefined;
   const isAnswered = answerMs >= 0;
   const outcome = outcomeOf(Number(status), ending, isAnswered);
   const tookMs = Math.max(0, totalMs - Math.max(0, receiveMs));
@@ -40,7 +41,11 @@ export function readEnded(line: string): SeenRequest | undefined {
 }
 
 /** Pure: the requests in the answer to `waitingCommand` that have waited for longer than their route's time. */
-export function readWaiting(table: string, afterMs: ReadonlyMap<string, number>, nowMs: number): SeenRequest[] {
+export function readWaiting(
+  table: string,
+  afterMs: ReadonlyMap<string, number>,
+  nowMs: number,
+): SeenRequest[] {
   const counts = new Map<string, number>();
   const requests: SeenRequest[] = [];
   for (const [, id = "", routeKey = "", startMs] of table.matchAll(/ key=(([^,\s]+),(\d+),\S+)/g)) {
@@ -53,7 +58,12 @@ export function readWaiting(table: string, afterMs: ReadonlyMap<string, number>,
   return requests;
 }
 
-function requestOf(id: string, outcome: Outcome, latencyMs: number | undefined, tookMs: number): SeenRequest | undefined {
+function requestOf(
+  id: string,
+  outcome: Outcome,
+  latencyMs: number | undefined,
+  tookMs: number,
+): SeenRequest | undefined {
   const [, routeKey = "", startMs, weight, client = "", method, path] =
     /^([^,]+),(\d+),\d+,(\d{1,6}),(?:::ffff:)?([\da-f.:]*),([!-+\--~]*),([\w-]*)$/.exec(id) ?? [];
   if (path === undefined) return undefined;

@@ -61,7 +61,11 @@ export class RecentRequests {
   }
 
   /** The routes' requests in all minutes that reach into the last `seconds`, and those that are `waiting`. */
-  async top(routes: readonly RouteRef[], seconds: number, waiting: readonly SeenRequest[]): Promise<RouteTop> {
+  async top(
+    routes: readonly RouteRef[],
+    seconds: number,
+    waiting: readonly SeenRequest[],
+  ): Promise<RouteTop> {
     const fromMs = this.#clock.monotonic() - 1_000 * seconds;
     const wanted = new Set(routes.map(keyOf));
     const sum = new RequestRows();
@@ -97,7 +101,10 @@ function keyOf({ serviceId, route }: RouteRef): string {
   return `${serviceId} ${route}`;
 }
 
-function addRequest(rows: RequestRows, { client, path, weight, outcome, latencyMs }: SeenRequest): void {
+function addRequest(
+  rows: RequestRows,
+  { client, path, weight, outcome, latencyMs }: SeenRequest,
+): void {
   const row = emptyRow("");
   row.requests = weight;
   if (outcome !== "served") row[outcome] = weight;

@@ -48,7 +48,7 @@ export class RequestTap {
     const buffer = Buffer.allocUnsafe(32_768);
     const callback = (length: number): boolean => {
       const fromMs = clock.monotonic() < replayEndMs ? afterMs : 0;
-      for (const line of splitter.push(Buffer.from(buffer.subarray(0, length)))) {
+      for (const line of splitter.push(buffer.subarray(0, length))) {
         const request = line[0] === dash ? undefined : readEnded(line.toString("latin1"));
         if (request !== undefined && request.atMs > fromMs) this.#onRequest(request);
       }

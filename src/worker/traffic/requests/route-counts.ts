@@ -54,7 +54,9 @@ export class RouteCounts {
         bytes = 0;
       }
       bytes += 100 + count.route.length + 10 * buckets.size;
-      reports.at(-1)?.push({ ...count, bucketMs: [...buckets.keys()], bucketRequests: [...buckets.values()] });
+      reports
+        .at(-1)
+        ?.push({ ...count, bucketMs: [...buckets.keys()], bucketRequests: [...buckets.values()] });
     }
     this.#counts.clear();
     return reports;
@@ -63,7 +65,15 @@ export class RouteCounts {
   #countOf(watched: WatchedRoute): Counting {
     const { serviceId, route } = watched;
     const count = this.#counts.get(watched) ?? {
-      serviceId, route, requests: 0, errors: 0, buckets: new Map(), latencySumMs: 0, timely: 0, late: 0, overdue: 0,
+      serviceId,
+      route,
+      requests: 0,
+      errors: 0,
+      buckets: new Map(),
+      latencySumMs: 0,
+      timely: 0,
+      late: 0,
+      overdue: 0,
     };
     this.#counts.set(watched, count);
     return count;

@@ -5,7 +5,12 @@ import type { RouteTop } from "../../../gen/skep/RouteTop.ts";
 import type { RouteTopOrder } from "../../../gen/skep/RouteTopOrder.ts";
 import { rankRoutes } from "../../../model/routes/routes-in-force.ts";
 import type { AssignmentSet } from "../../agent/assignment-set.ts";
-import { keyOfRoute, quotaCommand, quotaMax, waitingCommand } from "../../proxy/plans/request-log.ts";
+import {
+  keyOfRoute,
+  quotaCommand,
+  quotaMax,
+  waitingCommand,
+} from "../../proxy/plans/request-log.ts";
 import type { RunningProxy } from "../../proxy/proxy-deps.ts";
 import { readWaiting, type SeenRequest } from "./read-requests.ts";
 import { RecentRequests } from "./recent-requests.ts";
@@ -115,7 +120,10 @@ export class RouteWatch {
 
   /** Undefined if the proxy does not answer, which its own loop reports and repairs. */
   async #ask(command: string): Promise<string | undefined> {
-    return await this.#deps.proxy()?.ask(command).catch(() => undefined);
+    return await this.#deps
+      .proxy()
+      ?.ask(command)
+      .catch(() => undefined);
   }
 
   #routes(): ReadonlyMap<string, WatchedRoute> {

@@ -480,6 +480,14 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   },
   "image prune": { rest: [], rows: { "--filter": [bad("--filter", "old", "key=value")] } },
   "route logs": { rest: ["web"], rows: logChoice },
+  "route top": {
+    rest: ["shop.test"],
+    rows: {
+      "--since": [bad("--since", "soon", time), bad("--since", "2h", "in the last hour")],
+      "--limit": [bad("--limit", "0", "from 1 to 50"), bad("--limit", "51", "from 1 to 50")],
+      "--format": [bad("--format", "yaml", "table or json")],
+    },
+  },
   "route maintenance on": {
     rest: ["shop.test"],
     rows: {

@@ -187,6 +187,7 @@ describe("the deployer of a stack", () => {
       "/services/bank_x/logs?stdout=1",
       "/configs/bank_x",
       "/services/bank_x/metrics",
+      "/routes/top?name=bank_x",
     ]) {
       assert.equal(await api.missingRight("ci", `GET ${path}`), "deploy=bank");
     }

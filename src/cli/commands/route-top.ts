@@ -1,0 +1,55 @@
+import type { Command } from "commander";
+import { topLimits } from "../../api/syntax/routes/top-limits.ts";
+import { invalid } from "../../project/values/values.ts";
+import { timeSeconds } from "../input/times.ts";
+import { routeTopText } from "../output/route-top.ts";
+import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
+import { fullServiceNames } from "../project/short-names.ts";
+import type { OpenSession } from "../session.ts";
+
+interface RouteTopFlags extends ProjectFlags {
+  readonly since: string;
+  readonly limit: string;
+  readonly format: string;
+}
+
+/** Adds `skep route top`. */
+export function addRouteTop(route: Command, open: OpenSession): void {
+  const { seconds, limit } = topLimits;
+  const command = route
+    .command("top")
+    .description("Show a route's busiest clients, and its slowest and failing paths, on all nodes")
+    .argument("<route>", "a host, a host and a path, or a service")
+    .option(
+      "--since <time>",
+      "a time in the last hour, such as 30m or 14:05",
+      `${seconds.usual / 60}m`,
+    )
+    .option("-n, --limit <count>", `the rows of each list, up to ${limit.max}`, `${limit.usual}`)
+    .option("--format <format>", "table or json", "table")
+    .action((name: string, flags: RouteTopFlags) => show(open, name, flags));
+  withProjectFlags(command, { hasEnvFile: true, hasFileLetter: false });
+}
+
+async function show(open: OpenSession, given: string, flags: RouteTopFlags): Promise<void> {
+  const session = open();
+  const query = queryOf(flags, session.now());
+  const [name = given] = /[./]/.test(given) ? [] : await fullServiceNames(open, [given], flags);
+  const top = await session.client.routes.top({ name, ...query });
+  session.print(flags.format === "json" ? JSON.stringify(top) : routeTopText(top, session.now()));
+  for (const warning of top.Warnings) session.warn(warning);
+}
+
+function queryOf({ since, limit, format }: RouteTopFlags, nowMs: number) {
+  if (format !== "table" && format !== "json") throw invalid("--format", format, "table or json");
+  if (!/^[1-9]\d*$/.test(limit) || Number(limit) > topLimits.limit.max)
+    throw invalid("--limit", limit, `a number from 1 to ${topLimits.limit.max}`);
+  const seconds = Math.round(nowMs / 1_000 - timeSeconds("--since", since, nowMs));
+  if (seconds < 1 || seconds > topLimits.seconds.max)
+    throw invalid(
+      "--since",
+      since,
+      "a time in the last hour, because nodes keep no older requests",
+    );
+  return { seconds, limit: Number(limit) };
+}
