@@ -29,7 +29,7 @@ const nameWidthMin = 16;
 const cellWidthMax = 20;
 /** The order in which a narrow screen loses columns. It keeps the one by which it is sorted. */
 const dispensable =
-  "Cores MemPerc Sent Received Connections Restarts Latency Tasks State Node ErrorPerc Requests MemUsage CPUPerc".split(
+  "P99 P50 Cores MemPerc Sent Received Connections Restarts Latency P95 Tasks State Node ErrorPerc Requests MemUsage CPUPerc".split(
     " ",
   );
 const leftAligned = ["Name", "Node", "State"];

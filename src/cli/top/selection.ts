@@ -2,7 +2,7 @@ export const views = ["services", "nodes", "tasks"] as const;
 export type View = (typeof views)[number];
 
 /** The columns that only services with a route and their tasks have. */
-export const trafficKeys = ["requests", "errors", "latency"] as const;
+export const trafficKeys = ["requests", "errors", "latency", "p50", "p95", "p99"] as const;
 
 /** In the order of the columns. */
 export const sortKeys = [

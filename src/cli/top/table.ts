@@ -32,6 +32,9 @@ const values: Readonly<Record<SortKey, (row: Row) => Value>> = {
   errors: ({ Traffic }) =>
     Traffic?.RequestsPerSecond ? Traffic.ErrorsPerSecond / Traffic.RequestsPerSecond : undefined,
   latency: ({ Traffic }) => Traffic?.LatencyMs,
+  p50: ({ Traffic }) => Traffic?.P50Ms,
+  p95: ({ Traffic }) => Traffic?.P95Ms,
+  p99: ({ Traffic }) => Traffic?.P99Ms,
 };
 
 const name: TopColumn = { title: "NAME", field: "Name", sort: "name", text: (row) => row.Name };
@@ -65,12 +68,16 @@ const traffic = [
   numeric("5XX %", "ErrorPerc", "errors", percent),
   numeric("LATENCY", "Latency", "latency", (ms) => `${Math.round(ms)}ms`),
 ];
+const percentiles = (["p50", "p95", "p99"] as const).map((key) =>
+  numeric(key.toUpperCase(), key.toUpperCase(), key, (ms) => `${ms}ms`),
+);
 
 const names = new Intl.Collator("en", { numeric: true });
 
 export function columnsOf(view: View, withTraffic: boolean): TopColumn[] {
   const rest = withTraffic ? [...activity, ...traffic] : activity;
-  if (view === "services") return [name, state, tasks, cpu, memory, ...rest];
+  if (view === "services")
+    return [name, state, tasks, cpu, memory, ...rest, ...(withTraffic ? percentiles : [])];
   if (view === "tasks") return [name, node, cpu, memory, memoryShare, ...rest];
   return [name, state, tasks, cores, cpu, memory, memoryShare, ...activity];
 }

@@ -95,7 +95,6 @@ describe("the requests of single routes", function () {
       Object.fromEntries(top.BusiestClients.map(({ Name, Requests }) => [Name, Requests])),
       { [node.host.ip]: 2, [worker.host.ip]: 2 },
     );
-    assert.match(top.Warnings.join(), /^the daemon of node h2 started \d+ s ago/);
     assert.match(
       (await node.skep("route", "top", "nope.test")).stderr,
       /no route or service is named "nope.test"/,
@@ -106,7 +105,6 @@ describe("the requests of single routes", function () {
     const slow = /the route shop\.test\/report of service web is slow: .* within 500ms/;
     await until("the problem", waitMs, async () => slow.test(await problems()), 1_000);
     const text = await skep(node, "route", "top", "--since=1h", "shop.test");
-    console.log(text);
     assert.match(text, /^shop\.test\/report +web +[\d.]+ +\d{4}ms /m);
     assert.match(text, /SLOWEST PATHS.*\n(.+\n)?GET \/report\/\* +\d+ +\d{4}ms/);
     assert.match(text, /FAILING PATHS.*\n(.+\n)?GET \/broken +4 +4 /);

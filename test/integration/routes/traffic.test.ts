@@ -127,7 +127,8 @@ describe("the traffic of routes", function () {
       },
       500,
     );
-    assert.match(await skep(node, "top"), /REQ\/S +5XX % +LATENCY\n.* \d+\.\d +0\.0% +\d+ms/);
+    const columns = /REQ\/S +5XX % +LATENCY +P50 +P95 +P99\n.* \d+\.\d +0\.0%( +\d+ms){4}/;
+    assert.match(await skep(node, "top"), columns);
     const text = await node.host.exec([
       "busybox",
       "wget",

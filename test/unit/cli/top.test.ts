@@ -54,7 +54,7 @@ describe("skep top on a pipe", () => {
 describe("the keys of skep top", () => {
   const cases: Record<string, Partial<TopState>> = {
     "tab > r": { view: "nodes", sort: "memory", isReversed: true },
-    "< <": { sort: "latency" },
+    "< <": { sort: "p99" },
     "/ q t x backspace return": { view: "services", name: "qt", isTyping: false },
     "down return": { view: "tasks", service: "b" },
     "n end return escape": { view: "nodes", node: "", markedId: "c" },

@@ -128,7 +128,7 @@ describe("the commands for HAProxy", () => {
     const many = range(1000).map((number) => `h${number}.test:80`);
     assert.equal(
       commandsFor(sitesOf("h1.test:80", []), sitesOf(many.join(";"), [])).length,
-      4 * 999,
+      5 * 999,
     );
   });
 

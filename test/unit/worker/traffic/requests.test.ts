@@ -87,7 +87,7 @@ describe("a node's recent requests", () => {
   };
   const topOf = async (route: typeof busy, seconds: number) => {
     const top = recent.top([route], seconds, []);
-    await clock.advance(10);
+    for (let turn = 0; turn < 10; turn += 1) await clock.advance(1);
     return await top;
   };
 
