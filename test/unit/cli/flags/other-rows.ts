@@ -562,9 +562,8 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rest: [],
     rows: {
       ...logTimes,
-      "--format": [bad("--format", "yaml", "json")],
-      "--project-name": [bad("--project-name", "a b", "a b")],
-      "--node": [bad("--node", "nowhere", "there is no node nowhere", "daemon")],
+      "--project-name": [{ args: ["--project-name=a/b"], want: /"a\/b" cannot be the name/ }],
+      "--node": { none: "only the record knows the names; monitoring/last-night tries one" },
     },
   },
   status: { rest: [], rows: inspect },
