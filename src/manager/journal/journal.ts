@@ -55,13 +55,16 @@ export class Journal implements JournalApi {
   /** Call it before Raft replays its log. */
   start(): void {
     const { store, clock } = this.#deps;
+    // The log of a quiet swarm reaches far back, and each replay would bring back expired days.
+    const isRecent = () =>
+      store.stateMachine.lastTime.proposedAtMs > this.now() - limits.journal.keepMs;
     this.#unsubscribe = [
       store.subscribe((events, _, isRestored) => {
-        if (!isRestored) this.#notice(events);
+        if (!isRestored && isRecent()) this.#notice(events);
       }),
       // The differences to a snapshot have no keys. Other managers have stored what has really happened.
       subscribeEvents(store, clock, (message, key) => {
-        if (key !== undefined) this.#addEvent(message, key);
+        if (key !== undefined && isRecent()) this.#addEvent(message, key);
       }),
       store.onReset(() => {
         this.#recalling = this.#recall().catch((err: unknown) =>

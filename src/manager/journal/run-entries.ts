@@ -1,7 +1,7 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Entry } from "../../model/journal/entry.ts";
-import { isJob } from "../../model/service-mode.ts";
+import { isGlobalJob, isJob } from "../../model/service-mode.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -72,7 +72,11 @@ function endOf(
   if (current.some((task) => shouldRun(task) && !isComplete(task))) return undefined;
   const failed = failedForGood(job, tasks, nodesOf(view));
   if (failed) return { error: failed.status?.err || "its node was lost or drained" };
-  return current.filter(isComplete).length >= Math.max(1, completionsOf(job)) ? {} : undefined;
+  const completed = current.filter(isComplete);
+  const awaitsRetry = (task: Task) =>
+    hasFailed(task) && !completed.some(({ nodeId }) => nodeId === task.nodeId);
+  if (isGlobalJob(job) && current.some(awaitsRetry)) return undefined;
+  return completed.length >= Math.max(1, completionsOf(job)) ? {} : undefined;
 }
 
 function tasksBefore(job: Service, events: readonly StoreEvent[], view: StoreView): Task[] {

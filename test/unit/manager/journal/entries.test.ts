@@ -77,6 +77,25 @@ describe("the journal", () => {
     });
   }
 
+  it("has each run of a scheduled job", async () => {
+    const cluster = new ReleaseCluster();
+    const journal = startJournal(cluster.memory);
+    const annotations = { name: "tick", labels: { "skep.schedule": "* * * * *" } };
+    const { spec = null } = step("tick", "migrate:1", { annotations, ...three });
+    await cluster.control.createService({ spec });
+    await cluster.run(190);
+    const [, ...runs] = await textsOf(journal, { listsRuns: true });
+    assert.match(runs.join(""), /^(Job tick completed in \ds){3}$/);
+  });
+
+  it("leaves out what has expired when the log is replayed", async () => {
+    const memory = createMemoryStore();
+    const tables = new MemoryTables({ now: () => memory.clock.now() + 40 * 86_400_000 });
+    const journal = startJournal(memory, tables);
+    memory.seed("service", aService());
+    assert.deepEqual([await textsOf(journal), await eventsIn(journal)], [[], []]);
+  });
+
   function change<T extends TableName>(
     table: T,
     before: InputOf[T],
