@@ -25,8 +25,8 @@ async function main(): Promise<void> {
   const node = cluster.first;
   await skep(node, "service", "create", "-d", "--name=web", "--log-opt=max-size=2g", "sleeper:1");
   await cluster.converged("web", 1);
-  const id = (await skep(node, "ps", "-q")).trim();
-  const path = (await skep(node, "inspect", "--format={{.LogPath}}", id)).trim();
+  const found = spawnSync("find", [node.host.stateDir, "-name", "container.log"]);
+  const path = String(found.stdout).trim();
   fill(path);
   for (const pattern of patterns) {
     const startMs = performance.now();

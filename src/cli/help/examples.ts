@@ -152,7 +152,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep service inspect --pretty web",
     "skep service inspect -f '{{json .Spec.Labels}}' web",
   ],
-  "service logs": ["skep service logs -f --tail 20 web", "skep service logs --since 10m -t web"],
+  "service logs": [
+    "skep service logs -f --tail 20 web",
+    "skep service logs --since 10m -t web",
+    "skep service logs --grep timeout --tail 20 web",
+  ],
   "stack deploy": [
     "skep stack deploy -c compose.yml shop",
     "skep stack deploy -c compose.yml -c production.yml --prune --detach=false shop",
@@ -170,7 +174,12 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "env ls": ["skep env ls", "skep env ls -q -p staging"],
   "stack config": ["skep stack config -c compose.yml -c production.yml"],
   rollback: ["skep rollback", "skep rollback --to 3 -p staging"],
-  "stack logs": ["skep stack logs -f", "skep stack logs --since 1h web db", "skep stack logs shop"],
+  "stack logs": [
+    "skep stack logs -f",
+    "skep stack logs --since 1h web db",
+    "skep stack logs --since 02:00 --until 04:00 -i --grep timeout",
+    "skep stack logs shop",
+  ],
   "stack stop": ["skep stack stop", "skep stack stop worker", "skep stack stop -p staging"],
   "stack start": ["skep stack start", "skep stack start staging"],
   "stack rm": ["skep stack rm shop", "skep stack rm --volumes shop-pr-7"],

@@ -114,6 +114,8 @@ describe("the traffic of routes", function () {
     await client.visit("http://shop.test/second");
     await worker.start();
     assert.deepEqual((await logged("/second")).match(/\/(first|second)/g), ["/first", "/second"]);
+    const found = await node.skep("route", "logs", "-i", "--grep=get /first", "-n1", "shop_web");
+    assert.deepEqual(found.stdout.match(/\/(first|second)/g), ["/first"]);
   });
 
   it("shows in top and in Prometheus", async () => {
