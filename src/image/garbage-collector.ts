@@ -45,6 +45,11 @@ export class GarbageCollector {
     return this.#hasGarbage && this.#leases > 0;
   }
 
+  /** Whether there is a lease or a hold. */
+  get isBusy(): boolean {
+    return this.#leases > 0 || this.#held.size > 0;
+  }
+
   isHeld(id: string): boolean {
     return [...this.#held].some((image) => image.id === id);
   }

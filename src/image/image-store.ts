@@ -301,6 +301,11 @@ export class ImageStore {
     return await this.#garbage.lease(work);
   }
 
+  /** Whether a pull, a load or a build may be under way. */
+  get isBusy(): boolean {
+    return this.#garbage.isBusy;
+  }
+
   /** Keeps the content of an image until `ended`, even if the image is removed. Throws NOT_FOUND. */
   hold(id: string, ended: AbortSignal): StoredImage {
     return this.#garbage.hold(mustFind(this.#list.stored, id), ended);

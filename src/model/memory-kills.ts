@@ -1,3 +1,5 @@
+import { formatMemory } from "../base/size.ts";
+import type { Failure } from "../gen/skep/Failure.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
@@ -19,4 +21,16 @@ export function withKills(status: TaskStatus, memoryKills: number): TaskStatus {
 /** In bytes; 0 without a limit. */
 export function memoryLimitOf(spec: TaskSpec | null | undefined): number {
   return spec?.resources?.limits?.memoryBytes ?? 0;
+}
+
+/** What a task with this limit can have run into. The kernel does not say whether it was the limit or the host. */
+export function limitText(limitBytes: number): string {
+  return limitBytes > 0
+    ? `its limit is ${formatMemory(limitBytes)}`
+    : "it has no limit, so its host ran short";
+}
+
+/** Tells the records of a service's failures apart. A task has one for its end, and any number for kills. */
+export function failureKey({ taskId, isKill, memoryKills }: Failure): string {
+  return isKill ? `${taskId}/${memoryKills}` : taskId;
 }

@@ -159,6 +159,8 @@ export interface ContainerInfo {
   /** 0 until started. */
   readonly startedAtMs: number;
   readonly exit?: ExitStatus;
+  /** How many of its processes the OOM killer has ended; absent for none. */
+  readonly oomKills?: number;
   /** Absent for an unconfined container. */
   readonly apparmorProfile?: string;
   readonly labels: Readonly<Record<string, string>>;

@@ -54,6 +54,9 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   readonly docker: DockerPlace;
   readonly disk: DiskHealth;
   readonly pressure: Pick<PressureWatch, "explain" | "shortages">;
+  /** The folders whose disks are measured, beside that of the volumes. */
+  readonly dataFolders: readonly string[];
+  readonly ignoredStrains: readonly string[];
   readonly swarmAttachments: SwarmAttachments;
   readonly taskLinks: TaskLinks;
   readonly proxyHost: ProxyHost;

@@ -20,7 +20,6 @@ import { DispatcherClient, type SessionListener } from "./agent/dispatcher-clien
 import { ExecRunner } from "./agent/exec-runner.ts";
 import { NodeOrders } from "./agent/node-orders.ts";
 import { Reporter } from "./agent/reporter.ts";
-import { UsageMeter } from "./agent/usage-meter.ts";
 import { watchLeader } from "./agent/watch-leader.ts";
 import { AttachmentTasks, type RequestAttachment } from "./executor/attachment-tasks.ts";
 import { ContainerTasks } from "./executor/container-task.ts";
@@ -32,6 +31,7 @@ import { TaskNetworking } from "./executor/task-networking.ts";
 import { NodeAddresses } from "./floating/node-addresses.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
 import { NodeLogs } from "./logs/node-logs.ts";
+import { NodeMeter } from "./measures/node-meter.ts";
 import { NodeProxy } from "./proxy/node-proxy.ts";
 import { createTaskStorage } from "./task-storage.ts";
 import { NodeTraffic } from "./traffic/node-traffic.ts";
@@ -57,6 +57,7 @@ export class Worker implements SessionListener {
   readonly #networking: TaskNetworking;
   readonly #controller: ContainerTasks;
   readonly #executor: Executor;
+  readonly #meter: NodeMeter;
   readonly #reporter: Reporter;
   readonly #execs: ExecRunner;
   readonly #orders: NodeOrders;
@@ -140,10 +141,12 @@ export class Worker implements SessionListener {
       controller: new Controllers(this.#controller, this.attachments, deps.disk),
       clock,
       log: deps.log.child({ module: "executor" }),
+      killsOf: (taskId) => deps.runtime.find(containerIdOf(taskId))?.oomKills ?? 0,
       explainFault: (error) => deps.pressure.explain(error),
       onStatus: (taskId, status) => this.#statusChanged(taskId, status),
       onRemoved: (taskId) => this.#logFailure(store.removeStatus(taskId)),
     });
+    this.#meter = new NodeMeter(options, deps, this.#executor, this.#volumes);
     this.#client = new DispatcherClient({
       ...deps,
       describe: () => ({
@@ -155,13 +158,10 @@ export class Worker implements SessionListener {
         ...this.proxy.describe(),
         ...this.floating.describe(),
         ...this.#logs.describe(),
+        ...this.#meter.describe(),
       }),
       listener: this,
-      meter: new UsageMeter({
-        statuses: () => this.#executor.statuses(),
-        readerOf: (taskId) => deps.runtime.counters(containerIdOf(taskId)),
-        clock,
-      }),
+      meter: this.#meter,
       log: deps.log.child({ module: "agent" }),
     });
     this.#traffic = new NodeTraffic({
@@ -209,6 +209,7 @@ export class Worker implements SessionListener {
       throw error;
     }
     await worker.proxy.readVersion();
+    await worker.#meter.start(() => worker.describeAgain());
     worker.floating.start();
     worker.#logs.resume();
     worker.#adoption.start(() => worker.describeAgain());
@@ -366,7 +367,7 @@ export class Worker implements SessionListener {
     await this.#volumes.stop();
     await this.sharing.stop();
     this.#traffic.stop();
-    await this.#client.stop();
+    await Promise.all([this.#client.stop(), this.#meter.stop()]);
   }
 
   async #adopt(): Promise<void> {

@@ -130,6 +130,12 @@ export const flags: readonly Flag[] = [
     help: "CPUs that tasks cannot reserve, such as 0.5",
   },
   {
+    name: "ignore-problem",
+    kind: "list",
+    help: "problem of its host that this node does not report: node-load, disk-use or disk-filling",
+    key: "ignore-problems",
+  },
+  {
     name: "docker-socket",
     kind: "string",
     help: "socket of a Docker Engine on this host, for skep adopt (default /var/run/docker.sock)",

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { isDiskFault } from "../../api/syntax/disk-faults.ts";
+import { strainTitle } from "../../api/syntax/strains.ts";
 import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { defined } from "../../base/defined.ts";
@@ -7,8 +8,8 @@ import { invalid, parseChoice, parseLabels } from "../../project/values/values.t
 import { addHostCommands } from "../hosts/host-commands.ts";
 import { addNodeDrain, reportVolumes } from "../hosts/node-drain.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
-import { addInspect } from "../output/inspect.ts";
-import { prettyNode } from "../output/pretty-node.ts";
+import { addInspect, type InspectOptions } from "../output/inspect.ts";
+import { type MeasuredNode, prettyNode } from "../output/pretty-node.ts";
 import { capital, printTasks, type TaskListOptions } from "../output/tasks.ts";
 import {
   collect,
@@ -38,6 +39,7 @@ const columns = [
   ["ENGINE VERSION", "EngineVersion"],
   ["TLS STATUS", "TLSStatus", "hidden"],
   ["PRESSURE", "Pressure", "hidden"],
+  ["STRAINS", "Strains", "hidden"],
   ["SELF", "Self", "flag"],
 ] as const;
 
@@ -52,7 +54,7 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
   addInspect(node, open, {
     description: "Show details of nodes; self is this node",
     argument: "<node...>",
-    get: getNode,
+    get: inspectNode,
     pretty: prettyNode,
   });
   withListFlags(node.command("ps"), "tasks")
@@ -137,12 +139,14 @@ async function list(session: Session, options: ListingFlags): Promise<void> {
     return root === cluster?.TLSInfo.TrustRoot ? "Ready" : "Needs Rotation";
   };
   const marked = options.quiet !== true && (options.format ?? "table") === "table";
+  const notesOf = (node: NodeJson) =>
+    [pressureOf(node), strainsOf(node)].filter(Boolean).join(", ");
   const rows = nodes.map((node) => [
     marked && node.ID === self ? `${node.ID} *` : node.ID,
     hostname(node),
     // A format has the state alone, which scripts compare.
     capital(node.Status.State ?? "unknown") +
-      (marked && pressureOf(node) !== "" ? ` (${pressureOf(node)})` : ""),
+      (marked && notesOf(node) !== "" ? ` (${notesOf(node)})` : ""),
     capital(node.Spec.Availability ?? "active"),
     node.ManagerStatus === undefined
       ? ""
@@ -152,6 +156,7 @@ async function list(session: Session, options: ListingFlags): Promise<void> {
     node.Description.Engine.EngineVersion ?? "",
     tlsStatus(node),
     pressureOf(node),
+    strainsOf(node),
     String(node.ID === self),
   ]);
   printList(session, columns, rows, options);
@@ -165,6 +170,24 @@ function pressureOf({ Description }: NodeJson): string {
       isDiskFault(one.Resource) ? one.Resource : `${one.UsedUp ? "out of" : "low"} ${one.Resource}`,
     )
     .join(", ");
+}
+
+function strainsOf({ Description }: NodeJson): string {
+  return (Description.Strains ?? []).map(({ Kind }) => strainTitle(Kind)).join(", ");
+}
+
+async function inspectNode(
+  session: Session,
+  name: string,
+  { pretty }: InspectOptions,
+): Promise<MeasuredNode> {
+  const node = await getNode(session, name);
+  if (!pretty) return node;
+  // dockerd has no metrics, and not every user may read them.
+  const metrics = await session.client.swarm
+    .metrics({ node: node.ID, tasks: false })
+    .catch(() => undefined);
+  return { ...node, Host: metrics?.Nodes[0]?.Host };
 }
 
 async function getNode(session: Session, name: string): Promise<NodeJson> {

@@ -33,6 +33,9 @@ function failureText(failure: FailureJson, nowMs: number): string {
     ...(Count > 1 ? [`(${more})`, ""] : []),
     `${Time.slice(0, 19)}Z (${age}): ${Cause}`,
     `  task ${TaskName} (${shortId(TaskID)}), node ${Node || "none"}, image ${Image.split("@")[0]}`,
+    ...(failure.MemoryKills
+      ? [`  kills for memory in this task until then: ${failure.MemoryKills}`]
+      : []),
     ...Log.map((line) => `  | ${line.replaceAll("\t", "    ")}`),
     ...(LogError === "" ? [] : [`  ${LogError}`]),
   ]

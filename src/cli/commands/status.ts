@@ -21,7 +21,7 @@ export function addStatusCommand(program: Command, open: OpenSession): void {
 function statusText({ Problems }: ProblemsJson): string {
   if (Problems.length === 0) return "No problems found.";
   const rows = Problems.map(({ Kind, Text }) => [Kind, Text]);
-  const crashing = Problems.find(({ Kind }) => Kind === "crash-loop");
+  const crashing = Problems.find(({ Kind }) => Kind === "crash-loop" || Kind === "memory-kills");
   const hint = crashing && `\n\n"skep service failures ${crashing.Name}" shows the last log lines.`;
   return `${formatTable(["KIND", "PROBLEM"], rows)}${hint ?? ""}`;
 }

@@ -40,7 +40,8 @@ export function addTopCommand(program: Command, open: OpenSession): void {
       const rows = rowsOf(metrics, selection);
       // A template must work whether or not a service has a route.
       const withTraffic = options.format?.includes("{{") || showsTraffic(rows, selection.sort);
-      const columns = columnsOf(selection.view, withTraffic);
+      const isTable = (options.format ?? "table") === "table";
+      const columns = columnsOf(selection.view, withTraffic, isTable ? rows : undefined);
       printList(
         session,
         [["ID", "ID", "hidden"], ...columns.map(({ title, field }) => [title, field] as const)],

@@ -1,9 +1,12 @@
+import type { HostJson } from "../../api/wire/metrics.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import { formatMemory } from "../../base/size.ts";
 import { labelLines, type OutlineEntry, outline } from "./outline.ts";
 
+export type MeasuredNode = NodeJson & { readonly Host?: HostJson | undefined };
+
 /** Formats a node for `node inspect --pretty`. */
-export function prettyNode(node: NodeJson): string {
+export function prettyNode(node: MeasuredNode): string {
   const { Description, Status, ManagerStatus, Spec } = node;
   const resources = Description.Resources;
   return outline([
@@ -39,10 +42,28 @@ export function prettyNode(node: NodeJson): string {
         ],
       ],
     ],
+    ["Host", node.Host ? hostLines(node.Host) : []],
     ["Plugins", pluginLines(node)],
     ["Engine version", Description.Engine.EngineVersion],
     ["Engine labels", labelLines(Description.Engine.Labels)],
   ]);
+}
+
+function hostLines(host: HostJson): OutlineEntry[] {
+  const percent = (share: number | null) =>
+    share === null ? undefined : `${(100 * share).toFixed(1)}%`;
+  const size = (bytes: number | null) => (bytes === null ? undefined : formatMemory(bytes));
+  return [
+    ["CPU in use", percent(host.CPU)],
+    ["Steal", percent(host.Steal)],
+    ["Load", host.Load?.toFixed(2)],
+    ["Memory in use", size(host.MemoryBytes)],
+    ["Disk in use", percent(host.Disk)],
+    ["Disk free", size(host.DiskFreeBytes)],
+    ["CPU pressure", percent(host.CPUPressure)],
+    ["Memory pressure", percent(host.MemoryPressure)],
+    ["I/O pressure", percent(host.IOPressure)],
+  ];
 }
 
 function managerLines(status: NodeJson["ManagerStatus"]): OutlineEntry[] {

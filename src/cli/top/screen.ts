@@ -26,13 +26,13 @@ export const frameLines = 5;
 const gap = "  ";
 /** Columns are left out before names are cut to less than this. */
 const nameWidthMin = 16;
-const cellWidthMax = 20;
+const cellWidthMax = 28;
 /** The order in which a narrow screen loses columns. It keeps the one by which it is sorted. */
 const dispensable =
-  "P99 P50 Cores MemPerc Sent Received Connections Restarts Latency P95 Tasks State Node ErrorPerc Requests MemUsage CPUPerc".split(
+  "P99 P50 Cores MemPerc Sent Received Connections Pressure Steal Throttled Restarts Latency P95 NearestLimit Tasks State Node ErrorPerc Requests MemUsage CPUPerc HostMemPerc MemoryKills Strains Load DiskPerc HostCPUPerc".split(
     " ",
   );
-const leftAligned = ["Name", "Node", "State"];
+const leftAligned = ["Name", "Node", "State", "Strains", "NearestLimit"];
 
 /** The lines of the live view. They fill the screen exactly, and none is too long. */
 export function screenLines(content: Content, state: TopState, size: Size): string[] {
@@ -47,7 +47,7 @@ export function screenLines(content: Content, state: TopState, size: Size): stri
   const pageRows = Math.max(1, size.rows - frameLines - notes.length + 1);
   const first = marked - (marked % pageRows);
   const page = rows.slice(first, first + pageRows);
-  const shown = columnsOf(state.view, showsTraffic(rows, state.sort));
+  const shown = columnsOf(state.view, showsTraffic(rows, state.sort), rows);
   const [titles = "", ...body] = tableLines(page, shown, state, size.columns).map(clip);
   const range =
     rows.length > pageRows ? `${first + 1}-${first + page.length} of ${rows.length}` : "";
@@ -71,12 +71,15 @@ function summary(nodes: readonly NodeMetricsJson[]): string {
   const up = nodes.filter(({ State }) => State !== "down");
   const sum = (of: (node: NodeMetricsJson) => number | undefined): number =>
     up.reduce((total, node) => total + (of(node) ?? 0), 0);
-  const usedMemory = formatMemory(sum((node) => node.Usage?.MemoryBytes));
+  const usedMemory = formatMemory(sum((node) => node.Host?.MemoryBytes ?? node.Usage?.MemoryBytes));
+  const usedCores = sum(({ Host, Usage, TotalCPUs }) =>
+    Host?.CPU ? Host.CPU * TotalCPUs : Usage?.CPUs,
+  );
   return [
     `Nodes ${up.length}/${nodes.length}`,
     `Tasks ${sum((node) => node.RunningTasks)}`,
-    `Cores ${sum((node) => node.Usage?.CPUs).toFixed(2)}/${sum((node) => node.TotalCPUs)}`,
-    `Memory ${usedMemory}/${formatMemory(sum((node) => node.TotalMemoryBytes))}`,
+    `Cores ${usedCores.toFixed(2)}/${sum((node) => node.TotalCPUs)}`,
+    `Memory ${usedMemory}/${formatMemory(sum((node) => node.Host?.MemoryTotalBytes ?? node.TotalMemoryBytes))}`,
   ].join(gap);
 }
 

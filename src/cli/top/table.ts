@@ -1,20 +1,25 @@
+import { strainTitle } from "../../api/syntax/strains.ts";
 import type {
   ClusterMetricsJson,
   MetricsRowJson,
   NodeMetricsJson,
+  ServiceMetricsJson,
   TaskMetricsJson,
 } from "../../api/wire/metrics.ts";
 import { formatBytes, formatMemory } from "../../base/size.ts";
 import { type Selection, type SortKey, trafficKeys, type View } from "./selection.ts";
 
 /** A service, a node, or a task with the hostname of its node. */
-export type Row = MetricsRowJson & Partial<NodeMetricsJson & TaskMetricsJson & { Node: string }>;
+export type Row = MetricsRowJson &
+  Partial<NodeMetricsJson & ServiceMetricsJson & TaskMetricsJson & { Node: string }>;
 
 export interface TopColumn {
   readonly title: string;
   /** Its name in `--format`. */
   readonly field: string;
   readonly sort?: SortKey;
+  /** It is left out while no row has a value. */
+  readonly isOptional?: boolean;
   readonly text: (row: Row) => string;
 }
 
@@ -22,7 +27,7 @@ type Value = number | null | undefined;
 
 const values: Readonly<Record<SortKey, (row: Row) => Value>> = {
   name: () => 0, // Equal values are ordered by name.
-  cpu: ({ Usage }) => Usage?.CPUs,
+  cpu: ({ Usage, Host, TotalCPUs }) => Host?.CPU ?? (Usage && Usage.CPUs / (TotalCPUs || 1)),
   memory: ({ Usage }) => Usage?.MemoryBytes,
   received: ({ Usage }) => Usage?.ReceivedBytesPerSecond,
   sent: ({ Usage }) => Usage?.SentBytesPerSecond,
@@ -55,7 +60,12 @@ const memoryShare: TopColumn = {
     return Usage && wholeBytes ? percent(Usage.MemoryBytes / wholeBytes) : "-";
   },
 };
-const cpu = numeric("CPU %", "CPUPerc", "cpu", percent);
+const cpu: TopColumn = {
+  title: "CPU %",
+  field: "CPUPerc",
+  sort: "cpu",
+  text: ({ Usage }) => (Usage ? percent(Usage.CPUs) : "-"),
+};
 const memory = numeric("MEMORY", "MemUsage", "memory", formatMemory);
 const activity = [
   numeric("RX/S", "Received", "received", formatBytes),
@@ -72,14 +82,63 @@ const percentiles = (["p50", "p95", "p99"] as const).map((key) =>
   numeric(key.toUpperCase(), key.toUpperCase(), key, (ms) => `${ms}ms`),
 );
 
+const kills = optional("OOM KILLS", "MemoryKills", (row) => row.MemoryKills, String);
+const throttled = optional("THROTTLED", "Throttled", (row) => row.Throttled, percent);
+const nearestLimit = optional(
+  "NEAREST LIMIT",
+  "NearestLimit",
+  (row) => row.NearestLimit,
+  ({ Task, Share }) => `${percent(Share)} ${Task}`,
+);
+const host: readonly TopColumn[] = [
+  { ...optional("HOST CPU", "HostCPUPerc", ({ Host }) => Host?.CPU, percent), sort: "cpu" },
+  optional("STEAL", "Steal", ({ Host }) => Host?.Steal, percent),
+  optional(
+    "LOAD",
+    "Load",
+    ({ Host }) => Host?.Load,
+    (load) => load.toFixed(1),
+  ),
+  optional(
+    "HOST MEM",
+    "HostMemPerc",
+    ({ Host }) =>
+      Host?.MemoryTotalBytes && Host.MemoryBytes ? Host.MemoryBytes / Host.MemoryTotalBytes : null,
+    percent,
+  ),
+  optional("DISK", "DiskPerc", ({ Host }) => Host?.Disk, percent),
+  optional(
+    "PSI C/M/IO",
+    "Pressure",
+    pressuresOf,
+    (shares) => `${shares.map((share) => Math.round(100 * share)).join("/")}%`,
+  ),
+];
+const strains = optional(
+  "STRAINS",
+  "Strains",
+  (row) => row.Strains,
+  (kinds) => kinds.map(strainTitle).join(", "),
+);
+const ofNodesTasks: readonly TopColumn[] = [
+  { title: "TASK CPU", field: cpu.field, text: cpu.text },
+  { ...memory, title: "TASK MEM" },
+  memoryShare,
+];
+
 const names = new Intl.Collator("en", { numeric: true });
 
-export function columnsOf(view: View, withTraffic: boolean): TopColumn[] {
+/** With `rows`, the optional columns that they leave empty are left out. */
+export function columnsOf(view: View, withTraffic: boolean, rows?: readonly Row[]): TopColumn[] {
   const rest = withTraffic ? [...activity, ...traffic] : activity;
-  if (view === "services")
-    return [name, state, tasks, cpu, memory, ...rest, ...(withTraffic ? percentiles : [])];
-  if (view === "tasks") return [name, node, cpu, memory, memoryShare, ...rest];
-  return [name, state, tasks, cores, cpu, memory, memoryShare, ...activity];
+  const columns = {
+    services: [name, state, tasks, cpu, memory, nearestLimit, throttled, kills, ...rest, ...(withTraffic ? percentiles : [])],
+    tasks: [name, node, cpu, memory, memoryShare, throttled, kills, ...rest],
+    nodes: [name, state, strains, tasks, cores, ...host, ...ofNodesTasks, kills, ...activity],
+  };
+  return columns[view].filter(
+    ({ isOptional, text }) => !isOptional || !rows || rows.some((row) => text(row) !== "-"),
+  );
 }
 
 /** Whether the columns of traffic are worth their room. */
@@ -117,6 +176,24 @@ function numeric(
     return typeof value === "number" ? format(value) : "-";
   };
   return { title, field, sort, text };
+}
+
+function optional<T>(
+  title: string,
+  field: string,
+  read: (row: Row) => T | null | undefined,
+  format: (value: T) => string,
+): TopColumn {
+  const text = (row: Row): string => {
+    const value = read(row);
+    return value === null || value === undefined ? "-" : format(value);
+  };
+  return { title, field, text, isOptional: true };
+}
+
+function pressuresOf({ Host }: Row): number[] | undefined {
+  const shares = [Host?.CPUPressure, Host?.MemoryPressure, Host?.IOPressure];
+  return shares.every((share) => typeof share === "number") ? shares : undefined;
 }
 
 function percent(share: number): string {

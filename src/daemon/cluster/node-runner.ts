@@ -309,6 +309,8 @@ export class NodeRunner {
         docker: { ...this.#deps.config.docker, ownSockets: socketPathsOf(this.#deps.config) },
         disk: host.disk,
         pressure: host.pressure,
+        dataFolders: [stateDir.root, stateDir.images, stateDir.containers],
+        ignoredStrains: this.#deps.config.ignoredStrains,
         swarmAttachments: host.localNetworks.swarm,
         taskLinks: host.localNetworks.taskLinks,
         proxyHost: host.proxyHost,

@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
 import { cpus, totalmem } from "node:os";
+import { isStrainKind, strainKinds } from "../../api/syntax/strains.ts";
 import { dockerSocket } from "../../base/default-socket.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { parseSubnet } from "../../base/ip.ts";
@@ -61,6 +62,7 @@ export interface DaemonConfig extends ContainerOptions {
   readonly collector: CollectorOptions;
   readonly cgroupParent: string;
   readonly systemReserved: SystemReserved;
+  readonly ignoredStrains: readonly string[];
   /** "default", USER or USER:GROUP; "" = containers have the host's users. */
   readonly usernsRemap: string;
   /** Whether tasks of services may be privileged, and may have devices. */
@@ -148,6 +150,11 @@ function checkedConfig(
   for (const server of listOf(values, "dns")) {
     if (isIP(server) === 0) throw badOption("dns", server, "an IP address");
   }
+  const ignoredStrains = listOf(values, "ignore-problem");
+  for (const kind of ignoredStrains) {
+    if (!isStrainKind(kind))
+      throw badOption("ignore-problem", kind, `one of ${strainKinds.join(", ")}`);
+  }
   const dataRoot = folderOf(values, "data-root", "/var/lib/skep");
   return {
     hosts: hosts.length > 0 ? hosts : ["unix:///var/run/skep.sock"],
@@ -179,6 +186,7 @@ function checkedConfig(
       },
       { memoryBytes: totalmem(), cpus: cpus().length },
     ),
+    ignoredStrains,
     usernsRemap: checkedRemap(textOf(values, "userns-remap", "")),
     allowsPrivileged: isEnabled(values, "allow-privileged"),
     allowsDevices: isEnabled(values, "allow-devices"),

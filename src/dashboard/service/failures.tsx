@@ -18,7 +18,7 @@ export function Failures({ service: { ID, Version } }: { readonly service: Servi
     <Card title="Failures">
       <ReadProblem of={loaded} />
       {rows.map((failure) => (
-        <Failure key={failure.TaskID} failure={failure} />
+        <Failure key={failure.TaskID + failure.Time} failure={failure} />
       ))}
       {more}
     </Card>

@@ -6,6 +6,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
+import { killsOf, withKills } from "../../model/memory-kills.ts";
 import { reasonOf, withReason } from "../../model/reasons.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
@@ -148,7 +149,7 @@ export function nextStatus(
       container: reported.container,
     };
     return isTerminal(reported.state) && mayStillRun(task) && !mayStillRun({ status: ended })
-      ? ended
+      ? withKills(ended, killsOf({ status: reported }))
       : undefined;
   }
   if (taskStateOrder(reported.state) < taskStateOrder(stateBefore)) return undefined;
@@ -167,8 +168,11 @@ export function nextStatus(
     appliedAt: now,
     runningAt: before?.runningAt ?? firstRunning,
   };
-  const after = withReason(plain, reasonOf({ status: reported }));
-  return before !== null && isSameReport(before, after) ? undefined : after;
+  const after = withKills(withReason(plain, reasonOf({ status: reported })), killsOf(task));
+  // A kill that the task survives leaves the times of its state alone.
+  const base = before !== null && isSameReport(before, after) ? before : after;
+  const next = withKills(base, killsOf({ status: reported }));
+  return next === before ? undefined : next;
 }
 
 function isSameReport(a: TaskStatus, b: TaskStatus): boolean {

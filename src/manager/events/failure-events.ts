@@ -1,14 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
+import { failureKey } from "../../model/memory-kills.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 
 /** An event for each recorded failure of the service that `before` lacks. Log lines are left to `ListFailures`. */
 export function failureEvents(service: Service, before?: Service): WatchMessage[] {
-  const known = new Set(before?.failures?.records.map(({ taskId }) => taskId));
+  const known = new Set(before?.failures?.records.map(failureKey));
   const records = service.pendingDelete ? [] : (service.failures?.records ?? []);
   return records
-    .filter(({ taskId }) => !known.has(taskId))
+    .filter((failure) => !known.has(failureKey(failure)))
     .map((failure) => ({
       action: "fail",
       object: "service",
@@ -30,9 +31,8 @@ export function failureEvents(service: Service, before?: Service): WatchMessage[
 export function onlyRecordsFailures(event: StoreEvent): boolean {
   if (event.table !== "service" || event.kind !== "update" || !event.previous) return false;
   const { object, previous } = event;
-  if (object.failures?.records.at(-1)?.taskId === previous.failures?.records.at(-1)?.taskId) {
-    return false;
-  }
+  const lastKey = ({ failures }: Service) => failures?.records.map(failureKey).at(-1);
+  if (lastKey(object) === lastKey(previous)) return false;
   const rest = (service: Service) => [
     service.specVersion,
     service.updateStatus,

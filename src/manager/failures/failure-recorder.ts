@@ -2,14 +2,16 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Failure } from "../../gen/skep/Failure.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { killsOf } from "../../model/memory-kills.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import type { LogBroker } from "../logs/log-broker.ts";
+import { currentKills, killsToStore, unrecordedKills } from "../metrics/current-kills.ts";
 import { hasEnded, observedAtMs, shouldRun } from "../orchestrator/task-facts.ts";
 import { stackMask } from "../variables/hidden.ts";
-import { failureOf, isNews, withFailure } from "./failure-records.ts";
+import { failureOf, isNews, killRecordOf, withFailure } from "./failure-records.ts";
 import { readLastLines } from "./last-lines.ts";
 import { hasFailed } from "./task-failure.ts";
 
@@ -42,6 +44,8 @@ export class FailureRecorder {
   readonly #stopping = new AbortController();
   /** By service, oldest first. All but the last are news. */
   readonly #waiting = new Map<string, Waiting[]>();
+  /** By service and by id: the tasks whose kills are among the waiting failures. */
+  readonly #killed = new Map<string, Map<string, Task>>();
   readonly #writtenAtMs = new Map<string, number>();
   #unsubscribe: () => void = () => {};
   #loop: Promise<void> | undefined;
@@ -56,14 +60,19 @@ export class FailureRecorder {
       for (const event of events) this.#notice(event);
     });
     // A former leader may not have recorded its last failures.
-    const missed: Task[] = [];
-    for (const task of store.view().all("task")) {
-      if (!hasFailed(task)) continue;
-      const last = store.view().get("service", task.serviceId)?.failures?.records.at(-1);
-      if (observedAtMs(task) > timestampMs(last?.at)) missed.push(task);
+    const view = store.view();
+    const missed: [Task, Failure][] = [];
+    for (const task of view.all("task")) {
+      if (!hasFailed(task) && killsOf(task) === 0) continue;
+      const service = view.get("service", task.serviceId);
+      const lastMs = timestampMs(service?.failures?.records.at(-1)?.at);
+      const kills = unrecordedKills(service, task);
+      if (hasFailed(task) && observedAtMs(task) > lastMs)
+        missed.push([task, failureOf(task, view)]);
+      else if (kills > 0) missed.push([task, killRecordOf(task, view, kills)]);
     }
-    missed.sort((a, b) => observedAtMs(a) - observedAtMs(b));
-    for (const task of missed) this.#add(task, false);
+    missed.sort(([, a], [, b]) => timestampMs(a.at) - timestampMs(b.at));
+    for (const [task, failure] of missed) this.#add(task, failure, false);
     this.#wake();
   }
 
@@ -78,17 +87,24 @@ export class FailureRecorder {
       this.#writtenAtMs.delete(event.object.id);
     }
     if (event.table !== "task" || event.kind !== "update" || event.previous === undefined) return;
-    if (!hasFailed(event.object) || hasEnded(event.previous)) return;
+    const { object: task, previous } = event;
+    const { store } = this.#deps;
     // A task that was asked to stop may end with code 0 just before.
-    if (event.object.status?.state === "COMPLETE" && !shouldRun(event.previous)) return;
-    this.#add(event.object, true);
+    const wasStopped = task.status?.state === "COMPLETE" && !shouldRun(previous);
+    const kills = killsOf(task) - killsOf(previous);
+    if (hasFailed(task) && !hasEnded(previous) && !wasStopped)
+      this.#add(task, failureOf(task, store.view()), true);
+    else if (kills > 0) this.#add(task, killRecordOf(task, store.view(), kills), true);
     this.#wake();
   }
 
-  #add(task: Task, mayRead: boolean): void {
-    const view = this.#deps.store.view();
-    const service = view.get("service", task.serviceId);
+  #add(task: Task, record: Failure, mayRead: boolean): void {
+    const service = this.#deps.store.view().get("service", task.serviceId);
     if (service === undefined || service.pendingDelete) return;
+    if (killsOf(task) > 0) {
+      const killed = this.#killed.get(service.id) ?? new Map<string, Task>();
+      this.#killed.set(service.id, killed.set(task.id, task));
+    }
     const waiting = this.#waiting.get(service.id) ?? [];
     const known = (): Failure[] =>
       waiting.map(({ failure }) => failure).reduce(withFailure, service.failures?.records ?? []);
@@ -96,8 +112,8 @@ export class FailureRecorder {
     const last = waiting.pop();
     const stays = last && waiting.length + 1 < waitingMax && isNews(known(), last.failure);
     if (stays) waiting.push(last);
-    const count = 1 + (stays ? 0 : (last?.failure.count ?? 0));
-    const failure = { ...failureOf(task, view), count };
+    const count = record.count + (stays ? 0 : (last?.failure.count ?? 0));
+    const failure = { ...record, count };
     const hasRoom = waiting.length + 1 < waitingMax && this.#waiting.size < earlyReadersMax;
     const readsNow = mayRead && hasRoom && isNews(known(), failure);
     waiting.push({ failure, lines: readsNow ? this.#read(failure) : undefined });
@@ -131,25 +147,31 @@ export class FailureRecorder {
       .filter(([id, waiting]) => this.#isDue(id, waiting))
       .slice(0, servicesPerRound);
     const reads = due.map(async ([id, waiting]) => {
+      const killed = [...(this.#killed.get(id)?.values() ?? [])];
+      this.#killed.delete(id);
       this.#waiting.delete(id);
       if (store.view().get("service", id)) this.#writtenAtMs.set(id, clock.monotonic());
       const failures = waiting.map(async ({ failure, lines }) => ({
         ...failure,
         ...(await (lines ?? this.#read(failure))),
       }));
-      return { id, failures: await Promise.all(failures) };
+      return { id, killed, failures: await Promise.all(failures) };
     });
     const results = await Promise.all(reads);
     if (this.#stopping.signal.aborted) return;
     await store.update((tx) => {
-      for (const { id, failures } of results) {
+      for (const { id, killed, failures } of results) {
         const service = tx.get("service", id);
         if (service === undefined || service.pendingDelete) continue;
         const mask = stackMask(tx, stackOfSpec(service.spec));
         const records = failures
           .map((one) => ({ ...one, logLines: one.logLines.map(mask) }))
           .reduce(withFailure, service.failures?.records ?? []);
-        tx.update("service", { ...service, failures: { records } });
+        const mayReturn = (taskId: string) =>
+          store.view().get("task", taskId) !== undefined ||
+          this.#killed.get(id)?.has(taskId) === true;
+        const kills = killsToStore(currentKills(service, killed, clock.now()), mayReturn);
+        tx.update("service", { ...service, failures: { records, ...kills } });
       }
     });
   }

@@ -1,8 +1,10 @@
 import type { Failure } from "../../gen/skep/Failure.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { failureKey, killsOf, limitText, memoryLimitOf } from "../../model/memory-kills.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { killedAtMs } from "../metrics/current-kills.ts";
 import { observedAtMs } from "../orchestrator/task-facts.ts";
 import { causeOf } from "./task-failure.ts";
 
@@ -29,6 +31,18 @@ export function failureOf(task: Task, view: StoreView): Failure {
     logError: "",
     count: 1,
     beginsSeries: false,
+    ...(killsOf(task) > 0 && { memoryKills: killsOf(task) }),
+  };
+}
+
+/** Pure: the record of `count` kills for memory that did not make the task fail, without its log. */
+export function killRecordOf(task: Task, view: StoreView, count: number): Failure {
+  return {
+    ...failureOf(task, view),
+    at: toTimestamp(killedAtMs(task)),
+    cause: `out of memory: the kernel killed a process of the task; ${limitText(memoryLimitOf(task.spec))}`,
+    count,
+    isKill: true,
   };
 }
 
@@ -42,7 +56,7 @@ export function isNews(records: readonly Failure[], failure: Failure): boolean {
  * first of the latest series always stay.
  */
 export function withFailure(records: readonly Failure[], failure: Failure): Failure[] {
-  if (records.some(({ taskId }) => taskId === failure.taskId)) return [...records];
+  if (records.some((record) => failureKey(record) === failureKey(failure))) return [...records];
   let kept = [...records, { ...failure, beginsSeries: beginsSeries(records, failure) }];
   const older = kept.length - 1 - latestKept;
   if (older > 0 && repeats(kept, older)) kept = without(kept, older);

@@ -1,3 +1,4 @@
+import type { Failures } from "../../gen/skep/Failures.ts";
 import type { KillCount } from "../../gen/skep/KillCount.ts";
 import type { KillSeries } from "../../gen/skep/KillSeries.ts";
 import type { MemoryKills } from "../../gen/skep/MemoryKills.ts";
@@ -49,6 +50,16 @@ export function currentKills(service: Service, tasks: Iterable<Task>, nowMs: num
     recent: recent.filter((one) => isRecent(one, nowMs)),
     series: series && isRecent(series, nowMs) ? series : null,
   };
+}
+
+/** Pure: the field for a service's failures. It remembers only the tasks whose kills could be counted again. */
+export function killsToStore(
+  kills: MemoryKills,
+  mayReturn: (taskId: string) => boolean,
+): Pick<Failures, "kills"> {
+  const counted = Object.entries(kills.counted).filter(([taskId]) => mayReturn(taskId));
+  if (counted.length + kills.recent.length === 0) return {};
+  return { kills: { ...kills, counted: Object.fromEntries(counted) } };
 }
 
 // A time far ahead comes from a clock that was wrong, and must not keep a problem alive.

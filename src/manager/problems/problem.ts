@@ -1,3 +1,4 @@
+import type { StrainKind } from "../../api/syntax/strains.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
@@ -10,6 +11,8 @@ export type ProblemKind =
   | "node-disk"
   | "node-pressure"
   | "node-clock"
+  | StrainKind
+  | "memory-kills"
   | "encryption"
   | "clear-traffic"
   | "nat"

@@ -82,7 +82,7 @@ export function titleOf(service: Service): string {
 function failureText(view: StoreView, service: Service, taskId: string): string | undefined {
   const task = view.get("task", taskId);
   if (task !== undefined) return causeOf(task);
-  const records = service.failures?.records ?? [];
+  const records = service.failures?.records.filter(({ isKill }) => !isKill) ?? [];
   const record =
     records.find((one) => one.taskId === taskId) ??
     records.findLast(({ at }) => Math.abs(startedAtMs(service) - timestampMs(at)) < patienceMs);

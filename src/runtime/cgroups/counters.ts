@@ -6,6 +6,8 @@ import { parseNetDev } from "./stats.ts";
 /** The few statistics that are read regularly. The last three are NaN without a network namespace. */
 export interface Counters {
   readonly cpuNanos: number;
+  /** Only with a CPU limit: the scheduler's periods in which it has run, and those in which it ran into the limit. */
+  readonly periods?: { readonly all: number; readonly throttled: number };
   /** Excludes inactive page cache, as in `docker stats`. */
   readonly memoryBytes: number;
   readonly receivedBytes: number;
@@ -50,11 +52,15 @@ export function counterReader(
   const format = version === "v2" ? formats.v2 : formats.v1;
   const cpuFolder = cgroupFolder(version, "cpuacct", cgroupsPath);
   const memoryFolder = cgroupFolder(version, "memory", cgroupsPath);
+  const v1StatFile = `${cgroupFolder(version, "cpu", cgroupsPath)}/cpu.stat`;
   return () => {
     const usedBytes = Number(read(`${memoryFolder}/${format.memoryFile}`));
     const inactiveBytes = numberIn(read(`${memoryFolder}/memory.stat`), format.inactive) || 0;
-    const cpuTime = numberIn(read(`${cpuFolder}/${format.cpuFile}`), format.cpuTime);
+    const cpuText = read(`${cpuFolder}/${format.cpuFile}`);
+    const cpuTime = numberIn(cpuText, format.cpuTime);
     if (Number.isNaN(cpuTime)) return undefined;
+    const cpuStat = version === "v2" ? cpuText : read(v1StatFile);
+    const all = numberIn(cpuStat, /^nr_periods (\d+)/m);
     const netDev = pid === 0 ? "" : read(`/proc/${pid}/net/dev`);
     const snmp = pid === 0 ? "" : read(`/proc/${pid}/net/snmp`);
     const links = Object.values(parseNetDev(netDev));
@@ -65,6 +71,7 @@ export function counterReader(
       receivedBytes: links.reduce((sum, link) => sum + link.receivedBytes, initial),
       sentBytes: links.reduce((sum, link) => sum + link.sentBytes, initial),
       connections: numberIn(snmp, passiveOpens),
+      ...(all > 0 && { periods: { all, throttled: numberIn(cpuStat, /^nr_throttled (\d+)/m) } }),
     };
   };
 }
@@ -84,7 +91,8 @@ function numberIn(text: string, pattern: RegExp): number {
   return Number(pattern.exec(text)?.[1]);
 }
 
-function readIfPresent(path: string): string {
+/** Reads a file of the kernel; "" if that fails. */
+export function readIfPresent(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {

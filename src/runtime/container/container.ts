@@ -70,6 +70,7 @@ export class Container {
       startedAtMs: record.startedAtMs,
       ...(record.exit === undefined ? {} : { exit: record.exit }),
       ...(record.apparmorProfile === undefined ? {} : { apparmorProfile: record.apparmorProfile }),
+      ...(record.oomKills === undefined ? {} : { oomKills: record.oomKills }),
       labels: spec.labels,
       tty: spec.tty,
     };

@@ -3,6 +3,7 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
 import type { HeartbeatRequestInput } from "../../gen/skep/HeartbeatRequest.ts";
 import type { HeartbeatResponse } from "../../gen/skep/HeartbeatResponse.ts";
+import type { HostReport } from "../../gen/skep/HostReport.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { StreamedHeartbeatInput } from "../../gen/skep/StreamedHeartbeat.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
@@ -31,7 +32,7 @@ export interface HeartbeatSession {
 export interface HeartbeatDeps {
   readonly channels: Pick<ChannelPool, "unary" | "upload">;
   /** Its measurements travel with the heartbeats. Older managers ignore them. */
-  readonly meter?: Pick<UsageMeter, "measure">;
+  readonly meter?: Pick<UsageMeter, "measure"> & { takeHost?(): HostReport | undefined };
   readonly clock: Clock;
 }
 
@@ -94,7 +95,9 @@ async function streamHeartbeats(
     for (let tick = 0; ; tick += 1) {
       const usages = (await meter?.measure()) ?? [];
       const beat = { sessionId, period, clockMs: clock.now() };
-      if (usages.length === 0 && tick % ticks === 0) await call.write(beat);
+      const host = meter?.takeHost?.();
+      if (host) await call.write({ ...beat, host });
+      else if (usages.length === 0 && tick % ticks === 0) await call.write(beat);
       while (usages.length > 0) {
         await call.write({ ...beat, usages: usages.splice(0, usagesPerHeartbeatMax) });
       }

@@ -51,12 +51,20 @@ export class UsageMeter {
       const atMs = clock.monotonic();
       readings.set(taskId, { read, counters, atMs });
       const usage = before && usageBetween(before.counters, counters, atMs - before.atMs);
-      if (usage !== undefined) usages.push({ taskId, usage });
+      if (before && usage) usages.push({ taskId, usage, ...throttling(before.counters, counters) });
       if (readings.size % tasksPerStep === 0) await sleep(clock, 0);
     }
     this.#readings = readings;
     return usages;
   }
+}
+
+function throttling(
+  { periods: a }: Counters,
+  { periods: b }: Counters,
+): Pick<TaskUsage, "throttled"> {
+  const throttled = b ? (b.throttled - (a?.throttled ?? 0)) / (b.all - (a?.all ?? 0)) : 0;
+  return throttled > 0 ? { throttled } : {};
 }
 
 /** Returns undefined if too much time has passed, or if a counter was reset, as when a link is replaced. */

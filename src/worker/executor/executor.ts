@@ -11,6 +11,8 @@ export interface ExecutorDeps {
   readonly controller: TaskController;
   readonly clock: Clock;
   readonly log: Logger;
+  /** How many processes of the task the kernel has killed for memory. */
+  readonly killsOf?: (taskId: string) => number;
   /** Returns the text for an error that is this node's fault, and undefined for others. */
   readonly explainFault?: (error: unknown) => Promise<string | undefined>;
   readonly onStatus: (taskId: string, status: TaskStatus) => void;
@@ -64,6 +66,11 @@ export class Executor {
     if (runner === undefined || runner.task.spec?.oneOff || runner.isStopping) return false;
     runner.expectRestart();
     return true;
+  }
+
+  /** See `TaskRunner.reportKills`. */
+  reportKills(): void {
+    for (const runner of this.#runners.values()) runner.reportKills();
   }
 
   tasks(): readonly Task[] {

@@ -9,6 +9,7 @@ import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { killsOf, repeatedKills, withKills } from "../../model/memory-kills.ts";
 import { reasonOf, withReason } from "../../model/reasons.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
@@ -48,6 +49,8 @@ export interface TaskRunnerDeps {
   readonly controller: TaskController;
   readonly clock: Clock;
   readonly log: Logger;
+  /** How many processes of the task the kernel has killed for memory. */
+  readonly killsOf?: (taskId: string) => number;
   /** Returns the text for an error that is this node's fault, and undefined for others. */
   readonly explainFault?: (error: unknown) => Promise<string | undefined>;
   /** Called for each new status, in order. */
@@ -116,6 +119,16 @@ export class TaskRunner {
     });
   }
 
+  /** Repeats the status if the task has survived further kills for memory. Each new status has them anyway. */
+  reportKills(): void {
+    const { state } = this.#status;
+    // The leader takes each change of a starting task for progress, so these reports must end.
+    const isWanted = state === "RUNNING" || (state === "STARTING" && killsOf(this) < repeatedKills);
+    if (!isWanted || this.#kills() === killsOf(this)) return;
+    this.#status = withKills(this.#status, this.#kills());
+    this.#deps.onStatus(this.#task.id, this.#status);
+  }
+
   /** Makes the coming exit of the container count as a request for a new task, and not as a failure or a result. */
   expectRestart(): void {
     this.#isRestarted = true;
@@ -133,6 +146,10 @@ export class TaskRunner {
     this.#stopped = true;
     this.#interrupt();
     await this.#done;
+  }
+
+  #kills(): number {
+    return Math.max(killsOf(this), this.#deps.killsOf?.(this.#task.id) ?? 0);
   }
 
   #nextStep(): TaskStep {
@@ -287,7 +304,7 @@ export class TaskRunner {
     };
     const former = reasonOf({ status: this.#status });
     this.#status = withReason(
-      status,
+      withKills(status, this.#kills()),
       reason ?? (former?.kind === "slow-start" ? former : undefined),
     );
     this.#deps.onStatus(this.#task.id, this.#status);

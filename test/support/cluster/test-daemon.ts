@@ -3,6 +3,7 @@ import { closeSync, existsSync, mkdirSync, openSync } from "node:fs";
 import { request } from "node:http";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { type StrainKind, strainKinds } from "../../../src/api/syntax/strains.ts";
 import { type CommandResult, tryCommand } from "../../../src/base/command.ts";
 import { until } from "../until.ts";
 import type { TestHost } from "./test-hosts.ts";
@@ -31,6 +32,8 @@ export class TestDaemon {
   build = projectRoot;
   /** What `start` puts before the daemon's command by default. */
   prefix: readonly string[] = [];
+  /** All tests share this machine's load and disk. A test that gives the host its own takes kinds from this list. */
+  ignoredStrains: readonly StrainKind[] = strainKinds;
   readonly #extraArgs: readonly string[];
   #process: ChildProcess | undefined;
 
@@ -172,6 +175,9 @@ export class TestDaemon {
               "--docker-data-root",
               join(stateDir, "k/d"),
             ]
+          : []),
+        ...(existsSync(join(this.build, "src/worker/measures"))
+          ? this.ignoredStrains.map((kind) => `--ignore-problem=${kind}`)
           : []),
         ...this.#extraArgs,
       ],

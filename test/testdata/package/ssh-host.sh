@@ -48,8 +48,13 @@ case " \$* " in
   *" restart "*) if runs; then kill "\$pid"; fi; while runs; do sleep 0.1; done ;;
   *) exit ;;
 esac
+# All tests share this machine's load and disk. Older versions do not have the flag.
+ignored=
+if skepd --help 2>&1 </dev/null | grep -q ignore-problem; then
+  ignored="--ignore-problem=node-load --ignore-problem=disk-use --ignore-problem=disk-filling"
+fi
 setsid skepd -H unix:///var/run/skep.sock -H unix://$folder/s.sock --data-root $folder/d --exec-root $folder/x \\
-  --pidfile $folder/pid --cgroup-parent $cgroup </dev/null >>$folder/daemon.log 2>&1 &
+  --pidfile $folder/pid --cgroup-parent $cgroup \$ignored </dev/null >>$folder/daemon.log 2>&1 &
 until [ "\$(cat $folder/pid 2>/dev/null)" = \$! ] || ! kill -0 \$!; do sleep 0.1; done
 END
 chmod 755 /usr/bin/systemctl

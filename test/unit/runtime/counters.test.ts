@@ -37,6 +37,16 @@ describe("the counters of a container", () => {
       assert.equal(counterReader(version, "/gone", 9, read)(), undefined);
     });
 
+    it(`include the throttling in cgroup ${version}`, () => {
+      const file = `/sys/fs/cgroup/${version === "v1" ? "cpu/v1" : "v2"}/cpu.stat`;
+      const limited = (path: string) =>
+        read(path) + (path === file ? "nr_periods 50\nnr_throttled 20\n" : "");
+      assert.deepEqual(counterReader(version, `/${version}`, 9, limited)()?.periods, {
+        all: 50,
+        throttled: 20,
+      });
+    });
+
     it(`include the kills of the OOM killer in cgroup ${version}`, () => {
       assert.equal(readOomKills(version, `/${version}`, read), 2);
       assert.equal(readOomKills(version, "/gone", read), 0);

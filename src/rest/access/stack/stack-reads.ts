@@ -17,7 +17,8 @@ const ofAllStacks = ["no-leader", "quorum", "route", "more"];
 export function shownTo(deployer: Deployer): IsShown {
   return ({ kind, object, stack }) =>
     deployer.deploys(stack) ||
-    object === "node" ||
+    // That of a filling disk may name a volume of somebody else.
+    (object === "node" && kind !== "disk-filling") ||
     (object === "swarm" && ofAllStacks.includes(kind));
 }
 

@@ -2,9 +2,14 @@ import { existsSync } from "node:fs";
 import type { Clock } from "../../../base/clock.ts";
 import { tryCommand } from "../../../base/command.ts";
 import type { Copy } from "./copy.ts";
+import { changeBytesMin, EarlyMeasures, type Measured } from "./early-measures.ts";
 
 const pauseMinMs = 3_000;
 const pauseMaxMs = 3_600_000;
+/** Nothing but the metrics needs the size of an anonymous volume. */
+const anonymousPauseMs = 60_000;
+/** For early measurements, a volume that has changed counts as if it had waited so much longer. */
+const headStartMs = 60_000;
 const measureTimeoutMs = 3_600_000;
 /** More measurements wait for the next call. Several run at once, so that a large volume does not delay small ones. */
 const runningMax = 4;
@@ -43,67 +48,151 @@ export async function diskUsage(path: string): Promise<number> {
   return Number.parseInt(await runDu(path), 10) * 1024;
 }
 
+/** A copy, or an anonymous volume, which has no state. */
+type Folder = Pick<Copy, "id" | "name" | "dataPath"> & Partial<Pick<Copy, "state" | "isEmpty">>;
+
+/** What decides the order and the times of measurements. */
+export interface Circumstances {
+  /** The figures of the disk; NaN if they are unknown. */
+  readonly usedBytes: number;
+  readonly freeBytes: number;
+  /** Half of the places are first offered to these volumes. */
+  readonly isUrgent: (name: string) => boolean;
+  /** Only these volumes are measured early. */
+  readonly isMounted: (name: string) => boolean;
+}
+
 /** Measures copies in the background. */
 export class CopySizes {
   readonly #clock: Clock;
-  readonly #sizes = new Map<string, ReportedSize>();
-  readonly #fingerprints = new Map<string, string>();
+  readonly #du: typeof runDu;
+  readonly #early = new EarlyMeasures();
+  readonly #results = new Map<
+    string,
+    Measured & { readonly size: ReportedSize; readonly fingerprint: string }
+  >();
   readonly #dueAtMs = new Map<string, number>();
   readonly #running = new Set<string>();
+  /** Those that may be measured early, the likeliest first. */
+  #suspects: Folder[] = [];
+  #anonymous: readonly Folder[] = [];
+  /** The use of the disk that the sizes do not explain. */
+  #otherBytes = Number.NaN;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, du = runDu) {
     this.#clock = clock;
+    this.#du = du;
   }
 
-  /** 0 until the copy was measured. */
+  /** The size for the inventory; 0 until the copy was measured. */
   of(id: string): number {
-    return this.#sizes.get(id)?.bytes ?? 0;
+    return this.#results.get(id)?.size.bytes ?? 0;
+  }
+
+  /** The result of the last measurement. */
+  exactOf(id: string): number | undefined {
+    return this.#results.get(id)?.bytes;
   }
 
   /** The copy's size and the date of its last change, which is only good for telling whether it has changed again. */
   fingerprintOf(id: string): string | undefined {
-    return this.#fingerprints.get(id);
+    return this.#results.get(id)?.fingerprint;
   }
 
-  /** Begins to measure those that have been due longest. Half of the places are first offered to the `urgent` ones. */
-  measureDue(copies: readonly Copy[], isUrgent: (copy: Copy) => boolean): void {
-    const ids = new Set(copies.map(({ id }) => id));
+  /** Sets the anonymous volumes that are measured too. Their names serve as ids. */
+  alsoMeasure(volumes: readonly Pick<Copy, "name" | "dataPath">[]): void {
+    this.#anonymous = volumes.map((volume) => ({ ...volume, id: volume.name }));
+  }
+
+  /** Begins to measure those that have been due longest, and those that may have changed the use of the disk. */
+  measureDue(copies: readonly Folder[], now: Circumstances): void {
+    const folders = [...copies, ...this.#anonymous];
+    const ids = new Set(folders.map(({ id }) => id));
     for (const id of this.#dueAtMs.keys()) {
       if (ids.has(id)) continue;
       this.#dueAtMs.delete(id);
-      this.#sizes.delete(id);
-      this.#fingerprints.delete(id);
+      this.#results.delete(id);
     }
+    this.#otherBytes = folders.reduce(
+      (rest, { id }) => rest - (this.exactOf(id) ?? 0),
+      now.usedBytes,
+    );
     const nowMs = this.#clock.monotonic();
-    const dueAtMs = ({ id }: Copy): number => this.#dueAtMs.get(id) ?? -1;
-    const due = copies
-      .filter((copy) => copy.state !== "COPY_EXTERNAL" && !this.#running.has(copy.id))
-      .filter((copy) => dueAtMs(copy) <= nowMs)
+    const dueAtMs = ({ id }: Folder): number => this.#dueAtMs.get(id) ?? -1;
+    const idle = folders.filter(
+      ({ id, state }) => state !== "COPY_EXTERNAL" && !this.#running.has(id),
+    );
+    this.#chooseSuspects(idle, now);
+    this.#measureEarly(now.freeBytes);
+    const due = idle
+      .filter((one) => dueAtMs(one) <= nowMs && !this.#running.has(one.id))
       .sort((a, b) => dueAtMs(a) - dueAtMs(b));
-    for (const copy of due) if (copy.isEmpty) this.#note(copy.id, "0", 0);
+    for (const one of due) if (one.isEmpty) this.#note(one, "0", 0);
     const filled = due.filter(({ isEmpty }) => !isEmpty);
-    const queue = new Set([...filled.filter(isUrgent).slice(0, runningMax / 2), ...filled]);
-    for (const copy of [...queue].slice(0, runningMax - this.#running.size)) {
-      void this.#measure(copy);
+    const urgent = filled.filter(({ name }) => now.isUrgent(name)).slice(0, runningMax / 2);
+    for (const one of [...new Set([...urgent, ...filled])].slice(
+      0,
+      runningMax - this.#running.size,
+    )) {
+      void this.#measure(one, now.freeBytes);
     }
   }
 
-  async #measure({ id, dataPath }: Copy): Promise<void> {
-    this.#running.add(id);
+  #chooseSuspects(idle: readonly Folder[], { isMounted }: Circumstances): void {
+    const rank = ({ endedAtMs, hasChanged }: Measured) =>
+      endedAtMs - (hasChanged ? headStartMs : 0);
+    this.#suspects = idle
+      .filter(
+        ({ name, isEmpty, state = "COPY_ACTIVE" }) =>
+          !isEmpty && state === "COPY_ACTIVE" && isMounted(name),
+      )
+      .flatMap((folder) => {
+        const last = this.#results.get(folder.id);
+        return last ? { folder, last } : [];
+      })
+      .sort((a, b) => rank(a.last) - rank(b.last))
+      .map(({ folder }) => folder);
+  }
+
+  // They take half of the places at most, and follow each other without waiting for the next call.
+  #measureEarly(freeBytes: number): void {
+    const disk = { otherBytes: this.#otherBytes, freeBytes };
+    while (this.#running.size < runningMax / 2) {
+      const folder = this.#suspects.shift();
+      if (folder === undefined) return;
+      const last = this.#running.has(folder.id) ? undefined : this.#results.get(folder.id);
+      if (last && this.#early.admit(last, disk, this.#clock.monotonic()))
+        void this.#measure(folder, freeBytes);
+    }
+  }
+
+  async #measure(folder: Folder, freeBytes: number): Promise<void> {
+    this.#running.add(folder.id);
     const startMs = this.#clock.monotonic();
-    const line = await runDu(dataPath, "--time=ctime", "--time-style=full-iso").catch(() => "");
-    this.#note(id, line.split("\t", 2).join(" "), this.#clock.monotonic() - startMs);
-    this.#running.delete(id);
+    const line = await this.#du(folder.dataPath, "--time=ctime", "--time-style=full-iso").catch(
+      () => "",
+    );
+    this.#note(folder, line.split("\t", 2).join(" "), this.#clock.monotonic() - startMs);
+    this.#running.delete(folder.id);
+    this.#measureEarly(freeBytes);
   }
 
-  #note(id: string, fingerprint: string, tookMs: number): void {
+  #note({ id, state }: Folder, fingerprint: string, tookMs: number): void {
     const bytes = Number.parseInt(fingerprint, 10) * 1024;
-    const nowMs = this.#clock.monotonic();
-    if (!Number.isNaN(bytes)) {
-      this.#sizes.set(id, nextSize(this.#sizes.get(id), bytes, nowMs));
-      this.#fingerprints.set(id, fingerprint);
-    }
-    this.#dueAtMs.set(id, nowMs + pauseAfter(tookMs));
+    const endedAtMs = this.#clock.monotonic();
+    this.#dueAtMs.set(id, endedAtMs + Math.max(pauseAfter(tookMs), state ? 0 : anonymousPauseMs));
+    if (Number.isNaN(bytes)) return;
+    const last = this.#results.get(id);
+    this.#otherBytes -= bytes - (last?.bytes ?? 0);
+    this.#results.set(id, {
+      bytes,
+      endedAtMs,
+      tookMs,
+      hasChanged: last !== undefined && Math.abs(bytes - last.bytes) >= changeBytesMin,
+      otherBytes: this.#otherBytes,
+      size: nextSize(last?.size, bytes, endedAtMs),
+      fingerprint,
+    });
   }
 }
 

@@ -34,10 +34,10 @@ export interface VolumeAgentDeps {
 /** This node's side of the cluster's volumes: it reports its copies, and follows the leader's orders. */
 export class VolumeAgent {
   readonly copies: Copies;
+  readonly sizes: CopySizes;
   readonly hostPaths: HostPaths;
   readonly #deps: VolumeAgentDeps;
   readonly #follower: OrderFollower;
-  readonly #sizes: CopySizes;
   readonly #generations: Generations;
   readonly #updates = new EventEmitter().setMaxListeners(0);
   readonly #stop = new AbortController();
@@ -57,8 +57,8 @@ export class VolumeAgent {
     this.hostPaths = new HostPaths(deps.clock, () => this.reportNow());
     const ordersOf = (name: string) => this.ordersOf(name);
     this.#follower = new OrderFollower({ ...deps, copies: this.copies, ordersOf });
-    this.#sizes = new CopySizes(deps.clock);
-    const fingerprintOf = (id: string) => this.#sizes.fingerprintOf(id);
+    this.sizes = new CopySizes(deps.clock);
+    const fingerprintOf = (id: string) => this.sizes.fingerprintOf(id);
     this.#generations = new Generations({ ...deps, copies: this.copies, ordersOf, fingerprintOf });
   }
 
@@ -161,7 +161,18 @@ export class VolumeAgent {
     await this.copies.disk.unlessSick(() => this.#deps.volumes.homes.saved()).catch(() => {});
     const space = await statfs(this.copies.root).catch(() => undefined);
     if (space) this.#freeBytes = nextFreeBytes(this.#freeBytes, Math.max(0, roomOf(space)));
-    this.#sizes.measureDue(this.copies.all(), ({ name }) => this.#ordersByName.has(name));
+    let mounted: Set<string> | undefined;
+    this.sizes.measureDue(this.copies.all(), {
+      usedBytes: space ? (space.blocks - space.bfree) * space.bsize : Number.NaN,
+      freeBytes: space ? space.bavail * space.bsize : Number.NaN,
+      isUrgent: (name) => this.#ordersByName.has(name),
+      isMounted: (name) => {
+        mounted ??= new Set(
+          this.#deps.volumes.users.all().flatMap((one) => (one.isActive ? one.volumes : [])),
+        );
+        return mounted.has(name);
+      },
+    });
     this.#update();
   }
 
@@ -203,7 +214,7 @@ export class VolumeAgent {
     }
     const described = copies.map((copy) => {
       const containers = isUnderName(copy) ? (standalone.get(copy.name) ?? []) : [];
-      return describeCopy(copy, this.#sizes.of(copy.id), containers);
+      return describeCopy(copy, this.sizes.of(copy.id), containers);
     });
     const reported = limitCopies(described, { ordered, mounted });
     if (reported.length < copies.length && !this.#hasWarned) {
