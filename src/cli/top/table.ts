@@ -132,7 +132,18 @@ const names = new Intl.Collator("en", { numeric: true });
 export function columnsOf(view: View, withTraffic: boolean, rows?: readonly Row[]): TopColumn[] {
   const rest = withTraffic ? [...activity, ...traffic] : activity;
   const columns = {
-    services: [name, state, tasks, cpu, memory, nearestLimit, throttled, kills, ...rest, ...(withTraffic ? percentiles : [])],
+    services: [
+      name,
+      state,
+      tasks,
+      cpu,
+      memory,
+      nearestLimit,
+      throttled,
+      kills,
+      ...rest,
+      ...(withTraffic ? percentiles : []),
+    ],
     tasks: [name, node, cpu, memory, memoryShare, throttled, kills, ...rest],
     nodes: [name, state, strains, tasks, cores, ...host, ...ofNodesTasks, kills, ...activity],
   };

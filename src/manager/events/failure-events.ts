@@ -22,6 +22,7 @@ export function failureEvents(service: Service, before?: Service): WatchMessage[
         node: failure.hostname,
         task: failure.taskName,
         "task.id": failure.taskId,
+        ...(failure.isKill && { kills: String(failure.memoryKills) }),
       },
       time: failure.at,
     }));

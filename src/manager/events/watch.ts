@@ -53,7 +53,8 @@ export function eventKey(
   index: number,
   position = 0,
 ): string {
-  if (action === "fail") return `failure/${attributes["task.id"]}`;
+  if (action === "fail")
+    return ["failure", attributes["task.id"], attributes["kills"]].filter(Boolean).join("/");
   return index.toString(36).padStart(8, "0") + position.toString(36).padStart(2, "0");
 }
 

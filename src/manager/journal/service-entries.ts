@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../gen/skep/Service.ts";
 import { type Entry, type Fact, removalId, specEntryId } from "../../model/journal/entry.ts";
+import { failureKey } from "../../model/memory-kills.ts";
 import { timestampMs } from "../../model/time.ts";
 import { versionOf } from "../../store/objects.ts";
 import { specVersionOf } from "../orchestrator/task-facts.ts";
@@ -9,15 +10,16 @@ import { aboutService } from "./about.ts";
 /** Pure: the recorded failures of a service that `before` lacks, without their log lines. */
 export function failureEntries(service: Service, before?: Service): Entry[] {
   if (service.pendingDelete || !service.failures) return [];
-  const known = new Set(before?.failures?.records.map(({ taskId }) => taskId));
+  const known = new Set(before?.failures?.records.map(failureKey));
   return service.failures.records
-    .filter(({ taskId }) => !known.has(taskId))
-    .map(({ taskId, taskName, hostname, at, cause, count }) => ({
+    .map((failure) => ({ ...failure, key: failureKey(failure) }))
+    .filter(({ key }) => !known.has(key))
+    .map(({ key, taskName, hostname, at, cause, count, isKill }) => ({
       ...aboutService(service.spec),
-      id: `failure/${taskId}`,
+      id: `failure/${key}`,
       atMs: timestampMs(at),
       node: hostname,
-      fact: { type: "failure", task: taskName, cause, count },
+      fact: { type: "failure", task: taskName, cause, count, ...(isKill && { isKill }) },
     }));
 }
 

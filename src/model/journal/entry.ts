@@ -98,6 +98,8 @@ export type Fact =
   | { readonly type: "stack-expired" }
   | {
       readonly type: "failure";
+      /** Set if only a process of the task was killed. */
+      readonly isKill?: boolean;
       readonly task: string;
       readonly cause: string;
       readonly count: number;

@@ -90,7 +90,7 @@ function textOf({ fact, stack, services: [service] = [], node, volume }: Entry):
     case "stack-expired":
       return `Stack ${stack} expired`;
     case "failure":
-      return `Task ${fact.task} failed${node ? ` on ${node}` : ""}: ${fact.cause}`;
+      return `Task ${fact.task} ${fact.isKill ? "lost a process" : "failed"}${node ? ` on ${node}` : ""}: ${fact.cause}`;
     case "run":
       return `Job ${service} ${outcomeText(fact, "completed")}`;
     case "node":

@@ -4,6 +4,7 @@ import { silentLogger } from "../../../../src/base/log.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import { nextStatus } from "../../../../src/manager/dispatcher/status-intake.ts";
 import { FailureRecorder } from "../../../../src/manager/failures/failure-recorder.ts";
+import { failureEntries } from "../../../../src/manager/journal/service-entries.ts";
 import { ClusterMetrics } from "../../../../src/manager/metrics/cluster-metrics.ts";
 import { currentRows } from "../../../../src/manager/metrics/current-rows.ts";
 import type { Reading } from "../../../../src/manager/metrics/reading.ts";
@@ -75,6 +76,10 @@ describe("kills for memory", () => {
     await memory.clock.run(40_000);
     assert.deepEqual([records()?.slice(2), await shown()], [["1 end"], 13]);
     assert.deepEqual(service().failures?.kills?.counted, {});
+    assert.deepEqual(
+      failureEntries(service()).map(({ id }) => id),
+      ["failure/a/2", "failure/a/12", "failure/a"],
+    );
   });
 
   it("are a problem without a break until an hour has passed without one", async () => {

@@ -39,6 +39,11 @@ describe("what users are shown while backups fail", () => {
       });
       memory.seed("volume", volume);
     }
+    const list = [{ kind: "disk-filling", message: "the disk fills", volume: "shop_data" }];
+    memory.seed(
+      "node",
+      completeObject("node", { id: "filling", description: { strains: { list } } }),
+    );
     await api.allowed("root", "POST /services/create", {
       Name: "shop_web",
       Labels: { [stackLabel]: "shop" },
@@ -61,6 +66,10 @@ describe("what users are shown while backups fail", () => {
 
   it("is nothing of other stacks for a deployer, not even their number", async () => {
     assert.deepEqual(await listsWith("ann", /shop|media|\d more|backup of the swarm/), []);
+  });
+
+  it("includes the volume that fills a disk for its own deployers", async () => {
+    assert.deepEqual(await listsWith("bob", /shop_data grows most/), ["/swarm/problems"]);
   });
 
   it("is the same in warnings and problems", async () => {
