@@ -52,6 +52,8 @@ describe("the npm package", function () {
         `${state}/d`,
         "--exec-root",
         join(host.stateDir, "x"),
+        "--ignore-problem=node-load",
+        "--ignore-problem=disk-use",
         "--cgroup-parent",
         host.cgroup,
       ],
