@@ -7,7 +7,6 @@ import { ClusterError, errorMessage } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
 import { holdAlone } from "../base/kernel/linux.ts";
 import type { Logger } from "../base/log.ts";
-import { noMeter } from "../base/meter.ts";
 import { systemRandom } from "../base/random.ts";
 import { hostFindings } from "../doctor/host-findings.ts";
 import { RestApp } from "../rest/app.ts";
@@ -32,6 +31,7 @@ import { type HostParts, openHostParts } from "./host-parts.ts";
 import { KeyVault } from "./keys/key-vault.ts";
 import { DaemonMetrics } from "./metrics/daemon-metrics.ts";
 import { serveMetrics } from "./metrics/metrics-server.ts";
+import { serveInTasks } from "./metrics/task-endpoints.ts";
 import { versionData } from "./node-info.ts";
 
 /** The composition root of `skepd`: creates every part with what it depends on. */
@@ -42,6 +42,7 @@ export class Daemon {
   readonly #rest: RestServer;
   readonly #standalone: StandaloneContainers;
   readonly #log: Logger;
+  readonly #stopping = new AbortController();
   #closeMetrics: () => Promise<void> = async () => {};
   #stopCollector = (): void => {};
   #stopUsers = async (): Promise<void> => {};
@@ -89,7 +90,12 @@ export class Daemon {
     );
     // This takes a process for each such container, so the start goes on meanwhile.
     const remounted = renewMountedSockets(socketPathsOf(config), host.runtime, log);
-    const metrics = config.metricsAddress === "" ? undefined : metricsOf(view, host, events);
+    // They take memory, so they begin only when something serves them.
+    let metrics = config.metricsAddress === "" ? undefined : metricsOf(view, host, events);
+    const openMetrics = (): DaemonMetrics => {
+      metrics ??= metricsOf(view, host, events);
+      return metrics;
+    };
     const { users, ...access } = openAccess(config, {
       view,
       listen: (path) => rest.listen({ kind: "unix", path, isForKeys: true }),
@@ -110,7 +116,7 @@ export class Daemon {
       carryOutDiskOrder: (order) => backend.node.carryOutDiskOrder(order),
       hostFindings: () => hostFindings(() => backend.node.examineHost(), clock),
       serveBuild: (build, pipes) => backend.node.buildSessions.serveSent(build, pipes),
-      meter: metrics ?? noMeter,
+      meter: { observe: (name, value) => metrics?.observe(name, value) },
       clock,
       random,
       log,
@@ -149,6 +155,10 @@ export class Daemon {
       log: log.child({ module: "rest" }),
     });
     const daemon = new Daemon(config, host, swarm, rest, standalone, log);
+    void serveInTasks(
+      { runtime: host.runtime, events, metrics: openMetrics, log },
+      daemon.#stopping.signal,
+    );
     await swarm.resume();
     collector.start();
     daemon.#stopCollector = () => collector.stop();
@@ -158,8 +168,8 @@ export class Daemon {
     users.start();
     daemon.#stopUsers = () => users.stop();
     await serveApi(rest, sockets);
-    if (metrics !== undefined) {
-      daemon.#closeMetrics = await serveMetrics(config.metricsAddress, metrics);
+    if (config.metricsAddress !== "") {
+      daemon.#closeMetrics = await serveMetrics(config.metricsAddress, openMetrics());
     }
     log.info({ hosts: config.hosts, pid: process.pid }, "serving the API");
     return daemon;
@@ -187,6 +197,7 @@ export class Daemon {
   async stop(): Promise<void> {
     this.#stopCollector();
     await this.#stopUsers();
+    this.#stopping.abort();
     await this.#closeMetrics();
     await this.#rest.betweenPolls();
     await this.#rest.stop();
@@ -206,6 +217,7 @@ function metricsOf(view: SwarmView, { runtime }: HostParts, events: LocalEvents)
     raft: () => view.member?.raftStatus(),
     runtime,
     eventCount: () => events.count,
+    clock: systemClock,
   });
 }
 

@@ -37,7 +37,7 @@ import { announceAddress } from "./membership/move-member.ts";
 import { leaderAddressOf, type RaftControl } from "./membership/raft-control.ts";
 import { joinRaft } from "./membership/raft-membership.ts";
 import { effectiveRole, refusalOf, removedRaftIds } from "./membership/removed-members.ts";
-import type { TrafficRecords } from "./metrics/traffic-records.ts";
+import type { ClusterMetrics } from "./metrics/cluster-metrics.ts";
 import { listProblems } from "./problems/find-problems.ts";
 import { noLeaderProblem } from "./problems/node-problems.ts";
 import { takeOver } from "./recovery/take-over.ts";
@@ -163,9 +163,9 @@ export class Manager {
     return await execInTask(command, this.leaderAddress(), this.#deps.channels);
   }
 
-  /** The requests of routes. Only the leader counts them. */
-  traffic(): TrafficRecords | undefined {
-    return this.#leadership?.dispatcher?.metrics.traffic;
+  /** What the nodes measure. Only the leader has it. */
+  metrics(): ClusterMetrics | undefined {
+    return this.#leadership?.dispatcher?.metrics;
   }
 
   /** Whether this manager is the leader and its loops run. */

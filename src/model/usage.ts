@@ -61,6 +61,7 @@ export function addUsage(a: Usage, b: Usage): Usage {
   };
 }
 
-function addKnown(a: number, b: number): number {
+/** NaN only if both are. */
+export function addKnown(a: number, b: number): number {
   return Number.isNaN(a) ? b : a + (b || 0);
 }

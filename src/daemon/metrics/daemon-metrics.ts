@@ -1,18 +1,20 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
+import type { Clock } from "../../base/clock.ts";
 import type { Meter } from "../../base/meter.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
-import type { TrafficRecords } from "../../manager/metrics/traffic-records.ts";
-import { isRouted } from "../../model/routes/service-routes.ts";
+import type { ClusterMetrics } from "../../manager/metrics/cluster-metrics.ts";
 import { taskStates } from "../../model/task-state.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { clusterSeries } from "./cluster-series.ts";
+import { withUntypedTotals } from "./exposition.ts";
 
 /** What the metrics show of a manager. */
 export interface MetricsManager {
   readonly store: { view(): StoreView };
   isLeader(): boolean;
   problems(): Promise<readonly Problem[]>;
-  traffic(): Pick<TrafficRecords, "totalsOf"> | undefined;
+  metrics(): ClusterMetrics | undefined;
 }
 
 /** Where the metrics are read from at each request. */
@@ -26,6 +28,7 @@ export interface MetricsSources {
   readonly runtime: Pick<ContainerRuntime, "list">;
   /** How many events there were since the daemon started. */
   readonly eventCount: () => number;
+  readonly clock: Pick<Clock, "monotonic">;
 }
 
 export type RaftFigure = "term" | "commit" | "applied" | "lastIndex" | "pendingProposals";
@@ -44,11 +47,6 @@ const raftHelp: Readonly<Record<RaftFigure, [name: string, help: string]>> = {
   lastIndex: ["skep_raft_last_index", "Index of the last entry of the log"],
   pendingProposals: ["skep_raft_pending_proposals", "Proposals that are not committed yet"],
 };
-const trafficHelp = [
-  ["requests", "skep_service_requests_total", "Requests of a service's routes on all nodes"],
-  ["errors", "skep_service_errors_total", "Those of the requests that got an answer of 5xx"],
-  ["responseSeconds", "skep_service_response_seconds_total", "Their time until the answer began"],
-] as const;
 /** The histograms by the names that callers pass to `Meter.observe`. The names are those of Swarm. */
 const histogramHelp: Readonly<Record<string, string>> = {
   swarm_raft_transaction_latency_seconds: "Time from a proposal until it is applied",
@@ -69,10 +67,12 @@ const buckets = [
  * swarmkit collector).
  */
 export class DaemonMetrics implements Meter {
+  readonly #sources: MetricsSources;
   readonly #registry = new Registry();
   readonly #histograms: ReadonlyMap<string, Histogram>;
 
   constructor(sources: MetricsSources) {
+    this.#sources = sources;
     const registers = [this.#registry];
     collectDefaultMetrics({ register: this.#registry });
     this.#histograms = new Map(
@@ -94,20 +94,23 @@ export class DaemonMetrics implements Meter {
     this.#addCluster(sources);
     this.#addRaft(sources);
     this.#addProblems(sources);
-    this.#addTraffic(sources);
   }
 
   observe(name: string, value: number): void {
     this.#histograms.get(name)?.observe(value);
   }
 
-  /** Content type of `text`. */
+  /** Content type of `page`. */
   get contentType(): string {
     return this.#registry.contentType;
   }
 
-  async text(): Promise<string> {
-    return await this.#registry.metrics();
+  /** The text of /metrics, in pieces. */
+  async *page(): AsyncGenerator<string, undefined> {
+    yield withUntypedTotals(await this.#registry.metrics());
+    const manager = this.#sources.manager();
+    const metrics = manager?.metrics();
+    if (manager && metrics) yield* clusterSeries(metrics, manager.store, this.#sources.clock);
   }
 
   #gauge<Labels extends string = never>(
@@ -183,10 +186,13 @@ export class DaemonMetrics implements Meter {
       "swarm_manager_tasks_total",
       "Tasks of the cluster by state",
       (gauge) => {
-        for (const state of taskStates) gauge.set({ state: state.toLowerCase() }, 0);
+        // Much cheaper than a call of the gauge for each task.
+        const counts = new Map(taskStates.map((state) => [state, 0]));
         for (const { status } of view()?.all("task") ?? []) {
-          gauge.inc({ state: (status?.state ?? "NEW").toLowerCase() });
+          const state = status?.state ?? "NEW";
+          counts.set(state, (counts.get(state) ?? 0) + 1);
         }
+        for (const [state, count] of counts) gauge.set({ state: state.toLowerCase() }, count);
       },
       ["state"],
     );
@@ -205,26 +211,6 @@ export class DaemonMetrics implements Meter {
           this.inc({ kind, object, name, stack });
       },
     });
-  }
-
-  #addTraffic({ manager }: MetricsSources): void {
-    for (const [total, name, help] of trafficHelp) {
-      new Counter({
-        name,
-        help,
-        labelNames: ["service"],
-        registers: [this.#registry],
-        collect() {
-          this.reset();
-          const traffic = manager()?.traffic();
-          if (traffic === undefined) return;
-          for (const { id, spec, pendingDelete } of manager()?.store.view().all("service") ?? []) {
-            if (pendingDelete || !isRouted(spec)) continue;
-            this.inc({ service: spec?.annotations?.name ?? id }, traffic.totalsOf(id)[total]);
-          }
-        },
-      });
-    }
   }
 
   #addRaft({ raft }: MetricsSources): void {

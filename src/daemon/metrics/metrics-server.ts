@@ -1,9 +1,13 @@
-import { createServer } from "node:http";
+import { once } from "node:events";
+import { createServer, type ServerResponse } from "node:http";
+import { pipeline } from "node:stream/promises";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import type { DaemonMetrics } from "./daemon-metrics.ts";
 
 const defaultPort = 9323;
+
+export type MetricsPage = Pick<DaemonMetrics, "page" | "contentType">;
 
 /**
  * Serves `GET /metrics` at host:port, like dockerd's --metrics-addr. Resolves with a function that stops the server.
@@ -11,36 +15,45 @@ const defaultPort = 9323;
  */
 export async function serveMetrics(
   address: string,
-  metrics: Pick<DaemonMetrics, "text" | "contentType">,
+  metrics: MetricsPage,
 ): Promise<() => Promise<void>> {
   const { host, port } = splitHostPort(address, defaultPort);
-  const server = createServer(async (request, response) => {
-    if (request.method !== "GET" || request.url?.split("?")[0] !== "/metrics") {
-      response.writeHead(404, { "Content-Type": "text/plain" }).end("404 page not found\n");
-      return;
-    }
-    try {
-      const text = await metrics.text();
-      response.writeHead(200, { "Content-Type": metrics.contentType }).end(text);
-    } catch (error) {
-      response.writeHead(500, { "Content-Type": "text/plain" }).end(`${errorMessage(error)}\n`);
-    }
+  return await serveMetricsAt({ host, port }, metrics).catch((error: unknown) => {
+    const text = `option --metrics-addr: cannot listen at ${address}: ${errorMessage(error)}`;
+    throw new ClusterError("INVALID_ARGUMENT", text);
+  });
+}
+
+/** Like `serveMetrics`, also for a socket that is bound already. */
+export async function serveMetricsAt(
+  place: { readonly host: string; readonly port: number } | { readonly fd: number },
+  metrics: MetricsPage,
+): Promise<() => Promise<void>> {
+  const server = createServer((request, response) => {
+    if (request.method === "GET" && request.url?.split("?")[0] === "/metrics")
+      void answer(metrics, response);
+    else response.writeHead(404, { "Content-Type": "text/plain" }).end("404 page not found\n");
   });
   server.requestTimeout = 10_000;
+  server.timeout = 60_000;
   server.maxConnections = 64;
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", (error) => {
-      reject(
-        new ClusterError(
-          "INVALID_ARGUMENT",
-          `option --metrics-addr: cannot listen at ${address}: ${error.message}`,
-        ),
-      );
-    });
-    server.listen(port, host, resolve);
-  });
+  // A later error, such as a lack of file descriptors, costs one connection.
+  await once(server.on("error", () => {}).listen(place), "listening");
   return async () => {
     server.closeAllConnections();
     await new Promise<void>((resolve) => server.close(() => resolve()));
   };
+}
+
+async function answer(metrics: MetricsPage, response: ServerResponse): Promise<void> {
+  try {
+    const pieces = metrics.page();
+    const { value = "" } = await pieces.next();
+    response.writeHead(200, { "Content-Type": metrics.contentType }).write(value);
+    await pipeline(pieces, response);
+  } catch (error) {
+    // Otherwise the connection is cut, so that half a page does not count as a whole one.
+    if (response.headersSent) return;
+    response.writeHead(500, { "Content-Type": "text/plain" }).end(`${errorMessage(error)}\n`);
+  }
 }

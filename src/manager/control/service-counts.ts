@@ -18,7 +18,7 @@ export function countTasks(view: StoreView, service: Service, nowMs: number): Se
   const completed = tasks.filter((task) => task.status?.state === "COMPLETE");
   return {
     serviceId: service.id,
-    desiredTasks: service.stopped ? 0 : desiredCount(service, tasks),
+    desiredTasks: desiredCount(service, tasks),
     runningTasks: running.length,
     completedTasks: isJob(service) ? completed.length : 0,
     standing: shownStanding(view, service, nowMs),
@@ -41,7 +41,9 @@ function shownStanding(view: StoreView, service: Service, nowMs: number): Servic
   };
 }
 
-function desiredCount(service: Service, tasks: readonly Task[]): number {
+/** For a job, `tasks` must be those of its current run. */
+export function desiredCount(service: Service, tasks: readonly Task[]): number {
+  if (service.stopped) return 0;
   if (isGlobalJob(service)) {
     return new Set(tasks.filter(isWanted).map((task) => task.nodeId)).size;
   }

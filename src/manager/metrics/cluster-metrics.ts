@@ -10,6 +10,7 @@ import { isPlausible, usageIntervalMs } from "../../model/usage.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { endedByItself, observedAtMs } from "../orchestrator/task-facts.ts";
+import { Counters } from "./counters.ts";
 import { currentKills } from "./current-kills.ts";
 import { historyMs } from "./history.ts";
 import { HistoryTable } from "./history-table.ts";
@@ -39,6 +40,7 @@ export interface ClusterMetricsDeps {
 export class ClusterMetrics implements TaskSamples {
   readonly traffic: TrafficRecords;
   readonly hosts: HostReports;
+  readonly counters: Counters;
   readonly #listeners = new Set<(readings: readonly Reading[]) => void>();
   /** The kills since the last readings, by the id of the service and by that of the node. */
   #newKills = new Map<string, number>();
@@ -56,6 +58,7 @@ export class ClusterMetrics implements TaskSamples {
     this.#deps = deps;
     this.traffic = new TrafficRecords(deps);
     this.hosts = new HostReports(deps.clock);
+    this.counters = new Counters(deps.store);
     this.#startedAtMs = deps.clock.now();
   }
 
@@ -85,6 +88,7 @@ export class ClusterMetrics implements TaskSamples {
         this.#recent.set(task.id, recent);
       }
       recent.add(nowMs, usage);
+      this.counters.addUsage(task, usage, nowMs);
       recent.throttled = throttled > 0 ? Math.min(1, throttled) : 0;
     }
     if (this.#timer === undefined) this.#recordAfter(0);
@@ -95,6 +99,7 @@ export class ClusterMetrics implements TaskSamples {
     if (event.table !== "task" && event.table !== "service" && event.table !== "node") return;
     if (event.kind === "remove") {
       this.#recent.delete(event.object.id);
+      this.counters.remove(event.object.id);
       this.hosts.remove(event.object.id);
       this.traffic.remove(event.object.id);
       this.#taskHistories.remove(event.object.id);
@@ -154,6 +159,7 @@ export class ClusterMetrics implements TaskSamples {
 
   #taskChanged(previous: Task, task: Task): void {
     const kills = killsOf(task) - killsOf(previous);
+    if (kills > 0) this.counters.add(task, "memoryKills", kills);
     if (kills > 0 && this.#listeners.size > 0) {
       for (const id of [task.serviceId, task.nodeId])
         this.#newKills.set(id, (this.#newKills.get(id) ?? 0) + kills);
@@ -161,6 +167,7 @@ export class ClusterMetrics implements TaskSamples {
     if (previous.status?.state === task.status?.state) return;
     if (previous.status?.state === "RUNNING") {
       this.#recent.delete(task.id);
+      this.counters.remove(task.id);
       this.traffic.end(task.id);
       this.#taskHistories.end(task.id);
     }
@@ -168,6 +175,7 @@ export class ClusterMetrics implements TaskSamples {
     const nowMs = this.#deps.clock.monotonic();
     this.#restarts.expire(nowMs);
     this.#restarts.add(task, nowMs);
+    this.counters.add(task, "restarts", 1);
   }
 
   /** Counts restarts under former leaders, as far as the task history still shows them. */

@@ -21,7 +21,7 @@ import { lagSeconds, noTraffic, RateWindow } from "./rate-window.ts";
 import { RouteRecords } from "./routes/route-records.ts";
 import { TaskVisitors } from "./task-visitors.ts";
 
-/** What a service has answered since this manager became the leader. */
+/** What a service or task has answered since this manager became the leader. */
 export interface TrafficTotals {
   requests: number;
   errors: number;
@@ -73,11 +73,7 @@ export class TrafficRecords implements TaskAnswers {
     for (const count of services.filter(isPossible)) {
       if (view.get("service", count.id) === undefined) continue;
       this.#addRate(count, durationMs);
-      const totals = this.totalsOf(count.id);
-      totals.requests += count.requests;
-      totals.errors += count.errors;
-      totals.responseSeconds += (count.requests * count.latencyMs) / 1_000;
-      this.#totals.set(count.id, totals);
+      this.#addTotals(count);
       this.#addOutcomes(count.id, { errors: count.errors });
     }
     for (const visit of request.visits ?? []) this.#addVisit(visit);
@@ -87,6 +83,7 @@ export class TrafficRecords implements TaskAnswers {
       if (serviceId === undefined) continue;
       this.#addOutcomes(serviceId, { good: count.requests - count.errors });
       this.#addRate(count, durationMs);
+      this.#addTotals(count);
       this.#addSecond(count);
     }
   }
@@ -103,8 +100,8 @@ export class TrafficRecords implements TaskAnswers {
     return this.listenedMs() >= (seconds + lagSeconds) * 1_000;
   }
 
-  totalsOf(serviceId: string): TrafficTotals {
-    return this.#totals.get(serviceId) ?? { requests: 0, errors: 0, responseSeconds: 0 };
+  totalsOf(id: string): TrafficTotals {
+    return this.#totals.get(id) ?? { requests: 0, errors: 0, responseSeconds: 0 };
   }
 
   secondsOf(taskId: string): readonly Second[] {
@@ -210,6 +207,14 @@ export class TrafficRecords implements TaskAnswers {
       ...others,
       { route, status, recoveredAt, isChecked, atMs: clock.monotonic() },
     ]);
+  }
+
+  #addTotals({ id, requests, errors, latencyMs }: TrafficCount): void {
+    const totals = this.totalsOf(id);
+    totals.requests += requests;
+    totals.errors += errors;
+    totals.responseSeconds += (requests * latencyMs) / 1_000;
+    this.#totals.set(id, totals);
   }
 
   #addRate(count: TrafficCount, durationMs: number): void {

@@ -13,6 +13,7 @@ import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { policyTextOf, prometheusUrlOf } from "../autoscale.ts";
 import { jobTimeoutMs } from "../job-timeout.ts";
 import { logCollectorOf } from "../log-collector.ts";
+import { metricsPortIn } from "../metrics-port.ts";
 import { hasBalancerLabels, hasStopDelayLabel } from "../networks/balancer-labels.ts";
 import { isEncrypted } from "../networks/encrypted-network.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
@@ -117,6 +118,11 @@ const rows = {
     cluster: ({ spec }) => encryptsAll(spec),
   },
   users: { title: "users of the swarm", since: "0.5.0", cluster: ({ users }) => Boolean(users) },
+  "metrics-port": {
+    title: "/metrics inside a task",
+    since: "0.5.0",
+    task: (spec) => metricsPortIn(spec?.container?.labels) !== undefined,
+  },
   "log-collector": {
     title: "--log-collector",
     since: "0.5.0",

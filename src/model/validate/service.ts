@@ -8,6 +8,7 @@ import { checkSchedule } from "../job-schedule.ts";
 import { checkJobTimeout } from "../job-timeout.ts";
 import { keptBackupsOf } from "../kept/labels.ts";
 import { checkCollectLogs } from "../log-collector.ts";
+import { checkMetricsPort } from "../metrics-port.ts";
 import { checkBalancerLabels } from "../networks/balancer-labels.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { checkRebalance } from "../rebalance-label.ts";
@@ -52,6 +53,7 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkEndpoint(spec.endpoint);
   if (usesHostNetwork(task)) checkHostNetwork(spec);
   checkOptions(spec);
+  checkMetricsPort(task);
   checkCollectLogs(task.container.labels);
   checkBackupLabels(`of service ${spec.annotations?.name}`, keptBackupsOf(spec));
   checkSchedule(spec);

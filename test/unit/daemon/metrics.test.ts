@@ -1,12 +1,14 @@
 import { strict as assert } from "node:assert";
+import { text as textOf } from "node:stream/consumers";
 import { DaemonMetrics } from "../../../src/daemon/metrics/daemon-metrics.ts";
 import { serveMetrics } from "../../../src/daemon/metrics/metrics-server.ts";
+import { ClusterMetrics } from "../../../src/manager/metrics/cluster-metrics.ts";
 import { problemOf, theSwarm } from "../../../src/manager/problems/problem.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
 async function someMetrics(manager = true): Promise<DaemonMetrics> {
-  const { store, seed } = createMemoryStore();
+  const { store, seed, clock } = createMemoryStore();
   await seed("node", aNode({ id: "n1", status: { state: "READY_NODE", message: "", addr: "" } }));
   await seed(
     "service",
@@ -17,7 +19,6 @@ async function someMetrics(manager = true): Promise<DaemonMetrics> {
       }),
     }),
   );
-  const totalsOf = () => ({ requests: 9, errors: 2, responseSeconds: 0.5 });
   await seed("task", aTask({ id: "t1", serviceId: "s1" }), aTask({ id: "t2", serviceId: "s1" }));
   const problems = async () => [problemOf(theSwarm, "quorum", "a manager is missing")];
   return new DaemonMetrics({
@@ -25,12 +26,18 @@ async function someMetrics(manager = true): Promise<DaemonMetrics> {
     nodeId: () => "n1",
     manager: () =>
       manager
-        ? { store, isLeader: () => true, problems, traffic: () => ({ totalsOf }) }
+        ? {
+            store,
+            isLeader: () => true,
+            problems,
+            metrics: () => new ClusterMetrics({ store, clock }),
+          }
         : undefined,
     raft: () =>
       manager ? { term: 7, commit: 5, applied: 4, lastIndex: 6, pendingProposals: 1 } : undefined,
     runtime: { list: () => [] },
     eventCount: () => 1,
+    clock,
   });
 }
 
@@ -38,7 +45,7 @@ describe("metrics", () => {
   it("have the names that Swarm uses", async () => {
     const metrics = await someMetrics();
     metrics.observe("swarm_raft_transaction_latency_seconds", 0.02);
-    const text = await metrics.text();
+    const text = await textOf(metrics.page());
     for (const line of [
       'engine_daemon_engine_info{version="1.2.3"} 1',
       'engine_daemon_container_states_containers{state="running"} 0',
@@ -50,9 +57,8 @@ describe("metrics", () => {
       "swarm_manager_services_total 1",
       "swarm_manager_secrets_total 0",
       "swarm_manager_leader 1",
-      'skep_service_requests_total{service="web"} 9',
-      'skep_service_errors_total{service="web"} 2',
-      'skep_service_response_seconds_total{service="web"} 0.5',
+      'skep_service_requests_total{service="web"} 0',
+      "# TYPE swarm_manager_services_total untyped",
       "swarm_node_manager 1",
       'swarm_node_info{swarm_id="',
       "swarm_raft_transaction_latency_seconds_count 1",
@@ -72,7 +78,7 @@ describe("metrics", () => {
   });
 
   it("are zero for the cluster on a worker", async () => {
-    const text = await (await someMetrics(false)).text();
+    const text = await textOf((await someMetrics(false)).page());
     assert.match(text, /\nswarm_node_manager 0\n/);
     assert.match(text, /\nswarm_manager_services_total 0\n/);
   });

@@ -1,0 +1,26 @@
+import type { Labels } from "../api/syntax/service-labels.ts";
+import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
+import { usesHostNetwork } from "./networks/host-network.ts";
+import { invalid } from "./validate/common-checks.ts";
+
+/** A label of a service's containers. With this prefix it has needed `admin` in all versions. */
+const metricsPortLabel = "io.skep.metrics-port";
+
+/** The port at which a node serves its `/metrics` inside the network of a task with these labels. */
+export function metricsPortIn(labels: Labels | undefined): number | undefined {
+  const text = labels?.[metricsPortLabel] ?? "";
+  return /^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535 ? Number(text) : undefined;
+}
+
+/** Throws INVALID_ARGUMENT. */
+export function checkMetricsPort(spec: TaskSpec): void {
+  const labels = spec.container?.labels ?? {};
+  if (!(metricsPortLabel in labels)) return;
+  const field = `container label ${metricsPortLabel}`;
+  if (metricsPortIn(labels) === undefined) throw invalid(field, "give a port from 1 to 65535");
+  if (usesHostNetwork(spec))
+    throw invalid(
+      field,
+      "in the host's network the port would be open to all: use an overlay network, or --metrics-addr of skepd",
+    );
+}
