@@ -30,7 +30,8 @@ describe("the feed of a log", () => {
     let text = "";
     for (let round = 0; feed.hasNews({ path, hasEnded }); round += 1) {
       assert.ok(round < 100);
-      const { lines } = await feed.read({ path, hasEnded });
+      const { lines, hasGap } = await feed.read({ path, hasEnded });
+      if (hasGap) text += "GAP ";
       text += Buffer.concat(lines.map(({ data }) => data)).toString();
     }
     return text;
@@ -82,7 +83,16 @@ describe("the feed of a log", () => {
     write("a");
     rotate(2);
     write("b");
-    assert.equal(await read(), "a\nb\n");
+    assert.equal(await read(), "GAP a\nb\n");
+  });
+
+  it("tells of a gap if its file was replaced while the receiver was gone", async () => {
+    feed.rewind();
+    for (const text of ["lost", "a"]) {
+      replace(path);
+      write(text);
+    }
+    assert.equal(await read(), "GAP a\n");
   });
 
   it("joins a line across a restart, and gives one without an end once", async () => {

@@ -239,4 +239,12 @@ describe("the swarm's collector of logs, with rsyslogd", function () {
     await until("the end of the files", waitMs, () => !files.some(existsSync));
     await problem(/^$/);
   });
+
+  it("warns of an older worker when it is set", async () => {
+    await skep(worker, "swarm", "leave");
+    await worker.restartAs(await releasedBuild("0.4.0"));
+    await joinSwarm(worker, "worker", manager);
+    const { stderr } = await manager.skep("swarm", "update", "--log-collector=tcp://127.0.0.1:5141");
+    assert.match(stderr, /node h2 sends no logs to the collector until it is upgraded/);
+  });
 });

@@ -25,6 +25,13 @@ export interface FeedSource {
   readonly hasEnded: boolean;
 }
 
+export interface FeedPiece {
+  readonly lines: readonly LogEntry[];
+  readonly hasMore: boolean;
+  /** Rotation has overtaken the reader, so lines may be missing near these. */
+  readonly hasGap: boolean;
+}
+
 interface OpenFile {
   readonly id: string;
   readonly fd: number;
@@ -51,6 +58,8 @@ export class LogFeed {
   #open: OpenFile[] = [];
   /** The log's `stampOf` when it was last read to its end. */
   #seen: string | undefined;
+  #wasRewound = false;
+  #hasGap = false;
 
   constructor(position: FeedPosition) {
     this.#confirmed = position;
@@ -67,7 +76,8 @@ export class LogFeed {
   }
 
   /** The next whole lines. At the end of an ended log, also those that will never be completed. */
-  async read(source: FeedSource): Promise<{ lines: LogEntry[]; hasMore: boolean }> {
+  async read(source: FeedSource): Promise<FeedPiece> {
+    this.#hasGap = false;
     const stamp = stampOf(source);
     const file = this.#fileAt(source.path);
     // Asked before reading: the end of a file is final only if the next one was there before.
@@ -96,17 +106,19 @@ export class LogFeed {
         data: Buffer.from(part.data).toString("base64"),
       })),
     };
-    return { lines, hasMore };
+    return { lines, hasMore, hasGap: this.#hasGap };
   }
 
   /** All that was read has arrived. */
   confirm(): void {
+    this.#wasRewound = false;
     this.#confirmed = this.#position;
     this.#keepOnly(this.#confirmed.file);
   }
 
   /** Goes back to the last confirmation. */
   rewind(): void {
+    this.#wasRewound = true;
     if (this.#position !== this.#confirmed) this.#seen = undefined;
     this.#position = this.#confirmed;
     this.#keepOnly(this.#confirmed.file);
@@ -122,7 +134,9 @@ export class LogFeed {
     const isWanted = ({ id }: OpenFile) => id === this.#position.file;
     const file =
       this.#open.find(isWanted) ?? this.#choose(path, (all) => all.find(isWanted) ?? all[0]);
-    if (file && !isWanted(file)) this.#position = { ...this.#position, file: file.id, offset: 0 };
+    if (file === undefined || isWanted(file)) return file;
+    this.#hasGap = this.#position.file !== "";
+    this.#position = { ...this.#position, file: file.id, offset: 0 };
     return file;
   }
 
@@ -132,7 +146,11 @@ export class LogFeed {
       return known;
     return this.#choose(path, (all) => {
       const index = all.findIndex(({ id }) => id === file.id);
-      return index < 0 && all[0] && isEndOf(all[0], file) ? all[1] : all[index + 1];
+      if (index >= 0 || all[0] === undefined) return all[index + 1];
+      if (isEndOf(all[0], file)) return all[1];
+      // A log with a single file replaces it under a reader that keeps up, too.
+      this.#hasGap ||= all.length > 1 || this.#wasRewound;
+      return all[0];
     });
   }
 

@@ -12,6 +12,7 @@ import type { LogEntry } from "../../../runtime/logs/log-parser.ts";
 import type { LogSources, Origin } from "./log-sources.ts";
 
 const mutedNote = `skep: the output of this task is not sent, because it listens at the collector's port; if it is not the collector, give it the container label ${collectLogsLabel}=true\n`;
+const gapNote = "skep: lines may be missing, because this log was rotated before they were sent\n";
 
 /** How much of a log the collector has. Nodes store this. */
 export interface Progress {
@@ -85,7 +86,7 @@ export class Backlog {
 
   /** A piece of each log that has news, so that a flood in one does not hold up the others. */
   async *round(address: CollectorAddress): AsyncGenerator<Piece> {
-    const { sources, clock } = this.#deps;
+    const { sources } = this.#deps;
     this.discover();
     for (const log of [...this.#logs.values()]) {
       if (this.#verdicts.get(log) || !this.#hasNews(log)) continue;
@@ -93,17 +94,13 @@ export class Backlog {
       if (!this.#verdicts.has(log))
         this.#verdicts.set(log, await sources.isCollector(origin, address));
       if (this.#verdicts.get(log)) {
-        const data = Buffer.from(mutedNote);
-        yield {
-          origin,
-          lines: [{ atMs: clock.now(), nanos: 0, stream: "stdout", data }],
-          hasMore: false,
-        };
+        yield this.#note(origin, mutedNote);
         continue;
       }
       const source = sources.locate(origin);
       const piece =
         source && (await feed.read(source).catch((error: unknown) => this.#warn(log, error)));
+      if (piece?.hasGap) yield this.#note(origin, gapNote);
       if (piece) yield { origin, ...piece };
     }
   }
@@ -135,6 +132,12 @@ export class Backlog {
 
   close(): void {
     for (const { feed } of this.#logs.values()) feed.close();
+  }
+
+  #note(origin: Origin, text: string): Piece {
+    const atMs = this.#deps.clock.now();
+    const nanos = (atMs % 1_000) * 1e6;
+    return { origin, lines: [{ atMs, nanos, stream: "stdout", data: Buffer.from(text) }], hasMore: false };
   }
 
   #hasNews(log: Followed): boolean {
