@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, read as readFrom, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { type Clock, systemClock } from "../../src/base/clock.ts";
+import { descriptorOf } from "../../src/base/kernel/socket-options.ts";
 import { silentLogger } from "../../src/base/log.ts";
 import { LogCollection } from "../../src/worker/logs/collector/log-collection.ts";
 import { tempFolder } from "../support/folders.ts";
@@ -117,7 +119,15 @@ describe("a node's logs for the collector", function () {
     follow();
     write("a", "unread");
     await until("the fault", waitMs, () => collection.fault !== "");
-    for (const socket of stalled) socket.destroy();
+    const socket = await until("a connection", waitMs, () => stalled?.[0]);
+    // Taking one byte shows that the line was sent, and leaves its rest unread.
+    await until("its line", waitMs, () =>
+      promisify(readFrom)(descriptorOf(socket), Buffer.alloc(1), 0, 1, null).then(
+        ({ bytesRead }) => bytesRead === 1,
+        () => false,
+      ),
+    );
+    socket.destroy();
     stalled = undefined;
     await arrival("unread");
   });

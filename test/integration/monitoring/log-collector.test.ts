@@ -244,7 +244,11 @@ describe("the swarm's collector of logs, with rsyslogd", function () {
     await skep(worker, "swarm", "leave");
     await worker.restartAs(await releasedBuild("0.4.0"));
     await joinSwarm(worker, "worker", manager);
-    const { stderr } = await manager.skep("swarm", "update", "--log-collector=tcp://127.0.0.1:5141");
+    const { stderr } = await manager.skep(
+      "swarm",
+      "update",
+      "--log-collector=tcp://127.0.0.1:5141",
+    );
     assert.match(stderr, /node h2 sends no logs to the collector until it is upgraded/);
   });
 });

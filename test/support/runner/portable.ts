@@ -37,6 +37,7 @@ export const needs: Readonly<Record<string, readonly string[]>> = {
     ...asRoot,
     "contract/base/freed-memory",
     "contract/base/open-in-root",
+    "contract/log-collection",
     "contract/rpc/rpc",
     "contract/volumes/",
     "unit/base/young-garbage",

@@ -137,7 +137,11 @@ export class Backlog {
   #note(origin: Origin, text: string): Piece {
     const atMs = this.#deps.clock.now();
     const nanos = (atMs % 1_000) * 1e6;
-    return { origin, lines: [{ atMs, nanos, stream: "stdout", data: Buffer.from(text) }], hasMore: false };
+    return {
+      origin,
+      lines: [{ atMs, nanos, stream: "stdout", data: Buffer.from(text) }],
+      hasMore: false,
+    };
   }
 
   #hasNews(log: Followed): boolean {

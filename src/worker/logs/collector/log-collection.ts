@@ -104,6 +104,7 @@ export class LogCollection {
   async #change(): Promise<void> {
     await this.#complete;
     const former = this.#running;
+    if (!this.#isStopped && former?.collector === this.#wanted?.collector) return;
     this.#running = undefined;
     await former?.sender.stop({ sendsRest: this.#isStopped && this.#wanted !== undefined });
     former?.backlog.close();
