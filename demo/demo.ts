@@ -30,7 +30,7 @@ const story = narrator();
 const { step, say, quote, figure, timed } = story;
 
 const keep = process.argv.includes("--keep");
-/** With --picture=FILE, the tour ends with a picture of the console as soon as the services run. */
+/** With --picture=FILE, the cluster runs a stack for a picture of the console, instead of the tour. */
 const picture = process.argv.map((word) => /^--picture=(.+)/.exec(word)?.[1]).find(Boolean);
 const creating = TestCluster.create({ managers: 0, spares: 5 });
 let failedRequests = 0;
@@ -64,10 +64,10 @@ async function tour(): Promise<void> {
   showHosts(daemons);
   await makeCluster(leader, managers, workers);
   await loadImages(daemons);
-  await startServices(leader);
   if (picture !== undefined) {
-    return await (await import("./console-picture.ts")).takePicture(cluster, port, picture);
+    return await (await import("./console-picture.ts")).takePicture(leader, picture);
   }
+  await startServices(leader);
   await showDnsAndSpread(leader, daemons);
   await updateUnderLoad(leader, must(workers[0], "a worker"));
   const next = await killLeader(leader, must(managers[1], "another manager"));

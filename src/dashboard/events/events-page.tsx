@@ -11,6 +11,7 @@ import { nodeName } from "../state/cluster.ts";
 import { useCluster } from "../state/live.ts";
 import { type KeyedEvent, useEvents } from "./use-events.ts";
 
+/** Stands in for the timeline while the managers are too old to keep one. */
 export function EventsPage() {
   const { services, nodes } = useCluster();
   const { events, error } = useEvents();
@@ -47,8 +48,8 @@ export function EventsPage() {
   };
   return (
     <Page
-      title="Events"
-      subtitle="What has happened in the swarm since this manager started, and the recorded failures."
+      title="Timeline"
+      subtitle="The events since this manager started. Thirty days need a newer version of Skep on the managers."
       actions={actions}
     >
       <ReadProblem of={{ error, isMissing: false }} />

@@ -70,10 +70,14 @@ export function ServiceTable({ services, usage, traffic }: TableProps) {
         Tasks: tasksText,
         Image: (service) => <code>{imageOf(service)}</code>,
         Ports: ({ Endpoint }) => <Tags texts={Endpoint.Ports?.map(portText) ?? []} />,
-        CPU: measured(({ CPUs }) => percent(CPUs)),
-        Memory: measured(({ MemoryBytes }) => formatMemory(MemoryBytes)),
-        "Conn./s": measured(({ ConnectionsPerSecond }) => ConnectionsPerSecond?.toFixed(1) ?? none),
-        ...(traffic.size > 0 && {
+        ...(usage.size > 0 && {
+          CPU: measured(({ CPUs }) => percent(CPUs)),
+          Memory: measured(({ MemoryBytes }) => formatMemory(MemoryBytes)),
+          "Conn./s": measured(
+            ({ ConnectionsPerSecond }) => ConnectionsPerSecond?.toFixed(1) ?? none,
+          ),
+        }),
+        ...(services.some(({ ID }) => traffic.has(ID)) && {
           "Req./s": routed(({ RequestsPerSecond }) => RequestsPerSecond.toFixed(1)),
           "5xx": routed(({ RequestsPerSecond, ErrorsPerSecond }) =>
             RequestsPerSecond > 0 ? percent(ErrorsPerSecond / RequestsPerSecond) : none,

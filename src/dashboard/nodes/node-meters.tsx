@@ -1,27 +1,20 @@
 import "./node-meters.css";
-import type { UsageJson } from "../../api/wire/metrics.ts";
-import type { NodeJson } from "../../api/wire/node.ts";
-import { formatMemory } from "../../base/size.ts";
-import { none, percent } from "../components/values.tsx";
+import { Fragment } from "preact";
+import type { NodeMetricsJson } from "../../api/wire/metrics.ts";
+import { percent } from "../components/values.tsx";
+import { metersOf } from "./meters.ts";
 
-interface Props {
-  readonly node: NodeJson;
-  readonly usage: UsageJson | null | undefined;
-}
-
-/** How much of a node's cores and memory its tasks use. */
-export function NodeMeters({ node, usage }: Props) {
-  const { NanoCPUs, MemoryBytes } = node.Description.Resources;
-  const cpu = percent(usage && NanoCPUs ? (usage.CPUs * 1e9) / NanoCPUs : 0);
-  const memory = percent(usage && MemoryBytes ? usage.MemoryBytes / MemoryBytes : 0);
+/** How busy and how full a node's host is. */
+export function NodeMeters({ figures }: { readonly figures: NodeMetricsJson | undefined }) {
   return (
     <div class="meters">
-      <span>CPU</span>
-      <span class="meter" style={{ "--share": cpu }} />
-      <span>{usage ? cpu : none}</span>
-      <span>Memory</span>
-      <span class="meter" style={{ "--share": memory }} />
-      <span>{usage ? formatMemory(usage.MemoryBytes) : none}</span>
+      {metersOf(figures).map(({ name, share, text, isHigh }) => (
+        <Fragment key={name}>
+          <span>{name}</span>
+          <span class={isHigh ? "meter bad" : "meter"} style={{ "--share": percent(share) }} />
+          {isHigh ? <strong>{text}</strong> : <span>{text}</span>}
+        </Fragment>
+      ))}
     </div>
   );
 }

@@ -3,15 +3,18 @@ import { Card, Empty, Facts, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { Age, labelTexts } from "../components/values.tsx";
-import { Metrics } from "../metrics/metrics.tsx";
 import { type Cell, currentCells } from "../overview/placement.ts";
+import { Problems } from "../overview/problems.tsx";
 import { href } from "../shell/location.ts";
 import { nodeName, nodeRole } from "../state/cluster.ts";
 import { nodeHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
+import { useUsage } from "../state/use-usage.ts";
 import { VolumesCard } from "../volumes/volumes-page.tsx";
 import { NodeActions } from "./node-actions.tsx";
 import { NodeLabels } from "./node-labels.tsx";
+import { NodeMeters } from "./node-meters.tsx";
+import { NodePast } from "./node-past.tsx";
 
 const taskColumns: Columns<Cell> = {
   Task: ({ service, task, name }) => (
@@ -25,6 +28,7 @@ const taskColumns: Columns<Cell> = {
 /** The page of the node with this ID or hostname. */
 export function NodePage({ id }: { readonly id: string }) {
   const cluster = useCluster();
+  const { hosts } = useUsage();
   const node =
     cluster.nodes.get(id) ?? [...cluster.nodes.values()].find((each) => nodeName(each) === id);
   if (node === undefined) {
@@ -34,6 +38,7 @@ export function NodePage({ id }: { readonly id: string }) {
           The swarm has no node {id}; it may have been removed. See{" "}
           <a href={href("nodes")}>all nodes</a>.
         </Empty>
+        <NodePast name={id} />
       </Page>
     );
   }
@@ -58,10 +63,12 @@ export function NodePage({ id }: { readonly id: string }) {
   );
   return (
     <Page title={nodeName(node)} subtitle={subtitle} actions={<NodeActions node={node} />}>
-      <div class="card">
+      <Problems matches={({ ObjectID }) => ObjectID === node.ID} />
+      <div class="card node-facts">
         <Facts facts={facts} />
+        <NodeMeters figures={hosts.get(node.ID)} />
       </div>
-      <Metrics source={{ kind: "nodes", id: node.ID }} />
+      <NodePast name={nodeName(node)} id={node.ID} />
       <NodeLabels node={node} />
       <Card title="Tasks">
         {cells.length === 0 ? (

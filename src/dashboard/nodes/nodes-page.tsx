@@ -14,7 +14,7 @@ import { NodeMeters } from "./node-meters.tsx";
 
 export function NodesPage() {
   const cluster = useCluster();
-  const { usage } = useUsage();
+  const { hosts } = useUsage();
   const { field, matches } = useFilter("Filter nodes");
   const tasks = groupBy(currentCells(cluster), ({ task }) => task.NodeID);
   const nodes = sortedByName(cluster.nodes.values(), nodeName).filter((node) =>
@@ -44,7 +44,7 @@ export function NodesPage() {
               Address: (node) => node.Status.Addr,
               Tasks: ({ ID }) => tasks.get(ID)?.length ?? 0,
               Labels: ({ Spec }) => <Tags texts={labelTexts(Spec.Labels)} />,
-              Usage: (node) => <NodeMeters node={node} usage={usage.get(node.ID)} />,
+              Host: (node) => <NodeMeters figures={hosts.get(node.ID)} />,
             }}
           />
         </div>

@@ -1,5 +1,5 @@
 import { useMemo, useRef } from "preact/hooks";
-import type { UsageJson } from "../../api/wire/metrics.ts";
+import type { NodeMetricsJson } from "../../api/wire/metrics.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import { Status } from "../components/status.tsx";
 import { NodeMeters } from "../nodes/node-meters.tsx";
@@ -18,13 +18,13 @@ interface Props {
   /** Undefined for the tile of the tasks that wait for a node. */
   readonly node: NodeJson | undefined;
   readonly cells: readonly Cell[];
-  readonly usage?: UsageJson | null | undefined;
+  readonly figures?: NodeMetricsJson | undefined;
   /** Leaves out the names of services, so that a large cluster fits on one screen. */
   readonly dense: boolean;
 }
 
 /** A node with its tasks. */
-export function NodeTile({ node, cells, usage, dense }: Props) {
+export function NodeTile({ node, cells, figures, dense }: Props) {
   const health = node && nodeHealth(node);
   // Most changes of the cluster affect few nodes. Preact skips the others, because their elements stay identical.
   const content = cells.map(({ task, text, reason }) => task.ID + text + reason).join();
@@ -37,7 +37,7 @@ export function NodeTile({ node, cells, usage, dense }: Props) {
         {health && (!dense || health.tone !== "good") && <Status {...health} />}
       </div>
       {tasks}
-      {node && !dense && <NodeMeters node={node} usage={usage} />}
+      {node && !dense && <NodeMeters figures={figures} />}
     </li>
   );
 }

@@ -19,7 +19,7 @@ const roomFor = { nodes: 15, tasks: 120, services: 12 };
 /** Placement and health of all tasks. */
 export function OverviewPage() {
   const cluster = useCluster();
-  const { usage, traffic } = useUsage();
+  const { usage, traffic, hosts } = useUsage();
   const filter = useFilter("Filter tasks");
   const cells = useMemo(() => currentCells(cluster), [cluster]);
   const matching = cells.filter(({ name, text, task }) =>
@@ -36,7 +36,7 @@ export function OverviewPage() {
   return (
     <Page title="Overview" actions={filter.field}>
       <Totals cluster={cluster} cells={cells} usage={usage} />
-      <Problems matches={filter.matches} />
+      <Problems matches={({ Text }) => filter.matches(Text)} />
       <div class="heading">
         <h2>Placement</h2>
         <p class="row legend muted">
@@ -52,7 +52,7 @@ export function OverviewPage() {
             key={node.ID}
             node={node}
             cells={byNode.get(node.ID) ?? []}
-            usage={usage.get(node.ID)}
+            figures={hosts.get(node.ID)}
             dense={dense}
           />
         ))}

@@ -8,10 +8,10 @@ import { usePolled } from "../state/use-polled.ts";
 const shownMax = 6;
 
 /** The list of `skep status`. It is left out while it is empty or cannot be read. */
-export function Problems({ matches }: { readonly matches: (text: string) => boolean }) {
+export function Problems({ matches }: { readonly matches: (problem: ProblemJson) => boolean }) {
   const { value, error } = usePolled(api.swarm.problems, []);
   const all = error === undefined ? (value?.Problems ?? []) : [];
-  const problems = all.filter(({ Text }) => matches(Text));
+  const problems = all.filter(matches);
   if (problems.length === 0) return null;
   const rows = problems.map((problem) => <Row key={problem.ID} problem={problem} />);
   return (

@@ -38,17 +38,8 @@ export function ReleasesPage({ stack }: { readonly stack: string | undefined }) 
     State: (one) => <Status {...releaseHealth(one, all, services)} />,
     Created: ({ CreatedAt = "" }) => <Age time={CreatedAt} />,
     By: ({ User }) => User || none,
-    Commit: ({ GitCommit }) =>
-      GitCommit ? <code>{GitCommit.replace(/^([\da-f]{8})[\da-f]*/, "$1")}</code> : none,
-    Changes: (one) => (
-      <>
-        <Tags texts={changedNames(one)} />
-        {one.RollbackTo && <p class="note">Rollback to {one.RollbackTo}</p>}
-        {one.Failure && (
-          <p class="note bad">{one.Failure.Message.replace(/ task [\da-z]{25}:( task:)?/, "")}</p>
-        )}
-      </>
-    ),
+    Commit,
+    Changes,
     Actions: (one) => <GoBack release={one} releases={all} onChange={polled.reload} />,
   };
   return (
@@ -83,5 +74,22 @@ export function ReleasesPage({ stack }: { readonly stack: string | undefined }) 
         </Empty>
       )}
     </Page>
+  );
+}
+
+export function Commit({ GitCommit }: ReleaseJson) {
+  return GitCommit ? <code>{GitCommit.replace(/^([\da-f]{8})[\da-f]*/, "$1")}</code> : none;
+}
+
+/** What a release has changed, and why it has failed. */
+export function Changes(one: ReleaseJson) {
+  return (
+    <>
+      <Tags texts={changedNames(one)} />
+      {one.RollbackTo && <p class="note">Rollback to {one.RollbackTo}</p>}
+      {one.Failure && (
+        <p class="note bad">{one.Failure.Message.replace(/ task [\da-z]{25}:( task:)?/, "")}</p>
+      )}
+    </>
   );
 }

@@ -5,13 +5,17 @@ import { Card, Empty, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { useFirstRows } from "../components/show-more.tsx";
 import { Status } from "../components/status.tsx";
-import { type Columns, Table } from "../components/table.tsx";
-import { none, Tags, timeText } from "../components/values.tsx";
+import { Table } from "../components/table.tsx";
+import { none } from "../components/values.tsx";
+import { Curves, useMarks } from "../metrics/curves.tsx";
+import { panels } from "../metrics/panels.ts";
 import { href } from "../shell/location.ts";
 import { useCluster } from "../state/live.ts";
 import { sortedByName } from "../state/sort.ts";
 import { usePolled } from "../state/use-polled.ts";
-import { certificateHealth, routeHealth } from "./route-health.ts";
+import { RangeBar } from "../time/range-bar.tsx";
+import { routeHealth } from "./route-health.ts";
+import { RouteTable } from "./route-table.tsx";
 
 /** What `skep route ls` shows. */
 export function RoutesPage() {
@@ -23,38 +27,6 @@ export function RoutesPage() {
   const matching = Routes.filter((route) =>
     filter.matches(route.Host + route.Path, route.ServiceName, healthOf(route).text),
   );
-  const { rows, more } = useFirstRows(matching, 100);
-  const columns: Columns<RouteJson> = {
-    Route: ({ Host, Path }) =>
-      Host.startsWith("*") ? (
-        Host + Path
-      ) : (
-        <a href={`https://${Host}${Path}`} target="_blank" rel="noreferrer">
-          {Host + Path}
-        </a>
-      ),
-    State: (route) => (
-      <>
-        <Status {...healthOf(route)} />
-        {route.Problem && <p class="note">{route.Problem}</p>}
-      </>
-    ),
-    Service: ({ ServiceID, ServiceName, Port }) => (
-      <>
-        <a href={href("services", ServiceID)}>{ServiceName}</a>
-        {Port > 0 && <span class="muted">:{Port}</span>}
-      </>
-    ),
-    Tasks: ({ ServingTasks }) => ServingTasks,
-    Certificate: ({ Certificate }) => (
-      <>
-        <Status {...certificateHealth(Certificate)} />
-        {Certificate?.Note && <p class="note">{Certificate.Note}</p>}
-      </>
-    ),
-    Expires: ({ Certificate }) => (Certificate ? timeText(Certificate.ExpiresAt) : none),
-    Options: ({ Options }) => <Tags texts={Options} />,
-  };
   return (
     <Page
       title="Routes"
@@ -68,26 +40,26 @@ export function RoutesPage() {
             {warning}
           </p>
         ))}
-      {rows.length > 0 && (
-        <div class="card">
-          <Table
-            label="Routes"
-            rows={rows}
-            keyOf={({ Host, Path, ServiceID }) => `${Host}${Path} ${ServiceID}`}
-            columns={columns}
-          />
-          {more}
-        </div>
-      )}
-      {Routes.length > 0 && rows.length === 0 && <Empty>No route matches the filter.</Empty>}
+      {matching.length > 0 && <RouteTable routes={matching} proxies={Proxies} />}
+      {Routes.length > 0 && matching.length === 0 && <Empty>No route matches the filter.</Empty>}
       {polled.value && Routes.length === 0 && (
         <Empty>
           There are no routes yet. A service gets one by <code>routes:</code> in its compose file,
           or by <code>--route shop.example.com:80</code>.
         </Empty>
       )}
+      {Routes.length > 0 && <Traffic />}
       {Routes.length > 0 && Proxies.length > 0 && <ProxyNodes proxies={Proxies} />}
     </Page>
+  );
+}
+
+function Traffic() {
+  return (
+    <>
+      <RangeBar />
+      <Curves source={{ kind: "route" }} panels={panels.routes} marks={useMarks({})} />
+    </>
   );
 }
 

@@ -26,7 +26,7 @@ export function Failures({ service: { ID, Version } }: { readonly service: Servi
 }
 
 function Failure({ failure }: { readonly failure: FailureJson }) {
-  const { TaskName, Node, Image, Time, Cause, Count, Log, LogError } = failure;
+  const { TaskName, Node, Image, Time, Cause, Count, Log, LogError, MemoryKills } = failure;
   return (
     <>
       <details class="failure">
@@ -36,7 +36,8 @@ function Failure({ failure }: { readonly failure: FailureJson }) {
           <span class="muted">
             <Age time={Time} />, {TaskName}
             {Node && ` on ${Node}`}, {Image.replace(/@.*/, "")}
-          </span>
+          </span>{" "}
+          {MemoryKills && <span class="tag unbroken">{MemoryKills} killed for memory</span>}
         </summary>
         <LogLines lines={Log} />
         {(LogError || Log.length === 0) && (

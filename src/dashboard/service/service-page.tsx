@@ -1,12 +1,12 @@
 import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
 import { routesIn, scheduleIn } from "../../api/syntax/service-labels.ts";
+import { usePeriod } from "../time/use-range.ts";
 import "./service.css";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { Empty, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { Logs } from "../logs/logs.tsx";
-import { Metrics } from "../metrics/metrics.tsx";
 import { href } from "../shell/location.ts";
 import { stackOf } from "../stacks/stack-list.tsx";
 import { serviceHealth } from "../state/health.ts";
@@ -16,6 +16,7 @@ import { VolumesCard } from "../volumes/volumes-page.tsx";
 import { Failures } from "./failures.tsx";
 import { ChangeImage, Restart } from "./replace-tasks.tsx";
 import { Autoscaling, ScaleButtons } from "./scaling.tsx";
+import { ServicePast } from "./service-past.tsx";
 import { Settings } from "./settings.tsx";
 import { ago, lastStarted, taskRows } from "./task-rows.ts";
 import { Tasks } from "./tasks.tsx";
@@ -54,6 +55,7 @@ export function ServicePage({
         </span>{" "}
         See <a href={href("services")}>all services</a>.
       </Empty>
+      <ServicePast name={name} />
     </Page>
   );
 }
@@ -72,6 +74,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
     const timer = setInterval(() => setNow(Date.now()), ageEveryMs);
     return () => clearInterval(timer);
   }, []);
+  const period = usePeriod();
   const rows = taskRows(service, useCluster());
   const named = rows.find(({ task }) => task.ID === taskId);
   const selected = named && lastStarted(rows, named);
@@ -99,8 +102,13 @@ function Service({ service, taskId, hasTerminal }: Props) {
       <Tasks rows={rows} selected={selected} />
       <Failures service={service} />
       {Spec.TaskTemplate.ContainerSpec?.Mounts && <VolumesCard of="service" name={Spec.Name} />}
-      <Metrics title={`Metrics${of}`} source={source} limits={task.Resources?.Limits} />
-      <Logs key={source.id} title={`Logs${of}`} source={source} names={names} />
+      <ServicePast
+        name={Spec.Name}
+        title={`Curves${of}`}
+        live={source}
+        limits={task.Resources?.Limits}
+      />
+      <Logs key={source.id} title={`Logs${of}`} source={source} names={names} range={period} />
       <Settings task={task} />
     </Page>
   );

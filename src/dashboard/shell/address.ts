@@ -16,5 +16,7 @@ export async function readAddress(): Promise<void> {
     history.replaceState(null, "", href(...path.value));
     keyProblem.set(await logIn(key).then(() => undefined, errorMessage));
   }
+  // Bookmarks may have the timeline's former address.
+  if (currentPath()[0] === "events") history.replaceState(null, "", href("timeline"));
   path.set(currentPath());
 }

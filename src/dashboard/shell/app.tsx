@@ -15,7 +15,7 @@ export function App() {
   const parts = useStore(path);
   const main = useRef<HTMLElement>(null);
   // Further parts of the address select something within the same page.
-  const page = href(...parts.slice(0, parts[0] === "releases" ? 3 : 2));
+  const page = parts.slice(0, parts[0] === "releases" ? 3 : 2).join("/");
   useLayoutEffect(() => {
     if (!main.current?.contains(document.activeElement)) main.current?.focus();
     scrollTo(0, 0);

@@ -3,6 +3,7 @@ export const sections = [
   { path: "", title: "Overview", key: "o" },
   { path: "services", title: "Services", key: "s" },
   { path: "stacks", title: "Stacks", key: "t" },
+  { path: "timeline", title: "Timeline", key: "l" },
   { path: "releases", title: "Releases", key: "r" },
   { path: "routes", title: "Routes", key: "u" },
   { path: "nodes", title: "Nodes", key: "n" },
@@ -11,5 +12,4 @@ export const sections = [
   { path: "networks", title: "Networks", key: "w" },
   { path: "secrets", title: "Secrets", key: "e" },
   { path: "configs", title: "Configs", key: "c" },
-  { path: "events", title: "Events", key: "l" },
 ] as const;

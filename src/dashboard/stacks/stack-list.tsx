@@ -1,15 +1,22 @@
+import type { Labels } from "../../api/syntax/service-labels.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
+import { api } from "../api/daemon.ts";
 import { Empty, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { Table } from "../components/table.tsx";
 import { href } from "../shell/location.ts";
 import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
+import { usePolled } from "../state/use-polled.ts";
 
 /** Stands for a new stack in addresses. No stack can have this name. */
 export const newStack = "_new";
 
-export function stackOf({ Spec }: ServiceJson): string | undefined {
+export function stackOf({
+  Spec,
+}: {
+  readonly Spec: { readonly Labels: Labels };
+}): string | undefined {
   return Spec.Labels["com.docker.stack.namespace"];
 }
 
@@ -21,9 +28,12 @@ export function useStackServices(name: string): ServiceJson[] {
 }
 
 export function StackList() {
-  const names = new Set(
-    [...useCluster().services.values()].flatMap((service) => stackOf(service) ?? []),
-  );
+  // A stack whose first deploy has failed may have a release and no services.
+  const releases = usePolled(api.releases.listAll, [], 10_000).value ?? [];
+  const names = new Set([
+    ...[...useCluster().services.values()].flatMap((service) => stackOf(service) ?? []),
+    ...releases.map(({ Stack }) => Stack),
+  ]);
   return (
     <Page
       title="Stacks"
@@ -57,9 +67,11 @@ export function StackList() {
 /** Links to the services of a stack, with their health. */
 export function StackServices({ name }: { readonly name: string }) {
   const { tasks } = useCluster();
+  const services = useStackServices(name);
   return (
     <div class="row">
-      {useStackServices(name).map((service) => (
+      {services.length === 0 && <span class="muted">none</span>}
+      {services.map((service) => (
         <span key={service.ID} class="tag row">
           <a href={href("services", service.ID)}>{service.Spec.Name}</a>
           <Status {...serviceHealth(service, tasks)} />

@@ -1,4 +1,6 @@
+import { isDiskFault } from "../../api/syntax/disk-faults.ts";
 import { isPull } from "../../api/syntax/reasons/kinds.ts";
+import { strainTitle } from "../../api/syntax/strains.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import { taskReason } from "../../api/wire/reasons.ts";
@@ -31,13 +33,19 @@ export function taskHealth(task: TaskJson): Health {
   };
 }
 
-export function nodeHealth({ Status, Spec, ManagerStatus }: NodeJson): Health {
+export function nodeHealth({ Status, Spec, ManagerStatus, Description }: NodeJson): Health {
   const text = Status.State ?? "unknown";
   if (text !== "ready") return { tone: text === "unknown" ? "busy" : "bad", text };
   if (ManagerStatus?.Reachability === "unreachable") return { tone: "bad", text: "unreachable" };
   if (Spec.Availability === "drain") return { tone: "idle", text: "drained" };
   if (Spec.Availability === "pause") return { tone: "idle", text: "paused" };
-  return { tone: "good", text };
+  const troubles = [
+    ...(Description.Strains ?? []).map(({ Kind }) => strainTitle(Kind)),
+    ...(Description.Pressure ?? []).map(({ Resource, UsedUp }) =>
+      isDiskFault(Resource) ? Resource : `${UsedUp ? "out of" : "low"} ${Resource}`,
+    ),
+  ];
+  return { tone: troubles.length > 0 ? "busy" : "good", text: [text, ...troubles].join(", ") };
 }
 
 export function volumeHealth({ State: text }: ClusterVolumeJson): Health {

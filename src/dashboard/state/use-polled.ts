@@ -13,6 +13,8 @@ export interface Polled<T> {
   readonly error: string | undefined;
   /** The error is that the daemon does not have the route. */
   readonly isMissing: boolean;
+  /** The error is that the user lacks a right. */
+  readonly isRefused: boolean;
   reload(): void;
 }
 
@@ -66,5 +68,11 @@ export function useLoaded<T, A extends unknown[]>(
   const { value, cause }: State<T> = state.call === call ? state : { call };
   const isMissing = lacksRoute(cause);
   const error = cause === undefined ? undefined : isMissing ? tooOld : errorMessage(cause);
-  return { value, error, isMissing, reload: () => setRound((n) => n + 1) };
+  return {
+    value,
+    error,
+    isMissing,
+    isRefused: isRefusal(cause),
+    reload: () => setRound((n) => n + 1),
+  };
 }

@@ -1,5 +1,5 @@
 import { useMemo } from "preact/hooks";
-import type { TrafficJson, UsageJson } from "../../api/wire/metrics.ts";
+import type { NodeMetricsJson, TrafficJson, UsageJson } from "../../api/wire/metrics.ts";
 import { api } from "../api/daemon.ts";
 import { usePolled } from "./use-polled.ts";
 
@@ -10,11 +10,17 @@ export type UsageById = ReadonlyMap<string, UsageJson | null>;
 export type TrafficById = ReadonlyMap<string, TrafficJson>;
 
 /** The latest measurements. They are empty while they cannot be read, as with dockerd. */
-export function useUsage(): { readonly usage: UsageById; readonly traffic: TrafficById } {
+export function useUsage(): {
+  readonly usage: UsageById;
+  readonly traffic: TrafficById;
+  readonly hosts: ReadonlyMap<string, NodeMetricsJson>;
+} {
   const { value, error } = usePolled(api.swarm.metrics, [{ tasks: false }], 5000);
   return useMemo(() => {
-    const rows = value && error === undefined ? [...value.Nodes, ...value.Services] : [];
+    const { Nodes = [], Services = [] } = (error === undefined && value) || {};
+    const rows = [...Nodes, ...Services];
     return {
+      hosts: new Map(Nodes.map((node) => [node.ID, node])),
       usage: new Map(rows.map(({ ID, Usage }) => [ID, Usage])),
       traffic: new Map(
         rows.flatMap(({ ID, Traffic }) => (Traffic ? [[ID, Traffic] as const] : [])),

@@ -2,12 +2,16 @@ import { isTracked } from "../../api/wire/cluster-volume.ts";
 import { api } from "../api/daemon.ts";
 import { Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
+import { Curves, useMarks } from "../metrics/curves.tsx";
+import { panels } from "../metrics/panels.ts";
 import { href } from "../shell/location.ts";
+import { stackOf } from "../stacks/stack-list.tsx";
 import { usePolled } from "../state/use-polled.ts";
+import { RangeBar } from "../time/range-bar.tsx";
 import { Backups } from "./backups.tsx";
 import { VolumeTable } from "./volume-table.tsx";
 
-/** A volume with its backups. */
+/** A volume with its backups and the curve of its size. */
 export function VolumePage({ id }: { readonly id: string }) {
   const polled = usePolled(api.clusterVolumes.inspect, [id], 2000);
   const volume = polled.value?.find(isTracked);
@@ -20,6 +24,20 @@ export function VolumePage({ id }: { readonly id: string }) {
         </div>
       )}
       {volume && <Backups volume={volume} name={id} onChange={polled.reload} />}
+      {!polled.isRefused && <Growth name={id} stack={volume && stackOf({ Spec: volume })} />}
     </Page>
+  );
+}
+
+function Growth({ name, stack }: { readonly name: string; readonly stack: string | undefined }) {
+  return (
+    <>
+      <RangeBar />
+      <Curves
+        source={{ kind: "volume", name }}
+        panels={panels.volume}
+        marks={useMarks(stack ? { stack } : { volume: name })}
+      />
+    </>
   );
 }

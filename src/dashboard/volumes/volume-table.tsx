@@ -21,16 +21,19 @@ interface Props {
   readonly onChange: () => void;
 }
 
+/** The first columns of every table of volumes. */
+export const placeColumns: Columns<ClusterVolumeJson> = {
+  Name: (volume) =>
+    isTracked(volume) ? <a href={href("volumes", volume.ID)}>{volume.ID}</a> : volume.ID,
+  Node: ({ NodeID, Hostname }) => (NodeID ? <a href={href("nodes", NodeID)}>{Hostname}</a> : none),
+  Size: ({ NodeID, Policy, Size }) => (NodeID && Policy !== "external" ? formatBytes(Size) : none),
+};
+
 /** All that `skep volume ls --cluster` shows. */
 export function VolumeTable({ volumes, onChange }: Props) {
   const nowMs = Date.now();
   const columns: Columns<ClusterVolumeJson> = {
-    Name: (volume) =>
-      isTracked(volume) ? <a href={href("volumes", volume.ID)}>{volume.ID}</a> : volume.ID,
-    Node: ({ NodeID, Hostname }) =>
-      NodeID ? <a href={href("nodes", NodeID)}>{Hostname}</a> : none,
-    Size: ({ NodeID, Policy, Size }) =>
-      NodeID && Policy !== "external" ? formatBytes(Size) : none,
+    ...placeColumns,
     "Used by": ({ Users }) =>
       Users.length === 0 ? (
         none
@@ -62,7 +65,7 @@ export function VolumeTable({ volumes, onChange }: Props) {
   );
 }
 
-function VolumeState({ volume }: { readonly volume: ClusterVolumeJson }) {
+export function VolumeState({ volume }: { readonly volume: ClusterVolumeJson }) {
   const { ID, Transfer } = volume;
   // The note of a transfer says the same as its progress.
   const notes = volumeNotes(Transfer ? { ...volume, Note: "" } : volume, Date.now());

@@ -183,7 +183,7 @@ describe("the console's service page, terminal and stack editor", function () {
     await setVersion(cluster.first, "web", "2");
     await button("Pause").click();
     await see("1 of 2 tasks are up to date: update paused on request.");
-    await see(/\d[KM]iB used/);
+    await see(/used [\d.]+[KM]iB/);
     await page.getByLabel("CPU over time").locator("canvas").waitFor();
     await assertAccessibleTwice("service");
     await button("Resume").click();
@@ -308,7 +308,6 @@ describe("the console's service page, terminal and stack editor", function () {
 
   describe("with roles", () => {
     it("names the rights that a reader lacks", async () => {
-      await becomeUser("bob");
       await visit(page, "services/web");
       await page.getByLabel("Terminal in web.2").click();
       await see('bob lacks the right "admin"');

@@ -75,6 +75,7 @@ describe("the console", function () {
     await cell("h2", /web/).and(page.locator(":focus")).waitFor();
     await page.keyboard.type("gn");
     await page.getByRole("table", { name: "Nodes" }).waitFor();
+    await page.getByRole("row", { name: /^h2 .*Load [\d.]+ Memory \d+% Disk \d+%/ }).waitFor();
     await assertAccessible(page, "nodes");
   });
 

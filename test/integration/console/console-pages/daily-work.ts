@@ -14,6 +14,7 @@ import {
 import { assertAccessible, phone, visit } from "../../../support/console/test-browser.ts";
 import { until } from "../../../support/until.ts";
 import { firstVersion, storeDeploy } from "./store-stack.ts";
+import { thePast } from "./the-past.ts";
 
 interface Visit {
   readonly cluster: TestCluster;
@@ -62,8 +63,8 @@ export function dailyWork(current: () => Visit): void {
       await see(/PGPASSWORD\s*from the secret store_password/);
       await row("/run/secrets/password secret store_password 0444");
       await row("/tmp tmpfs 16MiB");
-      await see("16MiB limit");
-      await see("50% limit");
+      await see("limit 16MiB");
+      await see("limit 50%");
       assert.doesNotMatch(await page.content(), /hunter2/);
       await look("service-settings");
     });
@@ -133,13 +134,20 @@ export function dailyWork(current: () => Visit): void {
       assert.match((await webTask()).ContainerSpec?.Image ?? "", /^skep-script:2@sha256:/);
     });
 
-    it("shows a new failure with its last lines, and as an event", async () => {
+    it("shows a new failure with its last lines, and in the timeline at its former address", async () => {
       await visit(page, "events");
-      await row(/network store_default created/);
+      const timeline = page.locator(".timeline li:has(time[datetime])");
+      await timeline
+        .getByText(/release 1/i)
+        .first()
+        .waitFor();
       await createScriptService(cluster.first, "mailer", "echo '<u>no</u> smtp host'; exit 7");
-      await row(/service mailer task failed .*mailer.1 on h2: .*exit \(7\)/);
-      await look("events");
-      await page.getByRole("link", { name: "mailer" }).first().click();
+      await timeline
+        .getByText(/mailer.1.*exit \(7\)/)
+        .first()
+        .waitFor();
+      await look("timeline");
+      await visit(page, "services/mailer");
       const failures = page.getByRole("region", { name: "Failures" });
       await failures.getByText(/exit \(7\)/).click();
       await failures.getByText("<u>no</u> smtp host").waitFor();
@@ -171,10 +179,14 @@ export function dailyWork(current: () => Visit): void {
       });
       const asked = await requestsUntil(/store_data\/backup$/, 2);
       assert.deepEqual(
-        [...new Set(asked)].sort((a, b) => a.localeCompare(b)),
+        [...new Set(asked)]
+          .filter((path) => !/(curves|journal)$/.test(path))
+          .sort((a, b) => a.localeCompare(b)),
         ["/api/swarm/volumes/store_data", "/api/swarm/volumes/store_data/backup"],
       );
     });
+
+    thePast(() => ({ cluster, page, look }));
 
     it("says that an older daemon lacks a page, and leaves out what it lacks of others", async () => {
       await page.route(/\/api\/(releases|routes|services\/\w+\/failures)$/, (route) =>
@@ -196,14 +208,27 @@ export function dailyWork(current: () => Visit): void {
         ["releases", "There are no releases yet"],
         ["releases/store/2", 'ci lacks the right "deploy=store"'],
         ["routes", "There are no routes yet"],
-        ["events", 'ci lacks the right "read"'],
+        ["stacks/store", 'ci lacks the right "deploy=store"'],
         ["volumes/store_data", "ci lacks the right"],
         ["services/store_web", "There is no service store_web"],
       ] as const) {
         await visit(page, path);
         await see(text);
       }
+      await visit(page, "timeline");
+      await page.locator(".timeline").or(page.getByText("Nothing is recorded")).waitFor();
+      assert.doesNotMatch(await page.content(), /store|mailer/);
     });
+
+    for (const user of ["storekeeper", "bob"]) {
+      it(`shows ${user} the stack's page without a refusal`, async () => {
+        page = await current().becomeUser(user);
+        await visit(page, "stacks/store");
+        for (const text of ["API_KEY", "Rollback to 1", "Next: Feb", "migrated"]) await see(text);
+        for (const part of ["canvas", ".timeline"]) await page.locator(part).first().waitFor();
+        assert.deepEqual(await page.getByRole("alert").allInnerTexts(), []);
+      });
+    }
   });
 
   /** The paths that the page asks for until it has asked `count` times for one that matches. */

@@ -1,0 +1,70 @@
+import type { Measure, SubjectKind } from "../../api/syntax/measures.ts";
+
+/** What one chart shows. It is left out if nothing of it was measured. */
+export interface Panel {
+  readonly title: string;
+  readonly kind: SubjectKind;
+  /** Measures of one unit, each with the name of its line. Where the name is "", each subject gets a line. */
+  readonly lines: readonly (readonly [Measure, string])[];
+  /** It is also left out while all its values are zero. */
+  readonly isRare?: boolean;
+}
+
+const of =
+  (kind: SubjectKind) =>
+  (title: string, ...lines: Panel["lines"]): Panel => ({ title, kind, lines });
+const rare = (panel: Panel): Panel => ({ ...panel, isRare: true });
+const [service, node, volume, route] = [of("service"), of("node"), of("volume"), of("route")];
+const traffic = (panel: typeof service) => [
+  panel("Requests", ["requests", "all"], ["errors", "5xx"]),
+  panel("Latency", ["p50", "median"], ["p95", "95th"], ["p99", "99th"], ["latency", "mean"]),
+];
+
+/** The charts of each page. */
+export const panels = {
+  stack: [
+    service("Requests", ["requests", ""]),
+    service("Latency, 95th percentile", ["p95", ""]),
+    service("CPU", ["cpu", ""]),
+    service("Memory", ["memory", ""]),
+    rare(service("Answers with 5xx", ["errors", ""])),
+    rare(service("Kills for memory", ["memoryKills", ""])),
+    volume("Size of volumes", ["size", ""]),
+    service("Running tasks", ["tasks", ""]),
+  ],
+  service: [
+    ...traffic(service),
+    service("CPU", ["cpu", "of a core"]),
+    service("Memory", ["memory", "used"]),
+    service("Task nearest its memory limit", ["nearestLimit", "of its limit"]),
+    rare(service("Kills for memory", ["memoryKills", "killed"])),
+    rare(service("Throttling", ["throttled", "throttled"])),
+    service("Network", ["received", "in"], ["sent", "out"]),
+    service("Connections", ["connections", "new"]),
+    service("Running tasks", ["tasks", "running"]),
+    rare(service("Restarts", ["restarts", "in an hour"])),
+  ],
+  host: [
+    node("CPU", ["hostCpu", "busy"], ["steal", "steal"]),
+    node("Load", ["load", "load"]),
+    node("Memory", ["hostMemory", "used"]),
+    node("Disk", ["disk", "used"]),
+    node("Free disk space", ["diskFree", "free"]),
+    node("Pressure", ["cpuPressure", "CPU"], ["memoryPressure", "memory"], ["ioPressure", "disk"]),
+    node("CPU of its tasks", ["cpu", "of a core"]),
+    node("Memory of its tasks", ["memory", "used"]),
+    node("Network of its tasks", ["received", "in"], ["sent", "out"]),
+  ],
+  hostUsers: [
+    service("CPU by service", ["cpu", ""]),
+    service("Memory by service", ["memory", ""]),
+    volume("Size of volumes", ["size", ""]),
+  ],
+  volume: [volume("Size", ["size", ""])],
+  route: traffic(route),
+  routes: [
+    route("Requests", ["requests", ""]),
+    route("Latency, 95th percentile", ["p95", ""]),
+    route("Answers with 5xx", ["errors", ""]),
+  ],
+} as const satisfies Record<string, readonly Panel[]>;

@@ -1,0 +1,75 @@
+import type uPlot from "uplot";
+import { tickText } from "../time/clock.ts";
+import { type ChartContent, loneSteps } from "./lines.ts";
+import { scales } from "./scales.ts";
+
+export const height = 140;
+/** The distances of the curves from the chart's edges, in pixels. */
+export const inset = { left: 58, right: 16 };
+
+/** How uPlot draws a chart. Each line has two series: its peaks, and then its means. */
+export function plotOptions(parent: HTMLElement, { unit, lines }: ChartContent): uPlot.Options {
+  const { format, top, steps } = scales[unit];
+  const style = getComputedStyle(parent);
+  const colourOf = (name: string) => style.getPropertyValue(name);
+  const axis = {
+    stroke: colourOf("--muted"),
+    font: `11px ${style.fontFamily}`,
+    ticks: { show: false },
+  };
+  const curve = (stroke: string, width: number): uPlot.Series => ({
+    stroke,
+    width,
+    points: {
+      show: false,
+      size: 4,
+      fill: stroke,
+      filter: ({ data }, at) => loneSteps(data[at] ?? []),
+    },
+  });
+  const series = lines.flatMap(({ colour, peak }) => [
+    curve(`${colourOf(colour)}66`, 0.75),
+    {
+      ...curve(colourOf(colour), 1.5),
+      ...(peak === undefined && unit !== "count" && { dash: [5, 3] }),
+      ...(lines.length === 1 && { fill: `${colourOf(colour)}12` }),
+    },
+  ]);
+  return {
+    width: parent.clientWidth,
+    height,
+    padding: [8, inset.right, 0, 0],
+    legend: { show: false },
+    cursor: {
+      y: false,
+      points: { show: false },
+      drag: { setScale: false, dist: 6 },
+      sync: { key: "page", filters: { pub: (type) => !["mousedown", "mouseup"].includes(type) } },
+    },
+    series: [{}, ...series],
+    bands: lines.map(({ colour }, at) => ({
+      series: [2 * at + 1, 2 * at + 2],
+      fill: `${colourOf(colour)}30`,
+    })),
+    scales: {
+      y: { range: (_plot, _min, max) => [0, Math.max(top, unit === "share" ? max : max * 1.1)] },
+    },
+    axes: [
+      {
+        ...axis,
+        size: 24,
+        space: 56,
+        grid: { show: false },
+        values: (_plot, ticks, _axis, _space, step) => ticks.map((tick) => tickText(tick, step)),
+      },
+      {
+        ...axis,
+        size: inset.left,
+        space: 24,
+        ...(steps && { incrs: steps }),
+        grid: { stroke: colourOf("--line"), width: 1 },
+        values: (_plot, ticks) => ticks.map(format),
+      },
+    ],
+  };
+}

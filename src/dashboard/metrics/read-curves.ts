@@ -1,0 +1,40 @@
+import type { SubjectKind } from "../../api/syntax/measures.ts";
+import type { CurvesJson } from "../../api/wire/history.ts";
+import type { Ref } from "../../client/routes/api.ts";
+import { lacksRoute } from "../api/client.ts";
+import { api } from "../api/daemon.ts";
+import type { Period } from "../time/range.ts";
+import { lastHourCurves } from "./last-hour.ts";
+
+/** Whose curves a card shows. */
+export interface CurveSource {
+  readonly kind?: SubjectKind;
+  readonly name?: string;
+  readonly stack?: string;
+  /** The hostname of a node on which the subjects have been. */
+  readonly node?: string;
+  /** Whose last hour is read instead, for a task and if the managers keep no more. */
+  readonly live?: Ref<"services" | "tasks" | "nodes">;
+}
+
+/** About one step for two pixels. */
+const points = 180;
+
+export async function readCurves({
+  live,
+  ...query
+}: CurveSource & Period & { readonly measures: string }): Promise<
+  CurvesJson & { readonly note?: string }
+> {
+  const lastHour = async ({ kind, id }: NonNullable<typeof live>, note: string) => ({
+    ...lastHourCurves(await api[kind].metrics(id), query.kind ?? "service", query),
+    note,
+  });
+  if (live?.kind === "tasks") return lastHour(live, "A single task's curves reach back one hour.");
+  try {
+    return await api.swarm.curves({ ...query, points });
+  } catch (error) {
+    if (live === undefined || !lacksRoute(error)) throw error;
+    return lastHour(live, "Curves of more than an hour need a newer version of Skep.");
+  }
+}

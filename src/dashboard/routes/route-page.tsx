@@ -1,0 +1,27 @@
+import { api } from "../api/daemon.ts";
+import { Empty, Page } from "../components/page.tsx";
+import { ReadProblem } from "../components/read-problem.tsx";
+import { Curves, useMarks } from "../metrics/curves.tsx";
+import { panels } from "../metrics/panels.ts";
+import { href } from "../shell/location.ts";
+import { usePolled } from "../state/use-polled.ts";
+import { RangeBar } from "../time/range-bar.tsx";
+import { RouteTable } from "./route-table.tsx";
+
+/** The route with this host and path. Its curves outlive it. */
+export function RoutePage({ name }: { readonly name: string }) {
+  const polled = usePolled(api.routes.list, []);
+  const { Routes = [], Proxies = [] } = polled.value ?? {};
+  const routes = Routes.filter(({ Host, Path }) => Host + Path === name);
+  const service = routes.find(({ Problem }) => Problem === "")?.ServiceName;
+  const marks = useMarks(service === undefined ? {} : { service });
+  return (
+    <Page title={name} subtitle={<a href={href("routes")}>All routes</a>}>
+      <ReadProblem of={polled} />
+      {polled.value && routes.length === 0 && <Empty>No service has this route now.</Empty>}
+      {routes.length > 0 && <RouteTable routes={routes} proxies={Proxies} />}
+      <RangeBar />
+      <Curves source={{ kind: "route", name }} panels={panels.route} marks={marks} />
+    </Page>
+  );
+}

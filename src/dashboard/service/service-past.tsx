@@ -1,0 +1,32 @@
+import type { ResourcesJson } from "../../api/wire/service.ts";
+import type { Ref } from "../../client/routes/api.ts";
+import { Curves, useMarks } from "../metrics/curves.tsx";
+import { panels } from "../metrics/panels.ts";
+import { RangeBar } from "../time/range-bar.tsx";
+import { TimelineCard } from "../timeline/timeline.tsx";
+
+interface Props {
+  readonly name: string;
+  readonly title?: string;
+  /** Absent for a service that was removed. */
+  readonly live?: Ref<"services" | "tasks">;
+  /** Those of one task. */
+  readonly limits?: ResourcesJson | undefined;
+}
+
+/** The curves and the timeline of a service, which outlive it. */
+export function ServicePast({ name, title = "Curves", live, limits = {} }: Props) {
+  return (
+    <>
+      <RangeBar />
+      <Curves
+        title={title}
+        source={{ kind: "service", name, ...(live && { live }) }}
+        panels={panels.service}
+        marks={useMarks({ service: name })}
+        limits={{ cpu: (limits.NanoCPUs ?? 0) / 1e9, memory: limits.MemoryBytes ?? 0 }}
+      />
+      <TimelineCard service={name} />
+    </>
+  );
+}

@@ -1,0 +1,46 @@
+import type { ReleaseJson } from "../../api/wire/release.ts";
+import { Card } from "../components/page.tsx";
+import { ReadProblem } from "../components/read-problem.tsx";
+import { Status } from "../components/status.tsx";
+import { Age } from "../components/values.tsx";
+import { releaseHealth } from "../releases/release-state.ts";
+import { Changes, Commit } from "../releases/releases-page.tsx";
+import { GoBack } from "../releases/roll-back.tsx";
+import { href } from "../shell/location.ts";
+import { useCluster } from "../state/live.ts";
+import type { Polled } from "../state/use-polled.ts";
+
+const shownMax = 4;
+
+interface Props {
+  readonly stack: string;
+  readonly releases: Polled<ReleaseJson[]>;
+}
+
+export function LastReleases({ stack, releases }: Props) {
+  const { services } = useCluster();
+  const all = (releases.value ?? []).toSorted((a, b) => b.Number - a.Number);
+  const link = all.length > 0 && <a href={href("releases", stack)}>All releases</a>;
+  return (
+    <Card title="Last releases" actions={link}>
+      <ReadProblem of={releases} />
+      {releases.value?.length === 0 && <p class="muted">The stack has no releases.</p>}
+      {all.slice(0, shownMax).map((one) => (
+        <div key={one.Number} class="last-release">
+          <div class="heading">
+            <div class="row">
+              <a href={href("releases", stack, String(one.Number))}>Release {one.Number}</a>
+              <Status {...releaseHealth(one, all, services)} />
+            </div>
+            <GoBack release={one} releases={all} onChange={releases.reload} />
+          </div>
+          <p class="hint">
+            <Age time={one.CreatedAt ?? ""} />
+            {one.User && ` by ${one.User}`} {one.GitCommit && <Commit {...one} />}
+          </p>
+          <Changes {...one} />
+        </div>
+      ))}
+    </Card>
+  );
+}

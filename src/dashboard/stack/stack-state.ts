@@ -1,0 +1,43 @@
+import { Cron } from "croner";
+import { scheduleIn } from "../../api/syntax/service-labels.ts";
+import type { ProblemJson } from "../../api/wire/problem.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import type { Health } from "../state/health.ts";
+
+/** Pure: the state of a stack, from those of its services and jobs. */
+export function stackHealth(all: readonly Health[]): Health {
+  if (all.length === 0) return { tone: "idle", text: "no services" };
+  const troubled = all.filter(({ tone }) => tone === "bad" || tone === "busy");
+  if (troubled.length > 0) {
+    const tone = troubled.some((one) => one.tone === "bad") ? "bad" : "busy";
+    return { tone, text: `${all.length - troubled.length} of ${all.length} settled` };
+  }
+  if (all.some(({ tone }) => tone === "good")) return { tone: "good", text: "running" };
+  return { tone: "idle", text: all.some(({ text }) => text === "stopped") ? "stopped" : "idle" };
+}
+
+/** Pure: a test for the problems of a stack, of the nodes that have or had its tasks, and of the whole swarm. */
+export function concernsStack(
+  stack: string,
+  services: readonly ServiceJson[],
+  tasks: readonly TaskJson[],
+): (problem: Pick<ProblemJson, "Stack" | "Object" | "ObjectID">) => boolean {
+  const own = new Set<string | undefined>(services.map(({ ID }) => ID));
+  return ({ Stack, Object: object, ObjectID }) =>
+    Stack === stack ||
+    object === "swarm" ||
+    tasks.some(({ ServiceID, NodeID }) => NodeID === ObjectID && own.has(ServiceID));
+}
+
+/** Pure: when a job's schedule is next due, by the library that the leader uses. A stopped job does not run. */
+export function nextRunMs({ Spec, Stopped }: ServiceJson, nowMs: number): number | undefined {
+  const { cron, timezone } = scheduleIn(Spec.Labels);
+  if (cron === undefined || Stopped) return undefined;
+  try {
+    return new Cron(cron, { timezone }).nextRun(new Date(nowMs))?.getTime();
+  } catch {
+    // The browser may not know the zone, and dockerd does not check the label.
+    return undefined;
+  }
+}

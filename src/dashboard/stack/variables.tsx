@@ -1,0 +1,50 @@
+import type { ServiceJson } from "../../api/wire/service.ts";
+import { api } from "../api/daemon.ts";
+import { Card } from "../components/page.tsx";
+import { ReadProblem } from "../components/read-problem.tsx";
+import { useFirstRows } from "../components/show-more.tsx";
+import { Age, Tags } from "../components/values.tsx";
+import { usePolled } from "../state/use-polled.ts";
+
+interface Props {
+  readonly stack: string;
+  readonly services: readonly ServiceJson[];
+}
+
+/** What `skep env ls` shows, and the names in each service's environment. It shows no value. */
+export function Variables({ stack, services }: Props) {
+  const polled = usePolled(api.variables.list, [stack], 10_000);
+  const { rows, more } = useFirstRows(polled.value ?? [], 8);
+  return (
+    <Card title="Variables">
+      {!polled.isMissing && <ReadProblem of={polled} />}
+      {rows.map(({ Name, User, UpdatedAt }) => (
+        <p key={Name} class="heading">
+          <code>{Name}</code>{" "}
+          <span class="hint">
+            <Age time={UpdatedAt} />
+            {User && ` by ${User}`}
+          </span>
+        </p>
+      ))}
+      {more}
+      {(polled.value?.length === 0 || polled.isMissing) && (
+        <p class="muted">
+          None are stored with <code>skep env</code>.
+        </p>
+      )}
+      {services.map(({ ID, Spec }) => {
+        const names = Spec.TaskTemplate.ContainerSpec?.Env?.map((text) => text.replace(/=.*/s, ""));
+        if (!names?.length) return null;
+        return (
+          <details key={ID}>
+            <summary class="muted">
+              {names.length} in the environment of {Spec.Name}
+            </summary>
+            <Tags texts={names} />
+          </details>
+        );
+      })}
+    </Card>
+  );
+}

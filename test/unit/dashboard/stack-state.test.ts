@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { concernsStack, nextRunMs, stackHealth } from "../../../src/dashboard/stack/stack-state.ts";
+import { wireService, wireTask } from "../../support/console/wire-objects.ts";
+
+describe("a stack in the console", () => {
+  for (const [tones, tone, text] of [
+    [[], "idle", "no services"],
+    [["good", "idle"], "good", "running"],
+    [["good", "busy"], "busy", "1 of 2 settled"],
+    [["busy", "bad"], "bad", "0 of 2 settled"],
+  ] as const) {
+    it(`is "${text}"`, () => {
+      assert.deepEqual(stackHealth(tones.map((one) => ({ tone: one, text: "" }))), { tone, text });
+    });
+  }
+
+  for (const [Stack, kind, ObjectID, want] of [
+    ["shop", "volume", "data", true],
+    ["blog", "service", "other", false],
+    ["", "node", "up", true],
+    ["", "node", "other", false],
+    ["", "swarm", "", true],
+  ] as const) {
+    it(`${want ? "shows" : "leaves out"} a problem of the ${kind} ${ObjectID}`, () => {
+      const concerns = concernsStack("shop", [wireService()], [wireTask(1, "running")]);
+      assert.equal(concerns({ Stack, Object: kind, ObjectID }), want);
+    });
+  }
+
+  it("has a job's next run in the job's zone, unless it is stopped or cannot be read", () => {
+    const next = (zone: string, Stopped = false) => {
+      const job = { ...wireService(), Stopped };
+      job.Spec.Labels = { "skep.schedule": "30 3 * * *", "skep.schedule.timezone": zone };
+      return nextRunMs(job, Date.parse("2026-07-01T12:00Z"));
+    };
+    assert.equal(next("Europe/Berlin"), Date.parse("2026-07-02T01:30Z"));
+    assert.deepEqual([next("UTC", true), next("Nowhere")], [undefined, undefined]);
+  });
+});
