@@ -35,6 +35,7 @@ const usageFamilies: readonly Family<UsageRow>[] = [
 const sumFamilies: readonly Family<UsageRow>[] = [
   ...usageFamilies,
   ["running_tasks", "Tasks that run", (r) => r.totals.runningTasks],
+  ["measured_tasks", "Those with a current measurement", (r) => r.totals.measuredTasks],
   ["restarts_total", "Tasks that have ended and were replaced", (r) => r.counts.restarts],
   ["memory_kills_total", "Processes of tasks killed for memory", (r) => r.counts.memoryKills],
 ];
