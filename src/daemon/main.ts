@@ -1,6 +1,7 @@
 import { createSecureContext } from "node:tls";
 import { CommanderError } from "commander";
 import { pino } from "pino";
+import { systemClock } from "../base/clock.ts";
 import { collectGarbage } from "../base/collect-garbage.ts";
 import { errorMessage, isClusterError } from "../base/errors.ts";
 import { returnFreedMemory } from "../base/freed-memory.ts";
@@ -8,6 +9,8 @@ import { limitMajorCollections, shortenMinorCollections } from "../base/heap.ts"
 import { protectFromOomKiller } from "../base/kernel/oom-protection.ts";
 import { optimizeLater } from "../base/optimizer.ts";
 import { fileStepArgument, serveFileStep } from "../base/user-paths/file-step.ts";
+import { debugArgument } from "../runtime/debug/debug-containers.ts";
+import { superviseDebug } from "../runtime/debug/supervisor.ts";
 import { remountArgument, remountSocket } from "./api/mounted-sockets.ts";
 import { type DaemonConfig, readConfig } from "./config/config.ts";
 import { checkForeignFolders } from "./config/foreign-folders.ts";
@@ -19,6 +22,8 @@ import { isMachineShuttingDown } from "./machine-shutdown.ts";
 if (process.argv[2] === remountArgument) remountSocket();
 // The bundle is a script, which cannot await here. A rejection ends the process all the same.
 if (process.argv[2] === fileStepArgument) void serveFileStep(fileSteps);
+else if (process.argv[2] === debugArgument)
+  void keptAlive(superviseDebug(systemClock)).then(process.exit);
 else void main();
 
 async function main(): Promise<void> {
@@ -51,7 +56,7 @@ async function main(): Promise<void> {
     );
   }
   let daemon: Daemon | undefined;
-  const starting = Daemon.start(config, log);
+  const starting = keptAlive(Daemon.start(config, log));
   setImmediate(prepareForRequests);
   let stopping = false;
   for (const signal of ["SIGTERM", "SIGINT", "SIGPWR"] as const) {
@@ -105,6 +110,12 @@ async function end(
   if (!isMachineEnding) return await started?.stop();
   const daemon = await starting;
   await daemon.shutDown();
+}
+
+// The clock's timers alone do not keep a process alive.
+function keptAlive<T>(work: Promise<T>): Promise<T> {
+  const timer = setInterval(() => {}, 60_000);
+  return work.finally(() => clearInterval(timer));
 }
 
 function refuse(reason: string): never {

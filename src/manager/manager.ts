@@ -168,6 +168,10 @@ export class Manager {
     return this.#leadership?.dispatcher?.metrics;
   }
 
+  debugsWith(nodeId: string, image: string): boolean {
+    return this.#leadership?.dispatcher?.execRelay.debugsWith(nodeId, image) === true;
+  }
+
   /** Whether this manager is the leader and its loops run. */
   isLeader(): boolean {
     return this.#leadership?.isLeading ?? false;

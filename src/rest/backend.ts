@@ -153,8 +153,8 @@ export interface LocalNode {
   execInTask(taskId: string, options: ExecOptions): Promise<StdioSession>;
   /** Admits a one-off task with the spec that `service` has now, and returns the function that runs it. Managers only. */
   prepareRun(service: Service, request: RunRequest): Promise<StartRun>;
-  /** Returns the function that connects to a task's port, or to the files of a volume. Managers only. */
-  prepareRelay(request: Pick<ExecCommandInput, "taskId" | "forwardPort" | "volumeFiles">): StartRun;
+  /** Returns the function that connects to a task's port, to tools beside it, or to the files of a volume. Managers only. */
+  prepareRelay(request: Omit<ExecCommandInput, "oneOff" | "build" | "openStdin">): StartRun;
   /** Merged log lines of the requested tasks from all nodes. It ends after the last line unless `follow` is set. */
   serviceLogs(request: ServiceLogsRequest, signal: AbortSignal): AsyncIterable<LogMessage>;
   /** Throws INVALID_ARGUMENT, or FAILED_PRECONDITION while a manager is too old for searches. */

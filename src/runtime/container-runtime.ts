@@ -35,6 +35,7 @@ import {
   stopContainer,
 } from "./container/stop-container.ts";
 import type { ContainerInfo, ContainerSpec, ExecSpec, ExitStatus } from "./container-spec.ts";
+import { DebugContainers } from "./debug/debug-containers.ts";
 import type { ExecSession } from "./exec/exec.ts";
 import { execIn } from "./exec/exec-in.ts";
 import { openFreezer } from "./freezer/open-freezer.ts";
@@ -74,6 +75,7 @@ export class ContainerRuntime {
   /** Containers that can be started again and keep their writable layer. */
   readonly reusable: ReusableContainers;
   readonly steps: StepRunner;
+  readonly debug: DebugContainers;
   readonly containerLogs: ContainerLogs;
   readonly freezer: VolumeFreezer;
   readonly apparmor: MakerDeps["apparmor"];
@@ -87,10 +89,11 @@ export class ContainerRuntime {
     this.apparmor = deps.apparmor;
     this.cdi = deps.cdi;
     this.steps = new StepRunner(deps);
+    this.debug = new DebugContainers(deps, (id) => this.#running(id));
     this.#log = log;
     this.#random = random;
     this.containerLogs = new ContainerLogs(deps.clock, log, logDefaults);
-    this.freezer = openFreezer(this.#containers, deps);
+    this.freezer = openFreezer(this.#containers, this.debug.running, deps);
     this.#stopDeps = { freezer: this.freezer, clock: deps.clock, log, disk };
     this.reusable = new ReusableContainers({
       ...deps,

@@ -4,6 +4,7 @@ import { Apparmor, hostApparmor } from "./apparmor/apparmor.ts";
 import { capacityOf, pidsOfOneContainer } from "./cgroups/allowance.ts";
 import { FolderLayout } from "./container/container-paths.ts";
 import type { MakerDeps } from "./container/make-container.ts";
+import { removeDebugLeftovers } from "./debug/end-processes.ts";
 import { CdiRegistry } from "./devices/cdi-registry.ts";
 import { findProgram } from "./find-program.ts";
 import { type HostFacts, readHostFacts } from "./host-facts.ts";
@@ -41,6 +42,7 @@ export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDep
   }
   const remap = usernsRemap ? await UserRemap.open(usernsRemap, layout) : undefined;
   await mountSecrets(layout.secrets);
+  await removeDebugLeftovers({ version: host.cgroupVersion, path: cgroupParent }, clock);
   const cdi = new CdiRegistry(options.cdiFolders ?? []);
   return {
     defaults: options.defaults,

@@ -133,7 +133,7 @@ export class Worker implements SessionListener {
       ...deps,
       networksReady: (task, signal) => this.#networking.networksReady(task, signal),
     });
-    this.#execs = new ExecRunner(deps);
+    this.#execs = new ExecRunner({ ...deps, taskImages: this.sharing.tasks });
     this.#adoption = new NodeAdoption(deps);
     this.#orders = new NodeOrders(deps, this.#adoption, (order) => this.#traffic.top(order));
     this.#reporter = new Reporter({ clock, log: deps.log.child({ module: "reporter" }) });

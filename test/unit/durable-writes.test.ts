@@ -14,7 +14,7 @@ const exceptions: Readonly<Record<string, string>> = {
     daemon/api/api-sockets daemon/api/commit-pauses runtime/container/make-container runtime/exec/exec
     runtime/freezer/thaw-guard runtime/reusable-containers runtime/step-runner runtime/userns/idmapped-mounts
     worker/project-files/file-mounts worker/proxy/driver worker/proxy/haproxy/folder worker/proxy/haproxy/master
-    worker/volumes/subpath builder/context/kept-folder builder/files/known-digests`,
+    worker/volumes/subpath builder/context/kept-folder builder/files/known-digests runtime/debug/mount-tools`,
   "the files are temporary, or their content does not matter": `
     base/restic/runner builder/files/download builder/files/outside-sources builder/run/mount-points
     cli/dashboard/open-browser cli/logs/sort-lines daemon/cluster/start-reserve

@@ -36,6 +36,7 @@ type FileSettings = { Labels: Texts; Data: string; Driver: DriverJson; Templatin
 
 export type ExecJson = Optional<Process & { AttachStdout: boolean; AttachStderr: boolean }>;
 export type RunJson = Optional<Process & { Slot: number; Entrypoint: readonly string[] }>;
+export type DebugJson = Optional<Process> & { Image: string };
 interface Process extends Record<"AttachStdin" | "Tty", boolean> {
   Cmd: readonly string[];
   Env: readonly string[];

@@ -1,4 +1,4 @@
-import { fstatSync, openSync, statSync } from "node:fs";
+import { closeSync, fstatSync, openSync, statSync } from "node:fs";
 import koffi from "koffi";
 import { assert } from "../assert.ts";
 import { mount, mountFlags, systemError, unmount } from "./linux.ts";
@@ -6,6 +6,7 @@ import { mount, mountFlags, systemError, unmount } from "./linux.ts";
 // These numbers are the same on all architectures. glibc has functions for the calls only since version 2.36.
 const [sysOpenTree, sysMoveMount] = [428, 429];
 const atCurrentFolder = -100;
+const atRecursive = 0x8000;
 /** OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC */
 const cloneTree = 1 | 0o2000000;
 /** MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_SYMLINKS */
@@ -34,10 +35,6 @@ export interface LiveMount {
  * namespace, where all paths are resolved, so it must do nothing afterwards but exit.
  */
 export function replaceMount({ pid, source, target, readOnly }: LiveMount): void {
-  const check = (result: number, operation: string): number => {
-    if (result < 0) throw systemError(operation, koffi.errno());
-    return Number(result);
-  };
   const namespace = openSync(`/proc/${pid}/ns/mnt`, "r");
   assert(
     fstatSync(namespace).ino !== statSync("/proc/self/ns/mnt").ino,
@@ -56,4 +53,32 @@ export function replaceMount({ pid, source, target, readOnly }: LiveMount): void
   mount("", target, "", mountFlags.private, "");
   if (readOnly)
     mount("", target, "", mountFlags.remount | mountFlags.bind | mountFlags.readOnly, "");
+}
+
+/**
+ * Mounts a copy of all mounts of another namespace at `target`. The calling thread no longer shares its working folder
+ * with the others, so this is not for the daemon.
+ */
+export function copyMountsOf(namespacePath: string, target: string): void {
+  const [own, other] = [openSync("/proc/self/ns/mnt", "r"), openSync(namespacePath, "r")];
+  check(sysUnshare(cloneFs), "leave the other threads");
+  check(sysSetns(other, cloneNewNs), "enter the container");
+  let tree: number;
+  try {
+    tree = check(
+      syscall(sysOpenTree, atCurrentFolder, "/", cloneTree | atRecursive, null, 0),
+      "copy its mounts",
+    );
+  } finally {
+    check(sysSetns(own, cloneNewNs), "leave the container");
+  }
+  check(syscall(sysMoveMount, tree, "", atCurrentFolder, target, moveFlags), `mount ${target}`);
+  // Unmounting the copy of a shared mount would unmount the original, too.
+  mount("", target, "", mountFlags.private | mountFlags.recursive, "");
+  for (const fd of [own, other, tree]) closeSync(fd);
+}
+
+function check(result: number, operation: string): number {
+  if (result < 0) throw systemError(operation, koffi.errno());
+  return Number(result);
 }

@@ -6,9 +6,9 @@ import { invalid, parseChoice } from "../../project/values/values.ts";
 import { withTool } from "../deploy/run-tool.ts";
 import { defaultTimeout } from "../deploy/stack-releases.ts";
 import type { ProjectFlags } from "../project/open-project.ts";
-import { checkExecOptions, consoleSizeOf, copyStreams, type ExecOptions } from "../relay/exec.ts";
-import { withClientValue } from "../service/items.ts";
-import { collect, type OpenSession, problemText, type Session } from "../session.ts";
+import { attendRun, processOf, refused } from "../relay/attend-run.ts";
+import { checkExecOptions, type ExecOptions } from "../relay/exec.ts";
+import { collect, type OpenSession, type Session } from "../session.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
 import { deploy, withImageFlags } from "./deploy.ts";
 
@@ -18,10 +18,6 @@ interface RunOptions extends ExecOptions, ProjectFlags {
   resolveImage: string;
   withRegistryAuth?: boolean;
 }
-
-const refusedExitCode = 125;
-const interruptedExitCode = 130;
-const lostExitCode = 255;
 
 /** Adds `skep service run` */
 export function addServiceRun(service: Command, open: OpenSession): void {
@@ -73,33 +69,20 @@ async function deployFirst(session: Session, services: readonly string[], option
   await deploy({ ...session, print, terminal: false }, flags, services);
 }
 
-// With the CLI's usual exit code 1, a script could not tell a refusal from a command that has failed.
-function refused(error: unknown): number {
-  process.stderr.write(`${problemText(error)}\n`);
-  return refusedExitCode;
-}
-
 /** Resolves with the command's exit code. */
 async function run(
-  { client, interrupted }: Session,
+  session: Session,
   name: string,
   entrypoint: readonly string[],
   command: readonly string[],
   options: RunOptions,
 ): Promise<number> {
+  const { client } = session;
   const [, service = name, slot = "0"] = /^(.+)\.([1-9]\d{0,8})$/.exec(name) ?? [];
-  const interactive = options.interactive ?? true;
-  const tty = options.tty ?? (interactive && Boolean(process.stdin.isTTY && process.stdout.isTTY));
   const body = {
     Slot: Number(slot),
     Entrypoint: entrypoint,
-    Cmd: command,
-    Env: (options.env ?? []).map((text) => withClientValue(text, process.env)),
-    User: options.user ?? "",
-    WorkingDir: options.workdir ?? "",
-    AttachStdin: interactive,
-    Tty: tty,
-    ...consoleSizeOf(tty),
+    ...processOf(command, options),
   };
   const { Id } = await client.services.run(service, body).catch(async (error) => {
     if (!hasStatus(error, 404)) throw error;
@@ -107,24 +90,5 @@ async function run(
     const text = "this daemon has no one-off tasks: it needs Skep 0.3.0 or later";
     throw new ClusterError("UNIMPLEMENTED", text);
   });
-  if (interrupted.aborted) return interruptedExitCode;
-  const streams = await client.attach({ kind: "runs", id: Id });
-  let hasLeft = false;
-  // A command that has not started cannot be interrupted. Leaving removes its task.
-  const leave = (): void => {
-    hasLeft = true;
-    streams.output.destroy();
-  };
-  const interrupt = (): void => void client.runs.interrupt(Id).catch(leave);
-  interrupted.addEventListener("abort", interrupt, { once: true });
-  const modes = { interactive, tty, isFramed: true };
-  const isWhole = await copyStreams(client, { kind: "runs", id: Id }, streams, modes).then(
-    () => true,
-    () => false,
-  );
-  if (hasLeft) return interruptedExitCode;
-  const ended = await client.runs.inspect(Id).catch(() => null);
-  if (isWhole && typeof ended?.ExitCode === "number") return ended.ExitCode;
-  process.stderr.write("\r\nThe command was ended: the connection to the daemon was lost\r\n");
-  return lostExitCode;
+  return await attendRun(session, Id, body);
 }

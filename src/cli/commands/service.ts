@@ -9,6 +9,7 @@ import { printTasks, type TaskListOptions } from "../output/tasks.ts";
 import { shortId } from "../output/units.ts";
 import { takeShortNames } from "../project/short-names.ts";
 import { addServiceForward } from "../relay/forward.ts";
+import { addServiceDebug } from "../relay/service-debug.ts";
 import { addServiceExec } from "../relay/service-exec.ts";
 import { addCreateFlags, addUpdateFlags, type ServiceFlags } from "../service/flags.ts";
 import { type ServiceLogOptions, showLogs } from "../service/logs.ts";
@@ -82,6 +83,7 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
       });
     });
   addServiceExec(service, open);
+  addServiceDebug(service, open);
   addServiceForward(service, open);
   addServiceRestart(service, open);
   addServiceFailures(service, open);

@@ -131,6 +131,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep service run web ./manage.py migrate",
     "skep service run db psql -h db -U postgres < dump.sql",
   ],
+  "service debug": [
+    "skep service debug web",
+    "skep service debug web.2 netstat -tn",
+    "skep service debug --image alpine:3 -u root web",
+  ],
   "service exec": ["skep service exec -it web sh", "skep service exec web.2 cat /etc/hosts"],
   "service pause": ["skep service pause web"],
   "service resume": ["skep service resume web"],

@@ -7,6 +7,8 @@ import { hasUnreadInput } from "../input/unread-input.ts";
 import { frames } from "../output/logs.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 
+const notFoundExitCode = 127;
+
 /** The kind of object in which an `exec` command runs its process. */
 export interface ExecTarget {
   readonly description: string;
@@ -41,7 +43,13 @@ export function addExec(parent: Command, open: OpenSession, target: ExecTarget):
       const session = open();
       if (!options.interactive && hasUnreadInput())
         session.warn("standard input is not read; add -i to pass it to the command");
-      process.exitCode = await exec(session, await target.find(session, name), command, options);
+      const found = await target.find(session, name);
+      const { ExitCode, Pid } = await exec(session, found, command, options);
+      if (found.kind === "tasks" && ExitCode === notFoundExitCode && Pid === 0)
+        session.warn(
+          `for a shell and tools that the image lacks, run \`skep service debug ${name}\``,
+        );
+      process.exitCode = ExitCode ?? 0;
     });
 }
 
@@ -55,13 +63,13 @@ export function checkExecOptions(options: ExecOptions): void {
   }
 }
 
-/** Runs a command in a container and resolves with its exit code. */
+/** Runs a command in a container and resolves with its final state. */
 async function exec(
   session: Session,
   { kind, id }: Ref<"containers" | "tasks">,
   command: readonly string[],
   options: ExecOptions,
-): Promise<number> {
+) {
   const interactive = options.interactive ?? false;
   const tty = options.tty ?? false;
   const { Id } = await session.client[kind].exec(id, {
@@ -78,8 +86,7 @@ async function exec(
   const started = { kind: "execs", id: Id } as const;
   const streams = await session.client.attach(started, { Detach: false, Tty: tty });
   await copyStreams(session.client, started, streams, { interactive, tty, isFramed: !tty });
-  const { ExitCode } = await session.client.execs.inspect(Id);
-  return ExitCode ?? 0;
+  return await session.client.execs.inspect(Id);
 }
 
 /** The field that gives a command's terminal the size of this one. */

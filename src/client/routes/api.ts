@@ -156,6 +156,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     logs: this.at("/tasks/{id}/logs").getStream<Stream, LogQuery>,
     metrics: this.at("/tasks/{id}/metrics").get<MetricsHistoryJson, Texts<"seconds">>,
     exec: this.at("/tasks/{id}/exec").send<Created, body.ExecJson>,
+    debug: this.at("/tasks/{id}/debug").send<Created, body.DebugJson>,
     forward: this.at("/tasks/{id}/forward").post<Created, { port: number }>,
   };
   readonly stacks = {
@@ -252,7 +253,7 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     exec: this.at("/containers/{id}/exec").send<Created, body.ExecJson>,
   };
   readonly execs = {
-    inspect: this.at("/exec/{id}/json").get<{ ExitCode: number | null }>,
+    inspect: this.at("/exec/{id}/json").get<{ ExitCode: number | null; Pid: number }>,
     resize: this.at("/exec/{id}/resize").post<void, TerminalSize>,
   };
   readonly runs = {

@@ -90,6 +90,13 @@ export class ExecRelay {
     return execIds.length === 0 ? {} : { execIds };
   }
 
+  /** Whether the node has a session of `service debug` with this image, which it may read for so long. */
+  debugsWith(nodeId: string, image: string): boolean {
+    return [...this.#commands.values()].some(
+      (one) => one.nodeId === nodeId && one.command.debug?.image === image,
+    );
+  }
+
   /** Sends the node a command and then its input. A command can be taken once, so it never runs twice. */
   async take(
     nodeId: string,

@@ -26,6 +26,8 @@ export function targetOf(
   if (!command.oneOff) checkTakesCommands(task);
   if (command.forwardPort)
     requireOfNodes([resolve(view, "node", task.nodeId)], "relays", `task ${task.id}`);
+  if (command.debug)
+    requireOfNodes([resolve(view, "node", task.nodeId)], "debug", `task ${task.id}`);
   return { nodeId: task.nodeId, command };
 }
 

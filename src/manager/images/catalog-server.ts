@@ -18,6 +18,8 @@ import { locateSaved, type OfferSaved } from "./saved/locate-saved.ts";
 export interface CatalogHost {
   readonly store: { view(): StoreView };
   readonly lentLogins: LentLogins;
+  /** Whether an administrator runs `service debug` with this image on the node. */
+  debugsWith(nodeId: string, image: string): boolean;
   isLeader(): boolean;
   leaderAddress(): string | undefined;
 }
@@ -37,7 +39,10 @@ export function catalogHandlers(
   clock: Clock,
   offerSaved: OfferSaved,
 ): ServiceHandlers<ImageCatalogHandlers> {
-  const catalog = new ImageCatalog(clock);
+  const check: typeof checkReader = (state, nodeId, reference) => {
+    if (!manager()?.debugsWith(nodeId, reference)) checkReader(state, nodeId, reference);
+  };
+  const catalog = new ImageCatalog(clock, check);
   const view = (): StoreView => {
     const current = manager();
     if (!current?.isLeader()) throw notLeader(current?.leaderAddress());
@@ -63,7 +68,7 @@ export function catalogHandlers(
       return {};
     },
     async checkReader({ nodeId, reference }) {
-      checkReader(view(), nodeId, reference);
+      check(view(), nodeId, reference);
       return {};
     },
     findNeededImages: async ({ images }) => ({

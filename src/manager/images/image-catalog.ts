@@ -24,18 +24,20 @@ const holdersNamedMax = 3;
 /** Answers the questions of nodes about images, from the inventories in their descriptions. */
 export class ImageCatalog {
   readonly #clock: Clock;
+  readonly #checkReader: typeof checkReader;
   readonly #holdings = new Holdings();
   readonly #fetches = new FetchTable();
   /** When each release ends, by "node id/image id". */
   readonly #released = new Map<string, number>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, check = checkReader) {
+    this.#checkReader = check;
     this.#clock = clock;
   }
 
   /** Says what the image of a task is, and where its node gets it. Throws the error of `checkReader`. */
   locate(view: StoreView, nodeId: string, request: LocateImageRequest): LocateImageResponse {
-    checkReader(view, nodeId, request.reference);
+    this.#checkReader(view, nodeId, request.reference);
     const key = imageKey(request.reference);
     const architecture = architectureOf(view.get("node", nodeId));
     const find = (name: string) => this.#holdings.find(view.all("node"), name);

@@ -165,6 +165,7 @@ const rows = {
   "kept-state": { title: "kept VOLUMEs, files and hostnames", since: "0.5.0" },
   variables: { title: "variables of stacks", since: "0.5.0", table: "variables" },
   "log-search": { title: "searches of logs", since: "0.5.0" },
+  debug: { title: "service debug", since: "0.5.0" },
   relays: { title: "service forward and volume cp", since: "0.4.0" },
   "saved-file-changes": { title: "backups of only the changes of mounted folders", since: "0.5.0" },
   "build-nodes": { title: "builds on other nodes", since: "0.4.0" },

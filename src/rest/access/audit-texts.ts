@@ -52,6 +52,7 @@ export function subjectOf({ pattern }: Route, query: URLSearchParams, body: unkn
   if (pattern === "/containers/create") {
     return { name: query.get("name") || undefined, image: text((one) => one.text("Image")) };
   }
+  if (pattern === "/tasks/{id}/debug") return { image: text((one) => one.text("Image")) };
   const name = text((one) => one.text("Name"));
   if (pattern !== "/services/create" && pattern !== "/services/{id}/update") return { name };
   return {

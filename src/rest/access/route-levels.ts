@@ -111,7 +111,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
       PUT: ["/containers/{id}/archive"],
       POST: [
         ...["/nodes/{id}/update", "/tasks/{id}/exec", "/commit"],
-        ...["/tasks/{id}/forward", "/swarm/volumes/{name}/files"],
+        ...["/tasks/{id}/debug", "/tasks/{id}/forward", "/swarm/volumes/{name}/files"],
         ...["/build/prune", "/grpc", "/session"],
         ...below("/swarm", "init join leave update unlock backup restore repository"),
         ...below("/swarm", "addresses acme acme/retry site-ca/rotate"),

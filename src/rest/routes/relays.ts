@@ -1,19 +1,39 @@
 import { requireOfNodes } from "../../model/features/availability.ts";
 import { checkTakesCommands, isWriting } from "../../model/task-exec.ts";
+import { checkImageReference } from "../../model/validate/image-reference.ts";
+import { readJson } from "../http/body.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryInteger } from "../http/query.ts";
 import type { Reply } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
-import { addRun } from "./service-run.ts";
+import { JsonObject } from "../translate/fields/json-object.ts";
+import { addRun, readProcess } from "./service-run.ts";
 import { getTask } from "./tasks.ts";
 
 const pathLengthMax = 4096;
 
-/** For `service forward` and `volume cp`, which are not part of Docker's API. Each prepares a run below /runs. */
+/** For `service debug`, `service forward` and `volume cp`, which are not part of Docker's API. Each prepares a run below /runs. */
 export const relayRoutes: readonly Route[] = [
+  { method: "POST", pattern: "/tasks/{id}/debug", handler: debug, cluster: true },
   { method: "POST", pattern: "/tasks/{id}/forward", handler: forward, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/files", handler: files, cluster: true },
 ];
+
+async function debug(request: RestRequest, context: RestContext): Promise<Reply> {
+  const object = new JsonObject(await readJson(request));
+  const [image, { args, ...command }] = [object.text("Image"), readProcess(object)];
+  checkImageReference("image", image);
+  const task = await getTask(context, param(request, "id"));
+  checkTakesCommands(task);
+  const { nodes } = await context.backend.cluster.listNodes({});
+  const onTheWay = nodes.filter(
+    ({ id, managerStatus }) => id === task.nodeId || managerStatus?.leader,
+  );
+  requireOfNodes(onTheWay, "debug", `task ${task.id}`);
+  const tools = { image, args, registryAuth: request.headers["x-registry-auth"] ?? "" };
+  const start = context.backend.node.prepareRelay({ ...command, taskId: task.id, debug: tools });
+  return addRun(context, start, object.flag("AttachStdin"));
+}
 
 async function forward(request: RestRequest, context: RestContext): Promise<Reply> {
   const forwardPort = queryInteger(request.query, "port", 0);

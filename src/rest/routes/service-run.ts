@@ -33,14 +33,21 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
   const start = await node.prepareRun(must(service, `service ${ref}`), {
     slot: object.integer("Slot"),
     entrypoint: [...object.texts("Entrypoint")],
+    ...readProcess(object),
+  });
+  return addRun(context, start, object.flag("AttachStdin"));
+}
+
+/** Reads the fields that a run has in common with an exec. */
+export function readProcess(object: JsonObject) {
+  return {
     args: [...object.texts("Cmd")],
     env: [...object.texts("Env")],
     workingDir: object.text("WorkingDir"),
     user: object.text("User"),
     tty: object.flag("Tty"),
     consoleSize: readConsoleSize(object) ?? null,
-  });
-  return addRun(context, start, object.flag("AttachStdin"));
+  };
 }
 
 /** Records a run that only this user can start, and replies with its ID. */

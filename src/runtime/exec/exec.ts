@@ -60,7 +60,10 @@ export async function launchExec(launch: ExecLaunch): Promise<ExecSession> {
   // runc sets the container's score, but a container of an earlier version has none.
   dropOomProtection(streams.pid);
   let exited = false;
-  const exitCode = streams.exitCode.then((code) => {
+  let lastPid = 0;
+  const exitCode = streams.exitCode.then(async (code) => {
+    // By the pid, a caller tells a command's own 127 from a missing program.
+    if (code === 127) lastPid = Number(await readFile(pidPath, "utf8").catch(() => ""));
     // runc exits with 255 and writes no pid file when it cannot run the command.
     return code === 255 && !existsSync(pidPath) ? streams.firstOutput().then(launchExitCode) : code;
   });
@@ -74,7 +77,7 @@ export async function launchExec(launch: ExecLaunch): Promise<ExecSession> {
       if (/^\d+$/.test(text)) return Number(text);
       await sleep(launch.clock, 20);
     }
-    return 0;
+    return lastPid;
   };
   return {
     stdout: streams.stdout,
@@ -118,6 +121,8 @@ interface ExecStreams {
   readonly firstOutput: () => Promise<string>;
 }
 
+type ChildStreams = ExecStreams & { readonly child: ChildProcess };
+
 async function spawnRunc(launch: ExecLaunch, args: readonly string[]): Promise<ExecStreams> {
   const { runcPath, clock } = launch;
   if (launch.process.terminal)
@@ -127,11 +132,20 @@ async function spawnRunc(launch: ExecLaunch, args: readonly string[]): Promise<E
     : spawnWithPipes(runcPath, args, launch.openStdin);
 }
 
-function spawnWithPipes(file: string, args: readonly string[], openStdin: boolean): ExecStreams {
-  const child = spawn(file, args, { stdio: [openStdin ? "pipe" : "ignore", "pipe", "pipe"] });
+/** Runs runc, or a program that passes its streams on to runc. That may get a `channel` for messages. */
+export function spawnWithPipes(
+  file: string,
+  args: readonly string[],
+  openStdin: boolean,
+  channel: readonly "ipc"[] = [],
+): ChildStreams {
+  const child = spawn(file, args, {
+    stdio: [openStdin ? "pipe" : "ignore", "pipe", "pipe", ...channel],
+  });
   child.stdin?.on("error", () => {}); // The command may close its input early.
   // Piped immediately, because Node discards output that is not read by the time a child process exits.
   return {
+    child,
     pid: child.pid,
     exitCode: exitCodeOf(child),
     stdout: child.stdout?.pipe(new PassThrough()) ?? emptyReadable(),
@@ -167,16 +181,17 @@ function exitCodeOf(child: ChildProcess): Promise<number> {
 }
 
 /** Runs runc on a pseudo terminal. runc copies between that and the terminal of the command in the container. */
-function spawnWithTerminal(
+export function spawnWithTerminal(
   file: string,
   args: readonly string[],
   size: OciProcess["consoleSize"],
   clock: Clock,
-): ExecStreams {
+  channel: readonly "ipc"[] = [],
+): ChildStreams {
   const pty = openPty();
   // runc applies the size of its own terminal to the container's.
   if (size !== undefined) resizePty(pty.masterFd, size.height, size.width);
-  const child = spawn(file, args, { stdio: [pty.slaveFd, pty.slaveFd, pty.slaveFd] });
+  const child = spawn(file, args, { stdio: [pty.slaveFd, pty.slaveFd, pty.slaveFd, ...channel] });
   closeSync(pty.slaveFd);
   const master = new ReadStream(pty.masterFd);
   const stdout = new PassThrough();
@@ -187,6 +202,7 @@ function spawnWithTerminal(
   const firstOutput = beginningOf(master);
   const stdin = ptyInput(pty.masterFd, () => master.destroyed, clock);
   return {
+    child,
     pid: child.pid,
     exitCode: exitCodeOf(child),
     stdout,

@@ -1,16 +1,21 @@
 import { freezerFile } from "../cgroups/cgroup-paths.ts";
 import type { Container } from "../container/container.ts";
 import type { MakerDeps } from "../container/make-container.ts";
-import { VolumeFreezer } from "./volume-freezer.ts";
+import { type Mounting, VolumeFreezer } from "./volume-freezer.ts";
 
 /** The freezer for the containers of a runtime. */
 export function openFreezer(
   containers: ReadonlyMap<string, Container>,
+  debugContainers: Iterable<Mounting>,
   { host, cgroupParent, layout, clock }: MakerDeps,
 ): VolumeFreezer {
   return new VolumeFreezer({
-    running: () =>
-      [...containers.values()].flatMap(({ info, spec }) => (info.state === "running" ? spec : [])),
+    running: () => [
+      ...debugContainers,
+      ...[...containers.values()].flatMap(({ info, spec }) =>
+        info.state === "running" ? spec : [],
+      ),
+    ],
     freezerFileOf: (id) => freezerFile(host.cgroupVersion, `${cgroupParent}/${id}`),
     record: layout.frozen,
     clock,

@@ -24,7 +24,7 @@ import type {
 } from "./oci-types.ts";
 import { seccompOf } from "./seccomp.ts";
 
-const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+export const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 const maskedPaths = [
   "/proc/asound",

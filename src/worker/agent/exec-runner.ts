@@ -9,6 +9,7 @@ import { containerIdOf } from "../../model/task-name.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ExecSession } from "../../runtime/exec/exec.ts";
+import { type DebugDeps, debugSession } from "../relay/debug-session.ts";
 import { forwardPort } from "../relay/forward-port.ts";
 import { type Pipes, pipedSession } from "../relay/piped-session.ts";
 import { serveVolumeFiles } from "../relay/volume-files.ts";
@@ -17,9 +18,9 @@ import type { Volumes } from "../volumes/volumes.ts";
 /** Keeps each message below the size that managers accept from workers. */
 const chunkBytesMax = 32 * 1024;
 
-export interface ExecRunnerDeps {
+export interface ExecRunnerDeps extends DebugDeps {
   readonly channels: Pick<ChannelPool, "serverStream" | "upload">;
-  readonly runtime: Pick<ContainerRuntime, "exec" | "spec" | "info">;
+  readonly runtime: Pick<ContainerRuntime, "exec" | "info"> & DebugDeps["runtime"];
   readonly volumes: Volumes;
   readonly serveBuild: (build: SentBuild, pipes: Pipes) => Promise<void>;
   readonly log: Logger;
@@ -98,6 +99,7 @@ export class ExecRunner {
       forwardPort: port,
       volumeFiles,
       build,
+      debug,
       ...spec
     } = command;
     const [{ runtime, volumes, log }, id] = [this.#deps, containerIdOf(taskId)];
@@ -111,6 +113,10 @@ export class ExecRunner {
       return pipedSession((pipes) =>
         serveVolumeFiles(volumes, containerIdOf(execId), volumeFiles, pipes),
       );
+    }
+    if (debug) {
+      log.info({ taskId, image: debug.image }, "a manager runs tools beside a task");
+      return debugSession(command, debug, execId, this.#deps);
     }
     if (port) {
       log.info({ taskId, port }, "a manager connects to a port of a task");

@@ -169,6 +169,8 @@ describe("a daemon with --userns-remap", function () {
       await site.skep("service exec site_a stat -c %U /key /conf /conf/a"),
       "web\nweb\nweb\n",
     );
+    const debug = "service debug --image skep-test --no-interactive site_a";
+    assert.equal(await site.skep(`${debug} stat -c %U key conf/a /bin`), "web\nweb\nroot\n");
   });
 
   it("lets no task leave the user namespace without the node's consent", async () => {

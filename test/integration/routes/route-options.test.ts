@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
+import { ask } from "../../../src/worker/proxy/haproxy/ask.ts";
 import { failed, getJson, joinSwarm, TestCluster } from "../../support/cluster/test-cluster.ts";
-import type { TestHost } from "../../support/cluster/test-hosts.ts";
+import { proxyFolderOf, type TestHost } from "../../support/cluster/test-hosts.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 import { SiteClient } from "../../support/routes/sites.ts";
+import { until } from "../../support/until.ts";
 
 /** It has the largest size, and all that HAProxy could take for its own syntax. */
 const sorry = '<p>ü "$HOME" %[src] \\n \' # }\n  http-request allow\n'.padEnd(14 * 1024 - 1, "%");
@@ -169,18 +173,31 @@ describe("the options of routes", function () {
     await client.until("https://staging.test/", 200, staff);
   });
 
+  // The first process with a rate waits ten seconds for earlier counts. The two lowest flags say that it is done.
+  async function untilCountsAreTakenOver(): Promise<void> {
+    const folder = join(proxyFolderOf(cluster.first.host), "run");
+    await until("the proxy's counts", 60_000, async () => {
+      const [socket = "", ...former] = readdirSync(folder).filter((name) =>
+        name.startsWith("worker-"),
+      );
+      return (
+        former.length === 0 &&
+        /id=rates .*flags=0x\w*[37bf] /.test(await ask(join(folder, socket), "show peers"))
+      );
+    });
+  }
+
   it("limits clients without a new task, and keeps their counts through a reload", async () => {
     const taskIds = async () => (await project.tasks()).map(({ ID }) => ID);
     const before = await taskIds();
     const add = (route: string) => project.skep(`service update -d --route-add ${route} shop_web`);
     await add("few.test:80,rate=3/h");
     await client.until("https://few.test/", 429);
+    await untilCountsAreTakenOver();
     await add("zip.test:80,compress,deny=192.0.2.1"); // Its backend takes a reload.
     await client.until("https://zip.test/");
-    // Without the counts, all three would be admitted. The first may overtake them.
-    const statuses = [];
-    for (let count = 0; count < 3; count += 1) statuses.push(await statusOf("https://few.test/"));
-    assert.equal(statuses[2], 429);
+    await untilCountsAreTakenOver();
+    assert.equal(await statusOf("https://few.test/"), 429);
     await add(`few.test:80,rate=3/h,deny=${outside.ip}`);
     await client.until("https://few.test/", 403);
     assert.match(await project.skep("route ls"), /^few.test .* deny=\S+\/32,rate=3\/h$/m);

@@ -62,6 +62,18 @@ describe("skep service exec, pause and resume, from a follower to a worker", fun
     assert.deepEqual([stdout, stderr, exitCode], ["slot2 1 web /tmp\n", "oops\n", 7]);
   });
 
+  it("does not take a command's own 127 for a missing shell", async () => {
+    const { stderr, exitCode } = await follower.skep(
+      "service",
+      "exec",
+      "web",
+      "sh",
+      "-c",
+      "exit 127",
+    );
+    assert.deepEqual([stderr, exitCode], ["", 127]);
+  });
+
   it("passes binary data both ways", async () => {
     const sent = randomBytes(3_000_000);
     const { input, output } = await start("cat");

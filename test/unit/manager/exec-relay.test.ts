@@ -5,7 +5,7 @@ import type { ExecOutput } from "../../../src/gen/skep/ExecOutput.ts";
 import { ExecRelay } from "../../../src/manager/exec/exec-relay.ts";
 import { Handoff } from "../../../src/manager/logs/handoff.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
-import { aTask } from "../../support/fakes/builders.ts";
+import { aNode, aTask } from "../../support/fakes/builders.ts";
 import { settle } from "../../support/fakes/fake-clock.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
@@ -39,6 +39,22 @@ describe("the relay of commands in tasks", () => {
     void take("node1");
     assert.deepEqual(relay.offersFor("node1"), {});
     await assert.rejects(take("node1"), /another caller/);
+  });
+
+  it("lets a node read the image of its debug session, and only while that lasts", async () => {
+    const memory = createMemoryStore();
+    const task = aTask({ status: { state: "RUNNING" } });
+    memory.seed("task", task);
+    memory.seed("node", aNode({ id: "node1", description: { features: ["debug"] } }));
+    const relay = new ExecRelay({ ...memory, random: seededRandom(1) }, () => {});
+    const command = codec.decode(codec.encode({ taskId: task.id, debug: { image: "a" } }));
+    const caller = new AbortController();
+    const ran = relay.run(command, { write: async () => {} }, caller.signal);
+    assert.ok(relay.debugsWith("node1", "a"));
+    assert.ok(!relay.debugsWith("node2", "a") && !relay.debugsWith("node1", "b"));
+    caller.abort();
+    await ran;
+    assert.ok(!relay.debugsWith("node1", "a"));
   });
 
   it("ends both streams of the node when the caller leaves", async () => {

@@ -545,6 +545,10 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   ps: { rest: [], rows: list },
   exec,
   "service exec": exec,
+  "service debug": {
+    ...exec,
+    rows: { ...exec.rows, "--image": [bad("--image", "my tools", "an image such as")] },
+  },
   "service run": {
     ...exec,
     rows: {

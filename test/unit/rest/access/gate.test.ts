@@ -43,6 +43,7 @@ describe("the API with roles", () => {
       "GET /swarm/check",
       ...["GET /swarm", "HEAD /swarm", "GET /v1.30/swarm/unlockkey", "POST /swarm/backup"],
       ...["GET /containers/x/archive", "GET /containers/x/export", "GET /images/a/json/get"],
+      "POST /tasks/x/debug",
       ...["POST /tasks/x/exec", "POST /containers/x/attach", "POST /swarm/update"],
     ]) {
       for (const user of ["bob", "ci"]) assert.equal(await api.missingRight(user, line), "admin");

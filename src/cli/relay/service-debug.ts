@@ -1,0 +1,60 @@
+import type { Command } from "commander";
+import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import { invalid } from "../../project/values/values.ts";
+import { collect, type OpenSession, type Session } from "../session.ts";
+import { attendRun, processOf, refused } from "./attend-run.ts";
+import { checkExecOptions, type ExecOptions } from "./exec.ts";
+import { taskIdOf } from "./service-exec.ts";
+
+/** It is an official image of a few megabytes, for all architectures. */
+const defaultImage = "busybox:1.37";
+
+interface DebugOptions extends ExecOptions {
+  image: string;
+  withRegistryAuth?: boolean;
+}
+
+/** Adds `skep service debug` */
+export function addServiceDebug(service: Command, open: OpenSession): void {
+  service
+    .command("debug")
+    .description(
+      "Open a shell from an image with tools in a task's network and processes, with its files at /task",
+    )
+    .argument("<service>", "the service, a slot such as web.2, or a task's ID")
+    .argument("[command...]", "a program of that image (default: bash, or else sh)")
+    .option("--image <image>", "the image with the tools", defaultImage)
+    .option("--with-registry-auth", "send your login for that image to the task's node")
+    .option("-e, --env <variable>", "set an environment variable, NAME=value", collect)
+    .option("-i, --interactive", "connect standard input (the default)")
+    .option("--no-interactive", "give the command no input")
+    .option("-t, --tty", "allocate a terminal (default: if input and output are one)")
+    .option("-T, --no-tty", "allocate no terminal")
+    .option("-u, --user <user>", "run as user[:group] (default: the task's)")
+    .option("-w, --workdir <path>", "working directory (default: /task)")
+    .passThroughOptions()
+    .action(async (name: string, words: string[], options: DebugOptions) => {
+      checkExecOptions(options);
+      if (!/^\S+$/.test(options.image))
+        throw invalid("--image", options.image, "an image such as alpine:3");
+      const command = words[0] === "--" ? words.slice(1) : words;
+      if (command[0]?.startsWith("-"))
+        throw invalid("command", command[0], "a program; flags go before the service");
+      process.exitCode = await debug(open(), name, command, options).catch(refused);
+    });
+}
+
+async function debug(
+  session: Session,
+  name: string,
+  command: readonly string[],
+  options: DebugOptions,
+): Promise<number> {
+  const body = { ...processOf(command, options), Image: options.image };
+  const headers = options.withRegistryAuth ? await registryAuthHeaders(options.image) : {};
+  const { Id } = await session.client.tasks
+    .debug(await taskIdOf(session, name), body, { headers })
+    .catch(explainOldDaemon("service debug"));
+  return await attendRun(session, Id, body);
+}

@@ -1,0 +1,104 @@
+import { mkdir, readFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { must } from "../../base/assert.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { dropOomProtection } from "../../base/kernel/oom-protection.ts";
+import { withoutInheritedFiles } from "../../base/without-inherited-files.ts";
+import type { Container } from "../container/container.ts";
+import { type MakerDeps, resolveUser } from "../container/make-container.ts";
+import { type ExecSession, spawnWithPipes, spawnWithTerminal } from "../exec/exec.ts";
+import type { Mounting } from "../freezer/volume-freezer.ts";
+import type { OciSpec } from "../oci/oci-types.ts";
+import { withLockedFlags } from "../userns/locked-flags.ts";
+import { debugPrefix, removeDebugContainer } from "./end-processes.ts";
+import type { DebugOrder } from "./mount-tools.ts";
+import { type DebugSpec, planDebug } from "./plan-debug.ts";
+
+/** With this first argument, skepd only supervises one debug container. */
+export const debugArgument = "debug-container";
+/** Each takes a process of skepd. Further ones are refused. */
+const sessionsMax = 8;
+
+/** Runs tools beside running containers. */
+export class DebugContainers {
+  readonly #deps: MakerDeps;
+  readonly #find: (id: string) => Container;
+  readonly #running = new Set<Mounting>();
+
+  constructor(deps: MakerDeps, findRunning: (id: string) => Container) {
+    this.#deps = deps;
+    this.#find = findRunning;
+  }
+
+  /** They can write the volumes of their tasks, so a backup pauses them too. */
+  get running(): Iterable<Mounting> {
+    return this.#running;
+  }
+
+  /** The session ends with the command or the container, or by any signal but SIGINT. */
+  async start(containerId: string, sessionId: string, debug: DebugSpec): Promise<ExecSession> {
+    const container = this.#find(containerId);
+    const order = await this.#order(container, debugPrefix + sessionId, debug);
+    await mkdir(order.bundle, { recursive: true });
+    if (this.#running.size >= sessionsMax) {
+      const text = `${sessionsMax} debug shells are open on this node already; end one of them first`;
+      throw new ClusterError("RESOURCE_EXHAUSTED", text);
+    }
+    const { child, exitCode, stdin, stdout, stderr, resize } = this.#spawn(debug);
+    dropOomProtection(child.pid);
+    const send = (message: object) => child.connected && child.send(message, () => {}); // Its exit tells of a failure.
+    send(order);
+    const mounting = { id: order.id, mounts: container.spec.mounts };
+    this.#running.add(mounting);
+    const cgroup = { version: order.cgroupVersion, path: order.config.linux.cgroupsPath };
+    const ended = exitCode
+      .then(async (code) => {
+        await removeDebugContainer(cgroup, this.#deps.clock); // The supervisor may have been killed.
+        return code;
+      })
+      .finally(() => this.#running.delete(mounting));
+    const kill = async (signal: string): Promise<void> => {
+      if (signal === "SIGINT") send({ signal });
+      else if (child.connected) child.disconnect();
+    };
+    const end = () => kill("SIGKILL");
+    ended.catch(end); // Callers of `wait` get the error.
+    // In the task's own PID namespace, the kernel sees to that.
+    if (container.spec.hostNamespaces?.includes("pid")) void container.exited.then(end);
+    return { stdin, stdout, stderr, resize, kill, wait: () => ended, pid: async () => 0 };
+  }
+
+  #spawn({ tty, consoleSize, openStdin }: DebugSpec) {
+    const program = resolve(must(process.argv[1], "the daemon's program"));
+    const [shell, ...args] = withoutInheritedFiles(4);
+    args.push("setsid", "unshare", "--mount", "--propagation", "slave");
+    args.push(process.execPath, program, debugArgument);
+    return tty
+      ? spawnWithTerminal(shell, args, consoleSize, this.#deps.clock, ["ipc"])
+      : spawnWithPipes(shell, args, openStdin, ["ipc"]);
+  }
+
+  async #order(
+    { spec, folders, record }: Container,
+    id: string,
+    debug: DebugSpec,
+  ): Promise<DebugOrder> {
+    const { layout, host, cgroupParent, apparmor, runcPath } = this.#deps;
+    const bundle = join(layout.execRoot, "debug");
+    // An image without a shell may have no /etc/passwd either.
+    const user = debug.user.replace(/(?<=^|:)root(?=:|$)/g, "0");
+    const config = planDebug({
+      task: { spec, config: JSON.parse(await readFile(folders.config, "utf8")) as OciSpec },
+      debug,
+      user: user === "" ? undefined : resolveUser(folders.rootfs, user, []),
+      rootfs: join(bundle, "rootfs"),
+      cgroupsPath: `${cgroupParent}/${id}`,
+      host,
+    });
+    config.process = await apparmor.confineExec(config.process);
+    if (record.idMaps) config.mounts = await withLockedFlags(config.mounts);
+    const [{ process: task, idMaps }, { initPath, cgroupVersion }] = [record, host];
+    const { layerPaths } = debug;
+    return { id, bundle, config, task, layerPaths, idMaps, initPath, runcPath, cgroupVersion };
+  }
+}

@@ -1,0 +1,86 @@
+import { chmodSync, chownSync, copyFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ClusterError } from "../../base/errors.ts";
+import { mount } from "../../base/kernel/linux.ts";
+import {
+  closeOpened,
+  openInRoot,
+  openPathOnly,
+  readTextInRoot,
+} from "../../base/kernel/open-in-root.ts";
+import { copyMountsOf } from "../../base/kernel/replace-mount.ts";
+import type { ProcessIdentity } from "../container/process-identity.ts";
+import type { CgroupVersion } from "../host-facts.ts";
+import { ociJson } from "../oci/limits.ts";
+import type { OciSpec } from "../oci/oci-types.ts";
+import { mountOverlay } from "../rootfs/mount-overlay.ts";
+import { hostOwner, type IdMaps } from "../userns/id-map.ts";
+import { withIdmappedMounts } from "../userns/idmapped-mounts.ts";
+import { initFile, taskFolder } from "./plan-debug.ts";
+
+const etcBytesMax = 1024 * 1024;
+
+/** What the daemon tells a supervisor. */
+export interface DebugOrder {
+  readonly id: string;
+  /** An empty folder, on which each supervisor mounts its own tmpfs. */
+  readonly bundle: string;
+  readonly config: OciSpec;
+  readonly task: ProcessIdentity;
+  readonly layerPaths: readonly string[];
+  /** Undefined if the task has the host's users. */
+  readonly idMaps: IdMaps | undefined;
+  readonly initPath: string | undefined;
+  readonly runcPath: string;
+  readonly cgroupVersion: CgroupVersion;
+}
+
+/** Makes the bundle for runc, all in memory. `namespaces` has a path for each type of namespace that the task has. */
+export async function mountTools(
+  order: DebugOrder,
+  namespaces: ReadonlyMap<string, string>,
+): Promise<void> {
+  const { bundle, config, layerPaths, idMaps } = order;
+  const rootfs = config.root.path;
+  const writable = { upper: join(bundle, "upper"), work: join(bundle, "work") };
+  mount("tmpfs", bundle, "tmpfs", 0, "mode=0711,size=25%");
+  for (const path of [rootfs, writable.work]) mkdirSync(path);
+  fillUpper(writable.upper, order);
+  if (idMaps === undefined) mountOverlay(layerPaths, rootfs, writable);
+  else {
+    await withIdmappedMounts(join(bundle, "layers"), namespaces.get("user") ?? "", async (map) => {
+      mountOverlay(await Promise.all([...new Set(layerPaths)].map(map)), rootfs, writable);
+    });
+  }
+  const shell = openInRoot(rootfs, "/bin/sh", openPathOnly);
+  if (shell === undefined) {
+    throw new ClusterError(
+      "FAILED_PRECONDITION",
+      "the image has no /bin/sh; choose one with tools by --image",
+    );
+  }
+  closeOpened(shell);
+  copyMountsOf(namespaces.get("mount") ?? "", join(rootfs, taskFolder));
+  const joined = [...namespaces].map(([type, path]) =>
+    type === "mount" || type === "cgroup" ? { type } : { type, path },
+  );
+  const whole = { ...config, linux: { ...config.linux, namespaces: joined } };
+  writeFileSync(join(bundle, "config.json"), ociJson(whole), { mode: 0o600 });
+}
+
+// What stands here hides the image's entry of that name, so no link of the image is ever followed.
+function fillUpper(upper: string, { task, idMaps, initPath }: DebugOrder): void {
+  const { uid, gid } = idMaps === undefined ? { uid: 0, gid: 0 } : hostOwner(idMaps);
+  const add = (name: string, mode: number, create: (path: string) => void): void => {
+    create(upper + name);
+    chownSync(upper + name, uid, gid);
+    chmodSync(upper + name, mode);
+  };
+  for (const name of ["", "/dev", "/proc", "/sys", "/etc", taskFolder]) add(name, 0o755, mkdirSync);
+  add("/tmp", 0o1777, mkdirSync);
+  for (const name of ["/etc/hosts", "/etc/hostname", "/etc/resolv.conf"]) {
+    const text = readTextInRoot(`/proc/${task.pid}/root`, name, etcBytesMax);
+    add(name, 0o644, (path) => writeFileSync(path, text));
+  }
+  if (initPath !== undefined) add(initFile, 0o755, (path) => copyFileSync(initPath, path));
+}
