@@ -101,6 +101,10 @@ bench-agents: deps-cluster compile
 bench-metrics: deps-cluster compile
 	@node --expose-gc dist/bench/metrics/main.js
 
+## Records three months of 200 services on 50 nodes, and measures the disk, the memory and the time of a curve.
+bench-history: deps-npm compile
+	@node dist/bench/history/main.js
+
 ## Compares overlay networks, load balancers and encryption with manually configured links, and DNS with Docker's.
 bench-network: deps-cluster deps-docker deps-encryption deps-traffic compile
 	@node dist/bench/network/main.js

@@ -1,0 +1,46 @@
+// Prints the resident memory of a process that makes readings. With FOLDER and NOW_MS, it also opens that record,
+// adds the readings to it, and reads curves.
+import { returnFreedMemory } from "../../src/base/freed-memory.ts";
+import { limitMajorCollections, shortenMinorCollections } from "../../src/base/heap.ts";
+import { silentLogger } from "../../src/base/log.ts";
+import { optimizeLater } from "../../src/base/optimizer.ts";
+import { systemRandom } from "../../src/base/random.ts";
+import { CurveRecorder } from "../../src/manager/history/curves/curve-recorder.ts";
+import { queryCurves } from "../../src/manager/history/curves/query-curves.ts";
+import { usageIntervalMs } from "../../src/model/usage.ts";
+import { loneRecord } from "../../test/support/history/made-up-days.ts";
+import { median } from "../median.ts";
+import { randomReadings, subjects } from "./simulated-swarm.ts";
+
+// As in skepd.
+shortenMinorCollections();
+limitMajorCollections();
+optimizeLater();
+returnFreedMemory();
+const [folder, start] = process.argv.slice(2);
+let nowMs = Number(start);
+const record = folder === undefined ? undefined : loneRecord(folder, () => nowMs);
+const recorder = record && new CurveRecorder({ record, random: systemRandom, log: silentLogger });
+
+await record?.keepUp();
+const recording = await residentBytes(60, false);
+const reading = await residentBytes(20, true);
+await record?.stop();
+process.stdout.write(JSON.stringify({ "while recording": recording, "while also reading": reading }));
+
+/** The median over some simulated minutes. */
+async function residentBytes(minutes: number, reads: boolean): Promise<number> {
+  const sizes: number[] = [];
+  for (const { name } of subjects.slice(0, minutes)) {
+    for (let ms = 0; ms < 60_000; ms += usageIntervalMs) {
+      nowMs += usageIntervalMs;
+      const readings = randomReadings();
+      await recorder?.add(readings);
+      await record?.flush();
+    }
+    await record?.keepUp();
+    if (record && reads) await queryCurves(record, { name, sinceMs: nowMs - 30 * 86_400_000 });
+    sizes.push(process.memoryUsage.rss());
+  }
+  return median(sizes);
+}
