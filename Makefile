@@ -101,7 +101,7 @@ bench-agents: deps-cluster compile
 bench-metrics: deps-cluster compile
 	@node --expose-gc dist/bench/metrics/main.js
 
-## Records three months of 200 services on 50 nodes, and measures the disk, the memory and the time of a curve.
+## Records six weeks of 200 services on 50 nodes, and measures the disk, the memory and the time of a curve.
 bench-history: deps-npm compile
 	@node dist/bench/history/main.js
 

@@ -1,5 +1,5 @@
-// Records simulated months with the manager's code, and measures the disk, the memory and the time of a curve.
-// Usage: main.js [MONTHS [FOLDER]]. A given folder is kept.
+// Records simulated weeks with the manager's code, and measures the disk, the memory and the time of a curve.
+// Usage: main.js [FOLDER]. A given folder is kept.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -19,8 +19,9 @@ import { runBench } from "../run-bench.ts";
 import { randomReadings, subjects } from "./simulated-swarm.ts";
 
 const hourMs = 3_600_000;
-const monthMs = 30 * 24 * hourMs;
-const [months = "3", kept] = process.argv.slice(2);
+const dayMs = 24 * hourMs;
+const monthMs = 30 * dayMs;
+const [kept] = process.argv.slice(2);
 const folder = kept ?? mkdtempSync(join(tmpdir(), "skep-bench-history-"));
 // Just before midnight, the most steps are unfinished, and the most segments are about to expire.
 let nowMs = Date.UTC(2026, 0, 1, 23, 59, 50);
@@ -33,10 +34,13 @@ await runBench(main, async () => {
 });
 
 async function main(): Promise<void> {
-  for (let month = 1; month <= Number(months); month += 1) {
-    await recordUntil(nowMs + monthMs);
+  const startMs = nowMs;
+  // By then every table has begun to expire.
+  for (const days of [42, 43]) {
+    await recordUntil(startMs + days * dayMs);
+    await record.keepUp();
     const bytes = Number.parseInt(execFileSync("du", ["-sB1", folder], { encoding: "utf8" }), 10);
-    report(`disk after ${30 * month} days, MB`, bytes / 1e6, 500);
+    report(`disk after ${days} days, MB`, bytes / 1e6, 500);
   }
   for (const points of [400, 180, 61]) {
     const [hour, month] = [await curveMs(hourMs, points), await curveMs(monthMs, points)];
@@ -55,9 +59,9 @@ async function main(): Promise<void> {
  */
 async function recordUntil(endMs: number): Promise<void> {
   for (let count = 1; nowMs < endMs; count += 1) {
-    const tier = tiers.find(({ table }) => endMs - nowMs <= 1.2 * tables[table].keepMs);
-    const stepMs = tier === undefined || tier === tiers[0] ? usageIntervalMs : tier.stepMs;
-    nowMs = stepStartMs(nowMs, stepMs) + stepMs;
+    const tier = tiers.find(({ table }) => endMs - nowMs <= tables[table].keepMs + 3 * tables[table].segmentMs) ?? tiers[5];
+    const stepMs = tier === tiers[0] ? usageIntervalMs : tier.stepMs;
+    nowMs = Math.min(endMs, stepStartMs(nowMs, stepMs) + stepMs);
     await recorder.add(randomReadings());
     await record.flush();
     if (count % 12 === 0) await record.keepUp();

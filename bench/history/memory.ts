@@ -1,5 +1,6 @@
 // Prints the resident memory of a process that makes readings. With FOLDER and NOW_MS, it also opens that record,
 // adds the readings to it, and reads curves.
+import { getHeapSpaceStatistics } from "node:v8";
 import { returnFreedMemory } from "../../src/base/freed-memory.ts";
 import { limitMajorCollections, shortenMinorCollections } from "../../src/base/heap.ts";
 import { silentLogger } from "../../src/base/log.ts";
@@ -28,7 +29,7 @@ const reading = await residentBytes(20, true);
 await record?.stop();
 process.stdout.write(JSON.stringify({ "while recording": recording, "while also reading": reading }));
 
-/** The median over some simulated minutes. */
+/** The median over some simulated minutes, without V8's young generation, whose size follows the simulation's pace. */
 async function residentBytes(minutes: number, reads: boolean): Promise<number> {
   const sizes: number[] = [];
   for (const { name } of subjects.slice(0, minutes)) {
@@ -40,7 +41,8 @@ async function residentBytes(minutes: number, reads: boolean): Promise<number> {
     }
     await record?.keepUp();
     if (record && reads) await queryCurves(record, { name, sinceMs: nowMs - 30 * 86_400_000 });
-    sizes.push(process.memoryUsage.rss());
+    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+    sizes.push(process.memoryUsage.rss() - (young?.physical_space_size ?? 0));
   }
   return median(sizes);
 }

@@ -4,11 +4,14 @@ import { fullServiceNames } from "../project/short-names.ts";
 import { collect, type OpenSession, printList } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 import { fetchMetrics } from "../top/fetch-metrics.ts";
+import { timeExamples } from "../input/times.ts";
+import { fetchPast, momentOf, pastColumns } from "../top/past.ts";
 import { showLive } from "../top/live.ts";
 import { type Selection, sortKeys, views } from "../top/selection.ts";
 import { columnsOf, omittedNote, rowsOf, showsTraffic } from "../top/table.ts";
 
 interface TopOptions {
+  readonly at?: string;
   readonly sort: string;
   readonly filter?: readonly string[];
   readonly format?: string;
@@ -21,6 +24,7 @@ export function addTopCommand(program: Command, open: OpenSession): void {
     .command("top")
     .description("Show the resource usage and traffic of services, nodes and tasks")
     .argument("[services|nodes|tasks]", "what to list", "services")
+    .option("--at <time>", `print the services or nodes of a past moment, such as ${timeExamples}`)
     .option("--sort <column>", sortKeys.join(", "), "cpu")
     .option("-f, --filter <filter>", "service=NAME, node=NAME, or name=PART of a name", collect)
     .option("--format <format>", `print once as ${formatHelp}`)
@@ -28,20 +32,24 @@ export function addTopCommand(program: Command, open: OpenSession): void {
     .action(async (view: string, options: TopOptions) => {
       const typed = selectionOf(view, options);
       checkFormat(options.format);
+      const at = options.at === undefined ? undefined : momentOf(options.at, typed, Date.now());
       const [service = ""] = typed.service ? await fullServiceNames(open, [typed.service], {}) : [];
       const selection = { ...typed, service };
       const session = open();
-      const metrics = await fetchMetrics(session.client, selection, session.interrupted);
+      const past = at === undefined ? undefined : await fetchPast(session.client, selection, at);
+      const metrics = past?.metrics ?? await fetchMetrics(session.client, selection, session.interrupted);
       if (metrics === undefined) return;
       const hasScreen = session.terminal && process.stdin.isTTY && process.env["TERM"] !== "dumb";
-      if (hasScreen && options.stream && options.format === undefined) {
+      if (!past && hasScreen && options.stream && options.format === undefined) {
         return await showLive(session, selection, metrics);
       }
       const rows = rowsOf(metrics, selection);
       // A template must work whether or not a service has a route.
       const withTraffic = options.format?.includes("{{") || showsTraffic(rows, selection.sort);
       const isTable = (options.format ?? "table") === "table";
-      const columns = columnsOf(selection.view, withTraffic, isTable ? rows : undefined);
+      const all = columnsOf(selection.view, withTraffic, isTable ? rows : undefined);
+      const columns = past ? pastColumns(all, isTable) : all;
+      if (past) session[isTable ? "print" : "warn"](past.heading);
       printList(
         session,
         [["ID", "ID", "hidden"], ...columns.map(({ title, field }) => [title, field] as const)],

@@ -82,6 +82,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep top",
     "skep top tasks --filter service=web --sort memory",
     "skep top nodes --format json",
+    "skep top nodes --at 03:15",
   ],
   "node add": [
     "skep node add ssh://root@host1 ssh://admin@host2 ssh://host3",

@@ -88,7 +88,7 @@ const nearestLimit = optional(
   "NEAREST LIMIT",
   "NearestLimit",
   (row) => row.NearestLimit,
-  ({ Task, Share }) => `${percent(Share)} ${Task}`,
+  ({ Task, Share }) => `${percent(Share)} ${Task}`.trimEnd(),
 );
 const host: readonly TopColumn[] = [
   { ...optional("HOST CPU", "HostCPUPerc", ({ Host }) => Host?.CPU, percent), sort: "cpu" },

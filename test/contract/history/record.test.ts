@@ -135,6 +135,15 @@ describe("the managers' record", function () {
     assert.deepEqual((await curve("a", 20_000)).means, [1, 2]);
   });
 
+  it("does not keep a file for each rare row", async () => {
+    for (let row = 0; row < 20; row += 1) {
+      managers.of("a").write("journal", [{ timeMs: midnightMs + row, id: "", value: Buffer.from("x") }]);
+      await restart("a");
+    }
+    assert.ok(files(/\.ldb$/).length <= 8);
+    assert.equal((await managers.of("a").keys("journal", always)).length, 20);
+  });
+
   it("leaves the last room of a disk alone, and writes the rows when there is more", async () => {
     managers.disks.set("a", Promise.resolve({ totalBytes: 1e10, freeBytes: 1e6 }));
     await lead("a", [1, 2]);

@@ -3,7 +3,7 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
 import { StateDir } from "../../../src/daemon/config/state-dir.ts";
 import { CurveRecorder } from "../../../src/manager/history/curves/curve-recorder.ts";
-import { encodeFrame } from "../../../src/manager/history/curves/frame.ts";
+import { encodeFrame, entryOf } from "../../../src/manager/history/curves/frame.ts";
 import { frameId } from "../../../src/manager/history/curves/pieces.ts";
 import { stepStartMs, tiers } from "../../../src/manager/history/curves/tiers.ts";
 import { HistoryRecord } from "../../../src/manager/history/record/history-record.ts";
@@ -49,7 +49,7 @@ export async function fillHistory(dataRoot: string, made: MadeUpDays): Promise<v
       const weight = stepMs / 5_000;
       const entries = made
         .readingsAt(timeMs)
-        .map(({ subject, values }) => ({ subject, weight, means: values }));
+        .map((reading) => entryOf(reading, weight));
       if (entries.length === 0) continue;
       record.write(table, [
         { timeMs, id: frameId("made-up", weight), value: encodeFrame(entries) },

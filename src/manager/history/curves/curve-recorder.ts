@@ -3,7 +3,7 @@ import type { Logger } from "../../../base/log.ts";
 import type { Random } from "../../../base/random.ts";
 import type { Reading } from "../../metrics/reading.ts";
 import type { HistoryRecord } from "../record/history-record.ts";
-import { encodeFrame, FrameReader } from "./frame.ts";
+import { encodeFrame, entryOf, FrameReader } from "./frame.ts";
 import {
   type FrameTables,
   findPieces,
@@ -47,7 +47,7 @@ export class CurveRecorder {
     this.#lastMs = timeMs;
     try {
       const value = encodeFrame(
-        readings.map(({ subject, values }) => ({ subject, weight: 1, means: values })),
+        readings.map((reading) => entryOf(reading, 1)),
       );
       record.write(tiers[0].table, [{ timeMs, id: frameId(this.#run, 1), value }]);
       if (endsStep) await this.#condensing.request();

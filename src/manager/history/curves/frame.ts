@@ -1,6 +1,6 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { measures, type SubjectKind } from "../../../api/syntax/measures.ts";
-import type { Subject } from "../../metrics/reading.ts";
+import { measureNames, type SubjectKind } from "../../../api/syntax/measures.ts";
+import type { Reading, Subject } from "../../metrics/reading.ts";
 
 // A frame is the row that has the figures of all subjects for one reading or step:
 //   the format u8, the length of the head u32, the head as deflated JSON, and for each subject of the head:
@@ -18,14 +18,14 @@ export const namesMax = 100;
 
 type StoredSubject = [SubjectKind, string, string, readonly string[], readonly string[]];
 
-export type Figures = Readonly<Record<string, number | undefined>>;
-
 export interface FrameEntry {
   readonly subject: Subject;
   /** The number of readings that it stands for. */
   readonly weight: number;
-  readonly means: Figures;
-  readonly peaks?: Figures;
+  readonly measures: readonly string[];
+  /** One for each of the measures. */
+  readonly means: readonly number[];
+  readonly peaks?: readonly number[];
 }
 
 /** Takes the figures of one subject. */
@@ -33,9 +33,12 @@ export interface FigureSink {
   add(measure: string, step: number, mean: number, peak: number, weight: number): void;
 }
 
+export function entryOf({ subject, values }: Reading, weight: number): FrameEntry {
+  return { subject, weight, measures: Object.keys(values), means: Object.values(values) };
+}
+
 export function encodeFrame(all: readonly FrameEntry[]): Buffer {
   const entries = all.length > subjectsMax ? mostImportant(all) : all;
-  const names = Object.keys(measures);
   const hasPeaks = entries.some(({ peaks }) => peaks !== undefined);
   const subjects = entries.map(
     ({ subject: { kind, name, stack, services, nodes } }): StoredSubject => [
@@ -46,24 +49,24 @@ export function encodeFrame(all: readonly FrameEntry[]): Buffer {
       nodes.slice(0, namesMax),
     ],
   );
-  const head = deflateRawSync(JSON.stringify([names, subjects]));
-  const count = entries.reduce((sum, { means }) => sum + Object.keys(means).length, 0);
+  const head = deflateRawSync(JSON.stringify([measureNames, subjects]));
+  const count = entries.reduce((sum, { means }) => sum + means.length, 0);
   const bodyBytes = entries.length * entryBytes + count * (hasPeaks ? 8 : 4);
   const frame = Buffer.alloc(headStart + head.length + bodyBytes);
   frame.writeUInt8(hasPeaks ? formats.meansAndPeaks : formats.means);
   frame.writeUInt32LE(head.length, 1);
   let at = headStart + head.copy(frame, headStart);
-  for (const { weight, means, peaks } of entries) {
+  for (const { weight, measures, means, peaks } of entries) {
     const bitsAt = frame.writeUInt16LE(Math.min(weight, 0xffff), at);
     let bits = 0;
     at += entryBytes;
-    for (let index = 0; index < names.length; index += 1) {
-      const name = names[index] ?? "";
-      const mean = means[name];
+    for (let index = 0; index < measureNames.length; index += 1) {
+      const own = measures.indexOf(measureNames[index] ?? "");
+      const mean = own < 0 ? undefined : means[own];
       if (mean === undefined || !Number.isFinite(Math.fround(mean))) continue;
       bits |= 1 << index;
       at = frame.writeFloatLE(mean, at);
-      if (hasPeaks) at = frame.writeFloatLE(peaks?.[name] ?? mean, at);
+      if (hasPeaks) at = frame.writeFloatLE(peaks?.[own] ?? mean, at);
     }
     frame.writeInt32LE(bits, bitsAt);
   }
@@ -107,7 +110,8 @@ export class FrameReader {
     this.#sinks = subjects.map(([kind, name, stack, services, nodes]) =>
       this.#sinkOf({ kind, name, stack, services, nodes }),
     );
-    this.#names = names;
+    // The strings of the program compare faster than parsed ones.
+    this.#names = names.map((name) => measureNames.find((known) => known === name) ?? name);
     this.#head = Buffer.from(head);
   }
 

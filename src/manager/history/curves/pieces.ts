@@ -2,7 +2,7 @@ import type { HistoryRecord } from "../record/history-record.ts";
 import type { Row, RowKey, TableName, TimeRange } from "../record/tables.ts";
 import { stepStartMs, type Tier, tiers } from "./tiers.ts";
 
-export type FrameTables = Pick<HistoryRecord, "keys" | "get" | "now">;
+export type FrameTables = Pick<HistoryRecord, "keys" | "get" | "now" | "inTurn">;
 
 /**
  * What one run has recorded in one step. A run is one daemon's recording while its clock goes forward, so the frames of

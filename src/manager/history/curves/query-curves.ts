@@ -1,4 +1,4 @@
-import { curvePoints, measures } from "../../../api/syntax/measures.ts";
+import { curvePoints, measureNames } from "../../../api/syntax/measures.ts";
 import { covers } from "../../../api/syntax/users/rights.ts";
 import type { GetCurvesRequestInput } from "../../../gen/skep/GetCurvesRequest.ts";
 import type { GetCurvesResponse } from "../../../gen/skep/GetCurvesResponse.ts";
@@ -16,6 +16,10 @@ export async function queryCurves(
   record: FrameTables,
   query: GetCurvesRequestInput,
 ): Promise<GetCurvesResponse> {
+  return await record.inTurn(() => readPage(record, query));
+}
+
+async function readPage(record: FrameTables, query: GetCurvesRequestInput): Promise<GetCurvesResponse> {
   const untilMs = timeOr(query.untilMs, record.now() + 1);
   const range = { sinceMs: timeOr(query.sinceMs, untilMs - hourMs), untilMs };
   const points = Math.min(query.points || curvePoints.usual, curvePoints.max);
@@ -23,7 +27,7 @@ export async function queryCurves(
   const { startMs, stepMs, steps } = planSteps(range, points, leastMs);
   const page = new SubjectPage(
     steps,
-    query.measures?.length ? query.measures : Object.keys(measures),
+    query.measures?.length ? query.measures : measureNames,
   );
   const reader = new FrameReader((subject) =>
     isWanted(subject, query) ? page.sinkOf(subject) : undefined,

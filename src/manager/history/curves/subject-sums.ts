@@ -17,8 +17,9 @@ export class SubjectSums implements FigureSink {
   #subject: Subject;
   readonly #steps: number;
   readonly #admits: (measure: string) => boolean;
-  /** For each step of a measure: the sum, the peak and the weight. */
-  readonly #cells = new Map<string, number[]>();
+  readonly #measures: string[] = [];
+  /** For each step of each measure: the sum, the peak and the weight. */
+  readonly #cells: number[] = [];
 
   /** `admits` is asked before a curve is begun. */
   constructor(subject: Subject, steps: number, admits: (measure: string) => boolean) {
@@ -32,7 +33,7 @@ export class SubjectSums implements FigureSink {
   }
 
   get curveCount(): number {
-    return this.#cells.size;
+    return this.#measures.length;
   }
 
   /** Adds the services and nodes that the subject had at another time. */
@@ -44,30 +45,33 @@ export class SubjectSums implements FigureSink {
   }
 
   add(measure: string, step: number, mean: number, peak: number, weight: number): void {
-    let cells = this.#cells.get(measure);
-    if (cells === undefined) {
+    let curve = this.#measures.indexOf(measure);
+    const cells = this.#cells;
+    if (curve < 0) {
       if (!this.#admits(measure)) return;
-      cells = new Array<number>(3 * this.#steps).fill(0);
-      this.#cells.set(measure, cells);
+      curve = this.#measures.push(measure) - 1;
+      for (let added = 0; added < this.#steps; added += 1) cells.push(0, 0, 0);
     }
-    const at = 3 * step;
+    const at = 3 * (curve * this.#steps + step);
     cells[at] = (cells[at] ?? 0) + (counts.has(measure) ? mean : mean * weight);
     cells[at + 1] = Math.max(cells[at + 1] ?? 0, peak);
     cells[at + 2] = (cells[at + 2] ?? 0) + weight;
   }
 
   clear(): void {
-    this.#cells.clear();
+    this.#measures.length = 0;
+    this.#cells.length = 0;
   }
 
   curves(): Curve[] {
-    return [...this.#cells].map(([measure, cells]) => {
+    return this.#measures.map((measure, curve) => {
       const means = new Array<number>(this.#steps).fill(Number.NaN);
       const peaks = means.slice();
       for (let step = 0; step < this.#steps; step += 1) {
-        if (cells[3 * step + 2] === 0) continue;
-        means[step] = meanAt(measure, cells, step);
-        peaks[step] = cells[3 * step + 1] ?? 0;
+        const at = 3 * (curve * this.#steps + step);
+        if (this.#cells[at + 2] === 0) continue;
+        means[step] = this.#meanAt(measure, at);
+        peaks[step] = this.#cells[at + 1] ?? 0;
       }
       return { measure, means, peaks };
     });
@@ -75,20 +79,19 @@ export class SubjectSums implements FigureSink {
 
   /** The first step, for a frame. */
   entry(): FrameEntry {
-    const means: Record<string, number> = {};
-    const peaks: Record<string, number> = {};
-    let weight = 0;
-    for (const [measure, cells] of this.#cells) {
-      means[measure] = meanAt(measure, cells, 0);
-      peaks[measure] = cells[1] ?? 0;
-      weight = Math.max(weight, cells[2] ?? 0);
-    }
-    return { subject: this.#subject, weight, means, peaks };
+    const at = (curve: number): number => 3 * curve * this.#steps;
+    return {
+      subject: this.#subject,
+      weight: Math.max(0, ...this.#measures.map((_, curve) => this.#cells[at(curve) + 2] ?? 0)),
+      measures: this.#measures,
+      means: this.#measures.map((measure, curve) => this.#meanAt(measure, at(curve))),
+      peaks: this.#measures.map((_, curve) => this.#cells[at(curve) + 1] ?? 0),
+    };
   }
-}
 
-function meanAt(measure: string, cells: readonly number[], step: number): number {
-  return (cells[3 * step] ?? 0) / (counts.has(measure) ? 1 : (cells[3 * step + 2] ?? 1));
+  #meanAt(measure: string, at: number): number {
+    return (this.#cells[at] ?? 0) / (counts.has(measure) ? 1 : (this.#cells[at + 2] ?? 1));
+  }
 }
 
 function joined(known: readonly string[], more: readonly string[]): readonly string[] {

@@ -1,5 +1,7 @@
 import { CoalescedRun } from "../../../base/async/coalesced-run.ts";
 import { withDeadline } from "../../../base/async/deadline.ts";
+import { KeyedMutex } from "../../../base/async/keyed-mutex.ts";
+import { ClusterError } from "../../../base/errors.ts";
 import type { Timer } from "../../../base/clock.ts";
 import { diskRoomAt } from "../../../base/disk-room.ts";
 import type { Logger } from "../../../base/log.ts";
@@ -24,6 +26,8 @@ import { WaitingRows } from "./waiting-rows.ts";
 /** The pause between two rounds of upkeep. It begins short, and doubles, while a round leaves something undone. */
 const pauseMs = { min: 1_000, max: 60_000 };
 const stopMs = 1_000;
+/** Further long reads are refused while so many wait. */
+const readersMax = 100;
 
 export const historyRoles = {
   PushRows: "manager",
@@ -52,6 +56,8 @@ export class HistoryRecord implements HistoryTables {
   #knownPeers = new Map<string, PeerRows>();
   /** How often this manager has learned that it lacks rows, and up to which of these times it has caught up. */
   readonly #misses = { seen: 1, mended: 0 };
+  readonly #turns = new KeyedMutex();
+  #readers = 0;
   #revision = 0;
   #hasLoss = false;
   #isFailing = false;
@@ -127,6 +133,19 @@ export class HistoryRecord implements HistoryTables {
   /** Leaves out the rows that no longer exist. */
   get(table: TableName, keys: readonly RowKey[]): AsyncIterable<Row> {
     return this.#get(table, keys.map(encodeKey));
+  }
+
+  /** Runs long reads one after another. Side by side, they would add up their memory and close each other's segments. */
+  async inTurn<T>(read: () => Promise<T>): Promise<T> {
+    if (this.#readers >= readersMax) {
+      throw new ClusterError("UNAVAILABLE", "too many requests wait for the history; try again");
+    }
+    this.#readers += 1;
+    try {
+      return await this.#turns.run("", read);
+    } finally {
+      this.#readers -= 1;
+    }
   }
 
   /** Resolves when the disk and the other managers have taken, or refused, what was written. */

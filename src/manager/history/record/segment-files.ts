@@ -15,6 +15,7 @@ const options = {
   cacheSize: 0,
   maxOpenFiles: 74,
 } as const;
+const smallTables = { bytes: 48 * 1024, countMax: 6 };
 
 /**
  * The folder of one LevelDB database. LevelDB maps its tables into memory and trusts them, so a damaged one can end the
@@ -49,6 +50,14 @@ export class SegmentFiles {
   async looksWhole(): Promise<boolean> {
     const found = await this.#examine().catch(() => undefined);
     return found?.damaged.length === 0 && found.names.includes("CURRENT");
+  }
+
+  /** Merges the tables of a database that has just been opened, if they are many and small. Each opening may add one. */
+  async mergeSmallTables(db: Database, bytes: number): Promise<void> {
+    if (this.#verified.length <= smallTables.countMax + bytes / smallTables.bytes) return;
+    // LevelDB merges only tables that overlap. These two keys lie around all others.
+    await db.batch(["!", "~"].map((key) => ({ type: "del", key })));
+    if ("compactRange" in db && typeof db.compactRange === "function") await db.compactRange("!", "~");
   }
 
   async remove(): Promise<void> {

@@ -134,6 +134,7 @@ export class Segment {
     this.#keys = new Set();
     this.#sums = noSums();
     for (const key of keys) this.#count(key);
+    await this.#files.mergeSmallTables(db, bytes);
     return db;
   }
 

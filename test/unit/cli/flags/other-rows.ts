@@ -121,6 +121,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rest: [],
     rows: {
       "--format": format,
+      "--at": [bad("--at", "soon", time), bad("--at", "2999-01-01", "a time before now")],
       "--sort": [bad("--sort", "disk", "name, cpu, memory")],
       "--filter": [bad("--filter", "web", "service=NAME"), bad("--filter", "node=", "node=NAME")],
     },
