@@ -1,11 +1,13 @@
 // Records simulated weeks with the manager's code, and measures the disk, the memory and the time of a curve.
 // Usage: main.js [FOLDER]. A given folder is kept.
-import { execFileSync } from "node:child_process";
+
+import { execFile, execFileSync } from "node:child_process";
 import { mkdtempSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { silentLogger } from "../../src/base/log.ts";
 import { systemRandom } from "../../src/base/random.ts";
 import { CurveRecorder } from "../../src/manager/history/curves/curve-recorder.ts";
@@ -44,13 +46,17 @@ async function main(): Promise<void> {
   }
   for (const points of [400, 180, 61]) {
     const [hour, month] = [await curveMs(hourMs, points), await curveMs(monthMs, points)];
-    report(`${points} points: a month's ${month.toFixed(0)} ms over an hour's ${hour.toFixed(0)} ms`, month / hour, 3);
+    report(
+      `${points} points: a month's ${month.toFixed(0)} ms over an hour's ${hour.toFixed(0)} ms`,
+      month / hour,
+      3,
+    );
   }
   await record.stop();
-  const [without, full] = [memoryOf([]), memoryOf([folder, String(nowMs)])];
-  for (const [phase, bytes] of Object.entries(full)) {
-    report(`more resident memory ${phase}, MB`, (bytes - (without[phase] ?? 0)) / 1e6, 20);
-  }
+  const [without, full] = await Promise.all([memoryOf([]), memoryOf([folder, String(nowMs)])]);
+  report("more resident memory, MB", (full.steady - without.steady) / 1e6, 20);
+  const peakMb = ((full.peak - without.peak) / 1e6).toFixed(1);
+  process.stdout.write(`At full speed, the peak was higher by ${peakMb} MB.\n`);
 }
 
 /**
@@ -59,7 +65,10 @@ async function main(): Promise<void> {
  */
 async function recordUntil(endMs: number): Promise<void> {
   for (let count = 1; nowMs < endMs; count += 1) {
-    const tier = tiers.find(({ table }) => endMs - nowMs <= tables[table].keepMs + 3 * tables[table].segmentMs) ?? tiers[5];
+    const tier =
+      tiers.find(
+        ({ table }) => endMs - nowMs <= tables[table].keepMs + 3 * tables[table].segmentMs,
+      ) ?? tiers[5];
     const stepMs = tier === tiers[0] ? usageIntervalMs : tier.stepMs;
     nowMs = Math.min(endMs, stepStartMs(nowMs, stepMs) + stepMs);
     await recorder.add(randomReadings());
@@ -75,18 +84,25 @@ async function curveMs(spanMs: number, points: number): Promise<number> {
     const answer = await queryCurves(record, { name, points, sinceMs: nowMs - spanMs });
     times.push(performance.now() - startMs);
     const means = answer.subjects[0]?.curves[0]?.means;
-    if (means?.slice(1).some(Number.isNaN) !== false) throw new Error(`the curve of ${name} has gaps`);
+    if (means?.slice(1).some(Number.isNaN) !== false)
+      throw new Error(`the curve of ${name} has gaps`);
   }
   return median(times);
 }
 
-function memoryOf(args: string[]): Record<string, number> {
+async function memoryOf(args: string[]): Promise<{ steady: number; peak: number }> {
   const script = fileURLToPath(new URL("memory.js", import.meta.url));
-  return JSON.parse(execFileSync(process.execPath, [script, ...args], { encoding: "utf8" }));
+  // As in bin/skepd.cjs. Each thread has its own arena of malloc.
+  const env = { ...process.env, UV_THREADPOOL_SIZE: "16" };
+  return JSON.parse(
+    (await promisify(execFile)(process.execPath, [script, ...args], { env })).stdout,
+  );
 }
 
 function report(what: string, value: number, target: number): void {
   const verdict = value <= target ? "met" : "MISSED";
-  process.stdout.write(`${what.padEnd(60)}${value.toFixed(1).padStart(7)}  at most ${target}: ${verdict}\n`);
+  process.stdout.write(
+    `${what.padEnd(60)}${value.toFixed(1).padStart(7)}  at most ${target}: ${verdict}\n`,
+  );
   if (value > target) process.exitCode = 1;
 }

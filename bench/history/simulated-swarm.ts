@@ -2,7 +2,17 @@ import { createHash } from "node:crypto";
 import type { Measure } from "../../src/api/syntax/measures.ts";
 import type { Reading, Subject } from "../../src/manager/metrics/reading.ts";
 
-const sums: Measure[] = ["cpu", "memory", "received", "sent", "connections", "tasks", "unmeasured", "restarts", "memoryKills"];
+const sums: Measure[] = [
+  "cpu",
+  "memory",
+  "received",
+  "sent",
+  "connections",
+  "tasks",
+  "unmeasured",
+  "restarts",
+  "memoryKills",
+];
 const traffic: Measure[] = ["requests", "errors", "latency", "p50", "p95", "p99"];
 const host: Measure[] = ["hostCpu", "steal", "load", "hostMemory", "disk", "diskFree"];
 const measuresOf: Record<Subject["kind"], Measure[]> = {
@@ -17,7 +27,16 @@ const hostname = (index: number): string => `host-${word(`node ${index % 50}`)}`
 
 /** 50 nodes, and 200 services in 40 stacks. Each service runs on three nodes, and has a volume and a route. */
 export const subjects: readonly Subject[] = [
-  ...Array.from({ length: 50 }, (_, index): Subject => ({ kind: "node", name: hostname(index), stack: "", services: [], nodes: [] })),
+  ...Array.from(
+    { length: 50 },
+    (_, index): Subject => ({
+      kind: "node",
+      name: hostname(index),
+      stack: "",
+      services: [],
+      nodes: [],
+    }),
+  ),
   ...Array.from({ length: 200 }, (_, index): Subject[] => {
     const stack = word(`stack ${index % 40}`);
     const name = `${stack}_${word(`service ${index}`)}`;

@@ -1,12 +1,12 @@
 import type { Command } from "commander";
 import { invalid, parseChoice, splitPair } from "../../project/values/values.ts";
+import { timeExamples } from "../input/times.ts";
 import { fullServiceNames } from "../project/short-names.ts";
 import { collect, type OpenSession, printList } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 import { fetchMetrics } from "../top/fetch-metrics.ts";
-import { timeExamples } from "../input/times.ts";
-import { fetchPast, momentOf, pastColumns } from "../top/past.ts";
 import { showLive } from "../top/live.ts";
+import { fetchPast, momentOf, pastColumns } from "../top/past.ts";
 import { type Selection, sortKeys, views } from "../top/selection.ts";
 import { columnsOf, omittedNote, rowsOf, showsTraffic } from "../top/table.ts";
 
@@ -37,7 +37,8 @@ export function addTopCommand(program: Command, open: OpenSession): void {
       const selection = { ...typed, service };
       const session = open();
       const past = at === undefined ? undefined : await fetchPast(session.client, selection, at);
-      const metrics = past?.metrics ?? await fetchMetrics(session.client, selection, session.interrupted);
+      const metrics =
+        past?.metrics ?? (await fetchMetrics(session.client, selection, session.interrupted));
       if (metrics === undefined) return;
       const hasScreen = session.terminal && process.stdin.isTTY && process.env["TERM"] !== "dumb";
       if (!past && hasScreen && options.stream && options.format === undefined) {

@@ -1,6 +1,10 @@
 import type { Measure } from "../../api/syntax/measures.ts";
 import type { CurvesJson, SubjectCurvesJson } from "../../api/wire/history.ts";
-import type { ClusterMetricsJson, NodeMetricsJson, ServiceMetricsJson } from "../../api/wire/metrics.ts";
+import type {
+  ClusterMetricsJson,
+  NodeMetricsJson,
+  ServiceMetricsJson,
+} from "../../api/wire/metrics.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
@@ -19,7 +23,8 @@ const pagesMax = 50;
 /** Parses `--at` as seconds since 1970. */
 export function momentOf(text: string, { view }: Selection, nowMs: number): number {
   const seconds = timeSeconds("--at", text, nowMs);
-  if (seconds > nowMs / 1_000) throw invalid("--at", text, `a time before now, ${zonedTime(nowMs)}`);
+  if (seconds > nowMs / 1_000)
+    throw invalid("--at", text, `a time before now, ${zonedTime(nowMs)}`);
   if (view !== "tasks") return seconds;
   throw new ClusterError(
     "INVALID_ARGUMENT",
@@ -42,7 +47,11 @@ export async function fetchPast(
 }
 
 /** Pure: the result of `fetchPast`. */
-export function pastOf({ Subjects, Times, StepSeconds }: CurvesJson, selection: Selection, seconds: number) {
+export function pastOf(
+  { Subjects, Times, StepSeconds }: CurvesJson,
+  selection: Selection,
+  seconds: number,
+) {
   const at = zonedTime(seconds * 1_000);
   if (Subjects.length === 0) {
     const text = `nothing is recorded for ${at}; the record has the last 30 days, except for times without a leader of version 0.5.0 or later`;
@@ -50,18 +59,30 @@ export function pastOf({ Subjects, Times, StepSeconds }: CurvesJson, selection: 
   }
   const named = (kind: "service" | "node"): SubjectCurvesJson[] => {
     const name = selection[kind];
-    const found = Subjects.filter(({ Kind, Name }) => Kind === kind && (name === "" || Name === name));
+    const found = Subjects.filter(
+      ({ Kind, Name }) => Kind === kind && (name === "" || Name === name),
+    );
     if (name === "" || found.length > 0) return found;
-    throw new ClusterError("NOT_FOUND", `no ${kind} with the full name ${name} is recorded for ${at}`);
+    throw new ClusterError(
+      "NOT_FOUND",
+      `no ${kind} with the full name ${name} is recorded for ${at}`,
+    );
   };
   const { service, node, view } = selection;
   const nodes = named("node");
   const services = named("service").filter(({ Nodes }) => node === "" || Nodes.includes(node));
-  const hosts = nodes.filter(({ Name }) => service === "" || services.some(({ Nodes }) => Nodes.includes(Name)));
+  const hosts = nodes.filter(
+    ({ Name }) => service === "" || services.some(({ Nodes }) => Nodes.includes(Name)),
+  );
   const startMs = (Times[0] ?? seconds) * 1_000;
   const whole = (view === "nodes" ? service : node) === "" ? "" : `, of all tasks of these ${view}`;
   return {
-    metrics: { Services: services.map(serviceRow), Nodes: hosts.map(nodeRow), Tasks: [], OmittedTasks: 0 },
+    metrics: {
+      Services: services.map(serviceRow),
+      Nodes: hosts.map(nodeRow),
+      Tasks: [],
+      OmittedTasks: 0,
+    },
     heading: `Means from ${localTime(startMs)} to ${zonedTime(startMs + StepSeconds * 1_000)}${whole}`,
   };
 }
@@ -80,7 +101,11 @@ async function fetchStep(client: Pick<ApiClient, "swarm">, seconds: number): Pro
   const query = { since, until: since, points: 1, kind: "service,node" };
   let step = await client.swarm.curves(query).catch((cause: unknown) => {
     if (!hasReason(cause, "unknown-route")) throw cause;
-    throw new ClusterError("UNIMPLEMENTED", "this daemon records no past: --at needs skepd 0.5.0 or later", { cause });
+    throw new ClusterError(
+      "UNIMPLEMENTED",
+      "this daemon records no past: --at needs skepd 0.5.0 or later",
+      { cause },
+    );
   });
   for (let page = 1; step.Next !== undefined && page < pagesMax; page += 1) {
     const next = await client.swarm.curves({ ...query, after: step.Next });
@@ -95,22 +120,30 @@ function meansOf({ Curves }: SubjectCurvesJson): (measure: Measure) => number | 
 
 function serviceRow(subject: SubjectCurvesJson): ServiceMetricsJson {
   const of = meansOf(subject);
-  const [CPUs, MemoryKills, Throttled, Share] = [of("cpu"), of("memoryKills"), of("throttled"), of("nearestLimit")];
+  const [CPUs, MemoryKills, Throttled, Share] = [
+    of("cpu"),
+    of("memoryKills"),
+    of("throttled"),
+    of("nearestLimit"),
+  ];
   const RequestsPerSecond = of("requests");
-  const wholeMs = (ms: number | null) => (ms === null ? null : Math.round(ms));
+  const wholeMs = (measure: Measure): number => Math.round(of(measure) ?? 0);
   return {
     ID: "",
     Name: subject.Name,
     RunningTasks: Math.round(of("tasks") ?? 0),
     MeasuredTasks: Math.round((of("tasks") ?? 0) - (of("unmeasured") ?? 0)),
     Restarts: Math.round(of("restarts") ?? 0),
-    Usage: CPUs === null ? null : {
-      CPUs,
-      MemoryBytes: of("memory") ?? 0,
-      ReceivedBytesPerSecond: of("received"),
-      SentBytesPerSecond: of("sent"),
-      ConnectionsPerSecond: of("connections"),
-    },
+    Usage:
+      CPUs === null
+        ? null
+        : {
+            CPUs,
+            MemoryBytes: of("memory") ?? 0,
+            ReceivedBytesPerSecond: of("received"),
+            SentBytesPerSecond: of("sent"),
+            ConnectionsPerSecond: of("connections"),
+          },
     ...(MemoryKills ? { MemoryKills } : {}),
     ...(Throttled !== null && { Throttled }),
     ...(Share !== null && { NearestLimit: { Task: "", Share } }),
@@ -119,9 +152,11 @@ function serviceRow(subject: SubjectCurvesJson): ServiceMetricsJson {
         RequestsPerSecond,
         ErrorsPerSecond: of("errors") ?? 0,
         LatencyMs: of("latency"),
-        P50Ms: wholeMs(of("p50")),
-        P95Ms: wholeMs(of("p95")),
-        P99Ms: wholeMs(of("p99")),
+        ...(of("p95") !== null && {
+          P50Ms: wholeMs("p50"),
+          P95Ms: wholeMs("p95"),
+          P99Ms: wholeMs("p99"),
+        }),
       },
     }),
   };

@@ -4,7 +4,11 @@ import { join } from "node:path";
 import { queryCurves } from "../../../src/manager/history/curves/query-curves.ts";
 import { settle } from "../../support/fakes/fake-clock.ts";
 import { fillHistory } from "../../support/history/made-up-days.ts";
-import { aReading, midnightMs, RecordingManagers } from "../../support/history/recording-managers.ts";
+import {
+  aReading,
+  midnightMs,
+  RecordingManagers,
+} from "../../support/history/recording-managers.ts";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
@@ -15,9 +19,17 @@ describe("the managers' record", function () {
   let managers: RecordingManagers;
 
   const lead = (name: string, values: number[], everyMs = 10_000) =>
-    managers.lead(name, values.map((cpu) => [aReading({ cpu })]), everyMs);
+    managers.lead(
+      name,
+      values.map((cpu) => [aReading({ cpu })]),
+      everyMs,
+    );
   const curve = async (name: string, spanMs: number, points = 400, sinceMs = midnightMs) => {
-    const { subjects, stepMs } = await queryCurves(managers.of(name), { sinceMs, untilMs: sinceMs + spanMs, points });
+    const { subjects, stepMs } = await queryCurves(managers.of(name), {
+      sinceMs,
+      untilMs: sinceMs + spanMs,
+      points,
+    });
     const { means = [], peaks = [] } = subjects[0]?.curves[0] ?? {};
     return { stepMs, means, peaks };
   };
@@ -90,7 +102,11 @@ describe("the managers' record", function () {
     await lead("a", [8, 8], 60_000);
     managers.nowMs = midnightMs;
     await lead("a", [2, 2, 2], 60_000);
-    assert.deepEqual(await curve("a", 180_000, 3), { stepMs: 60_000, means: [5, 5, 2], peaks: [8, 8, 2] });
+    assert.deepEqual(await curve("a", 180_000, 3), {
+      stepMs: 60_000,
+      means: [5, 5, 2],
+      peaks: [8, 8, 2],
+    });
   });
 
   const overwrite = (path: string) => writeFileSync(path, Buffer.alloc(statSync(path).size, 0xa5));
@@ -137,7 +153,9 @@ describe("the managers' record", function () {
 
   it("does not keep a file for each rare row", async () => {
     for (let row = 0; row < 20; row += 1) {
-      managers.of("a").write("journal", [{ timeMs: midnightMs + row, id: "", value: Buffer.from("x") }]);
+      managers
+        .of("a")
+        .write("journal", [{ timeMs: midnightMs + row, id: "", value: Buffer.from("x") }]);
       await restart("a");
     }
     assert.ok(files(/\.ldb$/).length <= 8);
@@ -158,9 +176,12 @@ describe("the managers' record", function () {
     managers.start("b");
     await lead("a", [1]);
     let resume = (): void => {};
-    managers.disks.set("a", new Promise((resolve) => {
-      resume = () => resolve({ totalBytes: 1e11, freeBytes: 1e11 });
-    }));
+    managers.disks.set(
+      "a",
+      new Promise((resolve) => {
+        resume = () => resolve({ totalBytes: 1e11, freeBytes: 1e11 });
+      }),
+    );
     managers.of("a").write("journal", [{ timeMs: midnightMs, id: "", value: Buffer.from("x") }]);
     await managers.of("b").flush();
     await settle();
@@ -179,27 +200,43 @@ describe("the managers' record", function () {
 
   it("reads and copies many rows in order, in both directions", async () => {
     const times = Array.from({ length: 4_500 }, (_, index) => midnightMs - index * 30_000);
-    managers.of("a").write("journal", times.map((timeMs) => ({ timeMs, id: "x", value: Buffer.from("x") })));
+    managers.of("a").write(
+      "journal",
+      times.map((timeMs) => ({ timeMs, id: "x", value: Buffer.from("x") })),
+    );
     await managers.of("a").flush();
     await managers.start("b").keepUp();
     await managers.stop("a");
     for (const isNewestFirst of [true, false]) {
       const read: number[] = [];
-      for await (const { timeMs } of managers.of("b").read("journal", { ...always, isNewestFirst })) read.push(timeMs);
+      for await (const { timeMs } of managers.of("b").read("journal", { ...always, isNewestFirst }))
+        read.push(timeMs);
       assert.deepEqual(read, isNewestFirst ? times : times.toReversed());
     }
   });
 
   it("gives each range of a month the finest steps that it still has", async () => {
-    await fillHistory(managers.folder("root"), { days: 30, untilMs: midnightMs, readingsAt: () => [aReading({ cpu: 1 })] });
+    await fillHistory(managers.folder("root"), {
+      days: 30,
+      untilMs: midnightMs,
+      readingsAt: () => [aReading({ cpu: 1 })],
+    });
     const name = "root/swarm/history";
     await managers.stop("a");
     await managers.start(name).keepUp();
-    const ages = [[1, 10], [20, 60], [100, 300], [700, 1_800]] as const;
+    const ages = [
+      [1, 10],
+      [20, 60],
+      [100, 300],
+      [700, 1_800],
+    ] as const;
     for (const [hours, seconds] of ages) {
       const { means } = await curve(name, hourMs, 400, midnightMs - hours * hourMs);
       assert.deepEqual(means, new Array(3_600 / seconds).fill(1));
     }
-    assert.deepEqual((await curve(name, 30 * dayMs, 400, midnightMs - 30 * dayMs)).means, new Array(360).fill(1));
+    assert.deepEqual(
+      (await curve(name, 30 * dayMs, 400, midnightMs - 30 * dayMs)).means,
+      new Array(360).fill(1),
+    );
   });
 });

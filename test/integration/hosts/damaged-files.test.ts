@@ -124,7 +124,10 @@ describe("damaged state files of a daemon", function () {
       .map((entry) => relative(root, join(entry.parentPath, entry.name)));
     await daemon.start();
     assert.ok(found.length > 10);
-    const unknown = found.filter((path) => !swarmFiles.some(({ form }) => form.test(path)));
+    // test/contract/history damages the record.
+    const unknown = found
+      .filter((path) => !path.startsWith("swarm/history/"))
+      .filter((path) => !swarmFiles.some(({ form }) => form.test(path)));
     assert.deepEqual(
       unknown,
       [],

@@ -8,6 +8,7 @@ import { ApiClient } from "../../../src/client/connection/client.ts";
 import type { ClusterInput } from "../../../src/gen/skep/Cluster.ts";
 import { createControlApi } from "../../../src/manager/control/control-api.ts";
 import { createControl } from "../../../src/manager/control/local-control.ts";
+import { CurveRecorder } from "../../../src/manager/history/curves/curve-recorder.ts";
 import { ClusterMetrics } from "../../../src/manager/metrics/cluster-metrics.ts";
 import { RestApp } from "../../../src/rest/app.ts";
 import type { Backend } from "../../../src/rest/backend.ts";
@@ -18,6 +19,7 @@ import { FakeClock } from "../fakes/fake-clock.ts";
 import { createMemoryStore, type MemoryStore } from "../fakes/memory-proposer.ts";
 import { aSession, silence } from "../fakes/session.ts";
 import { tempFolder } from "../folders.ts";
+import { loneRecord } from "../history/made-up-days.ts";
 import { seededRandom } from "../seeded-random.ts";
 
 /** The result of a command line. */
@@ -37,6 +39,8 @@ export class ControlDaemon {
   readonly backend: FakeBackend;
   /** The real control API with the fake node. */
   readonly served: Backend;
+  /** Takes readings into a record in memory. */
+  readonly curves: CurveRecorder;
   readonly metrics: ClusterMetrics;
   readonly #folder = tempFolder("control");
   readonly #server: RestServer;
@@ -49,7 +53,16 @@ export class ControlDaemon {
     const { store } = this.memory;
     this.metrics = new ClusterMetrics({ store, clock });
     const metrics = (): ClusterMetrics => this.metrics;
-    const methods = createControl({ store, metrics, readBarrier: async () => {}, clock, random });
+    const curves = loneRecord(undefined, () => clock.now());
+    this.curves = new CurveRecorder({ ...deps, record: curves });
+    const methods = createControl({
+      curves,
+      store,
+      metrics,
+      readBarrier: async () => {},
+      clock,
+      random,
+    });
     const cluster = createControlApi({
       local: () => methods,
       leaderAddress: () => undefined,

@@ -47,9 +47,7 @@ export async function fillHistory(dataRoot: string, made: MadeUpDays): Promise<v
     const sinceMs = Math.max(stepStartMs(firstMs, stepMs), stepStartMs(nowMs - keepMs, segmentMs));
     for (let timeMs = sinceMs; timeMs < untilMs; timeMs += stepMs) {
       const weight = stepMs / 5_000;
-      const entries = made
-        .readingsAt(timeMs)
-        .map((reading) => entryOf(reading, weight));
+      const entries = made.readingsAt(timeMs).map((reading) => entryOf(reading, weight));
       if (entries.length === 0) continue;
       record.write(table, [
         { timeMs, id: frameId("made-up", weight), value: encodeFrame(entries) },

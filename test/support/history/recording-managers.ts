@@ -13,7 +13,10 @@ import { FakeClock } from "../fakes/fake-clock.ts";
 export const midnightMs = Date.UTC(2026, 2, 1);
 
 export function aReading(values: Reading["values"], subject: Partial<Subject> = {}): Reading {
-  return { subject: { kind: "service", name: "web", stack: "", services: [], nodes: [], ...subject }, values };
+  return {
+    subject: { kind: "service", name: "web", stack: "", services: [], nodes: [], ...subject },
+    values,
+  };
 }
 
 /** The records of the managers "a", "b" and "c" on a real disk. They call each other directly. */
@@ -61,7 +64,11 @@ export class RecordingManagers {
   }
 
   /** Lets a manager record as the leader, and advances the clocks after each round. */
-  async lead(name: string, rounds: readonly (readonly Reading[])[], everyMs = 5_000): Promise<void> {
+  async lead(
+    name: string,
+    rounds: readonly (readonly Reading[])[],
+    everyMs = 5_000,
+  ): Promise<void> {
     for (const readings of rounds) {
       await must(this.#running.get(name), name).recorder.add(readings);
       for (const { record } of this.#running.values()) await record.flush();

@@ -46,9 +46,7 @@ export class CurveRecorder {
     const endsStep = stepStartMs(timeMs, stepMs) !== stepStartMs(this.#lastMs, stepMs);
     this.#lastMs = timeMs;
     try {
-      const value = encodeFrame(
-        readings.map((reading) => entryOf(reading, 1)),
-      );
+      const value = encodeFrame(readings.map((reading) => entryOf(reading, 1)));
       record.write(tiers[0].table, [{ timeMs, id: frameId(this.#run, 1), value }]);
       if (endsStep) await this.#condensing.request();
     } catch (err) {

@@ -19,16 +19,16 @@ export async function queryCurves(
   return await record.inTurn(() => readPage(record, query));
 }
 
-async function readPage(record: FrameTables, query: GetCurvesRequestInput): Promise<GetCurvesResponse> {
+async function readPage(
+  record: FrameTables,
+  query: GetCurvesRequestInput,
+): Promise<GetCurvesResponse> {
   const untilMs = timeOr(query.untilMs, record.now() + 1);
   const range = { sinceMs: timeOr(query.sinceMs, untilMs - hourMs), untilMs };
   const points = Math.min(query.points || curvePoints.usual, curvePoints.max);
   const leastMs = await finestWholeStepMs(record, range, planSteps(range, points, 0).stepMs);
   const { startMs, stepMs, steps } = planSteps(range, points, leastMs);
-  const page = new SubjectPage(
-    steps,
-    query.measures?.length ? query.measures : measureNames,
-  );
+  const page = new SubjectPage(steps, query.measures?.length ? query.measures : measureNames);
   const reader = new FrameReader((subject) =>
     isWanted(subject, query) ? page.sinkOf(subject) : undefined,
   );

@@ -1,9 +1,9 @@
 import { CoalescedRun } from "../../../base/async/coalesced-run.ts";
 import { withDeadline } from "../../../base/async/deadline.ts";
 import { KeyedMutex } from "../../../base/async/keyed-mutex.ts";
-import { ClusterError } from "../../../base/errors.ts";
 import type { Timer } from "../../../base/clock.ts";
 import { diskRoomAt } from "../../../base/disk-room.ts";
+import { ClusterError } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { HistoryHandlers } from "../../../gen/skep/History.ts";
 import type { HistoryRow } from "../../../gen/skep/HistoryRow.ts";

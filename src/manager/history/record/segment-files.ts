@@ -1,6 +1,8 @@
 import { mkdir, readdir, readFile, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { crc32 } from "node:zlib";
 import { Level } from "level";
+import { writeFileAtomic } from "../../../base/atomic-file.ts";
 import { errnoCode, errorMessage } from "../../../base/errors.ts";
 import { checkTable } from "../../../base/leveldb-tables.ts";
 
@@ -24,8 +26,10 @@ const smallTables = { bytes: 48 * 1024, countMax: 6 };
 export class SegmentFiles {
   readonly #folder: string;
   readonly #onRead: (bytes: number) => void;
-  /** The name, size and time of each table that was found whole. */
-  #verified: readonly string[] = [];
+  /** A digest of the name, size and time of each table that was found whole. */
+  #verified: readonly number[] = [];
+  #instance: WeakRef<Database> | undefined;
+  #hasFailed = false;
 
   constructor(folder: string, onRead: (bytes: number) => void) {
     this.#folder = folder;
@@ -57,7 +61,8 @@ export class SegmentFiles {
     if (this.#verified.length <= smallTables.countMax + bytes / smallTables.bytes) return;
     // LevelDB merges only tables that overlap. These two keys lie around all others.
     await db.batch(["!", "~"].map((key) => ({ type: "del", key })));
-    if ("compactRange" in db && typeof db.compactRange === "function") await db.compactRange("!", "~");
+    if ("compactRange" in db && typeof db.compactRange === "function")
+      await db.compactRange("!", "~");
   }
 
   async remove(): Promise<void> {
@@ -65,11 +70,22 @@ export class SegmentFiles {
   }
 
   async #open(createIfMissing: boolean): Promise<Database> {
-    const db: Database = new Level(this.#folder, { ...options, createIfMissing });
-    await db.open().catch((error: unknown) => {
+    // classic-level never frees some bytes of each instance, and some kilobytes of each attempt that fails.
+    if (this.#hasFailed) await this.#probeDisk();
+    const db: Database = this.#instance?.deref() ?? new Level(this.#folder, options);
+    this.#instance = new WeakRef(db);
+    this.#hasFailed = true;
+    await db.open({ createIfMissing }).catch((error: unknown) => {
       throw error instanceof Error ? (error.cause ?? error) : error;
     });
+    this.#hasFailed = false;
     return db;
+  }
+
+  async #probeDisk(): Promise<void> {
+    const path = join(this.#folder, "probe");
+    await writeFileAtomic(path, Buffer.alloc(options.writeBufferSize));
+    await rm(path);
   }
 
   async #repair(): Promise<Database> {
@@ -82,12 +98,12 @@ export class SegmentFiles {
   async #examine(): Promise<{ names: string[]; damaged: string[]; bytes: number }> {
     const names = await readdir(this.#folder);
     const damaged: string[] = [];
-    const verified: string[] = [];
+    const verified: number[] = [];
     let bytes = 0;
     for (const name of names.filter((one) => /\.(ldb|log)$/.test(one))) {
       const path = join(this.#folder, name);
       const { size, ctimeMs } = await stat(path);
-      const stamp = [name, size, ctimeMs].join();
+      const stamp = crc32(`${name} ${size} ${ctimeMs}`);
       // LevelDB itself skips the damaged parts of a log.
       if (name.endsWith(".log") || this.#verified.includes(stamp) || (await this.#isWhole(path))) {
         verified.push(stamp);

@@ -8,7 +8,7 @@ import { type Database, SegmentFiles } from "./segment-files.ts";
 import { segmentRowsMax, type TableName } from "./tables.ts";
 
 /** A closed segment remembers its keys unless it has more. */
-const rememberedKeysMax = 300;
+const rememberedKeysMax = 150;
 /** For so long after a check, the files of an open segment are trusted. Writes hardly ever read them. */
 const trustMs = { read: 200, write: 30_000 };
 /** About what a key needs in the heap. */
@@ -52,7 +52,7 @@ export class Segment {
 
   /** The memory that it may take while it is open. */
   get memoryBytes(): number {
-    return this.#bytes + (this.#sums?.count ?? 0) * keyBytes + 64 * 1024;
+    return this.#bytes + (this.#sums?.count ?? 0) * keyBytes + 32 * 1024;
   }
 
   /** Undefined until it has been opened once. */

@@ -18,8 +18,14 @@ describe("recorded curves", function () {
 
   it("keep every measure", async () => {
     const pairs = measureNames.map((name, index) => [name, index]);
-    const { subjects } = await queryCurves(await recorded([aReading(Object.fromEntries(pairs))]), firstMinute);
-    assert.deepEqual(subjects[0]?.curves.map(({ measure, means }) => [measure, means[0]]), pairs);
+    const { subjects } = await queryCurves(
+      await recorded([aReading(Object.fromEntries(pairs))]),
+      firstMinute,
+    );
+    assert.deepEqual(
+      subjects[0]?.curves.map(({ measure, means }) => [measure, means[0]]),
+      pairs,
+    );
   });
 
   it("sum up counts, leave out what is no number, and name all nodes", async () => {
@@ -38,7 +44,10 @@ describe("recorded curves", function () {
   it("skip frames that cannot be read", async () => {
     const record = await recorded([aReading({ cpu: 1 })]);
     const values = [[], [1, 200], [9, 0, 0, 0, 0]].map((bytes) => Buffer.from(bytes));
-    record.write("readings", values.map((value, index) => ({ timeMs: midnightMs + index, id: "x.1", value })));
+    record.write(
+      "readings",
+      values.map((value, index) => ({ timeMs: midnightMs + index, id: "x.1", value })),
+    );
     assert.deepEqual((await queryCurves(record, firstMinute)).subjects[0]?.curves[0]?.means, [1]);
   });
 
@@ -61,7 +70,10 @@ describe("recorded curves", function () {
         aReading({ cpu: 1 }, { kind: "node", name: "h1" }),
         aReading({ cpu: 1 }, { name: "shop_db", stack: "shop" }),
         aReading({ cpu: 1 }, { name: "pr-1_web", stack: "pr-1" }),
-        aReading({ size: 1 }, { kind: "volume", name: "shop_data", stack: "shop", services: ["shop_db"] }),
+        aReading(
+          { size: 1 },
+          { kind: "volume", name: "shop_data", stack: "shop", services: ["shop_db"] },
+        ),
       ]);
       const { subjects } = await queryCurves(record, query);
       assert.equal(subjects.map(({ name }) => name).join(" "), want);
@@ -77,8 +89,16 @@ describe("recorded curves", function () {
     const seen: string[] = [];
     let after = "";
     for (let page = 0; page < 3; page += 1) {
-      const answer = await queryCurves(record, { sinceMs: midnightMs, untilMs: midnightMs + 3_600_000, after });
-      seen.push(...answer.subjects.map(({ name, curves }) => `${name} ${curves.map(({ means }) => means[0])}`));
+      const answer = await queryCurves(record, {
+        sinceMs: midnightMs,
+        untilMs: midnightMs + 3_600_000,
+        after,
+      });
+      seen.push(
+        ...answer.subjects.map(
+          ({ name, curves }) => `${name} ${curves.map(({ means }) => means[0])}`,
+        ),
+      );
       assert.equal(answer.omittedSubjects, names.length - seen.length);
       after = answer.next;
     }
@@ -88,10 +108,15 @@ describe("recorded curves", function () {
 
   it("prefer lasting subjects when too many come and go", async () => {
     const round = (prefix: string) => [
-      ...Array.from({ length: 2_500 }, (_, index) => aReading({ cpu: 1 }, { name: prefix + (1e4 + index) })),
+      ...Array.from({ length: 2_500 }, (_, index) =>
+        aReading({ cpu: 1 }, { name: prefix + (1e4 + index) }),
+      ),
       ...(prefix === "a" ? [] : [aReading({ cpu: 1 })]),
     ];
-    const { subjects } = await queryCurves(await recorded(round("a"), round("b"), round("c")), firstMinute);
+    const { subjects } = await queryCurves(
+      await recorded(round("a"), round("b"), round("c")),
+      firstMinute,
+    );
     assert.deepEqual([subjects.length, subjects.at(-1)?.name], [subjectsMax, "web"]);
   });
 
@@ -99,8 +124,14 @@ describe("recorded curves", function () {
     for (const spanMs of [0, 1, 3_600_000, 3e9, 1e15]) {
       for (const points of [1, 2, 240]) {
         const sinceMs = midnightMs - 1;
-        const { startMs, stepMs, steps } = planSteps({ sinceMs, untilMs: sinceMs + spanMs }, points, 0);
-        assert.ok(steps <= points && startMs <= sinceMs && startMs + steps * stepMs >= sinceMs + spanMs);
+        const { startMs, stepMs, steps } = planSteps(
+          { sinceMs, untilMs: sinceMs + spanMs },
+          points,
+          0,
+        );
+        assert.ok(
+          steps <= points && startMs <= sinceMs && startMs + steps * stepMs >= sinceMs + spanMs,
+        );
       }
     }
   });
