@@ -97,6 +97,7 @@ export const slowFiles = [
   "volumes/volume-faults",
   "hosts/power-cuts",
   "hosts/sick-disks",
+  "monitoring/last-night",
   "hosts/package-npm",
   "hosts/node-add",
   "hosts/life",
