@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { none } from "./values.tsx";
 
 /** The content of each column, by its heading. */
 export type Columns<T> = Readonly<Record<string, (row: T) => ComponentChildren>>;
@@ -10,7 +11,7 @@ interface Props<T> {
   readonly columns: Columns<T>;
 }
 
-/** On a phone, each row becomes a block that repeats the headings. */
+/** On a phone, each row becomes a block that repeats the headings, and leaves out cells without a value. */
 export function Table<T>({ label, rows, keyOf, columns }: Props<T>) {
   return (
     <table class="table" aria-label={label}>
@@ -24,11 +25,14 @@ export function Table<T>({ label, rows, keyOf, columns }: Props<T>) {
       <tbody>
         {rows.map((row) => (
           <tr key={keyOf(row)}>
-            {Object.entries(columns).map(([heading, cell]) => (
-              <td key={heading} data-heading={heading}>
-                {cell(row)}
-              </td>
-            ))}
+            {Object.entries(columns).map(([heading, cell]) => {
+              const content = cell(row);
+              return (
+                <td key={heading} data-heading={heading} data-none={content === none || undefined}>
+                  {content}
+                </td>
+              );
+            })}
           </tr>
         ))}
       </tbody>

@@ -69,7 +69,8 @@ export function ServiceTable({ services, usage, traffic }: TableProps) {
         State: (service) => <Status {...serviceHealth(service, tasks)} />,
         Tasks: tasksText,
         Image: (service) => <code>{imageOf(service)}</code>,
-        Ports: ({ Endpoint }) => <Tags texts={Endpoint.Ports?.map(portText) ?? []} />,
+        Ports: ({ Endpoint }) =>
+          Endpoint.Ports ? <Tags texts={Endpoint.Ports.map(portText)} /> : none,
         ...(usage.size > 0 && {
           CPU: measured(({ CPUs }) => percent(CPUs)),
           Memory: measured(({ MemoryBytes }) => formatMemory(MemoryBytes)),

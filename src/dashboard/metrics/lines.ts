@@ -48,7 +48,10 @@ export function chartOf(
   const measure = found[0]?.measure;
   if (measure === undefined) return undefined;
   const { unit } = measures[measure];
-  const highestLines = found.toSorted((a, b) => b.top - a.top).slice(0, linesMax);
+  // Among several subjects, an idle one says nothing.
+  const busy = found.filter(({ top }) => top > 0);
+  const telling = subjects.length > 1 && busy.length > 0 ? busy : found;
+  const highestLines = telling.toSorted((a, b) => b.top - a.top).slice(0, linesMax);
   const lines = found
     .filter((line) => highestLines.includes(line))
     .map(
@@ -60,13 +63,13 @@ export function chartOf(
         ...(unit !== "count" && { peak: Peak }),
       }),
     );
-  const omitted = found.length - lines.length;
+  const omitted = telling.length - lines.length;
   const limit = limits[measure];
   const tasks = subjects[0]?.Curves.tasks?.Peak;
   if (limit && tasks) {
     // The curves are sums, so the limit is that of all tasks together.
     const mean = tasks.map((count) => (count ? count * limit : null));
-    lines.push({ name: "limit", colour: "--bad", mean });
+    lines.push({ name: "present limit", colour: "--bad", mean });
   }
   return { title, unit, lines, omitted };
 }

@@ -47,7 +47,7 @@ function textOf(entries: readonly JournalEntryJson[]): string {
     .toSorted((a, b) => Number(b.IsFault) - Number(a.IsFault))
     .slice(0, entriesMax)
     .sort((a, b) => a.Time - b.Time)
-    .map(({ Time, Text, User }) => `${clockText(Time)} ${Text}${User && ` (${User})`}`);
+    .map(({ Time, Text, User }) => `${clockText(Time)} ${Text}${User && `, by ${User}`}`);
   const more = entries.length - lines.length;
   return [...lines, ...(more > 0 ? [`and ${more} more`] : [])].join("\n");
 }

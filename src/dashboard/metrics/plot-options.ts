@@ -7,6 +7,12 @@ export const height = 140;
 /** The distances of the curves from the chart's edges, in pixels. */
 export const inset = { left: 58, right: 16 };
 
+const tickSeconds = [
+  ...[0.25, 0.5, 1, 2, 5, 10, 15, 30].map((minutes) => minutes * 60),
+  ...[1, 2, 3, 6, 12].map((hours) => hours * 3600),
+  ...[1, 2, 3, 5, 7, 10, 15, 30].map((days) => days * 86_400),
+];
+
 /** How uPlot draws a chart. Each line has two series: its peaks, and then its means. */
 export function plotOptions(parent: HTMLElement, { unit, lines }: ChartContent): uPlot.Options {
   const { format, top, steps } = scales[unit];
@@ -59,6 +65,7 @@ export function plotOptions(parent: HTMLElement, { unit, lines }: ChartContent):
         ...axis,
         size: 24,
         space: 56,
+        incrs: tickSeconds,
         grid: { show: false },
         values: (_plot, ticks, _axis, _space, step) => ticks.map((tick) => tickText(tick, step)),
       },

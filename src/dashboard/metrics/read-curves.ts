@@ -18,7 +18,7 @@ export interface CurveSource {
 }
 
 /** About one step for two pixels. */
-const points = 180;
+const points = 200;
 
 export async function readCurves({
   live,

@@ -36,7 +36,7 @@ export function Jobs({ jobs }: { readonly jobs: readonly ServiceJson[] }) {
       if (cron === undefined) return none;
       return (
         <>
-          <code>{cron}</code> <span class="hint">{timezone}</span>
+          <code class="tag">{cron}</code> <span class="hint">{timezone}</span>
         </>
       );
     },

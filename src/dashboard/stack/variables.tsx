@@ -19,7 +19,7 @@ export function Variables({ stack, services }: Props) {
     <Card title="Variables">
       {!polled.isMissing && <ReadProblem of={polled} />}
       {rows.map(({ Name, User, UpdatedAt }) => (
-        <p key={Name} class="heading">
+        <p key={Name} class="heading stored-variable">
           <code>{Name}</code>{" "}
           <span class="hint">
             <Age time={UpdatedAt} />

@@ -63,7 +63,7 @@ describe("a chart of the console", () => {
   });
 
   it("has the subjects with the highest peaks, each in its own colour", () => {
-    const chart = chartOf(panel, [8, 1, 2, 3, 4, 5, 6, 7].map(subject), { prefix: "shop_" });
+    const chart = chartOf(panel, [8, 0, 1, 2, 3, 4, 5, 6, 7].map(subject), { prefix: "shop_" });
     assert.equal(chart?.lines.map(({ name }) => name).join(""), "345678");
     assert.equal(new Set(chart?.lines.map(({ colour }) => colour)).size, 6);
     assert.equal(chart?.omitted, 2);
