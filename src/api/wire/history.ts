@@ -102,7 +102,9 @@ export interface UnusualJson {
   readonly From: number;
   /** Null if it lasted until the end of the range. */
   readonly To: number | null;
-  /** Null if the subject has no earlier values. */
+  /** Set if the measurements ended at `To`, so that it may have lasted. */
+  readonly IsCutOff?: boolean;
+  /** Null if the figure has been that high for as long as it is known. */
   readonly Usual: number | null;
   /** The value farthest from the usual one, and its time. For a measure that counts, the sum. */
   readonly Extreme: number;

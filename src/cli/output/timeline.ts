@@ -8,10 +8,11 @@ export function timelineText(timeline: TimelineJson, since: number, until: numbe
   const { HasEarlier, OmittedUnusual, StepSeconds, Unusual } = timeline;
   const [sinceMs, untilMs] = [since * 1_000, until * 1_000];
   const dayOf = (ms: number) => localTime(ms).slice(0, 10);
-  const clock = (seconds: number): string => {
+  const clock = (seconds: number, beside?: number): string => {
     const ms = seconds * 1_000;
     if (zoneName(ms) !== zoneName(untilMs)) return zonedTime(ms);
-    const isOneDay = dayOf(ms) === dayOf(sinceMs) && dayOf(ms) === dayOf(untilMs);
+    const known = beside === undefined ? [sinceMs, untilMs] : [beside * 1_000];
+    const isOneDay = known.every((other) => dayOf(other) === dayOf(ms));
     return localTime(ms).slice(isOneDay ? 11 : 0);
   };
   const rows = timelineRows(timeline, clock).map(({ time, kind, user, text }) => [

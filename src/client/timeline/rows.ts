@@ -12,7 +12,8 @@ export interface TimelineRow {
   readonly isFault: boolean;
 }
 
-type ShowTime = (seconds: number) => string;
+/** `beside` is the time of the row, whose date need not be repeated. */
+type ShowTime = (seconds: number, beside: number) => string;
 
 const nodesNamedMax = 3;
 
@@ -37,26 +38,27 @@ export function timelineRows(timeline: TimelineJson, clock: ShowTime): TimelineR
     ...unowned,
     time: From,
     kind: "gap",
-    text: `${Node === "" ? "Nothing was" : `Node ${Node} was not`} measured ${untilText(To, clock)}`,
+    text: `${Node === "" ? "Nothing was" : `Node ${Node} was not`} measured ${untilText(From, To, clock)}`,
   }));
   return [...entries, ...figures, ...gaps].sort((a, b) => a.time - b.time);
 }
 
 function unusualText(unusual: UnusualJson, clock: ShowTime): string {
-  const { Subject, Measure, Usual, Extreme, ExtremeAt, To } = unusual;
+  const { Subject, Measure, Usual, Extreme, ExtremeAt, From, To, IsCutOff } = unusual;
   const { Kind, Name, Nodes } = Subject;
   const { title, unit } = measures[Measure];
   const namesNodes = Kind !== "node" && Nodes.length > 0 && Nodes.length <= nodesNamedMax;
   const place = namesNodes ? ` on ${Nodes.join(", ")}` : "";
   const subject = `${Kind.charAt(0).toUpperCase()}${Kind.slice(1)} ${Name}${place}`;
   const extreme = figureText(Measure, Extreme);
-  if (unit === "count") return `${subject}: ${title}, ${extreme} ${untilText(To, clock)}`;
+  if (unit === "count") return `${subject}: ${title}, ${extreme} ${untilText(From, To, clock)}`;
   const verb = Extreme < (Usual ?? 0) ? "fell" : "rose";
   const change = Usual === null ? "reached" : `${verb} from ${figureText(Measure, Usual)} to`;
-  const end = To === null ? "not over" : `over at ${clock(To)}`;
-  return `${subject}: ${title} ${change} ${extreme} at ${clock(ExtremeAt)}; ${end}`;
+  const end =
+    To === null ? "not over" : `${IsCutOff ? "not measured after" : "over at"} ${clock(To, From)}`;
+  return `${subject}: ${title} ${change} ${extreme} at ${clock(ExtremeAt, From)}; ${end}`;
 }
 
-function untilText(to: number | null, clock: ShowTime): string {
-  return to === null ? "from then on" : `until ${clock(to)}`;
+function untilText(from: number, to: number | null, clock: ShowTime): string {
+  return to === null ? "from then on" : `until ${clock(to, from)}`;
 }

@@ -7,6 +7,8 @@ export interface Rule {
   readonly margin: number;
   /** The figure accumulates, so a slow rise must not become the usual. */
   readonly isLevel?: boolean;
+  /** The first value of a new subject is too low to be the usual one. */
+  readonly warmsUp?: boolean;
   /** From this value on it is shown, however usual. */
   readonly always?: number;
   /** A subject without a past is shown if it has this much from its start. */
@@ -24,7 +26,7 @@ const pressure = { factor: 2, margin: 0.2, always: 0.8 };
 export const rules: Readonly<Record<SubjectKind, Readonly<Partial<Record<Measure, Rule>>>>> = {
   service: {
     cpu: { factor: 2, margin: 0.2, whenNew: 0.3 },
-    memory: { factor: 1.5, margin: 16 * mib, isLevel: true, whenNew: 512 * mib },
+    memory: { factor: 1.5, margin: 16 * mib, isLevel: true, warmsUp: true, whenNew: 512 * mib },
     nearestLimit: { factor: 1, margin: 1, always: 0.9, isLevel: true },
     throttled: { factor: 2, margin: 0.2, whenNew: 0.5 },
     memoryKills: { factor: 0, margin: 0 },

@@ -29,15 +29,21 @@ export function concerning(
     const takes = shared.includes(Measure) && Extreme > (Usual ?? 0);
     return takes && Subject.Nodes.some((name) => nodes.has(name));
   });
-  const latencies = own.filter(
-    ({ Subject, Measure }) => Subject.Kind === "service" && Measure === "p95",
-  );
-  // A service with one route has the same latency as that.
-  const repeats = ({ Subject, From }: UnusualJson) =>
-    Subject.Kind === "route" &&
-    latencies.some((one) => one.From === From && Subject.Services.includes(one.Subject.Name));
-  const farthestFirst = (list: UnusualJson[]) => list.sort((a, b) => distance(b) - distance(a));
-  return [...farthestFirst(own.filter((one) => !repeats(one))), ...farthestFirst(around)];
+  return [own, around].flatMap((list) => {
+    const told = list.filter(({ Measure }) => Measure === "p95" || Measure === "hostCpu");
+    return list
+      .filter((one) => !told.some((other) => repeats(one, other)))
+      .sort((a, b) => distance(b) - distance(a));
+  });
+}
+
+// A service with one route has the latency of that, and a busy processor is under pressure.
+function repeats({ Subject, Measure, From, To }: UnusualJson, other: UnusualJson): boolean {
+  const { Kind, Name } = other.Subject;
+  if (Subject.Kind === "route")
+    return Kind === "service" && From === other.From && Subject.Services.includes(Name);
+  const overlaps = From < (other.To ?? Infinity) && other.From < (To ?? Infinity);
+  return Measure === "cpuPressure" && Kind === "node" && Name === Subject.Name && overlaps;
 }
 
 function distance({ Usual, Extreme }: UnusualJson): number {

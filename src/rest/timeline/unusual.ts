@@ -24,7 +24,9 @@ export function unusualOf(
   return (Object.keys(Curves) as Measure[]).flatMap((Measure) => {
     const [rule, curve] = [rules[Subject.Kind][Measure], Curves[Measure]];
     if (rule === undefined || curve === undefined) return [];
-    const range = usualRange(rule, curve, earlier[Measure]);
+    // What a service needs does not show before it runs.
+    const means = curve.Mean.filter((_, index) => (Curves.tasks?.Mean[index] ?? 1) >= 1);
+    const range = usualRange(rule, means, earlier[Measure]);
     const episodes =
       measures[Measure].unit === "count"
         ? counted(curve.Mean)
@@ -37,6 +39,7 @@ export function unusualOf(
       Measure,
       From: times[first] ?? 0,
       To: isOpen(last) ? null : (times[last + 1] ?? null),
+      ...(!isOpen(last) && curve.Mean[last + 1] === null && { IsCutOff: true }),
       Usual: usual,
       Extreme: extreme,
       ExtremeAt: times[extremeAt] ?? 0,

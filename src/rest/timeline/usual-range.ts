@@ -18,7 +18,7 @@ const firstSteps = 3;
 /** Pure: what is usual for a figure, judged by the `earlier` week. A new subject is judged by how it began. */
 export function usualRange(
   rule: Rule,
-  curve: MeanAndPeakJson,
+  curve: CurveJson,
   earlier: MeanAndPeakJson | undefined,
 ): UsualRange {
   const above = (value: number) => value * rule.factor + rule.margin;
@@ -34,12 +34,13 @@ export function usualRange(
       peakMax: above(quantile(peaks, share)),
     };
   }
-  const all = known(curve.Mean);
+  const all = known(curve);
+  const first = all.slice(0, firstSteps);
   // The median alone would take an incident for the usual, once it has lasted half of the time.
-  const value = Math.min(quantile(all, 0.5), ...means, ...all.slice(0, firstSteps));
+  const value = Math.min(quantile(all, 0.5), ...means, quantile(first, rule.warmsUp ? 0.5 : 0));
   const { whenNew = Infinity } = rule;
   if (value >= whenNew) return { value: null, meanMin: 0, meanMax: whenNew, peakMax: whenNew };
-  const meanMin = below(quantile(all.slice(0, firstSteps), 0));
+  const meanMin = below(quantile(first, 0));
   return { value, meanMin, meanMax: above(value), peakMax: above(value) };
 }
 

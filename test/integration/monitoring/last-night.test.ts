@@ -224,7 +224,6 @@ describe("five incidents on the leader's host, which is then lost", function () 
       () => skep(survivor, "timeline").catch(() => undefined),
       1_000,
     );
-    if (process.env["SHOW"]) console.log(text);
     for (const row of [...Object.values(incidents).flatMap(({ rows }) => rows), /election .*h[12]/])
       assert.ok(
         text.split("\n").some((line) => row.test(line)),

@@ -95,6 +95,21 @@ const cases: Record<string, Case> = {
 };
 
 describe("the unusual figures of a timeline", () => {
+  const ofService = (tasks: CurveJson, bytes: CurveJson) => {
+    const Curves = { tasks: { Mean: tasks, Peak: tasks }, memory: { Mean: bytes, Peak: bytes } };
+    const names = { Name: "x", Stack: "", Services: [], Nodes: [] };
+    return unusualOf({ Kind: "service", ...names, Curves }, [...bytes.keys()]);
+  };
+
+  it("takes the start of a service for no rise", () => {
+    assert.deepEqual(ofService([0, 0, 0.5, 1, 1, 1, 1], mb(0, 0, 10, 80, 200, 200, 210)), []);
+  });
+
+  it("does not call a rise over when only the measurements have ended", () => {
+    const [rise] = ofService(times(9, 1), [...mb(10, 10, 10, 300), ...times(5, null)]);
+    assert.deepEqual([rise?.To, rise?.IsCutOff], [4, true]);
+  });
+
   for (const [name, { of, week = [], means, peaks = means, found }] of Object.entries(cases)) {
     it(`judges ${name}`, () => {
       const [Kind, measure] = of;
