@@ -54,9 +54,9 @@ async function main(): Promise<void> {
   }
   await record.stop();
   const [without, full] = await Promise.all([memoryOf([]), memoryOf([folder, String(nowMs)])]);
-  report("more resident memory, MB", (full.steady - without.steady) / 1e6, 20);
-  const peakMb = ((full.peak - without.peak) / 1e6).toFixed(1);
-  process.stdout.write(`At full speed, the peak was higher by ${peakMb} MB.\n`);
+  for (const [phase, bytes] of Object.entries(full)) {
+    report(`more resident memory ${phase}, MB`, (bytes - (without[phase] ?? 0)) / 1e6, 20);
+  }
 }
 
 /**
@@ -90,7 +90,7 @@ async function curveMs(spanMs: number, points: number): Promise<number> {
   return median(times);
 }
 
-async function memoryOf(args: string[]): Promise<{ steady: number; peak: number }> {
+async function memoryOf(args: string[]): Promise<Record<string, number>> {
   const script = fileURLToPath(new URL("memory.js", import.meta.url));
   // As in bin/skepd.cjs. Each thread has its own arena of malloc.
   const env = { ...process.env, UV_THREADPOOL_SIZE: "16" };

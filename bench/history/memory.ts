@@ -1,7 +1,5 @@
-// Prints the resident memory of a process that makes an hour of readings at full speed, and then a minute in real time.
-// With FOLDER and NOW_MS, it also opens that record, adds the readings to it, and reads curves.
-import { readFileSync } from "node:fs";
-import { setTimeout } from "node:timers/promises";
+// Prints the resident memory of a process that makes readings. With FOLDER and NOW_MS, it also opens that record,
+// adds the readings to it, and reads curves.
 import { getHeapSpaceStatistics } from "node:v8";
 import { returnFreedMemory } from "../../src/base/freed-memory.ts";
 import { limitMajorCollections, shortenMinorCollections } from "../../src/base/heap.ts";
@@ -26,27 +24,27 @@ const record = folder === undefined ? undefined : loneRecord(folder, () => nowMs
 const recorder = record && new CurveRecorder({ record, random: systemRandom, log: silentLogger });
 
 await record?.keepUp();
-for (let minute = 0; minute < 60; minute += 1) {
-  for (let ms = 0; ms < 60_000; ms += usageIntervalMs) await addReadings();
-  await record?.keepUp();
-  const query = { name: subjects[minute]?.name ?? "", sinceMs: nowMs - 30 * 86_400_000 };
-  if (record && minute % 3 === 0) await queryCurves(record, query);
-}
-const sizes: number[] = [];
-for (let ms = 0; ms < 60_000; ms += usageIntervalMs) {
-  await setTimeout(usageIntervalMs);
-  await addReadings();
-  // The size of the young generation still follows the pace of the simulated hour.
-  const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
-  sizes.push(process.memoryUsage.rss() - (young?.physical_space_size ?? 0));
-}
-const [, peakKib] = /VmHWM:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
+const recording = await residentBytes(60, false);
+const reading = await residentBytes(20, true);
 await record?.stop();
-process.stdout.write(JSON.stringify({ steady: median(sizes), peak: 1024 * Number(peakKib) }));
+process.stdout.write(
+  JSON.stringify({ "while recording": recording, "while also reading": reading }),
+);
 
-async function addReadings(): Promise<void> {
-  nowMs += usageIntervalMs;
-  const readings = randomReadings();
-  await recorder?.add(readings);
-  await record?.flush();
+/** The median over some simulated minutes, without V8's young generation, whose size follows the simulation's pace. */
+async function residentBytes(minutes: number, reads: boolean): Promise<number> {
+  const sizes: number[] = [];
+  for (const { name } of subjects.slice(0, minutes)) {
+    for (let ms = 0; ms < 60_000; ms += usageIntervalMs) {
+      nowMs += usageIntervalMs;
+      const readings = randomReadings();
+      await recorder?.add(readings);
+      await record?.flush();
+    }
+    await record?.keepUp();
+    if (record && reads) await queryCurves(record, { name, sinceMs: nowMs - 30 * 86_400_000 });
+    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+    sizes.push(process.memoryUsage.rss() - (young?.physical_space_size ?? 0));
+  }
+  return median(sizes);
 }
