@@ -18,6 +18,8 @@ export class RequestTap {
   readonly #clock: Clock;
   readonly #onRequest: (request: SeenRequest) => void;
   #open: { readonly path: string; readonly socket: Socket } | undefined;
+  /** There is only one, so that reloads in quick succession do not pile up processes. */
+  #former: Socket | undefined;
   /** Earlier requests have been counted, by this daemon or its predecessor, or are too old. */
   #heardUntilMs: number;
 
@@ -32,11 +34,16 @@ export class RequestTap {
     const before = this.#open;
     if (path === before?.path && !before.socket.destroyed) return;
     const isNewProcess = before !== undefined && before.path !== path;
-    if (isNewProcess) this.#clock.setTimer(lingerMs, () => before.socket.destroy());
+    if (isNewProcess) {
+      this.#former?.destroy();
+      this.#former = before.socket;
+      this.#clock.setTimer(lingerMs, () => before.socket.destroy());
+    }
     this.#open = { path, socket: this.#connect(path, isNewProcess ? 0 : this.#heardUntilMs) };
   }
 
   close(): void {
+    this.#former?.destroy();
     this.#open?.socket.destroy();
     this.#open = undefined;
   }
