@@ -9,6 +9,7 @@ import { hasNewerSettings, isProxyNode, proxySettingsOf } from "../../model/rout
 import { hasNewerOptions, limitOptionsOf } from "../../model/routes/route-options.ts";
 import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { lostOptionWarnings } from "./lost-options.ts";
 
 /** A warning names this many nodes, and counts the others. */
 const namedMax = 5;
@@ -73,6 +74,10 @@ export function routeWarnings(
   return [
     ...proxyWarnings(view),
     ...gapWarnings(spec, before),
+    ...lostOptionWarnings(
+      routesOf(before?.annotations?.labels),
+      routesOf(spec.annotations?.labels),
+    ),
     ...twinWarnings(view, id, spec),
     ...grpcWarnings(view, spec),
   ];
