@@ -15,6 +15,8 @@ const columns = {
 
 /** Of a service with more routes, the busiest are listed. */
 const routesMax = 20;
+/** One long path would make every row of its list wrap. */
+const nameLengthMax = 64;
 
 /** Pure: the output of `skep route top`. Empty lists are left out. */
 export function routeTopText(top: RouteTopJson, nowMs: number): string {
@@ -61,8 +63,16 @@ function list(
   ...more: (keyof typeof columns)[]
 ): string[] {
   const shown = ["REQUESTS" as const, ...more];
-  const cells = rows.map((row) => [row.Name, ...shown.map((one) => `${columns[one](row)}`)]);
+  const cells = rows.map((row) => [
+    shortened(row.Name),
+    ...shown.map((one) => `${columns[one](row)}`),
+  ]);
   return rows.length === 0 ? [] : [formatTable([title, ...shown], cells)];
+}
+
+function shortened(name: string): string {
+  if (name.length <= nameLengthMax) return name;
+  return `${name.slice(0, nameLengthMax / 2)}…${name.slice(1 - nameLengthMax / 2)}`;
 }
 
 function msText(ms: number | null | undefined): string {

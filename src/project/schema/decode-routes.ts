@@ -7,6 +7,13 @@ import { textOf } from "../load/tree.ts";
 const route: Decode<string> = decoder(
   "a route as for --route, such as shop.example.com:8000",
   (tree, path, problems) => {
+    if (tree.kind === "map") {
+      problems.error(
+        tree.location,
+        `${path} must be a string, not a map: write HOST[/PATH]:PORT[,OPTION…], such as shop.example.com:8000,rate=100/m,compress`,
+      );
+      return undefined;
+    }
     const given = text(tree, path, problems);
     try {
       if (given !== undefined) parseRoute(given, path);

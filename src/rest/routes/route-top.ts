@@ -53,7 +53,7 @@ export function routesAt<T extends Pick<ListedRoute, "route">>(
   routes: readonly T[],
   address: string,
 ): T[] {
-  const text = address.replace(/^https?:\/\//, "");
+  const text = address.replace(/^https?:\/\/|:\d+|[?#].*/g, "");
   const [host = "", ...segments] = routeNameIn(text).split("/");
   const of = (one: string) => routes.filter(({ route }) => route?.host === one);
   const ofHost = of(host).length > 0 ? of(host) : of(host.replace(/^[^.]+/, "*"));

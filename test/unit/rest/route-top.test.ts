@@ -11,6 +11,8 @@ describe("the routes that a name stands for", () => {
     "a.test/": "a.test",
     "a.test/apix": "a.test",
     "https://a.test/api/orders": "a.test/api",
+    "https://a.test:8443/api?page=2": "a.test/api",
+    "a.test?next=/api": "a.test a.test/api",
     "*.b.test": "*.b.test",
     "any.b.test": "*.b.test",
     "own.b.test/y": "",
