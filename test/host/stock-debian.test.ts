@@ -11,6 +11,7 @@ import { checkContainers, checkFirstService } from "./first-services.ts";
 import { checkFloating } from "./floating.ts";
 import type { Hosts } from "./hosts.ts";
 import { checkIpv6 } from "./ipv6.ts";
+import { checkMeasures } from "./measures.ts";
 import { checkNodeAdd } from "./node-add.ts";
 import { checkRemoval, checkUnpacking, checkUpgrade } from "./package.ts";
 import { checkProject } from "./project.ts";
@@ -65,6 +66,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
     // Backups need the whole processor of the manager, so they come before it has tasks to watch.
     checkVolumes(theHosts);
     checkProject(theHosts);
+    checkMeasures(theHosts);
     checkFirstService(theHosts);
     checkSteering(theHosts);
     checkFastPath(theHosts);
