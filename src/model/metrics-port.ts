@@ -1,5 +1,5 @@
 import type { Labels } from "../api/syntax/service-labels.ts";
-import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
+import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import { usesHostNetwork } from "./networks/host-network.ts";
 import { invalid } from "./validate/common-checks.ts";
 
@@ -13,12 +13,18 @@ export function metricsPortIn(labels: Labels | undefined): number | undefined {
 }
 
 /** Throws INVALID_ARGUMENT. */
-export function checkMetricsPort(spec: TaskSpec): void {
-  const labels = spec.container?.labels ?? {};
-  if (!(metricsPortLabel in labels)) return;
+export function checkMetricsPort({ task, annotations }: ServiceSpec): void {
+  const labels = task?.container?.labels ?? {};
+  if (!(metricsPortLabel in labels)) {
+    if (annotations?.labels[metricsPortLabel] === undefined) return;
+    throw invalid(
+      `label ${metricsPortLabel}`,
+      'it belongs on the containers: use --container-label, or "labels" outside "deploy" in a compose file',
+    );
+  }
   const field = `container label ${metricsPortLabel}`;
   if (metricsPortIn(labels) === undefined) throw invalid(field, "give a port from 1 to 65535");
-  if (usesHostNetwork(spec))
+  if (usesHostNetwork(task))
     throw invalid(
       field,
       "in the host's network the port would be open to all: use an overlay network, or --metrics-addr of skepd",

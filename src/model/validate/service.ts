@@ -53,7 +53,7 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkEndpoint(spec.endpoint);
   if (usesHostNetwork(task)) checkHostNetwork(spec);
   checkOptions(spec);
-  checkMetricsPort(task);
+  checkMetricsPort(spec);
   checkCollectLogs(task.container.labels);
   checkBackupLabels(`of service ${spec.annotations?.name}`, keptBackupsOf(spec));
   checkSchedule(spec);

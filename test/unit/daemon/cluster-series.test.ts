@@ -154,14 +154,21 @@ describe("the swarm's series for Prometheus", () => {
   it("are served in a task only at a valid port, and not in the host's network", () => {
     const check = (port: string, target = "n") =>
       checkMetricsPort(
-        aTaskSpec({
-          container: { labels: { "io.skep.metrics-port": port } },
-          networks: [{ target }],
+        aServiceSpec({
+          task: aTaskSpec({
+            container: { labels: { "io.skep.metrics-port": port } },
+            networks: [{ target }],
+          }),
         }),
       );
     check("9323");
     for (const port of ["", "0", "65536", "true", "0.0.0.0:9323"])
       assert.throws(() => check(port), /give a port/);
     assert.throws(() => check("9323", "host"), /open to all/);
+  });
+
+  it("cannot be asked for by a label of the service itself", () => {
+    const spec = aServiceSpec({ annotations: { labels: { "io.skep.metrics-port": "9323" } } });
+    assert.throws(() => checkMetricsPort(spec), /use --container-label/);
   });
 });
