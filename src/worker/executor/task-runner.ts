@@ -57,6 +57,9 @@ export interface TaskRunnerDeps {
   readonly onStatus: (taskId: string, status: TaskStatus) => void;
 }
 
+/** Each report is a write to Raft, so a task that has had so many kills for memory pauses between them. */
+const manyKills = { count: 20, pauseMs: 60_000 };
+
 /** Brings one task to its desired state, step by step. */
 export class TaskRunner {
   readonly #deps: TaskRunnerDeps;
@@ -68,6 +71,7 @@ export class TaskRunner {
   #removed = false;
   #isRestarted = false;
   #stopped = false;
+  #killsDueAtMs = 0;
   #done: Promise<void> = Promise.resolve();
 
   /** For `isInDoubt`, see `Resumption`. */
@@ -125,7 +129,10 @@ export class TaskRunner {
     // The leader takes each change of a starting task for progress, so these reports must end.
     const isWanted = state === "RUNNING" || (state === "STARTING" && killsOf(this) < repeatedKills);
     if (!isWanted || this.#kills() === killsOf(this)) return;
+    const nowMs = this.#deps.clock.monotonic();
+    if (nowMs < this.#killsDueAtMs) return;
     this.#status = withKills(this.#status, this.#kills());
+    if (killsOf(this) >= manyKills.count) this.#killsDueAtMs = nowMs + manyKills.pauseMs;
     this.#deps.onStatus(this.#task.id, this.#status);
   }
 

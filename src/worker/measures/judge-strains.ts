@@ -27,6 +27,19 @@ export function judgeStrains(facts: HostFacts, before: readonly Strain[]): Strai
   ].filter((strain) => strain !== undefined);
 }
 
+/** Changes that a node may save up, and the time in which it earns one. The last few are kept for the end of a strain. */
+export const changeBudget = { savedMax: 20, everyMs: 5 * minuteMs, keptForEnds: 4 };
+
+/** Pure: whether a change is reported with so many saved up. The beginning of a strain never waits. */
+export function mayReport(
+  before: readonly Strain[],
+  after: readonly Strain[],
+  saved: number,
+): boolean {
+  if (after.some(({ kind }) => before.every((one) => one.kind !== kind))) return true;
+  return saved >= 1 + (after.length < before.length ? 0 : changeBudget.keptForEnds);
+}
+
 // The mean of five minutes passes over a burst, and that of one shows the end early.
 function overload({ cores, load, longLoad }: HostFacts, last?: Strain): Strain | undefined {
   if (!(Math.min(load, longLoad) > (last ? 1 : 2) * (cores + 1))) return undefined;

@@ -15,7 +15,7 @@ import type { WorkerDeps, WorkerOptions } from "../worker-options.ts";
 import { type HostCounters, hostUsageBetween, readHostCounters } from "./host-counters.ts";
 import { type Disk, readDisks } from "./read-disks.ts";
 import { StrainWatch } from "./strain-watch.ts";
-import { hasPlainAnonymous, tasksByVolume, volumeSizes } from "./volume-sizes.ts";
+import { isPlainFolder, tasksByVolume, volumeSizes } from "./volume-sizes.ts";
 
 /** The first look comes early, so that the first heartbeats have something to tell. */
 const firstLookMs = 1_000;
@@ -123,7 +123,7 @@ export class NodeMeter {
     const tasksOf = tasksByVolume(this.#executor.tasks(), this.#deps.volumes.users.all());
     const anonymous = [...tasksOf]
       .filter(([name]) => /^[0-9a-f]{64}$/.test(name) && !copies.underName(name))
-      .flatMap(([name, tasks]) => (tasks.every(hasPlainAnonymous) ? name : []));
+      .flatMap(([name, tasks]) => (tasks.every((task) => isPlainFolder(name, task)) ? name : []));
     sizes.alsoMeasure(
       anonymous.map((name) => ({ name, dataPath: join(copies.root, name, "_data") })),
     );

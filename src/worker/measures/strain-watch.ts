@@ -12,7 +12,7 @@ import { messageCodec } from "../../rpc/load-proto.ts";
 import type { DiskHealth } from "../pressure/disk-health.ts";
 import { withSpan } from "./disk-spans.ts";
 import { nextForecast } from "./forecast-disk.ts";
-import { type HostFacts, judgeStrains } from "./judge-strains.ts";
+import { changeBudget, type HostFacts, judgeStrains, mayReport } from "./judge-strains.ts";
 import type { Disk } from "./read-disks.ts";
 
 /** A crash loses so much of the disks' past. */
@@ -43,6 +43,7 @@ export class StrainWatch {
   readonly #deps: StrainWatchDeps;
   #record: StrainRecord = { strains: [], disks: [] };
   #sizes = new Map<string, number>();
+  #changesLeft = changeBudget.savedMax;
   #savedAtMs: number;
   #saving: Promise<void> = Promise.resolve();
 
@@ -87,8 +88,14 @@ export class StrainWatch {
     });
     const stackOf = (volume: string) => volumes.find(({ name }) => name === volume)?.stack ?? "";
     const strains = this.#wanted(judgeStrains({ ...sample, disks, stackOf }, this.strains));
-    const hasChanged = !isDeepStrictEqual(strains, this.strains);
-    this.#record = { strains, disks };
+    const left = Math.min(
+      changeBudget.savedMax,
+      this.#changesLeft + lengthMs / changeBudget.everyMs,
+    );
+    const hasChanged =
+      !isDeepStrictEqual(strains, this.strains) && mayReport(this.strains, strains, left);
+    this.#changesLeft = hasChanged ? Math.max(0, left - 1) : left;
+    this.#record = { strains: hasChanged ? strains : this.strains, disks };
     if (hasChanged || this.#deps.clock.monotonic() - this.#savedAtMs >= saveEveryMs)
       void this.save();
     return hasChanged;

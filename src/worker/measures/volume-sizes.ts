@@ -25,12 +25,15 @@ export function tasksByVolume(
   return found;
 }
 
-/** Whether the task's anonymous volumes are plain folders. One with a device may never answer. */
-export function hasPlainAnonymous({ spec }: Task): boolean {
-  return (spec?.container?.mounts ?? []).every(
-    ({ source, volume }) =>
-      source !== "" ||
-      (["", "local"].includes(volume?.driver ?? "") && !volume?.driverOptions["device"]),
+/**
+ * Whether this anonymous volume of the task is known to be a plain folder. One with a device may never answer, and the
+ * options of one that the task mounts by its name are not in the spec.
+ */
+export function isPlainFolder(name: string, { spec }: Task): boolean {
+  return (spec?.container?.mounts ?? []).every(({ source, volume }) =>
+    source !== ""
+      ? source !== name
+      : ["", "local"].includes(volume?.driver ?? "") && !volume?.driverOptions["device"],
   );
 }
 

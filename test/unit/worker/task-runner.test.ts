@@ -20,6 +20,7 @@ class FakeController implements TaskController {
   readonly held: Set<Step>;
   readonly fails: Map<Step, Error[]> = new Map();
   exit: TaskExit = ended;
+  kills = 0;
   #waiting = new Map<Step, () => void>();
 
   constructor(...held: Step[]) {
@@ -86,6 +87,7 @@ function run(controller: FakeController, task: Task, status = task.status) {
     controller,
     clock,
     log: silentLogger,
+    killsOf: () => controller.kills,
     onStatus: (_id, next) => void states.push(next),
   });
   runner.start();
@@ -102,6 +104,21 @@ describe("TaskRunner", () => {
     ]);
     assert.deepEqual(controller.calls, ["prepare", "start", "wait"]);
     assert.equal(states.at(-1)?.container?.containerId, "c1");
+  });
+
+  it("reports endless kills for memory once a minute, and the rest with the task's end", async () => {
+    const controller = new FakeController("wait");
+    const { runner, clock, states } = run(controller, assigned("RUNNING"));
+    for (let look = 0; look < 30; look += 1) {
+      await clock.run(5_000);
+      controller.kills += 10;
+      runner.reportKills();
+    }
+    await controller.go("wait");
+    assert.deepEqual(
+      states.flatMap(({ memoryKills }) => memoryKills ?? []),
+      [10, 20, 140, 260, 300],
+    );
   });
 
   it("prepares a task only once if it may run before it is prepared", async () => {

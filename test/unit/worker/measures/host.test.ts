@@ -9,8 +9,10 @@ import {
   readHostCounters,
 } from "../../../../src/worker/measures/host-counters.ts";
 import { StrainWatch } from "../../../../src/worker/measures/strain-watch.ts";
+import { isPlainFolder } from "../../../../src/worker/measures/volume-sizes.ts";
 import { DiskHealth } from "../../../../src/worker/pressure/disk-health.ts";
 import { CopySizes } from "../../../../src/worker/volumes/copies/copy-sizes.ts";
+import { aTask } from "../../../support/fakes/builders.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 
 describe("the figures of a host", () => {
@@ -81,6 +83,23 @@ describe("the strains of a host", function () {
     );
   });
 
+  const changesInAnHour = (swing: (isHigh: boolean) => string): number => {
+    const texts = Array.from({ length: 720 }, (_, step) => swing(step % 2 === 0));
+    return texts.filter((text, step) => text !== texts[step - 1]).length;
+  };
+
+  it("seldom change their texts while figures swing, and still begin and end at once", () => {
+    const changes = changesInAnHour((isHigh) => look(50, isHigh ? 40 : 20));
+    assert.ok(changes > 12 && changes <= 20 + 12, `${changes} changes`);
+    assert.match(look(93, 20), /93% full$/);
+    assert.equal(look(50), "");
+  });
+
+  it("seldom end while a disk swings across both marks", () => {
+    const changes = changesInAnHour((isHigh) => look(isHigh ? 92 : 85));
+    assert.ok(changes > 12 && changes <= 20 + 2 * 12, `${changes} changes`);
+  });
+
   it("outlast a restart, and then end by themselves", async () => {
     for (let step = 0; step <= 30; step += 1) look(20 + step / 2);
     const { strains } = watch;
@@ -101,6 +120,23 @@ describe("the strains of a host", function () {
     await start(["node-load"]);
     assert.equal(look(93, 46), "the disk at /d is 93% full");
   });
+});
+
+describe("an anonymous volume", () => {
+  const nfs = { driverOptions: { type: "nfs", device: ":/files" } };
+  const cases = [
+    {
+      name: "is measured beside a share",
+      mounts: [{}, { source: "files", volume: nfs }],
+      want: true,
+    },
+    { name: "is not measured with a device", mounts: [{ volume: nfs }], want: false },
+    { name: "is not measured if a task names it", mounts: [{ source: "0a" }], want: false },
+  ];
+  for (const { name, mounts, want } of cases)
+    it(name, () =>
+      assert.equal(isPlainFolder("0a", aTask({ spec: { container: { mounts } } })), want),
+    );
 });
 
 describe("the sizes of large volumes", () => {
