@@ -16,6 +16,7 @@ import type { StandaloneContainers } from "../worker/containers/standalone-conta
 import { openAccess } from "./access/access-options.ts";
 import { openApiSockets, serveApi, socketPathsOf } from "./api/api-sockets.ts";
 import { makeBackend } from "./api/backend.ts";
+import { BadEnds } from "./api/bad-ends.ts";
 import { LocalEvents } from "./api/local-events.ts";
 import { awaitRenewal, renewMountedSockets } from "./api/mounted-sockets.ts";
 import { ClusterMembership } from "./cluster/cluster-membership.ts";
@@ -76,7 +77,7 @@ export class Daemon {
     const engineId = await stateDir.engineId(() => newId(random));
     const member = await stateDir.readMember().catch(() => undefined); // `resume` reports the error
     const view = new SwarmView(member !== undefined);
-    const events = new LocalEvents(clock);
+    const events = new LocalEvents(clock, new BadEnds(stateDir.events, log));
     const host = await openHostParts(
       {
         config,

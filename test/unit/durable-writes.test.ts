@@ -28,7 +28,7 @@ const exceptions: Readonly<Record<string, string>> = {
     worker/kept/hand-on worker/kept/kept-files worker/volumes/fill-volume`,
   "logs may lose their last lines": `
     daemon/access/audit-log runtime/logs/forward/log-cursor runtime/logs/log-rotator worker/logs/kept-logs
-    worker/traffic/access-log-files`,
+    daemon/api/bad-ends worker/traffic/access-log-files`,
   "Raft orders its own syncs, and has checksums": `
     raft/storage/file-snapshot-store raft/storage/frozen-copy raft/storage/high-water raft/storage/segment-files`,
 };

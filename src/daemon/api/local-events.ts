@@ -1,19 +1,23 @@
 import { BoundedQueue } from "../../base/async/bounded-queue.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { LocalEvent } from "../../rest/backend.ts";
+import { localEventKey } from "../../rest/translate/node/event.ts";
+import type { BadEnds } from "./bad-ends.ts";
 
 const keptMax = 1_000;
 const listenerQueueMax = 10_000;
 
-/** The events of this node. The last 1,000 are kept for clients that ask for past ones. */
+/** The events of this node. Clients that ask for past ones get the last 1,000, and the stored ones before them. */
 export class LocalEvents {
   readonly #clock: Clock;
+  readonly #badEnds: BadEnds;
   readonly #kept: LocalEvent[] = [];
   readonly #listeners = new Set<BoundedQueue<LocalEvent>>();
 
   #count = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, badEnds: BadEnds) {
+    this.#badEnds = badEnds;
     this.#clock = clock;
   }
 
@@ -30,6 +34,7 @@ export class LocalEvents {
   ): void {
     const event = { type, action, id, attributes, atMs: this.#clock.now() };
     this.#count += 1;
+    void this.#badEnds.add(event);
     this.#kept.push(event);
     if (this.#kept.length > keptMax) this.#kept.shift();
     for (const listener of this.#listeners) listener.push(event);
@@ -53,11 +58,18 @@ export class LocalEvents {
     signal.addEventListener("abort", close, { once: true });
     if (signal.aborted) close();
     try {
+      if (sinceMs !== undefined) yield* await this.#storedBefore(earlier, sinceMs);
       yield* earlier;
       yield* queue;
     } finally {
       signal.removeEventListener("abort", close);
       this.#listeners.delete(queue);
     }
+  }
+
+  async #storedBefore(earlier: readonly LocalEvent[], sinceMs: number): Promise<LocalEvent[]> {
+    const stored = await this.#badEnds.read();
+    const known = new Set([...earlier, ...this.#kept].map(localEventKey));
+    return stored.filter((event) => event.atMs >= sinceMs && !known.has(localEventKey(event)));
   }
 }

@@ -53,6 +53,11 @@ export class StateDir {
     return join(this.root, "reserve");
   }
 
+  /** The events of containers that have ended badly. */
+  get events(): string {
+    return join(this.root, "container-events");
+  }
+
   get images(): string {
     return join(this.root, "image");
   }

@@ -10,7 +10,7 @@ import { queryInteger, queryTimeMs } from "../http/query.ts";
 import { type Reply, stream } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { mergeIterables } from "../streams.ts";
-import { clusterEventJson, localEventJson } from "../translate/node/event.ts";
+import { clusterEventJson, localEventJson, localEventKey } from "../translate/node/event.ts";
 
 /** /events */
 export const eventRoutes: readonly Route[] = [
@@ -69,13 +69,13 @@ async function* allEvents(
 ): AsyncGenerator<EventJson, void, void> {
   const { node, journal } = context.backend;
   const feed = range && journal?.()?.events(range, signal);
-  const told = new WeakSet<LocalEvent>();
+  const told = new Set<string>();
   if (feed) {
     const local: LocalEvent[] = [];
     for await (const event of node.events(range.sinceMs, AbortSignal.abort())) local.push(event);
     for await (const message of feed.past) {
       while (local[0] && local[0].atMs < timestampMs(message.time)) {
-        told.add(local[0]);
+        told.add(localEventKey(local[0]));
         yield* local.splice(0, 1).map(localEventJson);
       }
       yield clusterEventJson(message);
@@ -83,7 +83,7 @@ async function* allEvents(
   }
   async function* localEvents(): AsyncGenerator<EventJson, void, void> {
     for await (const event of node.events(range?.sinceMs, signal)) {
-      if (!told.has(event)) yield localEventJson(event);
+      if (!told.has(localEventKey(event))) yield localEventJson(event);
     }
   }
   const sources = [localEvents()];

@@ -98,4 +98,17 @@ describe("past events", function () {
       });
     });
   }
+
+  it("tell once of a container that has failed, also after a restart", async () => {
+    const { first } = cluster;
+    const run = "run --rm --name bad --network none --entrypoint sh skep-web:1 -c";
+    await first.docker(...run.split(" "), "exit 3");
+    await docker(first, "network", "rm", "past");
+    const ask = "events --since 1h --until 0s -f container=bad -f event=die --format";
+    const codes = () => skep(first, ...ask.split(" "), "{{.Actor.Attributes.exitCode}}");
+    assert.equal(await codes(), "3\n");
+    await first.stop("SIGKILL");
+    await first.start();
+    assert.equal(await codes(), "3\n");
+  }).timeout(180_000);
 });

@@ -37,3 +37,8 @@ export function clusterEventJson(message: WatchMessage): EventJson {
 function nanosOf(seconds: number, nanos: number): number {
   return Number(BigInt(seconds) * 1_000_000_000n + BigInt(nanos));
 }
+
+/** What an event has in common with its stored copy. */
+export function localEventKey({ atMs, action, id }: LocalEvent): string {
+  return `${atMs} ${action} ${id}`;
+}
