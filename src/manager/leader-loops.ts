@@ -38,6 +38,7 @@ export interface LeaderLoopDeps {
   /** The clock of the host, if `clock` is the cluster's. */
   readonly hostClock?: Clock;
   readonly random: Random;
+  readonly inheritHistory?: (address: string) => Promise<void>;
   readonly lentLogins?: LentLogins;
   readonly proxies?: Proxies | undefined;
   readonly log: Logger;

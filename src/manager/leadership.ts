@@ -40,6 +40,7 @@ export interface LeadershipDeps {
   readonly hostClock?: Clock;
   readonly random: Random;
   readonly curves?: CurveRecorder;
+  readonly inheritHistory?: (address: string) => Promise<void>;
   readonly lentLogins?: LentLogins;
   readonly proxies?: Proxies | undefined;
   readonly log: Logger;

@@ -296,6 +296,7 @@ export class Manager {
       lentLogins: this.lentLogins,
       peers: () => this.peers(),
       curves: new CurveRecorder({ ...this.#deps, record: this.#record }),
+      inheritHistory: (from) => this.#record.inherit(from),
       onLeading: () => {
         this.journal.noteLeading(nodeId);
         resolveReady();

@@ -101,6 +101,10 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
           const node = await getNode(session, name);
           if (node.Spec.Role === role) return `Node ${name} is already a ${role}.`;
           await update(session, name, { role });
+          if (verb === "demote" && node.ManagerStatus?.Leader)
+            session.warn(
+              `${name} keeps its vote until the next leader has its history; leave it running until "skep node ls" shows no manager status for it`,
+            );
           return verb === "promote" ? `Node ${name} ${done}` : `Manager ${name} ${done}`;
         });
       });

@@ -47,6 +47,10 @@ export async function giveRole(
   await persistently(session, roleMsMax, async () => {
     const now = await readNode(session, node.ID);
     if (Role === "manager" ? isWorking(now) : now.ManagerStatus === undefined) return;
+    if (Role === "worker" && now.ManagerStatus?.Reachability === "reachable")
+      throw new Error(
+        `${nameOf(node)} still has its vote, so leave it running. The leader may still be copying its history.`,
+      );
     throw new Error(
       `${nameOf(node)} has not become a ${Role}.\nManagers must reach each other's port, usually 2377/tcp; "skep system doctor" there says more.`,
     );

@@ -16,6 +16,8 @@ const intervalMs = 1_000;
 export interface RoleManagerDeps {
   readonly store: Store;
   readonly raft: RaftControl;
+  /** Copies the history of the manager at this address. It never rejects. */
+  readonly inheritHistory?: (address: string) => Promise<void>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -28,6 +30,8 @@ export class RoleManager {
   #timer: Timer | undefined;
   #running: Promise<void> | undefined;
   #members: readonly RaftMember[] = [];
+  /** By the Raft ids of the members that are to be removed. */
+  readonly #histories = new Map<number, { isCopied: boolean }>();
   #again = false;
   #stopped = false;
 
@@ -88,6 +92,10 @@ export class RoleManager {
       leaderId,
       reachable: (id) => raft.reachable(id),
     });
+    for (const id of this.#histories.keys()) {
+      if (!actions.some((one) => one.kind === "removeMember" && one.raftId === id))
+        this.#histories.delete(id);
+    }
     const before = this.#members;
     this.#members = members;
     for (const action of actions) {
@@ -102,6 +110,22 @@ export class RoleManager {
         return;
       }
     }
+  }
+
+  // A demoted manager deletes its history, which may be the only copy. Other changes of roles go on meanwhile.
+  #awaitsHistory(raftId: number): boolean {
+    const { raft, inheritHistory } = this.#deps;
+    const member = this.#members.find((one) => one.raftId === raftId);
+    if (!inheritHistory || !member || !raft.reachable(raftId)) return false;
+    const known = this.#histories.get(raftId);
+    if (known) return !known.isCopied;
+    const history = { isCopied: false };
+    this.#histories.set(raftId, history);
+    void inheritHistory(member.address).then(() => {
+      history.isCopied = true;
+      this.#scheduleRun();
+    });
+    return true;
   }
 
   async #apply(action: RoleAction): Promise<void> {
@@ -132,7 +156,7 @@ export class RoleManager {
         });
         break;
       case "removeMember":
-        await raft.removeMember(action.raftId);
+        if (!this.#awaitsHistory(action.raftId)) await raft.removeMember(action.raftId);
         break;
       case "transferLeadership":
         await raft.transferLeadership();

@@ -48,6 +48,14 @@ describe("the managers' record", function () {
   });
   afterEach(() => managers.destroy());
 
+  it("passes to a new manager from one that leaves, and gives up one that is gone", async () => {
+    await lead("a", [1, 9]);
+    await managers.start("b").inherit("a");
+    await managers.stop("a");
+    await managers.of("b").inherit("a");
+    assert.deepEqual((await curve("b", 20_000)).means, [1, 9]);
+  });
+
   it("keeps a lost leader's last reading, shows the gap, and completes its steps", async () => {
     managers.start("b");
     await lead("a", [1, 9]);

@@ -2,8 +2,16 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CurvesJson } from "../../../src/api/wire/history.ts";
-import { getJson, nodeIdOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import {
+  getJson,
+  joinSwarm,
+  nodeIdOf,
+  skep,
+  TestCluster,
+} from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
+import { fillHistory } from "../../support/history/made-up-days.ts";
+import { aReading } from "../../support/history/recording-managers.ts";
 import { until } from "../../support/until.ts";
 
 describe("the curves of real managers", function () {
@@ -78,5 +86,36 @@ describe("the curves of real managers", function () {
     assert.equal(existsSync(folderOf(first)), false);
     await skep(first, ...init);
     assert.match((await first.skep("top", "nodes", "--at", at)).stderr, /nothing is recorded/);
+  });
+
+  it("pass from the only manager to one that replaces it at once", async () => {
+    const { first } = cluster;
+    await first.stop();
+    await fillHistory(join(first.host.stateDir, "d"), {
+      days: 30,
+      readingsAt: () => [aReading({ cpu: 1 })],
+    });
+    const end = Math.floor(Date.now() / 1_000) - 60;
+    const curves = (daemon: TestDaemon) =>
+      Promise.all(
+        [1, 20, 100, 700].map((hours) =>
+          getJson<CurvesJson>(
+            daemon,
+            `/swarm/curves?name=web&since=${end - hours * 3_600}&until=${end}`,
+          ),
+        ),
+      );
+    await first.start();
+    await skep(second, "swarm", "leave", "--force");
+    const before = await curves(first);
+    assert.ok(before.every(({ Subjects }) => Subjects.length === 1));
+    await joinSwarm(second, "manager", first);
+    await until(
+      "the demotion",
+      60_000,
+      async () => (await first.skep("node", "demote", "h1")).exitCode === 0,
+    );
+    await until("the deletion", 180_000, async () => !existsSync(folderOf(first)));
+    assert.deepEqual(await curves(second), before);
   });
 });

@@ -25,6 +25,8 @@ import { WaitingRows } from "./waiting-rows.ts";
 
 /** The pause between two rounds of upkeep. It begins short, and doubles, while a round leaves something undone. */
 const pauseMs = { min: 1_000, max: 60_000 };
+/** A manager that leaves is given up after so many failures to copy from it. */
+const inheritAttemptsMax = 3;
 const stopMs = 1_000;
 /** Further long reads are refused while so many wait. */
 const readersMax = 100;
@@ -57,6 +59,7 @@ export class HistoryRecord implements HistoryTables {
   /** How often this manager has learned that it lacks rows, and up to which of these times it has caught up. */
   readonly #misses = { seen: 1, mended: 0 };
   readonly #turns = new KeyedMutex();
+  readonly #copying = new KeyedMutex();
   #readers = 0;
   #revision = 0;
   #hasLoss = false;
@@ -158,6 +161,16 @@ export class HistoryRecord implements HistoryTables {
     await this.#upkeep.request();
   }
 
+  /** Copies what this manager lacks from one that is about to leave, as far as that is possible. It never fails. */
+  async inherit(address: string): Promise<void> {
+    const peer = this.#peers().find((one) => one.address === address);
+    if (peer === undefined || this.#disk === undefined) return;
+    for (let attempt = 0; attempt < inheritAttemptsMax; attempt += 1) {
+      if (await this.#copyFrom(peer, this.#disk)) return;
+    }
+    this.#deps.log.info({ address }, "no history could be copied from a manager that leaves");
+  }
+
   /** Answers the other managers, from this manager's rows alone. Tables of later versions are ignored. */
   handlers(): ServiceHandlers<HistoryHandlers> {
     const disk = this.#disk;
@@ -235,12 +248,9 @@ export class HistoryRecord implements HistoryTables {
     }
     await this.#succeeds(disk.tidy(this.now()));
     await this.#saving.request();
-    const onCopied = (): void => {
-      this.#revision += 1;
-    };
     const results: boolean[] = [];
     for (const peer of this.#peers()) {
-      results.push(await this.#succeeds(copyRows(peer, disk, this.now(), onCopied)));
+      results.push(await this.#copyFrom(peer, disk));
     }
     if (results.includes(true)) this.#misses.mended = seen;
     // A new manager may not know the others yet.
@@ -248,6 +258,14 @@ export class HistoryRecord implements HistoryTables {
     if (!this.#isRunning) return;
     this.#timer = this.#deps.clock.setTimer(this.#pauseMs, () => void this.keepUp());
     this.#pauseMs = Math.min(2 * this.#pauseMs, pauseMs.max);
+  }
+
+  async #copyFrom(peer: PeerRows, disk: DiskRows): Promise<boolean> {
+    const onCopied = (): void => {
+      this.#revision += 1;
+    };
+    const copy = () => copyRows(peer, disk, this.now(), onCopied);
+    return await this.#succeeds(this.#copying.run(peer.address, copy));
   }
 
   async #succeeds(work: Promise<void>): Promise<boolean> {

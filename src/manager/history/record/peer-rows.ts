@@ -24,7 +24,7 @@ export interface PeerRowsDeps {
 export class PeerRows implements RowSource {
   /** The digest that each of its segments had when this manager last copied from it. */
   copied = new Map<string, number>();
-  readonly #address: string;
+  readonly address: string;
   readonly #deps: PeerRowsDeps;
   readonly #unsent = new WaitingRows();
   readonly #sending = new CoalescedRun(() => this.#send());
@@ -32,7 +32,7 @@ export class PeerRows implements RowSource {
   #failedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(address: string, deps: PeerRowsDeps) {
-    this.#address = address;
+    this.address = address;
     this.#deps = deps;
   }
 
@@ -69,7 +69,7 @@ export class PeerRows implements RowSource {
 
   async #read<Response>(method: string, request: object): Promise<Response> {
     if (this.#deps.clock.monotonic() - this.#failedAtMs < avoidMs) {
-      throw new ClusterError("UNAVAILABLE", `the manager at ${this.#address} does not answer`);
+      throw new ClusterError("UNAVAILABLE", `the manager at ${this.address} does not answer`);
     }
     return await this.#call(method, request);
   }
@@ -78,7 +78,7 @@ export class PeerRows implements RowSource {
     const { channels, clock } = this.#deps;
     try {
       const response = await channels.unary<object, Response>(
-        this.#address,
+        this.address,
         "History",
         method,
         request,

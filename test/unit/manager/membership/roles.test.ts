@@ -141,6 +141,25 @@ describe("the role manager", () => {
     });
   }
 
+  for (const end of ["its history is copied", "it is lost"]) {
+    it(`keeps a demoted manager until ${end}`, async () => {
+      const { store, seed, clock } = createMemoryStore();
+      const raft = new FakeRaft(1, [member(1), member(2)]);
+      seed("node", node("m1", "MANAGER", "MANAGER"), node("m2", "WORKER", "MANAGER", 2));
+      const copies: (() => void)[] = [];
+      const inheritHistory = () => new Promise<void>((resolve) => copies.push(resolve));
+      const roles = new RoleManager({ store, raft, inheritHistory, clock, log: silentLogger });
+      roles.start();
+      await clock.run(10_000);
+      assert.deepEqual([raft.calls, copies.length], [[], 1]);
+      if (end === "it is lost") raft.reachable = () => false;
+      else copies[0]?.();
+      await clock.run(2_000);
+      await roles.stop();
+      assert.deepEqual(raft.calls, ["remove 2"]);
+    });
+  }
+
   it("demotes a manager step by step", async () => {
     const { store, seed, clock } = createMemoryStore();
     const raft = new FakeRaft(1, [member(1), member(2)]);
