@@ -63,9 +63,11 @@ function textOf({ fact, stack, services: [service] = [], node, volume }: Entry):
     case "release-begun":
       return `Release ${fact.number} of stack ${stack} began${releaseText(fact)}`;
     case "release-ended":
-      return `Release ${fact.number} of stack ${stack} ${outcomeText(fact, "was deployed")}`;
+      return `Release ${fact.number} of stack ${stack} ${outcomeText(fact, "was deployed", " and was undone")}`;
     case "request": {
-      const details = Object.entries(fact.details).map((pair) => pair.join(" "));
+      const details = Object.entries(fact.details).map(([key, value]) =>
+        key === "rollback" ? "rolled back" : `${key} ${value}`,
+      );
       const text = (deeds[fact.route]?.text ?? `${fact.route} %`).replace("%", () => fact.name);
       return text + listText([...details, ...(fact.changes ?? []).map(changeText)]);
     }
@@ -121,9 +123,12 @@ function releaseText(fact: Extract<Fact, { type: "release-begun" }>): string {
 function outcomeText(
   fact: { tookMs: number; error?: string | undefined },
   success: string,
+  afterFailure = "",
 ): string {
   const took = timeText(fact.tookMs);
-  return fact.error === undefined ? `${success} in ${took}` : `failed after ${took}: ${fact.error}`;
+  return fact.error === undefined
+    ? `${success} in ${took}`
+    : `failed after ${took}${afterFailure}: ${fact.error}`;
 }
 
 function nodeText({ change, detail }: Extract<Fact, { type: "node" }>): string {
@@ -141,6 +146,7 @@ function nodeText({ change, detail }: Extract<Fact, { type: "node" }>): string {
 
 function changeText([field, from, to]: FieldChange): string {
   const name = field.replace(/^(TaskTemplate\.(ContainerSpec\.)?|Mode\.Replicated\.)/, "");
+  if (name === "ForceUpdate") return "a forced update";
   if (from === undefined || to === undefined) return name;
   const shown = (value: string) =>
     /^\d{1,16}$/.test(value)

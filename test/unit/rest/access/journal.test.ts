@@ -79,6 +79,17 @@ describe("the journal of requests", () => {
     assert.deepEqual(await read("bob", "service=web&limit=1"), ["root: Service web was removed"]);
   });
 
+  it("words a forced update and a rollback", async () => {
+    await act("root", "POST /services/create", spec("web"));
+    await update("/services/web", spec("web", {}, { ForceUpdate: 1 }));
+    await update("/services/web", spec("web", { Image: "web:2" }, { ForceUpdate: 1 }));
+    await update("/services/web", {}, "&rollback=previous");
+    assert.match(
+      (await read("bob")).join("\n"),
+      /hand: a forced update\n.*\n.*hand: rolled back; Image from web:2 to web:1$/,
+    );
+  });
+
   it("shows a deployer the own stack, also once it is removed, and stores no values", async () => {
     await act("ci", "POST /stacks/shop/variables", { Set: { TAG: "hunter2hunter2" } });
     await act("ci", "POST /services/create", spec("shop_web"));
