@@ -1,6 +1,7 @@
 import { StringDecoder } from "node:string_decoder";
-import { withoutColours } from "../../base/colour-codes.ts";
+import { splitAtColours } from "../../base/colour-codes.ts";
 import { escapeOutput } from "./escape-control.ts";
+import { harmlessStyles } from "./harmless-styles.ts";
 
 const esc = "\x1b";
 /** The next chunk may make a line break or a colour of this. */
@@ -11,11 +12,12 @@ interface Target {
   write(data: string | Uint8Array): boolean;
 }
 
-/** Writes what a container has logged. A pipe or file gets the bytes, and a terminal only text. */
+/** Writes what a container has logged. A pipe or file gets the bytes, and a terminal only text and harmless styles. */
 export class LogOutput {
   readonly #target: Target;
   readonly #decoder = new StringDecoder();
   #held = "";
+  #isStyled = false;
 
   constructor(target: Target) {
     this.#target = target;
@@ -32,9 +34,24 @@ export class LogOutput {
   end(): void {
     const rest = this.#held + this.#decoder.end();
     if (rest !== "") this.#show(rest);
+    if (this.#isStyled) this.#target.write(this.#style("0"));
   }
 
   #show(text: string): boolean {
-    return this.#target.write(escapeOutput(withoutColours(text)));
+    const parts = splitAtColours(text).map((part, index) => {
+      if (part === undefined) return "";
+      if (index % 2 === 1) return this.#style(part);
+      const safe = escapeOutput(part);
+      // The next line may be another task's.
+      return this.#isStyled ? safe.replace(/\r?\n/, (end) => this.#style("0") + end) : safe;
+    });
+    return this.#target.write(parts.join(""));
+  }
+
+  #style(parameters: string): string {
+    const styles = harmlessStyles(parameters);
+    if (styles.length === 0) return "";
+    this.#isStyled = styles.at(-1) !== "0";
+    return `${esc}[${styles.join(";")}m`;
   }
 }

@@ -1,0 +1,43 @@
+/** Reset, bold, italic and underline with their ends, and the colours of text from red to cyan. */
+const kept = /^([0134]|2[234]|[39][1-6]|39)$/;
+/** Black, grey and white. Any of them may be the terminal's background. */
+const greys = /^[39][07]$/;
+/** A colour whose red, green and blue differ by less counts as grey. */
+const spreadMin = 96;
+/** The levels of red, green and blue in xterm's 256 colours. */
+const cubeLevels = [0, 95, 135, 175, 215, 255];
+const defaultColour = "39";
+
+/** Pure: those parameters of ECMA-48's SGR, such as "1;31", that cannot hide text. */
+export function harmlessStyles(parameters: string): string[] {
+  const rest = parameters.split(";");
+  const styles: string[] = [];
+  for (let next = rest.shift(); next !== undefined; next = rest.shift()) {
+    const [code = 0, ...values] = next.split(":").map(Number);
+    if ([38, 48, 58].includes(code) && values.length === 0)
+      values.push(...rest.splice(0, Number(rest[0]) === 5 ? 2 : 4).map(Number));
+    if (code === 38) styles.push(textColour(values));
+    else if (greys.test(`${code}`)) styles.push(defaultColour);
+    else if (code === 4 && values[0] === 0) styles.push("24");
+    else if (kept.test(`${code}`)) styles.push(`${code}`);
+  }
+  return styles;
+}
+
+function textColour([kind, ...values]: readonly number[]): string {
+  if (values.some((value) => value > 255)) return defaultColour;
+  const [index = 0] = values;
+  if (kind === 5 && isVividIndex(index)) return `38;5;${index}`;
+  const rgb = values.slice(-3);
+  return kind === 2 && rgb.length === 3 && isVivid(rgb) ? `38;2;${rgb.join(";")}` : defaultColour;
+}
+
+function isVividIndex(index: number): boolean {
+  if (index < 16) return index % 8 !== 0 && index % 8 !== 7;
+  const rgb = [36, 6, 1].map((step) => cubeLevels[Math.floor((index - 16) / step) % 6] ?? 0);
+  return index < 232 && isVivid(rgb);
+}
+
+function isVivid(rgb: readonly number[]): boolean {
+  return Math.max(...rgb) - Math.min(...rgb) >= spreadMin;
+}
