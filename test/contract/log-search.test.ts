@@ -3,6 +3,7 @@ import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "../../src/base/clock.ts";
+import { buffersMax } from "../../src/runtime/logs/search/chunk-buffers.ts";
 import { LogSearches, searchesMax } from "../../src/runtime/logs/search/log-searches.ts";
 import { type LineOptions, readLines } from "../../src/runtime/logs/whole-lines.ts";
 
@@ -49,7 +50,7 @@ describe("the search of a log", function () {
       writeFileSync(path + name, records.slice(index * 1003, (index + 1) * 1003).join(""));
     const all = [];
     for await (const line of lines({})) all.push(line);
-    for (const pattern of ["", "ü\\d+0-", "02-+ü"]) {
+    for (const pattern of ["", "ü\\d+0-", "02-+ü", "10-", "(?i)77|(?i)stdout"]) {
       const search = open(pattern);
       for (const range of [{}, { sinceMs: 20, untilMs: 2500 }, { stderr: true }] as LineOptions[]) {
         const { sinceMs = 0, untilMs = Infinity, stderr } = range;
@@ -57,7 +58,7 @@ describe("the search of a log", function () {
           .filter(({ atMs }) => atMs >= sinceMs && atMs <= untilMs)
           .filter(({ stream }) => !stderr || stream === "stderr")
           .map(({ data }) => String(data))
-          .filter((text) => new RegExp(pattern).test(text));
+          .filter((text) => new RegExp(pattern.replaceAll("(?i)", "")).test(text));
         assert.deepEqual(await texts({ ...range, search }), want);
         for (const tail of [0, 1, 4, 700])
           assert.deepEqual(await texts({ ...range, search, tail }), tail ? want.slice(-tail) : []);
@@ -78,6 +79,35 @@ describe("the search of a log", function () {
     const text = "\x1b[31mÄRGER\x1b[0m here\r";
     writeFileSync(path, record(1, text) + record(2, "other"));
     assert.deepEqual(await texts({ search: open("(?i)^ärger here$|stdout") }), [`${text}\n`]);
+  });
+
+  it("finds plain text across colours, parts and cases", async () => {
+    const hits = ["a.\x1b[1msk", "A.SK", "a.\u017fk", "a.s\u212a"];
+    const records = hits.map((text) => record(1, "a-sk") + record(1, text)).join("");
+    writeFileSync(
+      path,
+      `\n${records}${parts("a.")}${record(1, "no", "stderr F")}${record(1, "sk")}`,
+    );
+    assert.deepEqual(
+      await texts({ search: open("(?i)a\\.sk") }),
+      [...hits, "a.sk"].map((text) => `${text}\n`),
+    );
+  });
+
+  it("reads no further log while the lines of four wait, and is not held up by quiet ones", async () => {
+    writeFileSync(path, record(1, "hit"));
+    const search = open("");
+    const follow = () => lines({ search, follow: true });
+    const first = Array.from({ length: buffersMax }, follow);
+    await Promise.all(first.map((log) => log.next()));
+    search.hasWorked();
+    const last = texts({ search });
+    for (let round = 0; round < 3; round += 1) await texts({ search: open("") });
+    assert.equal(search.hasWorked(), false);
+    const quiet = Promise.allSettled(first.map((log) => log.next()));
+    assert.deepEqual(await last, ["hit\n"]);
+    ending.abort();
+    await quiet;
   });
 
   it("follows after the last matches, also into a new file", async () => {

@@ -1,9 +1,6 @@
 import { type MessagePort, parentPort, Worker } from "node:worker_threads";
 import { ClusterError, type ErrorCode, errnoCode, errorMessage } from "../errors.ts";
 
-/** A thread that needs more memory ends, and its calls fail. The process goes on. */
-const resourceLimits = { maxYoungGenerationSizeMb: 4, maxOldGenerationSizeMb: 1024 };
-
 type Methods = Record<string, (argument: never) => unknown>;
 
 interface Call {
@@ -31,15 +28,17 @@ interface Answer {
 export class CallThread<M extends Methods> {
   readonly #module: URL;
   readonly #idleMs: number;
+  readonly #heapMegabytes: number;
   readonly #pending = new Map<number, (answer: Answer) => void>();
   #worker: Worker | undefined;
   #idleTimer: NodeJS.Timeout | undefined;
   #sequence = 0;
 
-  /** The module must call `serveCalls`. */
-  constructor(module: URL, idleMs: number) {
+  /** The module must call `serveCalls`. A thread that needs a larger heap ends, and its calls fail. The process goes on. */
+  constructor(module: URL, idleMs: number, heapMegabytes = 1024) {
     this.#module = module;
     this.#idleMs = idleMs;
+    this.#heapMegabytes = heapMegabytes;
   }
 
   /** Throws what the function throws. `ports` are those in the argument, which then belong to the thread. */
@@ -80,6 +79,10 @@ export class CallThread<M extends Methods> {
   }
 
   #start(): Worker {
+    const resourceLimits = {
+      maxYoungGenerationSizeMb: 4,
+      maxOldGenerationSizeMb: this.#heapMegabytes,
+    };
     const worker = new Worker(this.#module, { resourceLimits });
     worker.on("message", (answer: Answer) => this.#settle(answer));
     worker.on("error", (cause) => {

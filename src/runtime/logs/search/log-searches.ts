@@ -2,6 +2,7 @@ import { extname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { CallThread } from "../../../base/async/call-thread.ts";
 import { ClusterError } from "../../../base/errors.ts";
+import { ChunkBuffers } from "./chunk-buffers.ts";
 import type { SearchThreadMethods } from "./search-thread-main.ts";
 import { type Sifted, type Sifter, type SiftJob, sift } from "./sift.ts";
 
@@ -11,6 +12,8 @@ export const searchesMax = 8;
 /** A search that follows a quiet log has no thread. */
 const idleMs = 10_000;
 const checkerIdleMs = 1_000;
+/** RE2 keeps about 8 MB of states. With a larger heap, V8 would let the discarded ones pile up. */
+const heapMegabytes = 48;
 
 export interface LogSearch extends Sifter {
   /** Whether it has been at work since the last call. It has not if the disk is stalled. */
@@ -35,6 +38,7 @@ export class LogSearches {
     const jobs = { begun: 0, done: 0, reported: 0 };
     return {
       hasPattern: thread !== undefined,
+      buffers: new ChunkBuffers(),
       sift: async (job) => {
         signal.throwIfAborted();
         jobs.begun += 1;
@@ -56,7 +60,7 @@ export class LogSearches {
       throw new ClusterError("RESOURCE_EXHAUSTED", text);
     }
     this.#count += 1;
-    const thread = new CallThread<SearchThreadMethods>(program, idleMs);
+    const thread = new CallThread<SearchThreadMethods>(program, idleMs, heapMegabytes);
     signal.addEventListener("abort", () => {
       this.#count -= 1;
       thread.cancel();

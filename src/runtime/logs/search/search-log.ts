@@ -34,10 +34,10 @@ export async function* searchLog(
   const { follow, signal, tail, untilMs = Infinity } = options;
   const files = new LogFiles(source.path, source.onLost);
   const changes = follow ? new ChangeSignal(source, signal, () => files.look()) : undefined;
+  const scan = new Scan(files, options, sifter);
   try {
     files.look();
     files.lookBack();
-    const scan = new Scan(files, options, sifter);
     if (tail === 0) await scan.skipAll();
     else if (tail !== undefined) yield* scan.lastMatches(tail, !follow);
     if (tail !== undefined && !follow) return;
@@ -51,6 +51,7 @@ export async function* searchLog(
       await changes.next();
     }
   } finally {
+    scan.release();
     changes?.close();
     files.close();
   }
@@ -61,7 +62,8 @@ class Scan {
   readonly #files: LogFiles;
   readonly #sifter: Sifter;
   readonly #wanted: Pick<SiftJob, "streams" | "sinceMs" | "untilMs">;
-  readonly #buffer = new Uint8Array(streamChunkBytes);
+  /** It is kept until the lines of its chunk are passed on, so a slow client holds up the reading of all logs. */
+  #buffer: Uint8Array | undefined;
   #place: Place = { fd: undefined, offset: 0, begun: { stdout: undefined, stderr: undefined } };
 
   constructor(files: LogFiles, options: LogOptions, sifter: Sifter) {
@@ -71,6 +73,11 @@ class Scan {
     this.#files = files;
     this.#sifter = sifter;
     this.#wanted = { streams, sinceMs, untilMs };
+  }
+
+  release(): void {
+    if (this.#buffer) this.#sifter.buffers.giveBack(this.#buffer);
+    this.#buffer = undefined;
   }
 
   async skipAll(): Promise<void> {
@@ -128,27 +135,32 @@ class Scan {
 
   /** Sifts the next chunk. Undefined at the end of the log. */
   async #step(onlyCounts: boolean): Promise<Sifted | undefined> {
+    this.release();
+    const buffer = await this.#sifter.buffers.take();
+    this.#buffer = buffer;
     for (;;) {
       const { fd = -1, offset, begun } = this.#place;
       // Checked before reading: the end of a file is final only if the file had been replaced before.
       const isNewest = fd === this.#files.newest;
       const { bytesRead } = this.#files.all.includes(fd)
-        ? await readFrom(fd, this.#buffer, 0, streamChunkBytes, offset)
+        ? await readFrom(fd, buffer, 0, streamChunkBytes, offset)
         : { bytesRead: 0 };
-      const whole = this.#buffer.subarray(0, bytesRead).lastIndexOf(0x0a) + 1;
+      const whole = buffer.subarray(0, bytesRead).lastIndexOf(0x0a) + 1;
       if (whole > 0 || bytesRead === streamChunkBytes) {
         // A thread would get a copy of the whole buffer for a single new line.
         const isSmall = whole < streamChunkBytes / 2;
-        const chunk = isSmall ? this.#buffer.slice(0, whole) : this.#buffer.subarray(0, whole);
+        const chunk = isSmall ? buffer.slice(0, whole) : buffer.subarray(0, whole);
         const found = await this.#sift(chunk, onlyCounts);
         // No record fills a chunk, so one without a line break is damage.
         this.#place = { fd, offset: offset + (whole || bytesRead), begun: found.begun };
         return found;
       }
       const { all } = this.#files;
-      if (isNewest || all.length === 0) return undefined;
+      if (isNewest || all.length === 0) break;
       this.#place = { fd: all[all.indexOf(fd) + 1], offset: 0, begun };
     }
+    this.release();
+    return undefined;
   }
 
   #sift(chunk: Uint8Array | undefined, onlyCounts: boolean): Promise<Sifted> {

@@ -1,19 +1,19 @@
 import { getPriority, setPriority } from "node:os";
 import { serveCalls } from "../../../base/async/call-thread.ts";
 import { compilePattern } from "./pattern.ts";
-import { type SiftJob, sift } from "./sift.ts";
+import { type Pattern, type SiftJob, sift } from "./sift.ts";
 
 // The program of the threads that search logs. Only its types may be imported.
 
 const niceness = 5;
 /** A thread serves only one search. */
-let matches: ((line: string) => boolean) | undefined;
+let compiled: Pattern | undefined;
 
 const methods = {
   check: (pattern: string): void => void compilePattern(pattern),
   sift({ pattern, job }: { readonly pattern: string; readonly job: SiftJob }) {
-    matches ??= compilePattern(pattern);
-    return sift(job, matches);
+    compiled ??= compilePattern(pattern);
+    return sift(job, compiled);
   },
 };
 

@@ -1,5 +1,6 @@
 import { isAscii } from "node:buffer";
 import type { LogEntry } from "../log-parser.ts";
+import type { ChunkBuffers } from "./chunk-buffers.ts";
 
 /** A longer line is searched in parts of this size, and is passed on from the first part that matches. */
 const lineBytesMax = 2 ** 20;
@@ -7,6 +8,14 @@ const lineBytesMax = 2 ** 20;
 const overlapBytes = 4096;
 /** The start of a record in conmon's format. */
 const headForm = /(.{19})\.(\d{1,9})(Z|[+-]\d\d:\d\d) std(out|err) ([FP]) /y;
+/** Each record that does not end its line has this. */
+const partSign = /P /g;
+
+export interface Pattern {
+  readonly matches: (text: string) => boolean;
+  /** Global expressions, one of which is found in the bytes of each line that matches. Undefined if none are known. */
+  readonly signs: readonly RegExp[] | undefined;
+}
 
 export interface Line extends Omit<LogEntry, "data"> {
   /** One character for each byte. Strings pass between threads at less cost than buffers. */
@@ -37,11 +46,13 @@ export interface Sifted {
 /** Does the jobs of one search. */
 export interface Sifter {
   readonly hasPattern: boolean;
+  readonly buffers: ChunkBuffers;
   sift(job: SiftJob): Promise<Sifted>;
 }
 
 /** Pure: the wanted lines that end in a chunk. Each is judged by its own time, because a clock may have jumped. */
-export function sift(job: SiftJob, matches?: (text: string) => boolean): Sifted {
+export function sift(job: SiftJob, pattern?: Pattern): Sifted {
+  const { matches, signs } = pattern ?? {};
   const { chunk, streams, sinceMs, untilMs } = job;
   const found = { lines: [] as Line[], count: 0, begun: { ...job.begun } };
   const offer = (line: Line, ending: string, isPlain = false): boolean => {
@@ -56,7 +67,11 @@ export function sift(job: SiftJob, matches?: (text: string) => boolean): Sifted 
     return found;
   }
   const isPlain = isAscii(chunk);
-  forEachRecord(chunk, (part, isEnd) => {
+  const text = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).toString("latin1");
+  const toSign = signs && signFinder(text, [partSign, ...signs]);
+  const skip = (at: number) =>
+    !toSign || found.begun.stdout || found.begun.stderr ? at : toSign(at);
+  forEachRecord(text, skip, (part, isEnd) => {
     const start = found.begun[part.stream];
     const line = start ? { ...start, bytes: start.bytes + part.bytes } : part;
     found.begun[part.stream] = isEnd ? undefined : line;
@@ -74,13 +89,36 @@ function decoded({ bytes }: Line): string {
   return Buffer.from(bytes, "latin1").toString();
 }
 
+/** The function leads from the start of a record to that of the next one with a sign, or to the end of the text. */
+function signFinder(text: string, signs: readonly RegExp[]): (at: number) => number {
+  const places = signs.map((sign) => ({ sign, index: -1 }));
+  return (at) => {
+    let nearest = text.length;
+    for (const place of places) {
+      if (place.index < at) {
+        place.sign.lastIndex = at;
+        place.index = place.sign.exec(text)?.index ?? text.length;
+      }
+      nearest = Math.min(nearest, place.index);
+    }
+    return Math.max(at, text.lastIndexOf("\n", nearest - 1) + 1);
+  };
+}
+
 // Unlike `parseLogLine`, this makes no buffers, and parses a date only once for each second. Damaged records are skipped.
-function forEachRecord(chunk: Uint8Array, take: (part: Line, isEnd: boolean) => void): void {
-  const text = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).toString("latin1");
+function forEachRecord(
+  text: string,
+  skip: (at: number) => number,
+  take: (part: Line, isEnd: boolean) => void,
+): void {
   const head = new RegExp(headForm);
   let second = "";
   let secondMs = Number.NaN;
-  for (let at = 0, end = text.indexOf("\n"); end >= 0; at = end + 1, end = text.indexOf("\n", at)) {
+  for (
+    let at = skip(0), end = text.indexOf("\n", at);
+    end >= 0;
+    at = skip(end + 1), end = text.indexOf("\n", at)
+  ) {
     head.lastIndex = at;
     const fields = head.exec(text);
     if (fields === null) continue;
