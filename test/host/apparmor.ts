@@ -56,4 +56,25 @@ export function checkApparmor(hosts: () => Hosts): void {
       ${runOn("host1")} ${runOn("host2")} wait`);
     assert.equal(output, "hello skep-default (enforce)\n".repeat(2));
   });
+
+  it("confines the tools of service debug, removes their cgroup, and searches logs", async () => {
+    const { debian12, debian13 } = hosts();
+    // Both hosts have this image, unlike the default one.
+    const debugOn = (host: string) => `(
+      skep service create -q --no-resolve-image --name seen-${host} --network host --stop-signal KILL \\
+        --constraint node.hostname==${host} --entrypoint sh nginx:1.27 \\
+        -c 'echo hello >/mark; seq 20; exec /bin/sleep 900' >&2
+      skep service debug --no-interactive --image nginx:1.27 seen-${host} \\
+        sh -c 'echo $(cat /task/mark) $(${label})' 2>&1) &`;
+    const output = await debian12.run(
+      `${debugOn("host1")} ${debugOn("host2")} wait
+      skep service logs --raw --grep 17 seen-host2 2>&1
+      skep service rm seen-host1 seen-host2 >&2`,
+      280_000,
+    );
+    assert.equal(output, `${"hello skep-default (enforce)\n".repeat(2)}17\n`);
+    // find fails if the cgroup of a task goes meanwhile.
+    const leftovers = "find /sys/fs/cgroup -type d -name 'debug-*' 2>/dev/null || true";
+    for (const machine of [debian12, debian13]) assert.equal(await machine.run(leftovers), "");
+  });
 }

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { invalid } from "../../project/values/values.ts";
+import { CliCommand } from "../command.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { attendRun, processOf, refused } from "./attend-run.ts";
 import { checkExecOptions, type ExecOptions } from "./exec.ts";
@@ -17,8 +18,9 @@ interface DebugOptions extends ExecOptions {
 
 /** Adds `skep service debug` */
 export function addServiceDebug(service: Command, open: OpenSession): void {
-  service
-    .command("debug")
+  const debugCommand = new DebugCommand("debug").copyInheritedSettings(service);
+  service.addCommand(debugCommand);
+  debugCommand
     .description(
       "Open a shell from an image with tools in a task's network and processes, with its files at /task",
     )
@@ -34,15 +36,25 @@ export function addServiceDebug(service: Command, open: OpenSession): void {
     .option("-u, --user <user>", "run as user[:group] (default: the task's)")
     .option("-w, --workdir <path>", "working directory (default: /task)")
     .passThroughOptions()
-    .action(async (name: string, words: string[], options: DebugOptions) => {
+    .action(async (name: string, command: string[], options: DebugOptions) => {
       checkExecOptions(options);
       if (!/^\S+$/.test(options.image))
         throw invalid("--image", options.image, "an image such as alpine:3");
-      const command = words[0] === "--" ? words.slice(1) : words;
       if (command[0]?.startsWith("-"))
-        throw invalid("command", command[0], "a program; flags go before the service");
+        throw invalid("command", command[0], "a program; flags go before it");
       process.exitCode = await debug(open(), name, command, options).catch(refused);
     });
+}
+
+/** Takes flags on both sides of the service. Those after the command's first word are the command's. */
+class DebugCommand extends CliCommand {
+  override parseOptions(argv: string[]): ReturnType<Command["parseOptions"]> {
+    const before = super.parseOptions(argv);
+    const [name, ...rest] = before.operands;
+    if (name === undefined || before.unknown.length > 0) return before;
+    const { operands, unknown } = super.parseOptions(rest);
+    return { operands: [name, ...operands], unknown };
+  }
 }
 
 async function debug(

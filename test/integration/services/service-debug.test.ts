@@ -134,7 +134,7 @@ describe("skep service debug, from a manager to a worker", function () {
     const script =
       "cp /mark .; grep -E '^(CapBnd|Seccomp):' /proc/self/status; ls /task/proc /tmp | wc -w";
     const { stdout, stderr } = await debug(
-      "--image localhost/tools:1 -u root -w /task/data web.1 sh",
+      "-u root web.1 --image localhost/tools:1 -w /task/data sh -u",
       script,
     );
     const own = readFileSync(`/proc/${task.pid}/status`, "utf8").match(/^(CapBnd|Seccomp):.*\n/gm);
