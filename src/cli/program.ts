@@ -112,7 +112,7 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
       words: {
         ps: "List the containers of this node",
         exec: "Run a command in a service, or in a container of this node",
-        logs: "Show the logs of a service, or of a container of this node",
+        logs: "Show the logs of the project, of a service, or of a container of this node",
         inspect: "Show details of containers on this node",
       },
       load: async () => (await import("./commands/container.ts")).addContainerCommands,

@@ -1,11 +1,11 @@
 /** A longer value of the parameter `grep` is refused. */
 export const patternLengthMax = 500;
 
-/** A manager that has applied `grep` answers with this header. Older ones, and dockerd, ignore the parameter. */
+/** A daemon that has applied `grep` answers with this header. Older ones, and dockerd, ignore the parameter. */
 export const searchedHeader = "skep-searched";
 
 export const cannotSearch =
-  "this manager cannot search logs: upgrade it to Skep 0.5.0 or later, or pipe the log through grep";
+  "this daemon cannot search logs: upgrade it to Skep 0.5.0 or later, or pipe the log through grep";
 
 /** Pure: the value of `grep`, which is a regular expression of RE2. */
 export function logPattern(

@@ -1,8 +1,14 @@
 import type { Command } from "commander";
+import { ClusterError } from "../../base/errors.ts";
+import { scopedName } from "../../project/names.ts";
+import { invalid } from "../../project/values/values.ts";
+import { printLines } from "../logs/print-lines.ts";
+import { stackLogRoute } from "../logs/stack-logs.ts";
 import { addInspect } from "../output/inspect.ts";
 import { logChoice, withChoiceFlags } from "../output/log-choice.ts";
 import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { formatAge, shortId } from "../output/units.ts";
+import { projectStack } from "../project/open-project.ts";
 import { serviceInsteadOfContainer } from "../project/short-names.ts";
 import { addExec } from "../relay/exec.ts";
 import { taskIdOf } from "../relay/service-exec.ts";
@@ -58,12 +64,15 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
     },
   });
   withChoiceFlags(program.command("logs"))
-    .description("Show the logs of a service, or of a container of this node")
-    .argument("<container>")
+    .description("Show the logs of the project, of a service, or of a container of this node")
+    .argument("[container]", "a service or container (default: all of the project in this folder)")
     .option("-t, --timestamps", "show timestamps")
     .option("--details", "show the attributes that the logging driver adds")
-    .action(async (name: string, options: LogFlags & { tail: string }) => {
+    .action(async (name: string | undefined, options: LogFlags) => {
+      if (name === "") throw invalid("<container>", "", "given and not empty");
       const session = open();
+      logChoice(options, session.now());
+      if (name === undefined) return await showProjectLogs(session, options);
       const service = await serviceInsteadOfContainer(session, name);
       if (service !== undefined) {
         const source = service.includes(".") ? await taskIdOf(session, service) : service;
@@ -74,8 +83,6 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
           trunc: true,
         });
       }
-      if (logChoice(options, session.now()).grep)
-        throw new Error("--grep searches services and tasks: pipe a container's log through grep");
       const { Config } = await session.client.containers.inspect(name);
       await copyLogs(session, { kind: "containers", id: name }, { ...options, tty: Config.Tty });
     });
@@ -84,6 +91,20 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
     argument: "<container...>",
     get: (session, name) => session.client.containers.inspect(name),
   });
+}
+
+async function showProjectLogs(session: Session, flags: LogFlags): Promise<void> {
+  if (flags.details)
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
+      "--details needs the name of a service or container",
+    );
+  const stack = await projectStack({});
+  if (stack === undefined) {
+    const text = "name a service or container, or run the command in the folder of a compose file";
+    throw new ClusterError("FAILED_PRECONDITION", text);
+  }
+  await printLines(session, await stackLogRoute(session, stack, []), flags, scopedName(stack, ""));
 }
 
 async function list(session: Session, options: ListOptions): Promise<void> {

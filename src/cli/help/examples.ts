@@ -284,7 +284,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   rmi: ["skep rmi --force nginx:1.26"],
   ps: ["skep ps", "skep ps -a --filter label=com.docker.swarm.service.name=web"],
   exec: ["skep exec -it web sh", "skep exec -it web.1.4xmq1v2dgexlmpuj0e0hk1shr sh"],
-  logs: ["skep logs -f web", "skep logs --tail 20 web.1.4xmq1v2dgexlmpuj0e0hk1shr"],
+  logs: [
+    "skep logs -f web",
+    "skep logs --since 02:00 -i --grep timeout",
+    "skep logs --tail 20 web.1.4xmq1v2dgexlmpuj0e0hk1shr",
+  ],
   inspect: ["skep inspect -f '{{.State.Pid}}' web.1.4xmq1v2dgexlmpuj0e0hk1shr"],
   version: ["skep version", "skep version --format '{{.Server.Version}}'"],
   info: ["skep info", "skep info --format '{{.Swarm.LocalNodeState}}'"],

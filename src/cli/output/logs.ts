@@ -49,7 +49,7 @@ export async function copyLogs(
       const data = isOrdered && !timestamps ? withoutTime(frame.data) : frame.data;
       const line = prefix ? await prefixed(data, { timestamps, details }, prefix) : data;
       // A task's last line may have no end, and the next match is not its rest.
-      const isOpen = query.grep !== undefined && line.at(-1) !== 0x0a;
+      const isOpen = query.grep !== undefined && !flags.tty && line.at(-1) !== 0x0a;
       if (!outputs[frame.stream].write(isOpen ? Buffer.concat([line, Buffer.of(0x0a)]) : line))
         await once(process[frame.stream], "drain");
     }

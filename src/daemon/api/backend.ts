@@ -20,7 +20,6 @@ import type { ClusterApi } from "../../rest/backend/cluster-api.ts";
 import type { NetworkBackend } from "../../rest/backend/networks.ts";
 import type { Backend, LocalNode, ServiceLogsRequest } from "../../rest/backend.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
-import { LogSearches } from "../../runtime/logs/search/log-searches.ts";
 import type { StandaloneContainers } from "../../worker/containers/standalone-containers.ts";
 import { addressProblemsOf } from "../cluster/address-problems.ts";
 import { makeBackup } from "../cluster/backup.ts";
@@ -109,7 +108,6 @@ function clusterApi(swarm: ClusterMembership): ClusterApi {
 }
 
 function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> {
-  const searches = new LogSearches();
   const { config, engineId, hostname, host, swarm, events, clock, random, log } = deps;
   const registries = { ...config.registries, clock };
   const containers = new NodeContainers({
@@ -212,10 +210,10 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     },
     prepareRelay: (request) => (stdin, signal) =>
       managerOf(swarm).exec({ ...request, stdin, signal }),
-    async checkLogPattern(pattern) {
+    async checkLogPattern(pattern, scope) {
       // An older leader would drop the pattern.
-      requireFeature(managerOf(swarm).store.view(), "log-search", "--grep");
-      await searches.check(pattern);
+      if (scope === "swarm") requireFeature(managerOf(swarm).store.view(), "log-search", "--grep");
+      await host.runtime.containerLogs.searches.check(pattern);
     },
     serviceLogs: (request, signal) => serviceLogs(swarm, request, signal),
   };

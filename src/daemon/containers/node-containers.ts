@@ -129,9 +129,11 @@ export class NodeContainers implements LocalContainers {
     if (this.#deps.runtime.spec(id).log?.driver === "none") {
       throw new ClusterError("UNIMPLEMENTED", "configured logging driver does not support reading");
     }
-    const { tail, sinceMs, untilMs, ...rest } = options;
+    const { tail, sinceMs, untilMs, pattern, ...rest } = options;
+    const { searches } = this.#deps.runtime.containerLogs;
     return this.#deps.runtime.logLines(id, {
       ...rest,
+      ...(pattern && { search: searches.open(pattern, options.signal) }),
       ...(tail < 0 ? {} : { tail }),
       ...(sinceMs === undefined ? {} : { sinceMs }),
       ...(untilMs === undefined ? {} : { untilMs }),

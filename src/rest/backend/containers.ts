@@ -159,6 +159,8 @@ export interface ContainerLogEntry {
 }
 
 export interface ContainerLogOptions {
+  /** Only the lines that match this, which `checkLogPattern` has accepted. */
+  readonly pattern?: string;
   readonly follow: boolean;
   /** Number of lines from the end; -1 = all. */
   readonly tail: number;

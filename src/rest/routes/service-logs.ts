@@ -39,7 +39,7 @@ export async function serviceLogsReply(
     throw badRequest("Bad parameters: you must choose at least one stream");
   }
   const pattern = query.get("grep");
-  if (pattern) await backend.node.checkLogPattern(pattern);
+  if (pattern) await backend.node.checkLogPattern(pattern, "swarm");
   const headers = pattern ? { [searchedHeader]: "1" } : {};
   const { stack } = subject;
   const withKept = !subject.accessLogOf && (stack !== undefined || queryFlag(query, "kept"));

@@ -9,9 +9,12 @@ import { LogForwarder } from "./forward/log-forwarder.ts";
 import { logTargetOf } from "./forward/log-target.ts";
 import type { LogSource } from "./log-reader.ts";
 import { LogRotator } from "./log-rotator.ts";
+import { LogSearches } from "./search/log-searches.ts";
 
 /** Rotates the logs of all containers, and forwards those that have the driver syslog or journald. */
 export class ContainerLogs {
+  /** All searches of this node share one limit. */
+  readonly searches = new LogSearches();
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #defaults: LogConfig | undefined;

@@ -15,7 +15,7 @@ import { timestampMs } from "../../model/time.ts";
 import type { ChannelPool, UploadCall } from "../../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { LogEntry } from "../../runtime/logs/log-parser.ts";
-import { type LogSearch, LogSearches } from "../../runtime/logs/search/log-searches.ts";
+import type { LogSearch } from "../../runtime/logs/search/log-searches.ts";
 import type { LineOptions } from "../../runtime/logs/whole-lines.ts";
 import type { HealthProbe } from "../executor/health-watch.ts";
 import type { AccessLogFiles } from "../traffic/access-log-files.ts";
@@ -51,7 +51,6 @@ export interface LogPublisherDeps {
 /** Sends the logs of this node's tasks to the leader while a client reads them there. */
 export class LogPublisher {
   readonly #deps: LogPublisherDeps;
-  readonly #searches = new LogSearches();
   #session: AbortController | undefined;
 
   constructor(deps: LogPublisherDeps) {
@@ -153,7 +152,8 @@ export class LogPublisher {
     try {
       // The last lines alone are found faster from the end.
       const isSearch = pattern || until || (since && tail < 0);
-      const search = isSearch ? this.#searches.open(pattern, signal) : undefined;
+      const { searches } = this.#deps.runtime.containerLogs;
+      const search = isSearch ? searches.open(pattern, signal) : undefined;
       if (search) this.#showLife(search, subscription.id, upload, signal).catch(() => {});
       const send: Send = (owner, read) =>
         this.#send((range) => read({ ...range, search }), owner, subscription, upload, signal);

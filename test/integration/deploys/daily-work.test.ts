@@ -107,6 +107,10 @@ describe("the day's work in a project's folder", function () {
     assert.match(await sh("skep logs wbe", 1), /No such container: wbe/);
     await docker(cluster.first, "run", "--name", "web", "skep-test", "echo", "alone");
     assert.equal(await sh("skep logs web"), "alone\n");
+    assert.equal(await sh("skep logs --grep lone web; skep logs --grep up web"), "alone\n");
+    assert.match(await sh("skep logs --grep '(' web", 1), /invalid pattern/);
+    assert.match(await sh("skep logs --grep 'web is up'"), /^(web\.\d\S* +\| web is up\n){2,}$/);
+    assert.match(await sh("cd /; skep logs", 1), /name a service or container/);
     await docker(cluster.first, "rm", "web");
   });
 

@@ -55,7 +55,7 @@ describe("searches of logs", function () {
   it("refuses while a manager runs 0.4.0", async () => {
     assert.match(failed("grep", await run(...ofStack, "--grep=x")), /manager h2 runs a version/);
     const atOld = await run("-H", `unix://${other.socket}`, ...ofService, "--grep=x");
-    assert.match(failed("grep", atOld), /this manager cannot search logs/);
+    assert.match(failed("grep", atOld), /this daemon cannot search logs/);
   });
 
   it("names a worker of 0.4.0, and searches the others", async () => {

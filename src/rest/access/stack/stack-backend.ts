@@ -35,7 +35,7 @@ export function stackBackend({ cluster, node, journal }: Backend, deployer: Depl
     version: () => node.version(),
     swarmState: () => node.swarmState(),
     portWarnings: async (ports) => (await node.portWarnings?.(ports)) ?? [],
-    checkLogPattern: (pattern) => node.checkLogPattern(pattern),
+    checkLogPattern: (pattern, scope) => node.checkLogPattern(pattern, scope),
     // The routes read a service or task first. A stack may have nothing left but its logs.
     serviceLogs(request, signal) {
       const stack = request.stack?.name;

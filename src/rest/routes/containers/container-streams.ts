@@ -1,3 +1,4 @@
+import { searchedHeader } from "../../../api/syntax/log-pattern.ts";
 import { sleep } from "../../../base/clock.ts";
 import type {
   ContainerData,
@@ -15,7 +16,7 @@ import { emitContainerEvent } from "./container-event.ts";
 import { findContainer } from "./find-container.ts";
 import { serveStdio } from "./serve-stdio.ts";
 
-/** GET /containers/{id}/logs */
+/** GET /containers/{id}/logs. The parameter `grep` is not part of Docker's API. */
 export async function logs(request: RestRequest, context: RestContext): Promise<Reply> {
   const { query, signal } = request;
   const container = await findContainer(context, param(request, "id"));
@@ -24,7 +25,10 @@ export async function logs(request: RestRequest, context: RestContext): Promise<
   if (!stdout && !stderr) {
     throw badRequest("Bad parameters: you must choose at least one stream");
   }
+  const pattern = query.get("grep");
+  if (pattern) await context.backend.node.checkLogPattern(pattern, "node");
   const entries = context.backend.node.containers.logs(container.id, {
+    ...(pattern && { pattern }),
     follow: queryFlag(query, "follow") && container.state === "running",
     tail: queryTail(query),
     sinceMs: queryTimeMs(query, "since"),
@@ -39,7 +43,8 @@ export async function logs(request: RestRequest, context: RestContext): Promise<
     (text) => frame("system-error", Buffer.from(`Error grabbing logs: ${text}\n`)),
     signal,
   );
-  return stream(outputType(request, container.tty), chunks);
+  const reply = stream(outputType(request, container.tty), chunks);
+  return pattern ? { ...reply, headers: { [searchedHeader]: "1" } } : reply;
 }
 
 /** GET /containers/{id}/stats: one sample each second, or a single one with `?stream=0` */
