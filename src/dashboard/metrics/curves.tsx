@@ -5,7 +5,7 @@ import type { JournalJson } from "../../api/wire/history.ts";
 import { api } from "../api/daemon.ts";
 import { Card, Empty } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
-import { clockText, stepText } from "../time/clock.ts";
+import { stepText } from "../time/clock.ts";
 import { useInRange } from "../time/use-range.ts";
 import { Chart } from "./chart.tsx";
 import { chartOf, type Limits } from "./lines.ts";
@@ -58,7 +58,7 @@ export function Curves({ title = "Curves", source, panels, marks, limits = {}, n
     charts.length > 0 && note,
     value?.note,
     value?.OmittedSubjects && `The curves of ${value.OmittedSubjects} more did not fit.`,
-    marks?.HasEarlier && `Marks before ${clockText(marks.Entries[0]?.Time ?? 0)} did not fit.`,
+    marks?.HasEarlier && "Some earlier marks did not fit; choose a shorter range.",
   ].filter(Boolean);
   const help = value && charts.length > 0 && (
     <span class="hint">

@@ -4,6 +4,8 @@ import type { JournalEntryJson } from "../../api/wire/history.ts";
 export interface MarkGroup {
   /** The place of the first on the axis, from 0 to 1. */
   readonly share: number;
+  /** The places of the others, as far as they can be told apart. */
+  readonly later: readonly number[];
   readonly entries: readonly JournalEntryJson[];
 }
 
@@ -16,13 +18,15 @@ export function markGroups(
   from: number,
   to: number,
 ): MarkGroup[] {
-  const groups: { share: number; entries: JournalEntryJson[] }[] = [];
+  const groups: { share: number; later: number[]; entries: JournalEntryJson[] }[] = [];
   for (const entry of entries) {
     if (entry.Time < from || entry.Time > to || (entry.Kind === "job" && !entry.IsFault)) continue;
     const share = (entry.Time - from) / (to - from);
     const last = groups.at(-1);
-    if (last !== undefined && share - last.share < 1 / marksMax) last.entries.push(entry);
-    else groups.push({ share, entries: [entry] });
+    if (last !== undefined && share - last.share < 1 / marksMax) {
+      last.entries.push(entry);
+      if (share - (last.later.at(-1) ?? last.share) > 0.01) last.later.push(share);
+    } else groups.push({ share, later: [], entries: [entry] });
   }
   return groups;
 }

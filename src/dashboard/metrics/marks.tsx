@@ -15,13 +15,17 @@ interface Props {
 /** The journal's entries above a chart. Pointer, finger and keyboard all open a mark's text. */
 export function Marks({ groups, takesTab }: Props) {
   const width = `(100% - ${inset.left + inset.right}px)`;
+  const place = (share: number) => ({ left: `calc(${inset.left}px + ${width} * ${share})` });
   return (
     <div class="marks">
-      {groups.map(({ share, entries }) => (
+      {groups.map(({ share, later, entries }) => (
         <div key={entries[0]?.Time} class={toneOf(entries)}>
+          {later.map((at) => (
+            <span key={at} class="tick" style={place(at)} />
+          ))}
           <button
             type="button"
-            style={{ left: `calc(${inset.left}px + ${width} * ${share})` }}
+            style={place(share)}
             tabIndex={takesTab ? 0 : -1}
             aria-label={textOf(entries)}
             // Safari gives a button no focus when it is tapped.

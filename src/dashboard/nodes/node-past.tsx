@@ -1,14 +1,13 @@
-import { Card } from "../components/page.tsx";
-import { Curves } from "../metrics/curves.tsx";
+import { useMemo } from "preact/hooks";
+import { Curves, useMarks } from "../metrics/curves.tsx";
 import { panels } from "../metrics/panels.ts";
+import { useCluster } from "../state/live.ts";
 import { RangeBar } from "../time/range-bar.tsx";
-import { Timeline, useTimeline } from "../timeline/timeline.tsx";
+import { TimelineCard } from "../timeline/timeline.tsx";
 
 /** The curves and the timeline of a host. They outlive its node, which then has no `id`. */
 export function NodePast({ name, id }: { readonly name: string; readonly id?: string }) {
-  const timeline = useTimeline({ node: name });
-  // Unlike the journal of the node, this has the releases of its services.
-  const marks = timeline.value;
+  const marks = useNodeMarks(name, id);
   return (
     <>
       <RangeBar />
@@ -25,9 +24,22 @@ export function NodePast({ name, id }: { readonly name: string; readonly id?: st
         marks={marks}
         note={`These were on ${name} in this time. A service's figures include its tasks on other nodes.`}
       />
-      <Card title="Timeline">
-        <Timeline read={timeline} />
-      </Card>
+      <TimelineCard node={name} />
     </>
   );
+}
+
+/** The node's own entries, and the releases and changes of the services that have tasks on it. */
+function useNodeMarks(name: string, id: string | undefined) {
+  const { tasks, services } = useCluster();
+  const journal = useMarks({});
+  return useMemo(() => {
+    if (journal === undefined) return undefined;
+    const own = [...tasks.values()].filter(({ NodeID }) => NodeID && NodeID === id);
+    const users = new Set(own.map(({ ServiceID = "" }) => services.get(ServiceID)?.Spec.Name));
+    const Entries = journal.Entries.filter(({ Node, Services }) =>
+      Node === "" ? Services.some((service) => users.has(service)) : Node === name,
+    );
+    return { ...journal, Entries };
+  }, [journal]);
 }

@@ -1,13 +1,16 @@
 import "./timeline.css";
 import { useMemo } from "preact/hooks";
+import type { TimelineJson } from "../../api/wire/history.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { type TimelineRow, timelineRows } from "../../client/timeline/rows.ts";
+import { lacksRoute } from "../api/client.ts";
 import { api } from "../api/daemon.ts";
 import { Card } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { useFirstRows } from "../components/show-more.tsx";
 import { rangeHref } from "../shell/location.ts";
 import { clockText } from "../time/clock.ts";
-import { zoomedTo } from "../time/range.ts";
+import { type Period, zoomedTo } from "../time/range.ts";
 import { useInRange } from "../time/use-range.ts";
 
 type Scope = Partial<Record<"stack" | "service" | "node", string>>;
@@ -22,7 +25,7 @@ const tones: Readonly<Record<string, string>> = {
 };
 
 export function useTimeline(scope: Scope) {
-  return useInRange(api.swarm.timeline, scope);
+  return useInRange(readTimeline, scope);
 }
 
 /** What `skep timeline` prints of a stack, service or node, which are given by name. */
@@ -62,10 +65,7 @@ export function Timeline({ read, matches = () => true }: Props) {
         </p>
       )}
       {value?.HasEarlier && (
-        <p class="hint">
-          Entries before {clockText(value.Entries[0]?.Time ?? 0)} did not fit. Choose a range that
-          ends there.
-        </p>
+        <p class="hint">Some earlier entries did not fit; choose a shorter range.</p>
       )}
       {value && value.OmittedUnusual > 0 && (
         <p class="hint">Unusual figures that did not fit: {value.OmittedUnusual}.</p>
@@ -90,4 +90,14 @@ function Row({ time, kind, text, user, isFault }: TimelineRow) {
       </p>
     </li>
   );
+}
+
+async function readTimeline(query: Scope & Period): Promise<TimelineJson> {
+  try {
+    return await api.swarm.timeline(query);
+  } catch (error) {
+    if (lacksRoute(error) || !hasStatus(error, 404)) throw error;
+    // The page already says that its object does not exist.
+    return { Entries: [], HasEarlier: false, Unusual: [], OmittedUnusual: 0, Gaps: [] };
+  }
 }

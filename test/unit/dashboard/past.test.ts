@@ -89,8 +89,8 @@ describe("a chart of the console", () => {
       { Time: 150, Kind: "job", IsFault: true },
     ] as JournalEntryJson[];
     const marks = markGroups(entries, 100, 200).map(
-      (one) => `${one.entries.length} at ${one.share}`,
+      (one) => `${one.entries.length} at ${[one.share, ...one.later]}`,
     );
-    assert.deepEqual(marks, ["2 at 0.1", "1 at 0.5"]);
+    assert.deepEqual(marks, ["2 at 0.1,0.12", "1 at 0.5"]);
   });
 });

@@ -87,6 +87,10 @@ export function thePast(current: () => Visit): void {
     await visit(page, "nodes/h2");
     await chart("Disk").waitFor();
     await chart("Memory by service").waitFor();
+    await card("The host").locator(".marks button").first().waitFor();
+    await visit(page, "routes/store.example.com");
+    await page.getByRole("row", { name: /^store.example.com/ }).waitFor();
+    await card("Curves").waitFor();
     await visit(page, "volumes/store_data");
     await chart("Size").waitFor();
     await visit(page, "services/broken");
@@ -94,6 +98,7 @@ export function thePast(current: () => Visit): void {
     await visit(page, "stacks/nothing");
     await page.getByText("This stack has no services.").waitFor();
     await see("Volumes", "The stack has no volumes.");
+    await see("Timeline", "Nothing is recorded");
   });
 
   it("falls back to the last hour and the events with an older daemon", async () => {
