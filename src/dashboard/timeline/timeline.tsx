@@ -98,6 +98,13 @@ async function readTimeline(query: Scope & Period): Promise<TimelineJson> {
   } catch (error) {
     if (lacksRoute(error) || !hasStatus(error, 404)) throw error;
     // The page already says that its object does not exist.
-    return { Entries: [], HasEarlier: false, Unusual: [], OmittedUnusual: 0, Gaps: [] };
+    return {
+      Entries: [],
+      HasEarlier: false,
+      Unusual: [],
+      OmittedUnusual: 0,
+      Gaps: [],
+      StepSeconds: 0,
+    };
   }
 }

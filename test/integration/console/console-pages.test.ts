@@ -125,7 +125,7 @@ describe("the console's service page, terminal and stack editor", function () {
   it("scales a service, and follows the log of the new task", async () => {
     await visit(page, "services/web");
     await button("Scale").click();
-    await page.getByLabel("Replicas").fill("2");
+    await page.locator("dialog").getByLabel("Replicas").fill("2");
     await submit();
     await see("2 of 2 tasks");
     await see("web.2 <b>hello</b> from slot2");
@@ -204,20 +204,20 @@ describe("the console's service page, terminal and stack editor", function () {
     await createScriptService(cluster.first, "auto", "exec sleep 1000");
     await visit(page, "services/auto");
     await button("Set autoscaling").click();
-    await page.getByLabel("Policy").fill("min=5,max=2,cpu=70");
+    await page.locator("dialog").getByLabel("Policy").fill("min=5,max=2,cpu=70");
     await submit();
     await page
       .locator("dialog")
       .getByRole("alert")
       .getByText(/min.*max/)
       .waitFor();
-    await page.getByLabel("Policy").fill("max=3,window=00:00-24:00/2");
+    await page.locator("dialog").getByLabel("Policy").fill("max=3,window=00:00-24:00/2");
     await submit();
     await page.getByRole("row", { name: /1 → 2.*00:00/ }).waitFor();
     assert.equal(await button("Scale").count(), 0);
     await assertAccessible(page, "service-autoscaled");
     await button("Set autoscaling").click();
-    await page.getByLabel("Policy").fill("off");
+    await page.locator("dialog").getByLabel("Policy").fill("off");
     await submit();
     await button("Scale").waitFor();
   });

@@ -163,7 +163,8 @@ describe("the console", function () {
   }
 
   async function confirm(name: string, fields: Record<string, string> = {}): Promise<void> {
-    await page.getByRole("button", { name }).click();
+    // The marks of curves are buttons too, whose labels may have any word.
+    await page.getByRole("button", { name }).filter({ hasText: name }).click();
     const dialog = page.getByRole("dialog");
     for (const [label, text] of Object.entries(fields)) await dialog.getByLabel(label).fill(text);
     await dialog.getByRole("button", { name }).press("Enter");

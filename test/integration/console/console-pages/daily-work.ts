@@ -141,7 +141,9 @@ export function dailyWork(current: () => Visit): void {
         .getByText(/release 1/i)
         .first()
         .waitFor();
-      await createScriptService(cluster.first, "mailer", "echo '<u>no</u> smtp host'; exit 7");
+      await createScriptService(cluster.first, "mailer", "echo '<u>no</u> smtp host'; exit 7", {
+        Labels: { "com.docker.stack.namespace": "mail" },
+      });
       await timeline
         .getByText(/mailer.1.*exit \(7\)/)
         .first()

@@ -89,8 +89,7 @@ export function thePast(current: () => Visit): void {
     await chart("Memory by service").waitFor();
     await card("The host").locator(".marks button").first().waitFor();
     await visit(page, "routes/store.example.com");
-    await page.getByRole("row", { name: /^store.example.com/ }).waitFor();
-    await card("Curves").waitFor();
+    await chart("Requests").waitFor();
     await visit(page, "volumes/store_data");
     await chart("Size").waitFor();
     await visit(page, "services/broken");
@@ -99,6 +98,23 @@ export function thePast(current: () => Visit): void {
     await page.getByText("This stack has no services.").waitFor();
     await see("Volumes", "The stack has no volumes.");
     await see("Timeline", "Nothing is recorded");
+  });
+
+  it("shows a kill for memory that its task has survived", async () => {
+    const { cluster, page } = current();
+    const greedy = "service exec store_web dd if=/dev/zero of=/dev/null bs=200M count=1";
+    await assert.rejects(skep(cluster.first, ...greedy.split(" ")));
+    await visit(page, "services/store_web?last=5m");
+    await see("Failures", /\d killed for memory/);
+    await chart("Kills for memory").waitFor();
+  });
+
+  it("begins the page of a broken stack with its problems", async () => {
+    const { page, look } = current();
+    await visit(page, "stacks/mail");
+    await see("Needs attention", "service mailer");
+    await page.getByText("0 of 1 settled").waitFor();
+    await look("stack-broken");
   });
 
   it("falls back to the last hour and the events with an older daemon", async () => {
