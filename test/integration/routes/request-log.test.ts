@@ -176,7 +176,7 @@ for (const version of haproxyVersions) {
     });
 
     it("are a weighted sample of a busy route, which leaves its quiet neighbour exact", async () => {
-      await ask(proxy.socketPath, quotaCommand(50));
+      await ask(proxy.socketPath, quotaCommand(100));
       for (const site of ["whole.test", "busy.test"]) {
         const get = `GET / HTTP/1.1\r\nHost: ${site}\r\n`;
         const socket = connect(proxy.ports.http, "127.0.0.1");
@@ -187,7 +187,7 @@ for (const version of haproxyVersions) {
       const quiet = await topOf("busy.test/quiet", 7);
       assert.deepEqual([quiet.total?.requests, quiet.isSampled], [7, false]);
       for (const site of ["whole.test", "busy.test"]) {
-        // The standard deviation is at most 150.
+        // The standard deviation is at most 180.
         const { total, isSampled } = await topOf(site, 1);
         assert.ok(
           isSampled && Math.abs(Number(total?.requests) - 1_500) < 750,

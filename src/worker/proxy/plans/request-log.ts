@@ -2,8 +2,10 @@
 // random one in so many of a busy route, together with that weight (decision 0183).
 import { keyOfText } from "./pages.ts";
 
-/** About so many requests of each route are logged in a second. The daemon lowers it while many routes are busy. */
+/** Below this rate a second, all requests of a route are logged. The daemon lowers it while many routes are busy. */
 export const quotaMax = 200;
+/** A busier route gets a third as many lines, because each costs more than passing on a request. */
+const thinning = 3;
 const keyLengthMax = 64;
 const pathBytes = 120;
 
@@ -11,7 +13,7 @@ const routeKey = "var(txn.site),concat(,txn.path,/),map_beg(keys.map)";
 /** It has no blank, and is unique. */
 const description = `%[${routeKey}],%[date(0,ms)],%[rand(1000000)],%[var(txn.weight)],%[src],%[method,bytes(0,16)],%[path,bytes(0,${pathBytes}),ub64enc]`;
 const isWholeHost = "{ var(txn.backend) -m found }";
-const weightRule = "set-var(txn.weight) sc0_http_req_rate,div(proc.quota),add(1)";
+const weightRule = `set-var(txn.weight) sc0_http_req_rate,div(proc.quota),mul(${thinning}),add(1)`;
 const draw = "rand,mod(txn.weight) -m int";
 
 /** The words with which each line begins. A frontend has only one format, so the access log's words follow. */
