@@ -40,7 +40,12 @@ export async function readCurves(
     await backend.cluster.getCurves({
       ...(since !== undefined && { sinceMs: since * 1_000 }),
       ...(until !== undefined && { untilMs: until * 1_000 }),
-      ...{ points, name, stack, service, node, after },
+      points,
+      name,
+      stack,
+      service,
+      node,
+      after,
       kinds: [query.kind ?? []].flat(),
       measures: [...(query.measures ?? [])],
     });

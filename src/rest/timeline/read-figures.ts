@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { type Measure, measureNames } from "../../api/syntax/measures.ts";
 import type {
   CurvesJson,
@@ -25,6 +26,8 @@ export interface Figures {
   readonly gaps: readonly GapJson[];
   /** Where the scope ran. */
   readonly nodes: ReadonlySet<string>;
+  /** The names of its services. */
+  readonly services: ReadonlySet<string>;
   readonly isScopeKnown: boolean;
 }
 
@@ -34,79 +37,95 @@ const week = { stepSeconds: 4 * 3_600, points: 42 };
 const lead = { share: 0.2, secondsMin: 600 };
 /** Each service and each node has one of these while it is measured. */
 const signsOfLife: readonly Measure[] = ["tasks", "hostCpu"];
-const judged = measureNames.filter((name) => Object.values(rules).some((kind) => name in kind));
+const withRules = (...kinds: object[]) =>
+  measureNames.filter((name) => kinds.some((kind) => name in kind));
+const judged = [...signsOfLife, ...withRules(...Object.values(rules))];
+/** Those of hosts, and what a neighbour can take away. */
+const ofSurroundings: readonly Measure[] = [
+  ...signsOfLife,
+  ...withRules(rules.node),
+  "cpu",
+  "memory",
+  "size",
+  "received",
+  "sent",
+];
 
-/** Reads the curves of a range page by page, and keeps only what a timeline says of them. */
+/** What a timeline keeps of a subject's curves. */
+interface Judged {
+  readonly names: SubjectJson;
+  readonly measured: readonly boolean[];
+  readonly unusual: readonly UnusualJson[];
+}
+
+/** Reads the curves of the scope, and then those of its nodes and neighbours. */
 export async function readFigures(read: ReadPage, query: TimelineQuery): Promise<Figures> {
-  const { since, until, node } = query;
-  const start = await startOfCurves(read, query);
-  const earlier = await weekBefore(read, start, node);
-  const unusual: UnusualJson[] = [];
-  const own: SubjectJson[] = [];
-  const any: boolean[] = [];
-  const byNode = new Map<string, boolean[]>();
-  let steps: Pick<CurvesJson, "Times" | "StepSeconds"> = { Times: [], StepSeconds: 0 };
-  const measures = [...judged, ...signsOfLife];
-  for await (const page of pages(read, { since: start, until, node, points, measures })) {
-    steps = page;
-    for (const subject of page.Subjects) {
-      const { Curves, ...names } = subject;
-      const measured = measuredSteps(subject);
-      for (const [index, is] of measured.entries()) any[index] ||= is;
-      if (names.Kind === "node" && Curves.hostCpu) byNode.set(names.Name, measured);
-      if (isInScope(names, query)) own.push(names);
-      unusual.push(...unusualOf(subject, page.Times, earlier.get(keyOf(subject))));
-    }
+  const { since, until } = query;
+  const range = { since: await startOfCurves(read, query), until };
+  const { steps, subjects: own } = await judge(read, { ...query, ...range, measures: judged });
+  const nodes = new Set(
+    own.flatMap(({ names }) => (names.Kind === "node" ? [names.Name] : names.Nodes)),
+  );
+  const all = [...own];
+  if ((query.stack || query.service) && nodes.size > 0) {
+    const node = query.node || [...nodes].join();
+    const { subjects } = await judge(read, { ...range, node, measures: ofSurroundings });
+    all.push(...subjects.filter(({ names }) => !isInScope(names, query)));
   }
-  const nodes = new Set(own.flatMap(({ Kind, Name, Nodes }) => (Kind === "node" ? [Name] : Nodes)));
+  const hosts = all.filter(({ names }) => names.Kind === "node");
   const coverage = {
     times: steps.Times,
-    any: steps.Times.map((_, index) => any[index] === true),
-    nodes: new Map([...byNode].filter(([name]) => nodes.has(name))),
+    any: steps.Times.map((_, index) => all.some(({ measured }) => measured[index])),
+    nodes: new Map(hosts.map(({ names, measured }) => [names.Name, measured])),
   };
-  const inRange = unusual.filter(({ To }) => To === null || To > since);
+  const inRange = all
+    .flatMap(({ unusual }) => unusual)
+    .filter(({ To }) => To === null || To > since);
   return {
     stepSeconds: steps.StepSeconds,
-    unusual: concerning(inRange, query, nodes),
+    unusual: concerning(inRange, query),
     gaps: gapsOf(coverage, since, until),
     nodes,
+    services: new Set(own.flatMap(({ names }) => (names.Kind === "service" ? names.Name : []))),
     isScopeKnown: own.length > 0,
   };
 }
 
-// A swarm that is younger than the range gets finer steps this way. One empty step stays, which shows the gap.
-async function startOfCurves(
-  read: ReadPage,
-  { since, until, node }: TimelineQuery,
-): Promise<number> {
-  const start = Math.max(0, since - Math.max(lead.secondsMin, lead.share * (until - since)));
+async function judge(read: ReadPage, query: CurvesQuery & { readonly since: number }) {
+  const earlier = await weekBefore(read, query);
+  const subjects: Judged[] = [];
+  let steps: Pick<CurvesJson, "Times" | "StepSeconds"> = { Times: [], StepSeconds: 0 };
+  for await (const { Subjects, Times, StepSeconds } of pages(read, { ...query, points })) {
+    steps = { Times, StepSeconds };
+    for (const subject of Subjects) {
+      await nextTurn();
+      const { Curves: _, ...names } = subject;
+      const unusual = unusualOf(subject, Times, earlier.get(keyOf(subject)));
+      subjects.push({ names, measured: measuredSteps(subject), unusual });
+    }
+  }
+  return { steps, subjects };
+}
+
+// What is younger than the range gets finer steps this way. One empty step stays, which shows the gap.
+async function startOfCurves(read: ReadPage, query: TimelineQuery): Promise<number> {
+  const leadSeconds = Math.max(lead.secondsMin, lead.share * (query.until - query.since));
+  const since = Math.max(0, query.since - leadSeconds);
   let first = Infinity;
-  for await (const page of pages(read, {
-    since: start,
-    until,
-    node,
-    points,
-    measures: signsOfLife,
-  }))
+  for await (const page of pages(read, { ...query, since, points, measures: signsOfLife }))
     for (const subject of page.Subjects) {
       const time = page.Times[measuredSteps(subject).indexOf(true)] ?? Infinity;
       first = Math.min(first, time - page.StepSeconds);
     }
-  return first === Infinity ? start : Math.max(start, first);
+  return first === Infinity ? since : Math.max(since, first);
 }
 
-async function weekBefore(read: ReadPage, start: number, node: string) {
+async function weekBefore(read: ReadPage, query: CurvesQuery & { readonly since: number }) {
   // A step that reached into the range would make the incident a part of the usual.
-  const until = start - (start % week.stepSeconds);
+  const until = query.since - (query.since % week.stepSeconds);
   const since = Math.max(0, until - week.points * week.stepSeconds);
   const curves = new Map<string, SubjectCurvesJson["Curves"]>();
-  for await (const page of pages(read, {
-    since,
-    until,
-    node,
-    points: week.points,
-    measures: judged,
-  }))
+  for await (const page of pages(read, { ...query, since, until, points: week.points }))
     for (const subject of page.Subjects) curves.set(keyOf(subject), subject.Curves);
   return curves;
 }

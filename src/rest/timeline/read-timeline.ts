@@ -1,12 +1,11 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
-import type { TimelineJson } from "../../api/wire/history.ts";
+import type { JournalEntryJson, TimelineJson } from "../../api/wire/history.ts";
 import { isClusterError } from "../../base/errors.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { readCurves } from "../history/read-curves.ts";
 import { readJournal } from "../history/read-journal.ts";
 import { notFound } from "../http/http-error.ts";
 import type { RestContext } from "../http/request.ts";
-import { type ReadPage, readFigures, type TimelineQuery } from "./read-figures.ts";
+import { type Figures, type ReadPage, readFigures, type TimelineQuery } from "./read-figures.ts";
 import type { Scope } from "./scope.ts";
 
 const unusualMax = 200;
@@ -17,26 +16,19 @@ export async function readTimeline(
   query: TimelineQuery,
   signal: AbortSignal,
 ): Promise<TimelineJson> {
-  const { since, until, stack, service } = query;
   const read: ReadPage = async (page) => {
-    await nextTurn(undefined, { signal });
+    signal.throwIfAborted();
     return await readCurves(context, page);
   };
   const own = await readJournal(context, query);
-  const { stepSeconds, unusual, gaps, nodes, isScopeKnown } = await readFigures(read, query);
+  const figures = await readFigures(read, query);
+  const { stepSeconds, unusual, gaps, isScopeKnown } = figures;
   if (!isScopeKnown && own.Entries.length === 0) {
     const names = await lookUp(context, query);
-    if (names.service !== service || names.node !== query.node)
+    if (names.service !== query.service || names.node !== query.node)
       return await readTimeline(context, { ...query, ...names }, signal);
   }
-  const ofSwarm =
-    stack || service
-      ? (await readJournal(context, { since, until, kind: "node,election,problem" })).Entries
-      : [];
-  const around = ofSwarm.filter(
-    ({ Kind, Node, Stack, Services }) =>
-      !Stack && Services.length === 0 && (Kind === "election" || nodes.has(Node)),
-  );
+  const around = await entriesAround(context, query, figures);
   return {
     Entries: [...own.Entries, ...around].sort((a, b) => a.Time - b.Time),
     HasEarlier: own.HasEarlier,
@@ -45,6 +37,24 @@ export async function readTimeline(
     OmittedUnusual: Math.max(0, unusual.length - unusualMax),
     Gaps: gaps,
   };
+}
+
+/** For a service or stack, what happened to its nodes. For a node, the changes of its services. */
+async function entriesAround(
+  context: RestContext,
+  { since, until, stack, service, node }: TimelineQuery,
+  { nodes, services }: Figures,
+): Promise<JournalEntryJson[]> {
+  const read = async (kind: string) => (await readJournal(context, { since, until, kind })).Entries;
+  if (stack || service)
+    return (await read("node,election,problem")).filter(
+      ({ Kind, Node, Stack, Services }) =>
+        !Stack && Services.length === 0 && (Kind === "election" || nodes.has(Node)),
+    );
+  if (!node) return [];
+  return (await read("release,change")).filter(
+    ({ Node, Services }) => !Node && Services.some((name) => services.has(name)),
+  );
 }
 
 // An empty timeline would say of a mistyped name, or of an ID, that nothing has happened.

@@ -33,7 +33,7 @@ export const rules: Readonly<Record<SubjectKind, Readonly<Partial<Record<Measure
     received: transfer,
     sent: transfer,
     connections: { factor: 4, margin: 50 },
-    requests: { factor: 3, margin: 10, fallsFrom: 1 },
+    requests: { factor: 3, margin: 10, warmsUp: true, fallsFrom: 1 },
     errors: { factor: 3, margin: 0.1, whenNew: 0.1 },
     p95: latency,
   },

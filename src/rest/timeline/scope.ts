@@ -1,4 +1,3 @@
-import type { Measure } from "../../api/syntax/measures.ts";
 import type { SubjectJson, UnusualJson } from "../../api/wire/history.ts";
 
 /** What a timeline is about, by names. "" means all. */
@@ -8,27 +7,17 @@ export interface Scope {
   readonly node: string;
 }
 
-/** What a neighbour can take away. */
-const shared: readonly Measure[] = ["cpu", "memory", "size", "received", "sent"];
-
 export function isInScope({ Kind, Name, Stack, Services }: SubjectJson, scope: Scope): boolean {
   if (scope.stack && scope.stack !== Stack) return false;
   return !scope.service || (Kind === "service" ? [Name] : Services).includes(scope.service);
 }
 
-/** Pure: the figures of the scope, then those of the `nodes` that it ran on, and what its neighbours there took. */
-export function concerning(
-  all: readonly UnusualJson[],
-  scope: Scope,
-  nodes: ReadonlySet<string>,
-): UnusualJson[] {
+/** Pure: the figures of the scope, and then the rises around it, each with the farthest from the usual first. */
+export function concerning(all: readonly UnusualJson[], scope: Scope): UnusualJson[] {
   const own = all.filter(({ Subject }) => isInScope(Subject, scope));
-  const around = all.filter(({ Subject, Measure, Extreme, Usual }) => {
-    if (isInScope(Subject, scope)) return false;
-    if (Subject.Kind === "node") return nodes.has(Subject.Name);
-    const takes = shared.includes(Measure) && Extreme > (Usual ?? 0);
-    return takes && Subject.Nodes.some((name) => nodes.has(name));
-  });
+  const around = all.filter(
+    ({ Subject, Extreme, Usual }) => !isInScope(Subject, scope) && Extreme > (Usual ?? 0),
+  );
   return [own, around].flatMap((list) => {
     const told = list.filter(({ Measure }) => Measure === "p95" || Measure === "hostCpu");
     return list

@@ -47,7 +47,12 @@ export function debugSession(
     await runtime.freezer.thawed(runtime.spec(id));
     cancelled.signal.throwIfAborted();
     session = await runtime.debug.start(id, execId, {
-      ...{ args, env, user, tty, openStdin, cwd },
+      args,
+      env,
+      user,
+      tty,
+      openStdin,
+      cwd,
       ...(size && { consoleSize: size }),
       layerPaths: images.layerPaths(image),
       imageEnv: image.config.env,

@@ -231,6 +231,11 @@ describe("five incidents on the leader's host, which is then lost", function () 
       );
   });
 
+  it("shows for a node the changes of the services that ran on it", async () => {
+    assert.match(await skep(survivor, "timeline", "--node", "h3"), /Release 2 of stack shop/);
+    assert.doesNotMatch(await skep(survivor, "timeline", "--node", "h1"), /Release 2/);
+  });
+
   it("refuses a name that it does not know", async () => {
     const refusal = async (...args: string[]) =>
       failed("timeline", await survivor.skep("timeline", ...args));

@@ -47,14 +47,15 @@ async function readPage(
   return { startMs, stepMs, steps, subjects, omittedSubjects: page.omitted, next };
 }
 
-function isWanted(subject: Subject, query: GetCurvesRequestInput): boolean {
+export function isWanted(subject: Subject, query: GetCurvesRequestInput): boolean {
   const { kind, name, stack, services, nodes } = subject;
   if (query.name && query.name !== name) return false;
   if (query.stack && query.stack !== stack) return false;
   if (query.kinds?.length && !query.kinds.includes(kind)) return false;
   if (query.service && !(kind === "service" ? [name] : services).includes(query.service))
     return false;
-  if (query.node && !(kind === "node" ? [name] : nodes).includes(query.node)) return false;
+  const places = kind === "node" ? [name] : nodes;
+  if (query.node && !query.node.split(",").some((node) => places.includes(node))) return false;
   if (query.after && subjectKey(subject) <= query.after) return false;
   return !query.deployer || covers(query.deployer.rights ?? [], `deploy=${stack}`);
 }

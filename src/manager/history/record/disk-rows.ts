@@ -25,8 +25,8 @@ const openBytesMax = 5e6;
 const idleMs = 90_000;
 /** This last room of a disk is left to Raft, or this share of a small one. */
 const spared = { bytes: 32e6, share: 0.02 };
-/** Buffers hardly fill the heap, so V8 would let those that were read pile up. */
-const garbageBytesMax = 1e6;
+/** Buffers hardly fill the heap, so V8 would let those that were read pile up. More frequent collections would promote them. */
+const garbageBytesMax = 3e6;
 
 export interface DiskRowsDeps {
   readonly clock: Clock;

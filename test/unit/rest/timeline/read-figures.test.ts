@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { Measure, SubjectKind } from "../../../../src/api/syntax/measures.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { timelineText } from "../../../../src/cli/output/timeline.ts";
+import { isWanted } from "../../../../src/manager/history/curves/query-curves.ts";
 import { planSteps } from "../../../../src/manager/history/curves/tiers.ts";
 import { type ReadPage, readFigures } from "../../../../src/rest/timeline/read-figures.ts";
 
@@ -29,7 +30,7 @@ const subjects: readonly Made[] = [
 
 /** One subject on each page. All are high from 02:30 to 03:00; h2 is silent from 03:15, and all from 03:30 to 03:45. */
 function recordSince(beginning: number): ReadPage {
-  return async ({ since = 0, until = 0, points = 0, after = "0" }) => {
+  return async ({ since = 0, until = 0, points = 0, after = "0", ...query }) => {
     const range = { sinceMs: since * 1_000, untilMs: until * 1_000 };
     const { startMs, stepMs, steps } = planSteps(range, points, 0);
     const Times = Array.from({ length: steps }, (_, step) => (startMs + step * stepMs) / 1_000);
@@ -39,13 +40,16 @@ function recordSince(beginning: number): ReadPage {
       return during(time, 2.5, 3) ? high : usual;
     });
     const names = { Kind, Name, Stack: "", Services: Kind === "route" ? ["web"] : [] };
+    const Nodes = node ? [node] : [];
+    const subject = { kind: Kind, name: Name, stack: "", services: names.Services, nodes: Nodes };
+    const isAsked =
+      query.measures?.includes(measure) &&
+      isWanted(subject, { service: query.service ?? "", node: query.node ?? "" });
     const next = Number(after) + 1;
     return {
       StepSeconds: stepMs / 1_000,
       Times,
-      Subjects: [
-        { ...names, Nodes: node ? [node] : [], Curves: { [measure]: { Mean, Peak: Mean } } },
-      ],
+      Subjects: isAsked ? [{ ...names, Nodes, Curves: { [measure]: { Mean, Peak: Mean } } }] : [],
       OmittedSubjects: subjects.length - next,
       ...(next < subjects.length && { Next: String(next) }),
     };
