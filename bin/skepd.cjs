@@ -12,8 +12,16 @@ const [bundle, modules] = ["skep/skepd.cjs", "src/daemon/main.js"].map((path) =>
 
 // `npm run build` bundles the daemon into one file. After a build by tsc alone, the bundle may be outdated, so the
 // separate modules run instead.
-if (madeAtMs(bundle) > madeAtMs(modules)) require("./run-bundle.cjs")(bundle);
+if (madeAtMs(bundle) > madeAtMs(modules)) runBundle();
 else import(pathToFileURL(modules).href);
+
+// Nearly all that loading allocates survives, so V8 would enlarge its young generation for work that never comes again.
+// The code cache is accepted only under the default flags, so the flag is set after it has been read.
+function runBundle() {
+  const { setFlagsFromString } = require("node:v8");
+  require("./run-bundle.cjs")(bundle, () => setFlagsFromString("--semi-space-growth-factor=1"));
+  setFlagsFromString("--semi-space-growth-factor=2");
+}
 
 function madeAtMs(path) {
   return existsSync(path) ? statSync(path).mtimeMs : 0;
