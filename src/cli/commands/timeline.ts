@@ -1,5 +1,8 @@
 import type { Command } from "commander";
+import type { TimelineJson } from "../../api/wire/history.ts";
 import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
+import { serviceNameOf } from "../../project/names.ts";
 import { timeExamples, timeRange } from "../input/times.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { timelineText } from "../output/timeline.ts";
@@ -15,6 +18,11 @@ interface TimelineOptions {
   readonly json?: boolean;
 }
 
+interface Names {
+  readonly stack?: string | undefined;
+  readonly service?: string | undefined;
+}
+
 const daySeconds = 86_400;
 
 /** Adds `skep timeline`. */
@@ -22,7 +30,7 @@ export function addTimelineCommand(program: Command, open: OpenSession): void {
   program
     .command("timeline")
     .description("Show what happened, who did it, and which figures were unusual")
-    .argument("[service]", "only this service, its nodes, and what its neighbours took")
+    .argument("[service]", "only this service or stack, its nodes, and what its neighbours took")
     .option("--since <time>", `the start, such as ${timeExamples} (default: a day before the end)`)
     .option("--until <time>", "the end (default: now)")
     .option(
@@ -36,11 +44,45 @@ export function addTimelineCommand(program: Command, open: OpenSession): void {
       const typed = timeRange(options, session.now());
       const until = Math.min(typed.until ?? Infinity, session.now() / 1_000);
       const since = typed.since ?? until - daySeconds;
-      const stack = options.projectName === undefined ? undefined : await projectStack(options);
-      const [service] = word ? await fullServiceNames(open, [word], options) : [];
-      const timeline = await session.client.swarm
-        .timeline({ since, until: typed.until, stack, service, node: options.node })
-        .catch(explainOldDaemon("skep timeline"));
+      const query = { since, until: typed.until, node: options.node };
+      const timeline = await readFirstKnown(await meaningsOf(open, word, options), (names) =>
+        session.client.swarm
+          .timeline({ ...query, ...names })
+          .catch(explainOldDaemon("skep timeline")),
+      );
       session.print(options.json ? JSON.stringify(timeline) : timelineText(timeline, since, until));
     });
+}
+
+/** Only the record knows whether a word is the short name of a removed service, or the name of a removed stack. */
+async function meaningsOf(
+  open: OpenSession,
+  word: string | undefined,
+  options: TimelineOptions,
+): Promise<Names[]> {
+  const [service] = word ? await fullServiceNames(open, [word], options) : [];
+  if (options.projectName !== undefined) return [{ stack: await projectStack(options), service }];
+  if (!word || service !== word) return [{ service }];
+  const project = await projectStack().catch(() => undefined);
+  return [
+    { service },
+    ...(project ? [{ service: serviceNameOf(project, word) }] : []),
+    { stack: word },
+  ];
+}
+
+async function readFirstKnown(
+  meanings: readonly Names[],
+  read: (names: Names) => Promise<TimelineJson>,
+): Promise<TimelineJson> {
+  let unknown: unknown;
+  for (const names of meanings) {
+    try {
+      return await read(names);
+    } catch (error) {
+      if (!hasStatus(error, 404)) throw unknown ?? error;
+      unknown ??= error;
+    }
+  }
+  throw unknown;
 }

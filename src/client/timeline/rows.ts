@@ -60,5 +60,5 @@ function unusualText(unusual: UnusualJson, clock: ShowTime): string {
 }
 
 function untilText(from: number, to: number | null, clock: ShowTime): string {
-  return to === null ? "from then on" : `until ${clock(to, from)}`;
+  return to === null ? "until the end of the range" : `until ${clock(to, from)}`;
 }

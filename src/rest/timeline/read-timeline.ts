@@ -62,7 +62,7 @@ async function lookUp(context: RestContext, { stack, service, node }: Scope): Pr
   const { cluster } = context.backend;
   const refuse = (kind: string, name: string): never => {
     throw notFound(
-      `there is no ${kind} ${name}, and none was recorded in that time; "skep ${kind} ls" lists them, and a removed one needs its full name`,
+      `there is no ${kind} ${name}, and none was recorded in that time; "skep ${kind} ls" lists them`,
     );
   };
   const explain = (kind: string, name: string) => (error: unknown) =>

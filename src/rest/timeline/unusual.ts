@@ -62,7 +62,7 @@ function rises(rule: Rule, { Mean, Peak }: MeanAndPeakJson, range: UsualRange): 
   const isHigh = lasting(Mean.map((mean) => (mean ?? 0) > Math.min(range.meanMax, always)));
   const usual = (range.value ?? 0) >= always ? null : range.value;
   const marks = Peak.map((peak, index) => isHigh[index] === true || (peak ?? 0) > peakMax);
-  return fewRuns(marks).map((run) => {
+  return fewRuns(acrossGaps(marks, Mean)).map((run) => {
     const extreme = Math.max(...valuesIn(Peak, run));
     const first = isLevel ? startOfRise(Mean, run.first) : run.first;
     return { first, last: run.last, usual, extreme, extremeAt: Peak.indexOf(extreme, run.first) };
@@ -84,6 +84,14 @@ function startOfRise(means: CurveJson, crossing: number): number {
   let first = crossing;
   while (riseAt(first - 1) > riseMin) first -= 1;
   return first;
+}
+
+// A figure that is high on both sides of a gap has not risen a second time.
+function acrossGaps(marks: readonly boolean[], means: CurveJson): boolean[] {
+  const joined = [...marks];
+  for (const { first, last } of runsOf(means.map((mean) => mean === null)))
+    if (marks[first - 1] && marks[last + 1]) joined.fill(true, first, last + 1);
+  return joined;
 }
 
 function lasting(marks: readonly boolean[]): boolean[] {

@@ -236,6 +236,11 @@ describe("five incidents on the leader's host, which is then lost", function () 
     assert.doesNotMatch(await skep(survivor, "timeline", "--node", "h1"), /Release 2/);
   });
 
+  it("knows a stack by its name after its removal", async () => {
+    await skep(survivor, "stack", "rm", "reports");
+    assert.match(await skep(survivor, "timeline", "reports"), /Service reports_sums was removed/);
+  });
+
   it("refuses a name that it does not know", async () => {
     const refusal = async (...args: string[]) =>
       failed("timeline", await survivor.skep("timeline", ...args));

@@ -81,6 +81,11 @@ const cases: Record<string, Case> = {
     means: mb(900, 1, 1, 1),
     found: [[1, null, 900e6, 1e6]],
   },
+  "a volume that is still large after a gap": {
+    of: ["volume", "size"],
+    means: [1e6, 200e6, ...times(9, null), 210e6],
+    found: [[1, null, 1e6, 210e6]],
+  },
   "a gap, which is no fall": {
     of: ["service", "requests"],
     week: times(9, 50),
