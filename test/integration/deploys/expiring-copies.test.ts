@@ -70,13 +70,15 @@ describe("50 copies that come and expire", function () {
     const daemon = cluster.first;
     const root = join(daemon.host.stateDir, "d");
     const images = await getJson<ImageSummaryJson[]>(daemon, "/images/json");
-    // The history, and the logs of Raft and of removed tasks, have limits of their own. The node writes two small records of volumes later.
+    // The history, the events, and the logs of Raft and of removed tasks, have limits of their own. The node writes two small records of volumes later.
     const files = readdirSync(root, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map(({ parentPath, name }) => relative(root, join(parentPath, name)))
       .filter(
         (path) =>
-          !/^swarm\/(raft|history)\/|logs\/|^volumes\/(\.removed|\w+\/generation)$/.test(path),
+          !/^swarm\/(raft|history)\/|^container-events|logs\/|^volumes\/(\.removed|\w+\/generation)$/.test(
+            path,
+          ),
       );
     return {
       objects: await storedObjects(),
