@@ -35,7 +35,8 @@ export async function makeTrialNetwork(path: string, settings: TrialSettings): P
     `addr add ${address}/32 ${device}`,
     `link set ${device} up`,
     `route add default ${device}`,
-    ...peers.map(([ip]) => `neigh add ${ip} lladdr ${macOf(ip)} ${device} nud permanent`),
+    // The answer to an early probe of a peer may have made an entry already.
+    ...peers.map(([ip]) => `neigh replace ${ip} lladdr ${macOf(ip)} ${device} nud permanent`),
   ]);
   await bridgeBatch(
     path,
