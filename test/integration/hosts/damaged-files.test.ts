@@ -124,9 +124,9 @@ describe("damaged state files of a daemon", function () {
       .map((entry) => relative(root, join(entry.parentPath, entry.name)));
     await daemon.start();
     assert.ok(found.length > 10);
-    // test/contract/history damages the record.
+    // The tests of the history and of the measures damage these files.
     const unknown = found
-      .filter((path) => !path.startsWith("swarm/history/"))
+      .filter((path) => !path.startsWith("swarm/history/") && path !== "swarm/worker/strains")
       .filter((path) => !swarmFiles.some(({ form }) => form.test(path)));
     assert.deepEqual(
       unknown,
