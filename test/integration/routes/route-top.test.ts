@@ -6,29 +6,15 @@ import { getJson, skep, TestCluster } from "../../support/cluster/test-cluster.t
 import { projectRoot, type TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 import { SiteClient } from "../../support/routes/sites.ts";
+import { statusImage } from "../../support/routes/status-image.ts";
 import { until } from "../../support/until.ts";
 
 const waitMs = 150_000;
 
-const script = `cat > /answer <<'END'
-#!/bin/sh
-read -r method path rest
-while read -r line && [ \${#line} -gt 1 ]; do :; done
-status=200
-case $path in /report*) sleep 1;; /broken*) status=500;; esac
-printf 'HTTP/1.1 %s X\\r\\nContent-Length: 0\\r\\nConnection: close\\r\\n\\r\\n' $status
-END
-chmod +x /answer
-trap exit TERM
-nc -ll -p 80 -e /answer &
-wait
-`;
-const image = {
-  tag: "paths:1",
-  cmd: ["/bin/sh", "/run.sh"],
-  env: ["PATH=/bin"],
-  files: { "run.sh": script },
-};
+const image = statusImage(
+  "paths:1",
+  "case $path in /report*) sleep 1;; /broken*) status=500;; esac",
+);
 
 describe("the requests of single routes", function () {
   this.timeout(600_000);

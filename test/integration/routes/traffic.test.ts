@@ -7,28 +7,14 @@ import { must } from "../../../src/base/assert.ts";
 import { getJson, skep, TestCluster, tasksOf } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { SiteClient } from "../../support/routes/sites.ts";
+import { statusImage } from "../../support/routes/status-image.ts";
 import { until } from "../../support/until.ts";
 
 const waitMs = 90_000;
 const metricsAddress = "127.0.0.1:9323";
 
 /** Answers each request with the status in $STATUS, and its health check always passes. */
-const script = `cat > /answer <<'END'
-#!/bin/sh
-while read -r line && [ \${#line} -gt 1 ]; do :; done
-printf 'HTTP/1.1 %s X\\r\\nContent-Length: 0\\r\\nConnection: close\\r\\n\\r\\n' $STATUS
-END
-chmod +x /answer
-trap exit TERM
-nc -ll -p 80 -e /answer &
-wait
-`;
-const image = {
-  tag: "answers:1",
-  cmd: ["/bin/sh", "/run.sh"],
-  env: ["PATH=/bin"],
-  files: { "run.sh": script },
-};
+const image = statusImage("answers:1", "status=$STATUS");
 
 describe("the traffic of routes", function () {
   this.timeout(240_000);
