@@ -128,7 +128,7 @@ export type CurveJson = readonly (number | null)[];
 
 /**
  * The answer to GET /services/ID/metrics, /nodes/ID/metrics and /tasks/ID/metrics, which are not part of Docker's API.
- * It covers the last hour, or the last N seconds with `seconds=N`. The history begins anew with each leader.
+ * It covers the last hour, or the last N seconds with `seconds=N`. A task's history begins anew with each leader.
  */
 export interface MetricsHistoryJson extends Readonly<Record<keyof UsageJson, CurveJson>> {
   readonly StepSeconds: number;
