@@ -32,6 +32,7 @@ import { NodeAddresses } from "./floating/node-addresses.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
 import { NodeLogs } from "./logs/node-logs.ts";
 import { NodeMeter } from "./measures/node-meter.ts";
+import { usableSet } from "./paths/usable-set.ts";
 import { NodeProxy } from "./proxy/node-proxy.ts";
 import { createTaskStorage } from "./task-storage.ts";
 import { NodeTraffic } from "./traffic/node-traffic.ts";
@@ -350,7 +351,8 @@ export class Worker implements SessionListener {
     }
     const holders = this.#deps.overlay.portHolders();
     // Networks come first, because a task that starts waits for the networks of the same message.
-    const applied = this.#networking.apply(set);
+    const usable = usableSet(set, () => false);
+    const applied = this.#networking.apply(usable);
     for (const { kind, id } of deltas) {
       if (kind !== "task") continue;
       const task = set.task.get(id);
@@ -358,7 +360,7 @@ export class Worker implements SessionListener {
       else this.#executor.assign(task);
     }
     this.#logFailure(this.#store.save(deltas, set));
-    await Promise.all([applied, this.proxy.follow(set, applied)]);
+    await Promise.all([applied, this.proxy.follow(usable, applied)]);
     if (this.#deps.overlay.portHolders() !== holders) this.describeAgain();
   }
 
