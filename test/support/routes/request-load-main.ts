@@ -6,12 +6,13 @@ import type { Failure } from "./request-load.ts";
 
 // A client in its own process, so that it can run in any network namespace. It requests `url` at a fixed rate, each
 // time on a new connection, until its input ends or the time is over. Then it prints one line of JSON. Arguments: url,
-// requests per second, seconds.
+// requests per second, seconds, Host header.
 
-const [url = "", rate = "1", seconds = "60"] = process.argv.slice(2);
+const [url = "", rate = "1", seconds = "60", host = ""] = process.argv.slice(2);
 const failures: Record<string, Failure> = {};
 const bodies: Record<string, number> = {};
 const urls = url.split(" ");
+const headers = host === "" ? {} : { host };
 let retried: Failure | undefined;
 let ok = 0;
 let sent = 0;
@@ -49,7 +50,7 @@ function send(): void {
     if (stopping && pending === 0) finish();
   };
   const options = { agent: false, timeout: answerMs, family: 4, lookup: containerLookup };
-  const call = get(urls[sent % urls.length] ?? "", options, (answer) => {
+  const call = get(urls[sent % urls.length] ?? "", { ...options, headers }, (answer) => {
     const chunks: Buffer[] = [];
     answer.on("data", (chunk: Buffer) => chunks.push(chunk));
     answer.on("error", (error) => settle(error.message));

@@ -39,15 +39,17 @@ export interface RequestLoad {
 /**
  * Requests `url` from a network namespace (a path below /run or /proc) `rate` times per second, for at most
  * `secondsMax`. Several URLs, separated by spaces, take turns. Names are resolved by the container's resolver.
+ * `host` replaces the Host header, so that a route can be asked at a node's address.
  */
 export function startRequestLoad(
   namespacePath: string,
   url: string,
   rate: number,
   secondsMax = 300,
+  host = "",
 ): RequestLoad {
   const main = fileURLToPath(new URL("./request-load-main.js", import.meta.url));
-  const args = [process.execPath, main, url, String(rate), String(secondsMax)];
+  const args = [process.execPath, main, url, String(rate), String(secondsMax), host];
   const child = spawn("nsenter", [`--net=${namespacePath}`, ...args], {
     stdio: ["pipe", "pipe", "inherit"],
   });
