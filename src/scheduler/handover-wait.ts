@@ -4,7 +4,8 @@ import { barringPathOf, isBarred } from "../model/handover/bars.ts";
 import { pathsOf, type Storage, storagesOf } from "../model/handover/storages.ts";
 import { mayStillRun } from "../model/may-still-run.ts";
 import { atLeast } from "../model/task-state.ts";
-import { copiesOf, hostnameOf } from "../model/volumes/copies.ts";
+import { hostnameOf } from "../model/volumes/copies.ts";
+import { isExternalMount } from "../model/volumes/external-mount.ts";
 import type { StoreView } from "../store/store-view.ts";
 import type { Placements, Unplaced } from "./scheduling-pass.ts";
 
@@ -63,11 +64,7 @@ function mayMeet(view: View, { mount }: Storage, task: Task, other: Task): boole
   if (task.serviceAnnotations?.name === other.serviceAnnotations?.name) return false;
   const isGlobal = task.slot === 0 && task.nodeId !== "";
   if (mount.type === "BIND") return !isGlobal;
-  return (
-    !["", "local"].includes(mount.volume?.driver ?? "") ||
-    mount.volume?.driverOptions["device"] !== undefined ||
-    copiesOf([node], mount.source).some(({ copy }) => copy.state === "COPY_EXTERNAL")
-  );
+  return isExternalMount(node, mount);
 }
 
 function waitNote(view: View, { path }: Storage, { nodeId, serviceAnnotations }: Task): string {

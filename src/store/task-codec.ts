@@ -16,6 +16,7 @@ import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import type { TrafficFailure, TrafficFailureInput } from "../gen/skep/TrafficFailure.ts";
 import type { Trial, TrialInput } from "../gen/skep/Trial.ts";
+import type { Unreachable, UnreachableInput } from "../gen/skep/Unreachable.ts";
 import type { Version } from "../gen/skep/Version.ts";
 import { withKills } from "../model/memory-kills.ts";
 import { taskStateOrder, taskStates } from "../model/task-state.ts";
@@ -34,6 +35,7 @@ const trialCodec = messageCodec<TrialInput, Trial>("Trial");
 const appliedCodec = messageCodec<AppliedVolumesInput, AppliedVolumes>("AppliedVolumes");
 const keptCodec = messageCodec<KeptInput, Kept>("Kept");
 const failureCodec = messageCodec<TrafficFailureInput, TrafficFailure>("TrafficFailure");
+const unreachableCodec = messageCodec<UnreachableInput, Unreachable>("Unreachable");
 const reasonCodec = messageCodec<TaskReasonInput, TaskReason>("TaskReason");
 const portsCodec = messageCodec<PortStatusInput, PortStatus>("PortStatus");
 
@@ -66,6 +68,7 @@ export function writeTask(writer: FieldWriter, task: Task, spec: Uint8Array | un
   if (task.kept) writer.bytes(125, keptCodec.encode(task.kept));
   if (task.hostname !== undefined) writer.bytes(126, Buffer.from(task.hostname));
   writer.number(129, task.startPeriodMs ?? 0);
+  if (task.unreachable) writer.bytes(190, unreachableCodec.encode(task.unreachable));
 }
 
 function writeMeta(writer: FieldWriter, field: number, meta: Meta): void {
@@ -141,6 +144,7 @@ export function readTask(
   let trial: Trial | undefined;
   let appliedVolumes: AppliedVolumes | undefined;
   let startPeriodMs = 0;
+  let unreachable: Unreachable | undefined;
   let trafficFailure: TrafficFailure | undefined;
   const networks: NetworkAttachment[] = [];
   const assignedGenericResources: GenericResource[] = [];
@@ -169,6 +173,7 @@ export function readTask(
     else if (field === 125) kept = keptCodec.decode(reader.content());
     else if (field === 126) hostname = reader.text();
     else if (field === 129) startPeriodMs = reader.value;
+    else if (field === 190) unreachable = unreachableCodec.decode(reader.content());
   }
   // This must be one object literal. An object that grows field by field takes twice the memory, and four times when it
   // is frozen.
@@ -198,6 +203,7 @@ export function readTask(
   if (kept) whole = { ...whole, kept, _kept: "kept" };
   if (hostname !== undefined) whole = { ...whole, hostname, _hostname: "hostname" };
   if (startPeriodMs) whole = { ...whole, startPeriodMs, _startPeriodMs: "startPeriodMs" };
+  if (unreachable) whole = { ...whole, unreachable, _unreachable: "unreachable" };
   return whole;
 }
 

@@ -210,8 +210,10 @@ export class OverlayTransaction implements Transaction {
 function assertMovesForward(before: Task, after: Task): void {
   const from = before.status?.state ?? "NEW";
   const to = after.status?.state ?? "NEW";
+  const least =
+    before.unreachable && before.desiredState === "SHUTDOWN" ? "RUNNING" : before.desiredState;
   assert(
-    isLegalTransition(from, to) && atLeast(after.desiredState, before.desiredState),
+    isLegalTransition(from, to) && atLeast(after.desiredState, least),
     `task ${after.id} cannot go from ${from} (desired ${before.desiredState}) to ${to} (desired ${after.desiredState})`,
   );
 }

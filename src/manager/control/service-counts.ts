@@ -3,22 +3,25 @@ import type { ServiceCounts } from "../../gen/skep/ServiceCounts.ts";
 import type { ServiceStanding } from "../../gen/skep/ServiceStanding.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { desiredReplicas, isGlobal, isGlobalJob, isJob } from "../../model/service-mode.ts";
+import { isUpOn, shownTask } from "../../model/unreachable.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { judgeService } from "../standing/judge-service.ts";
 import { faultText } from "../standing/texts.ts";
 
 /**
  * Counts the desired and running tasks of a service, and the completed tasks of a job's current run. Tasks on nodes
- * that are down do not count as running.
+ * that are down count as running only while they serve.
  */
 export function countTasks(view: StoreView, service: Service, nowMs: number): ServiceCounts {
   const tasks = view.tasksOfService(service.id).filter((task) => isOfThisRun(service, task));
-  const isUp = (task: Task): boolean => view.get("node", task.nodeId)?.status?.state !== "DOWN";
-  const running = tasks.filter((task) => task.status?.state === "RUNNING" && isUp(task));
+  const running = tasks.filter((task) => isUpOn(view.get("node", task.nodeId), task));
   const completed = tasks.filter((task) => task.status?.state === "COMPLETE");
   return {
     serviceId: service.id,
-    desiredTasks: desiredCount(service, tasks),
+    desiredTasks: desiredCount(
+      service,
+      tasks.map((task) => shownTask(view, task)),
+    ),
     runningTasks: running.length,
     completedTasks: isJob(service) ? completed.length : 0,
     standing: shownStanding(view, service, nowMs),

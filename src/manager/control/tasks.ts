@@ -1,5 +1,6 @@
 import type { Task } from "../../gen/skep/Task.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
+import { shownTask } from "../../model/unreachable.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { resolve } from "../common/resolve.ts";
 import { Holdings } from "../images/holdings.ts";
@@ -18,7 +19,9 @@ export function taskMethods({
   const holdings = new Holdings();
   function withNotes(view: StoreView, tasks: readonly Task[]): Task[] {
     const context = { view, holdings, nowMs: clock.now() };
-    const noted = tasks.map((task) => withVolumeNote(view, withTrafficFailure(task)));
+    const noted = tasks.map((task) =>
+      withVolumeNote(view, withTrafficFailure(shownTask(view, task))),
+    );
     return withHeldPortNotes(noted, view.all("node")).map((task) =>
       withUnmountedVolumeNote(context, task),
     );
@@ -39,7 +42,7 @@ export function taskMethods({
           : [...view.all("task")];
       // Attachments and the tasks of `service run` belong to no service, so only their ids find them.
       const tasks = candidates.filter((task) => !isAttachment(task) && !task.spec?.oneOff);
-      const matching = tasks.filter((task) => matchesTask(filters, task, view));
+      const matching = tasks.filter((task) => matchesTask(filters, shownTask(view, task), view));
       return { tasks: withNotes(view, matching) };
     },
   };

@@ -27,6 +27,7 @@ import { wantedProbes } from "../../model/routes/update-probe.ts";
 import { taskName } from "../../model/task-name.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { toDuration } from "../../model/time.ts";
+import { servesIfReachable } from "../../model/unreachable.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import { nodeSources, taskSources } from "./vxlan-senders.ts";
@@ -142,6 +143,7 @@ export function endpointsOfTask(
       aliases: attachment.aliases,
       hostname,
       serving: isServing(task),
+      ...(servesIfReachable(task) && { servesIfReachable: true }),
       ports: isIngress ? ingressPorts(task.endpoint) : [],
       ...(routed.length > 0 && { routed: { ports: routed } }),
       ...taskSources(node),

@@ -1,6 +1,7 @@
 import type { Assignment } from "../../gen/skep/Assignment.ts";
 import type { AssignmentChange } from "../../gen/skep/AssignmentChange.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { adopted, isUnreachable } from "../../model/unreachable.ts";
 import {
   type ItemKey,
   isAssigned,
@@ -49,8 +50,9 @@ export function interestsOf(
   return interests;
 }
 
-/** The task as it is sent to its node. While its stop is held back, its desired state stays RUNNING. */
+/** The task as it is sent to its node. While its stop is held back or may be undone, it is told to go on. */
 export function taskItem(task: Task, isHeld: boolean): Assignment {
+  if (isUnreachable(task)) return { task: adopted(task), item: "task" };
   return { task: isHeld ? { ...task, desiredState: "RUNNING" } : task, item: "task" };
 }
 

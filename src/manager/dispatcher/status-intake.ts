@@ -113,7 +113,8 @@ export class StatusIntake {
           const writer = { managerId, nowMs: clock.now() };
           if (task.id === id) {
             const after = nextStatus(task, nodeId, status, writer);
-            if (after !== undefined) tx.update("task", { ...task, status: after });
+            const next = withReport(after ? { ...task, status: after } : task, nodeId, status);
+            if (next !== task) tx.update("task", next);
             return;
           }
           const tried = afterTrial(task, { trialId: id, nodeId, status }, writer);
@@ -173,6 +174,14 @@ export function nextStatus(
   const base = before !== null && isSameReport(before, after) ? before : after;
   const next = withKills(base, killsOf({ status: reported }));
   return next === before ? undefined : next;
+}
+
+/** Notes that the node of an unreachable task has it in the state that the store knows. */
+function withReport(task: Task, nodeId: string, { state }: TaskStatus): Task {
+  const { unreachable } = task;
+  if (!unreachable || unreachable.isReported) return task;
+  if (task.nodeId !== nodeId || task.status?.state !== state) return task;
+  return { ...task, unreachable: { ...unreachable, isReported: true } };
 }
 
 function isSameReport(a: TaskStatus, b: TaskStatus): boolean {

@@ -5,6 +5,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { atLeast } from "../../model/task-state.ts";
+import { isUnreachable } from "../../model/unreachable.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 
 /** Maximum time that a stop is held back. On an overloaded machine, a node needed 3.2 s to update its rules. */
@@ -26,7 +27,8 @@ interface Hold {
 export function goesOutOfService(event: StoreEvent): Task | undefined {
   if (event.table !== "task" || event.kind !== "update" || event.previous === undefined)
     return undefined;
-  return isServing(event.previous) && isStopping(event.object) ? event.object : undefined;
+  const wasInUse = isServing(event.previous) || isUnreachable(event.previous);
+  return wasInUse && isStopping(event.object) ? event.object : undefined;
 }
 
 /** Whether the task still runs but must stop, and load balancers may still know it. */
@@ -35,7 +37,8 @@ export function isStopping(task: Task): boolean {
     task.networks.length > 0 &&
     atLeast(task.status?.state ?? "NEW", "RUNNING") &&
     mayStillRun(task) &&
-    !isServing(task)
+    !isServing(task) &&
+    !isUnreachable(task)
   );
 }
 

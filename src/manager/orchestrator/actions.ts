@@ -3,7 +3,7 @@ import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { Trial } from "../../gen/skep/Trial.ts";
 import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
 
-/** The desired states of a task. They only change in the order READY, RUNNING, COMPLETE, SHUTDOWN, REMOVE. */
+/** The desired states of a task. Except by `adopt`, they only change in the order READY, RUNNING, COMPLETE, SHUTDOWN, REMOVE. */
 export type DesiredState = Extract<
   TaskState,
   "READY" | "RUNNING" | "COMPLETE" | "SHUTDOWN" | "REMOVE"
@@ -20,6 +20,12 @@ export type Action =
   | { readonly kind: "setDesired"; readonly taskId: string; readonly desired: DesiredState }
   /** Stops a task in such a way that it is replaced whatever its restart policy says. */
   | { readonly kind: "interrupt"; readonly taskId: string }
+  /** Stops a task of a node that is down in a way that can be undone, or renews what is known of such a task. */
+  | { readonly kind: "setUnreachable"; readonly taskId: string; readonly isReplaced: boolean }
+  /** Undoes the stop of an unreachable task, and removes the tasks that were made in its place. */
+  | { readonly kind: "adopt"; readonly taskId: string; readonly replacementIds: readonly string[] }
+  /** Makes the stop of an unreachable task final. */
+  | { readonly kind: "giveUp"; readonly taskId: string }
   /** Asks a node whether it can prepare a task that has no place yet. */
   | { readonly kind: "setTrial"; readonly taskId: string; readonly trial: Trial }
   /** Sets an observed state that an agent cannot report (its node is lost) or must not decide (constraints). */

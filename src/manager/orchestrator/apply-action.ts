@@ -5,6 +5,7 @@ import { withReason } from "../../model/reasons.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
+import { adopted, givenUp, isUnreachable } from "../../model/unreachable.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import type { Action } from "./actions.ts";
 import { hasEnded, isUnassigned, shouldRun, specVersionOf } from "./task-facts.ts";
@@ -44,6 +45,15 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
     }
     case "interrupt":
       interrupt(tx, action.taskId);
+      return;
+    case "setUnreachable":
+      setUnreachable(tx, action.taskId, action.isReplaced);
+      return;
+    case "adopt":
+      adopt(tx, action.taskId, action.replacementIds);
+      return;
+    case "giveUp":
+      giveUp(tx, action.taskId);
       return;
     case "setTrial": {
       const task = tx.get("task", action.taskId);
@@ -96,6 +106,29 @@ function interrupt(tx: ActionStore, taskId: string): void {
   const task = tx.get("task", taskId);
   if (task && shouldRun(task))
     tx.update("task", { ...task, desiredState: "SHUTDOWN", moving: true });
+}
+
+function setUnreachable(tx: ActionStore, taskId: string, isReplaced: boolean): void {
+  const task = tx.get("task", taskId);
+  if (task === undefined) return;
+  const isDown = tx.get("node", task.nodeId)?.status?.state === "DOWN";
+  if (!isUnreachable(task) && !(isDown && shouldRun(task))) return;
+  const isReported = !isDown && task.unreachable?.isReported === true;
+  tx.update("task", { ...task, desiredState: "SHUTDOWN", unreachable: { isReplaced, isReported } });
+}
+
+function adopt(tx: ActionStore, taskId: string, replacementIds: readonly string[]): void {
+  const task = tx.get("task", taskId);
+  if (!task?.unreachable || task.desiredState !== "SHUTDOWN") return;
+  if (hasEnded(task) && task.status?.state !== "COMPLETE") return;
+  tx.update("task", adopted(task));
+  for (const other of replacementIds.flatMap((id) => tx.get("task", id) ?? []))
+    tx.update("task", { ...other, desiredState: "REMOVE" });
+}
+
+function giveUp(tx: ActionStore, taskId: string): void {
+  const task = tx.get("task", taskId);
+  if (task?.unreachable) tx.update("task", givenUp(task));
 }
 
 function currentService(

@@ -6,6 +6,7 @@ import { isNodeFault } from "../../model/pressure.ts";
 import { isReplicated } from "../../model/service-mode.ts";
 import type { Action } from "./actions.ts";
 import { lastNodeFaults } from "./node-faults.ts";
+import { isAttempt } from "./restart-policy.ts";
 import { type Slot, slotKeysOf, slotsOf } from "./slots.ts";
 import {
   hasEnded,
@@ -60,13 +61,24 @@ function surplusHistory(service: Service, slot: Slot, nodes: NodeLookup, limit: 
   const surplus = dead.slice(0, Math.max(0, dead.length - keep));
   if (surplus.length === 0) return surplus;
   const needed = [
+    ...(nodeIsGone ? [] : ofAttempts(slot)),
     firstOfUpdate(service, slot),
     ...(nodeIsGone ? [] : [...ofFallback(service, slot), ...ofNodeFaults(service, slot, keep)]),
   ];
   return surplus.filter((task) => !needed.includes(task));
 }
 
-/** The faults of nodes that time the next attempt, and the tasks that they would push out of the restart policy's count. */
+/** The failures that a limit of restarts counts, however many tasks were lost or stopped between them. */
+function ofAttempts({ tasks }: Slot): Task[] {
+  const newest = tasks.at(-1);
+  const attemptsMax = newest === undefined ? 0 : restartPolicyOfTask(newest).maxAttempts;
+  if (newest === undefined || attemptsMax === 0) return [];
+  return tasks
+    .filter((task) => isAttempt(task) && specVersionOf(task) === specVersionOf(newest))
+    .slice(-attemptsMax - 1);
+}
+
+/** The faults of nodes that time the next attempt, and the tasks that they would push out of the history. */
 function ofNodeFaults(service: Service, slot: Slot, keep: number): Task[] {
   if (!slot.tasks.some(isNodeFault)) return [];
   const others = slot.tasks.filter((task) => hasEnded(task) && !isNodeFault(task));

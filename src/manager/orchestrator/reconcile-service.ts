@@ -11,6 +11,7 @@ import { reconcileReplicatedJob } from "./modes/replicated-job.ts";
 import type { DecisionContext } from "./new-task.ts";
 import { removeServiceStep, removeTasks } from "./removal.ts";
 import { shouldRun, stopTask } from "./task-facts.ts";
+import { withUnreachable } from "./unreachable/plan-unreachable.ts";
 
 /**
  * Plans the next actions for a service from all of its tasks. Only this function creates tasks and sets desired states,
@@ -24,11 +25,23 @@ export function reconcileService(
 ): Action[] {
   if (service === undefined) return removeTasks(tasks);
   if (service.pendingDelete) return removeServiceStep(service, tasks, nodes);
+  const all = [...tasks];
+  return withUnreachable(service, all, { nodes, nowMs: context.nowMs }, () =>
+    planTasks(service, all, nodes, context),
+  );
+}
+
+function planTasks(
+  service: Service,
+  tasks: readonly Task[],
+  nodes: NodeList,
+  context: DecisionContext,
+): Action[] {
   // The tasks stay in their slots, which so remember their nodes and what a job has completed.
   if (service.stopped) {
     const isDone = (task: Task) =>
       task.desiredState === "COMPLETE" && task.status?.state === "COMPLETE";
-    return [...tasks].filter((task) => shouldRun(task) && !isDone(task)).map(stopTask);
+    return tasks.filter((task) => shouldRun(task) && !isDone(task)).map(stopTask);
   }
   const exceededMs = service.jobStatus?.exceededLimitMs;
   if (exceededMs) return endRun(service, tasks, exceededMs);

@@ -7,6 +7,7 @@ import type { DecisionContext } from "./new-task.ts";
 import { isOccupied, numberedSlot, slotsOf } from "./slots.ts";
 import { superviseSlot } from "./supervise-slot.ts";
 import type { NodeLookup } from "./task-facts.ts";
+import { withUnreachable } from "./unreachable/plan-unreachable.ts";
 import { keepsLastTask } from "./updates/drain-handover.ts";
 import { isUpdating, planUpdate } from "./updates/update.ts";
 
@@ -38,8 +39,8 @@ export function reconcileSlot(
   if (!isDecidedBySlot(service)) return undefined;
   const [slot] = slotsOf(service, tasks, nodes, numberedSlot);
   if (slot === undefined || slot.outdated) return undefined;
-  return [
+  return withUnreachable(service, slot.tasks, { nodes, nowMs: context.nowMs }, () => [
     ...superviseSlot(service, slot, nodes, replicatedRules(service), context),
     ...planUpdate(service, [slot], isOccupied, context),
-  ];
+  ]);
 }

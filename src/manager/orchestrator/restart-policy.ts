@@ -38,12 +38,17 @@ export function mayRestart(ended: Task, tasksOfSlot: readonly Task[]): boolean {
   if (isExcused(ended)) return true;
   if (policy.condition === "RESTART_NONE") return false;
   if (succeeded && (isJob || policy.condition === "RESTART_ON_FAILURE")) return false;
-  if (policy.maxAttempts === 0) return true;
+  if (policy.maxAttempts === 0 || !isAttempt(ended)) return true;
   // The first task of a version does not count as a restart.
   const restarts = tasksOfSlot
-    .filter((task) => specVersionOf(task) === specVersionOf(ended) && !isExcused(task))
+    .filter((task) => specVersionOf(task) === specVersionOf(ended) && isAttempt(task))
     .slice(1);
   return attemptsOf(restarts, observedAtMs(ended), policy) < policy.maxAttempts;
+}
+
+/** Whether the task counts against its slot's restart attempts. One that was stopped, or lost with its node, does not. */
+export function isAttempt(task: Task): boolean {
+  return endedByItself(task) && !isExcused(task);
 }
 
 // The end of such a task says nothing about its program.
@@ -63,7 +68,6 @@ function attemptsOf(
     return restarts.filter((task) => createdAtMs(task) >= endMs - windowMs).length;
   }
   const hasLasted = (task: Task): boolean =>
-    !endedByItself(task) ||
     observedAtMs(task) - (runningAtMs(task) ?? observedAtMs(task)) >= windowMs;
   return restarts.length - 1 - restarts.findLastIndex(hasLasted);
 }
@@ -98,7 +102,7 @@ export function promotionTimeMs(
 function restartDelayMs(task: Task, before: readonly Task[]): number {
   const { delayMs, delayGrowth = 1 } = restartPolicyOfTask(task);
   const failures = before.filter(
-    (one) => endedByItself(one) && !isExcused(one) && specVersionOf(one) === specVersionOf(task),
+    (one) => isAttempt(one) && specVersionOf(one) === specVersionOf(task),
   );
   return delayMs * delayGrowth ** Math.max(0, failures.length - 1);
 }

@@ -64,6 +64,15 @@ export function nodesOf(view: StoreView): NodeList {
     get: (nodeId) => view.get("node", nodeId),
     all: () => view.all("node"),
     hasVolumeOf: (task) => staysWithItsData(view, task),
+    hasLostVolume: (task) =>
+      volumesOfTask(view, task).some(
+        ({ home, transfer }) =>
+          (home !== null && home.nodeId !== task.nodeId) || transfer?.stage === "STAGE_FINAL",
+      ),
+    isLeaderIsolated: () => {
+      const all = [...view.all("node")];
+      return all.length > 2 && all.filter(({ status }) => status?.state !== "DOWN").length === 1;
+    },
   };
 }
 
@@ -126,6 +135,7 @@ function isSameToServices(node: Node, previous: Node | undefined): boolean {
     previous !== undefined &&
     // Nodes in all other states keep their tasks, so changes between those states do not matter.
     (node.status?.state === "DOWN") === (previous.status?.state === "DOWN") &&
+    node.status?.hostAnswers === previous.status?.hostAnswers &&
     node.status?.addr === previous.status?.addr &&
     isDeepStrictEqual(node.spec, previous.spec) &&
     isDeepStrictEqual(node.description, previous.description) &&

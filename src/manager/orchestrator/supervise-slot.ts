@@ -2,11 +2,20 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasCanaryBesideOld } from "../../model/canary.ts";
 import { isBarred } from "../../model/handover/bars.ts";
+import { isUnreachable } from "../../model/unreachable.ts";
 import type { Action } from "./actions.ts";
 import { createTask, type DecisionContext } from "./new-task.ts";
 import { promotionTimeMs, replacementTimeMs } from "./restart-policy.ts";
 import { isMoving, isOccupied, type Slot } from "./slots.ts";
-import { isUnassigned, type NodeLookup, observedState, stopTask } from "./task-facts.ts";
+import {
+  isOnDownNode,
+  isUnassigned,
+  loseTask,
+  type NodeLookup,
+  observedState,
+  stopTask,
+} from "./task-facts.ts";
+import { besideUnreachableMs } from "./unreachable/replacement-wait.ts";
 import { isPrepared, keepsPlace, planTrial, staysBesideCanary } from "./updates/handover.ts";
 import { fallbackOf, planStandIn } from "./updates/stand-in.ts";
 
@@ -31,13 +40,16 @@ export function superviseSlot(
   rules: SlotRules,
   context: DecisionContext,
 ): Action[] {
-  const actions: Action[] = slot.lost.map(stopTask);
+  const actions: Action[] = slot.lost.map((task) => loseTask(task, nodes));
   const barred = stopBarred(service, slot);
   if (barred.length > 0) return [...actions, ...barred];
   const standIn = rules.mayCreate(slot) ? planStandIn(service, slot, nodes, context) : undefined;
   actions.push(...(standIn ?? []));
   if (!isOccupied(slot)) {
     if (standIn !== undefined || slot.finished || !rules.mayCreate(slot)) return actions;
+    // The node of such a task is about to say whether it still runs.
+    if (slot.tasks.some((task) => isUnreachable(task) && !isOnDownNode(task, nodes)))
+      return actions;
     const atMs = replacementTimeMs(slot.tasks, service.specVersion?.index ?? 0);
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
     else actions.push(createTask(service, slot.key, "READY", context, slot.tasks));
@@ -56,13 +68,18 @@ export function superviseSlot(
   actions.push(...surplus.map(stopTask));
   for (const task of [...slot.clean, ...slot.dirty]) {
     if (task.desiredState !== "READY" || surplus.includes(task)) continue;
+    // The next decision sees the mark of an unreachable task, for which this one may have to wait.
+    if (actions.some(({ kind }) => kind === "setUnreachable")) continue;
     // The wait for a predecessor begins only when that one has been asked to stop.
     if (slot.dirty.some((old) => old !== task && !(isUnassigned(old) && surplus.includes(old))))
       continue;
     // A successor stays READY until it is prepared, so that it also waits for an old task that is restarted meanwhile.
     if (!isPrepared(task) && task === next && fallbackOf(service, slot) !== undefined) continue;
-    const atMs = promotionTimeMs(task, slot.tasks, nodes);
-    if (atMs === undefined) continue;
+    const atMs = Math.max(
+      promotionTimeMs(task, slot.tasks, nodes) ?? Number.POSITIVE_INFINITY,
+      besideUnreachableMs(service, task, slot.tasks, nodes),
+    );
+    if (atMs === Number.POSITIVE_INFINITY) continue;
     if (atMs <= context.nowMs) {
       actions.push({ kind: "setDesired", taskId: task.id, desired: rules.desiredState });
     } else {

@@ -1,6 +1,6 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
+import { atLeast, isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { Action } from "./actions.ts";
 
@@ -9,6 +9,10 @@ export interface NodeLookup {
   get(nodeId: string): Node | undefined;
   /** Whether the task is on the node that has its volume. Without this method, no task is. */
   hasVolumeOf?(task: Task): boolean;
+  /** Whether another copy has replaced, or is just replacing, a volume that the task was started with. */
+  hasLostVolume?(task: Task): boolean;
+  /** Whether the leader's node is the only one of at least three that is not down. */
+  isLeaderIsolated?(): boolean;
 }
 
 /** Whether the task has ended and will never run again. */
@@ -55,9 +59,19 @@ export function keepsTasks(node: Node | undefined): node is Node {
   );
 }
 
-/** Whether the task's node no longer keeps it. A drained node keeps a task until its volume moves. */
+/** Whether the node is down, but its containers go on. By draining it, a user says that nobody shall wait for them. */
+export function runsUnattended(node: Node | undefined): boolean {
+  return node?.status?.hostAnswers === true && node.spec?.availability !== "DRAIN";
+}
+
+/**
+ * Whether the task's node no longer keeps it. A drained node keeps a task until its volume moves. One that is down
+ * keeps a job while its host answers, because a replacement would do the work a second time.
+ */
 export function isOnLostNode(task: Task, nodes: NodeLookup): boolean {
   if (task.nodeId === "" || keepsTasks(nodes.get(task.nodeId))) return false;
+  const isBegunJob = task.desiredState === "COMPLETE" && atLeast(observedState(task), "ACCEPTED");
+  if (isBegunJob && runsUnattended(nodes.get(task.nodeId))) return false;
   const isGone = isOnDownNode(task, nodes) || isShuttingDown(nodes.get(task.nodeId));
   return isGone || nodes.hasVolumeOf?.(task) !== true;
 }
@@ -110,6 +124,17 @@ export function stopTask(task: Task): Action {
     taskId: task.id,
     desired: isUnassigned(task) ? "REMOVE" : "SHUTDOWN",
   };
+}
+
+/** Stops a task that has ended or must leave its node. If it may be running on a node that is down, this can be undone. */
+export function loseTask(task: Task, nodes: NodeLookup): Action {
+  const node = nodes.get(task.nodeId);
+  const mayRunOn =
+    node?.status?.state === "DOWN" &&
+    !isShuttingDown(node) &&
+    atLeast(observedState(task), "STARTING") &&
+    !hasEnded(task);
+  return mayRunOn ? { kind: "setUnreachable", taskId: task.id, isReplaced: false } : stopTask(task);
 }
 
 /**

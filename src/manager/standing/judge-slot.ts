@@ -2,6 +2,7 @@ import { isAboutVolume, isPull } from "../../api/syntax/reasons/kinds.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { waitOf } from "../../model/reasons.ts";
+import { isUpOn } from "../../model/unreachable.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { hasFailed } from "../failures/task-failure.ts";
 import type { Slot } from "../orchestrator/slots.ts";
@@ -72,10 +73,9 @@ export function crashOf(slot: Slot, nowMs: number): Task | undefined {
   return hasRunMs < Math.max(recoveredMs, 2 * Math.max(...lives)) ? last : undefined;
 }
 
-/** Whether the task runs on a node that is not down. */
+/** Whether the task runs, as far as the managers can tell. */
 export function isUp(task: Task, view: StoreView): boolean {
-  if (observedState(task) !== "RUNNING") return false;
-  return (view.get("node", task.nodeId)?.status?.state ?? "DOWN") !== "DOWN";
+  return isUpOn(view.get("node", task.nodeId), task);
 }
 
 /** Whether its health check would have failed it by now, if it had no data. */

@@ -33,7 +33,8 @@ export function wantedSlots(view: StoreView, service: Service): WantedSlots {
     if (eligible.size === 0) return isOccupied(slot);
     // A paused node gets no task, so it counts only while it has the right one.
     if (isPausedNode(slot.key.nodeId)) return isRunning(slot) && !slot.outdated;
-    return eligible.has(slot.key.nodeId);
+    // A job goes on while the host of a node that is down answers.
+    return eligible.has(slot.key.nodeId) || (isJob(service) && isOccupied(slot));
   });
   const active = [...eligible.keys()].filter((id) => !isPausedNode(id));
   const { size } = new Set([...active, ...kept.map(({ key }) => key.nodeId)]);

@@ -66,6 +66,7 @@ const taskFields = {
   appliedVolumes: fc.record({ sources: fc.array(text) }),
   kept: fc.record({ volumes: fc.array(fc.record({ name: text, path: text })) }),
   hostname: text,
+  unreachable: fc.record({ isReplaced: fc.boolean(), isReported: fc.boolean() }),
   trafficFailure: fc.record({ reason: text }),
   startPeriodMs: fc.integer({ min: 1, max: 86_400_000 }),
 } satisfies Record<Exclude<keyof TaskInput, `_${string}`>, fc.Arbitrary<unknown>>;

@@ -4,6 +4,7 @@ import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { isCompleted, nodeSlot, type Slot, slotsOf } from "../slots.ts";
 import { superviseSlot } from "../supervise-slot.ts";
+import { runsUnattended } from "../task-facts.ts";
 import { eligibleNodes, isPaused, leaveNode, type NodeList } from "./global.ts";
 import { ofIteration } from "./replicated-job.ts";
 
@@ -29,7 +30,8 @@ export function reconcileGlobalJob(
     if (isCompleted(slot)) continue;
     if (eligible.has(slot.key.nodeId))
       actions.push(...superviseSlot(service, slot, nodes, rules, context));
-    else actions.push(...leaveNode(slot));
+    else if (slot.lost.length > 0 || !runsUnattended(nodes.get(slot.key.nodeId)))
+      actions.push(...leaveNode(slot, nodes));
   }
   // A scheduled job may have a newer spec that makes more nodes eligible. Those wait for its next run.
   if (service.jobStatus?.startedAs) return actions;

@@ -9,6 +9,7 @@ import { superviseSlot } from "../supervise-slot.ts";
 import {
   isUnassigned,
   keepsTasks,
+  loseTask,
   type NodeLookup,
   specVersionOf,
   stopTask,
@@ -53,7 +54,7 @@ export function reconcileGlobal(
       actions.push(...superviseSlot(service, slot, nodes, rules, context));
     } else if (!isProven && keepsTasks(node) && isExcludedByUpdate(service, slot, node)) {
       actions.push(...slot.lost.map(stopTask));
-    } else actions.push(...leaveNode(slot));
+    } else actions.push(...leaveNode(slot, nodes));
   }
   for (const node of eligible.values()) {
     if (isPaused(node) || slotByNode.has(node.id)) continue;
@@ -92,6 +93,6 @@ function isExcludedByUpdate(service: Service, slot: Slot, node: Node): boolean {
 }
 
 /** Stops the tasks on a node that is no longer eligible. */
-export function leaveNode(slot: Slot): Action[] {
-  return [...slot.lost, ...slot.clean, ...slot.dirty].map(stopTask);
+export function leaveNode(slot: Slot, nodes: NodeLookup): Action[] {
+  return [...slot.lost, ...slot.clean, ...slot.dirty].map((task) => loseTask(task, nodes));
 }

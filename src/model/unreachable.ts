@@ -1,0 +1,49 @@
+import type { Node } from "../gen/skep/Node.ts";
+import type { Task } from "../gen/skep/Task.ts";
+import { isTerminal } from "./task-state.ts";
+
+/**
+ * Whether the task was told to stop only because the leader has lost its node. That stop is never sent to the node,
+ * and can be undone (decision 0190).
+ */
+export function isUnreachable(task: Task): boolean {
+  return (
+    Boolean(task.unreachable) &&
+    task.desiredState === "SHUTDOWN" &&
+    !isTerminal(task.status?.state ?? "NEW")
+  );
+}
+
+/** Whether an unreachable task gets the traffic of those nodes that still reach it. */
+export function servesIfReachable(task: Task): boolean {
+  if (!isUnreachable(task) || task.status?.state !== "RUNNING") return false;
+  return task.unreachable?.isReported === true || task.unreachable?.isReplaced === false;
+}
+
+/** Whether the task runs, as far as the managers can tell. On a node that is down, only one that is in use counts. */
+export function isUpOn(node: Node | undefined, task: Task): boolean {
+  if (task.status?.state !== "RUNNING" || node === undefined) return false;
+  if (node.status?.state !== "DOWN") return true;
+  const isInUse = task.desiredState === "COMPLETE" || servesIfReachable(task);
+  return isInUse && node.status.hostAnswers === true;
+}
+
+/** The task as clients see it. Proxies that read the API go by the desired state, and must not drop a task that serves. */
+export function shownTask(
+  view: { get(table: "node", id: string): Node | undefined },
+  task: Task,
+): Task {
+  return servesIfReachable(task) && isUpOn(view.get("node", task.nodeId), task)
+    ? adopted(task)
+    : task;
+}
+
+/** The task with its stop undone. */
+export function adopted(task: Task): Task {
+  return { ...givenUp(task), desiredState: task.jobIteration ? "COMPLETE" : "RUNNING" };
+}
+
+/** The task with its stop made final. */
+export function givenUp({ unreachable: _mark, _unreachable, ...task }: Task): Task {
+  return task;
+}
