@@ -101,6 +101,7 @@ describe("the only task of a service behind a proxy, on a drained node", () => {
       );
       const described = actions.flatMap((action) => {
         if (action.kind === "createTask") return `create ${action.task.desiredState}`;
+        if (action.kind === "setUnreachable") return `${action.taskId} SHUTDOWN`;
         return action.kind === "setDesired" ? `${action.taskId} ${action.desired}` : [];
       });
       assert.deepEqual(described, want);
