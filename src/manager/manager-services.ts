@@ -54,7 +54,8 @@ export function addManagerServices(
     controlHandlers({ local: parts.control, leaderAddress, store, clock }),
     controlRoles(),
   );
-  const dispatcher = { active: parts.dispatcher, leaderAddress };
+  const recordedAddress = (nodeId: string) => store.view().get("node", nodeId)?.status?.addr;
+  const dispatcher = { active: parts.dispatcher, leaderAddress, recordedAddress };
   add("Dispatcher", dispatcherHandlers(dispatcher, news, parts.started), dispatcherRoles);
   add("TaskExec", taskExecHandlers(dispatcher), taskExecRoles);
   const state = caStateOver({ store, isLeader, leaderAddress, readBarrier });

@@ -1,3 +1,5 @@
+import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import {
   connect,
   createSecureContext,
@@ -50,29 +52,35 @@ export function contextOptions(identity: TlsIdentity): SecureContextOptions {
 /**
  * Credentials for a connection to a manager. The server's certificate must come from our root and belong to a
  * manager of our cluster. Host names are not compared, because managers are reached by address. With the
- * role "worker", any node of the cluster may be the server.
+ * role "worker", any node of the cluster may be the server. If the connection goes to a relay, `tunnel` leads on from there.
  */
 export function channelCredentials(
   identity: TlsIdentity,
   serverRole: NodeRoleName = "manager",
+  tunnel: (socket: Socket) => Duplex = (socket) => socket,
 ): ChannelCredentials {
   const context = createSecureContext(contextOptions(identity));
   return closingWhenSilent(
     ChannelCredentials.createFromSecureContext(context, {
       checkServerIdentity: checkServer(identity, serverRole),
     }),
+    tunnel,
   );
 }
 
 /** Has the kernel watch each connection. grpc-js shows a socket only to the connector of its credentials. */
-function closingWhenSilent(credentials: ChannelCredentials): ChannelCredentials {
+function closingWhenSilent(
+  credentials: ChannelCredentials,
+  tunnel: (socket: Socket) => Duplex,
+): ChannelCredentials {
   const createConnector = credentials._createSecureConnector.bind(credentials);
   credentials._createSecureConnector = (...settings) => {
     const connector = createConnector(...settings);
     const connectSecurely = connector.connect.bind(connector);
     connector.connect = (socket) => {
       closeDeadConnections(socket, silenceMsMax);
-      return connectSecurely(socket);
+      // It only hands the socket to `tls.connect`, which takes any stream.
+      return connectSecurely(tunnel(socket) as Socket);
     };
     return connector;
   };
@@ -80,17 +88,21 @@ function closingWhenSilent(credentials: ChannelCredentials): ChannelCredentials 
 }
 
 /**
- * Opens a TLS connection to the manager at `address` for a protocol (ALPN), with the same checks as
+ * Opens a TLS connection to the node at an address, or at the other end of a stream, for a protocol (ALPN), with the same checks as
  * `channelCredentials`.
  */
-export function dialManager(address: string, protocol: string, identity: TlsIdentity): TLSSocket {
+export function dialNode(
+  way: string | Duplex,
+  protocol: string,
+  identity: TlsIdentity,
+  serverRole: NodeRoleName,
+): TLSSocket {
   return connect({
-    ...dialOptions,
-    ...splitHostPort(address, 0),
+    ...(typeof way === "string" ? { ...dialOptions, ...splitHostPort(way, 0) } : { socket: way }),
     ...contextOptions(identity),
     ALPNProtocols: [protocol],
     servername: tlsServerName,
-    checkServerIdentity: checkServer(identity, "manager"),
+    checkServerIdentity: checkServer(identity, serverRole),
   });
 }
 

@@ -91,8 +91,10 @@ export function fromGrpcError(error: unknown, address: string): ClusterError {
     });
   }
   const code = fromGrpc.get(error.code) ?? "UNKNOWN";
-  // This is the message of grpc-js for a call that never had a connection.
-  const neverSent = error.details.startsWith("No connection established");
+  // These are the messages of grpc-js for a call that never had a connection.
+  const neverSent = /^(No connection established|Channel closed before call started)/.test(
+    error.details,
+  );
   // Removes what grpc-js adds: timing details, and a note that is usually empty.
   const text =
     code === "DEADLINE_EXCEEDED"

@@ -1,7 +1,7 @@
 import { createSecureContext } from "node:tls";
 import { ChannelCredentials, Client, Metadata, type ServiceError } from "@grpc/grpc-js";
 import { must } from "../../base/assert.ts";
-import { targetOf } from "../../rpc/channel-pool.ts";
+import { targetOf } from "../../rpc/connections.ts";
 import { callerOptions } from "../../rpc/limits.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
 import { parsePeerSubject } from "../../rpc/roles.ts";

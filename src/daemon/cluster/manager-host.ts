@@ -21,6 +21,7 @@ import { raftProtocol, serveRaft } from "../../raft/transport/raft-service.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../rpc/credentials.ts";
 import { hostWatches } from "../../rpc/host-watch.ts";
+import { serveRelay } from "../../rpc/relay/relay-server.ts";
 import { RpcServer } from "../../rpc/server/rpc-server.ts";
 import {
   type ImageSourceDeps,
@@ -122,6 +123,7 @@ export class ManagerHost {
     // Added before the port opens, because nodes take a manager without the catalog for an older version.
     serveImages(server, () => ({ manager, images }), options, deps);
     server.add("VolumeSource", volumeSourceHandlers(deps.volumeSource), volumeSourceRoles);
+    serveRelay(server, deps);
     // The leader dials a new member before that knows its id. A refusal would cost the join a backoff and a heartbeat.
     const releaseLinks = options.state.raftId === 0 ? server.holdLinks(raftProtocol) : undefined;
     try {

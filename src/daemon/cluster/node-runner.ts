@@ -5,11 +5,10 @@ import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import type { Manager } from "../../manager/manager.ts";
 import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
-import { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { Worker } from "../../worker/worker.ts";
 import { socketPathsOf } from "../api/api-sockets.ts";
-import { localAddress } from "../config/addresses.ts";
 import { CurrentIdentity } from "../keys/current-identity.ts";
 import { IdentityUpdater } from "../keys/identity-updater.ts";
 import { AddressFollower } from "./address-follower.ts";
@@ -18,6 +17,7 @@ import { followPressure } from "./follow-pressure.ts";
 import { ManagerRole } from "./manager-role.ts";
 import type { MemberState } from "./member-file.ts";
 import { MemberRecord } from "./member-record.ts";
+import { openNodeChannels } from "./node-channels.ts";
 import { nodeOffers } from "./node-offers.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { hasOtherRole, isRenewalDue } from "./wanted-role.ts";
@@ -52,14 +52,7 @@ export class NodeRunner {
     const [record, stopping] = [this.#record, this.#stopping.signal];
     this.#addresses = new AddressFollower({ node: this, record, stopping, clock, log });
     this.#identity = new CurrentIdentity(identity);
-    this.#channels = new ChannelPool({
-      identity: this.#identity,
-      log,
-      clock,
-      // Behind NAT, this host may not reach itself at its advertised address.
-      route: (address) =>
-        address === this.state.advertiseAddress ? localAddress(this.state.listenAddress) : address,
-    });
+    this.#channels = openNodeChannels(this, this.#identity, stopping, deps);
     this.#role = new ManagerRole(
       {
         identity: this.#identity,

@@ -16,6 +16,8 @@ export interface DispatcherServerDeps {
   /** Returns the dispatcher that runs in this process; undefined unless this manager is the leader. */
   readonly active: () => Dispatcher | undefined;
   readonly leaderAddress: () => string | undefined;
+  /** The IP address in the status of a node, which a relayed session keeps. */
+  readonly recordedAddress?: (nodeId: string) => string | undefined;
 }
 
 /** The role that a caller needs. Managers may call these methods, too, because they are also workers. */
@@ -54,8 +56,10 @@ export function dispatcherHandlers(
     return dispatcher;
   };
   return {
-    async session({ description, sessionId }, context, stream) {
-      const address = splitHostPort(context.remoteAddress, 0).host;
+    async session({ description, sessionId, isRelayed }, context, stream) {
+      const address = isRelayed
+        ? deps.recordedAddress?.(nodeIdOf(context)) || (description?.dataPathAddress ?? "")
+        : splitHostPort(context.remoteAddress, 0).host;
       const write = (message: SessionMessageInput) =>
         stream.write({ ...message, takesStatusStream: true });
       checkDescription(nodeIdOf(context), description);
@@ -63,7 +67,7 @@ export function dispatcherHandlers(
       await started();
       await active().rollCalls.admit(nodeIdOf(context), { sessionId, address });
       if (context.signal.aborted) return;
-      active().watchHost(nodeIdOf(context), context.remoteAddress);
+      active().watchHost(nodeIdOf(context), isRelayed ? "" : context.remoteAddress);
       await active().session(nodeIdOf(context), { description, address }, write, context.signal);
     },
     async heartbeat({ sessionId, leaving, rollCall, clockMs }, context) {

@@ -10,6 +10,7 @@ import {
   volumeBackupProblems,
 } from "./backup-problems.ts";
 import { collectorProblems } from "./collector-problems.ts";
+import { controlPathProblems } from "./control-path-problems.ts";
 import { expiryProblems } from "./expiries.ts";
 import { idleScheduleProblems } from "./idle-schedules.ts";
 import { imageProblems } from "./image-problems.ts";
@@ -39,6 +40,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield quorumProblems(view);
   for (const node of [...view.all("node")]) yield nodeProblems(node);
   yield [...view.all("node")].flatMap((node) => strainProblems(view, node));
+  yield controlPathProblems(view);
   yield clockProblems(view);
   yield tunnelProblems(view);
   yield clearTrafficProblems(view);

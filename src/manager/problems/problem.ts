@@ -11,6 +11,7 @@ export type ProblemKind =
   | "node-disk"
   | "node-pressure"
   | "node-clock"
+  | "control-path"
   | StrainKind
   | "memory-kills"
   | "encryption"

@@ -144,12 +144,6 @@ export class RpcServer {
   /** Accepts links for `protocol` from permitted nodes, until `removeLinks` is called. */
   addLinks(protocol: string, rule: RoleRule, accept: LinkAcceptor): void {
     this.#listener.handle(protocol, (socket) => {
-      const certificate = certificateOf(socket);
-      const check = (): PeerIdentity => {
-        const peer = this.#peerFrom(certificate);
-        authorize(rule, peer, protocol);
-        return must(peer, "a peer with a role");
-      };
       let handleMessage: (bytes: Buffer) => void = () => {};
       const link = new Link(
         {
@@ -161,14 +155,27 @@ export class RpcServer {
         { onOpen() {}, onDrain() {}, onEnd() {}, onMessage: (bytes) => handleMessage(bytes) },
       );
       try {
-        const { nodeId } = check();
+        const nodeId = this.#admit(socket, rule, (error) => link.close(error));
         handleMessage = accept(nodeId, link);
-        const stream: LiveStream = { nodeId, check, cut: (error) => link.close(error) };
-        this.#live.add(stream);
-        socket.once("close", () => this.#live.delete(stream));
         link.open();
       } catch (error) {
         link.close(error);
+      }
+    });
+  }
+
+  /** Passes on the plain connections for `protocol` of permitted nodes, and closes those of others. */
+  addSockets(
+    protocol: string,
+    rule: RoleRule,
+    accept: (nodeId: string, socket: TLSSocket) => void,
+  ): void {
+    this.#listener.handle(protocol, (socket) => {
+      const close = (): void => void socket.destroy();
+      try {
+        accept(this.#admit(socket, rule, close), socket);
+      } catch {
+        close();
       }
     });
   }
@@ -236,6 +243,20 @@ export class RpcServer {
 
   get #servers(): readonly Server[] {
     return [this.#server, this.#anonymousServer];
+  }
+
+  /** Returns the id of the calling node, or throws if it is not permitted. `cut` is called when it no longer is. */
+  #admit(socket: TLSSocket, rule: RoleRule, cut: LiveStream["cut"]): string {
+    const certificate = certificateOf(socket);
+    const check = (): PeerIdentity => {
+      const peer = this.#peerFrom(certificate);
+      authorize(rule, peer, String(socket.alpnProtocol));
+      return must(peer, "a peer with a role");
+    };
+    const stream: LiveStream = { nodeId: check().nodeId, check, cut };
+    this.#live.add(stream);
+    socket.once("close", () => this.#live.delete(stream));
+    return stream.nodeId;
   }
 
   /** Counts a connection without a certificate. Closes it and returns false when there are too many. */

@@ -1,14 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
-import { must } from "../../base/assert.ts";
 import { anySignal } from "../../base/async/any-signal.ts";
 import { Backoff } from "../../base/async/backoff.ts";
+import { setPatientTimer } from "../../base/async/patient-timer.ts";
 import { type Clock, sleep, type Timer } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
-import type { AckAssignmentsRequestInput } from "../../gen/skep/AckAssignmentsRequest.ts";
 import type { AssignmentsMessage } from "../../gen/skep/AssignmentsMessage.ts";
-import type { AssignmentsRequestInput } from "../../gen/skep/AssignmentsRequest.ts";
 import type { AttachNetworkRequestInput } from "../../gen/skep/AttachNetworkRequest.ts";
 import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
 import type { HeartbeatRequestInput } from "../../gen/skep/HeartbeatRequest.ts";
@@ -20,6 +18,7 @@ import type { UpdateNodeDescriptionRequestInput } from "../../gen/skep/UpdateNod
 import type { UpdateTaskStatusRequestInput } from "../../gen/skep/UpdateTaskStatusRequest.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { ManagerPicker } from "./manager-picker.ts";
+import { receiveAssignments } from "./receive-assignments.ts";
 import type { SendStatuses } from "./reporter.ts";
 import {
   answerRollCall,
@@ -28,13 +27,14 @@ import {
   sendHeartbeats,
 } from "./send-heartbeats.ts";
 
-const callTimeoutMs = 5_000;
 /** Short, because a node that leaves must not wait for an unavailable leader. */
 const leaveTimeoutMs = 2_000;
 /** Long enough for the leader to allocate an address. */
 const attachTimeoutMs = 15_000;
 /** Time for the connection, and for the manager to accept the call. */
 const acceptTimeoutMs = 5_000;
+/** The same for a manager that has missed that time, and that another still names as the leader. */
+const slowAcceptTimeoutMs = 30_000;
 /**
  * Time for the first message after the manager has accepted the call. It is long, because a manager opens sessions one
  * after the other.
@@ -64,7 +64,8 @@ export interface SessionListener {
 }
 
 export interface DispatcherClientDeps extends Pick<HeartbeatDeps, "meter"> {
-  readonly channels: Pick<ChannelPool, "unary" | "serverStream" | "upload" | "exchange">;
+  readonly channels: Pick<ChannelPool, "unary" | "serverStream" | "upload" | "exchange"> &
+    Partial<Pick<ChannelPool, "detours">>;
   /** The addresses of the managers, beginning with the most likely leader. */
   readonly managers: () => readonly string[];
   readonly describe: () => NodeDescription;
@@ -86,10 +87,12 @@ export class DispatcherClient {
   /** The address of the manager that has the session. */
   #leader = "";
   #leaderHint: string | undefined;
-  /** The winner of an election, until the next attempt goes there. */
+  /** The winner of an election, or a manager with a new path, until the next attempt goes there. */
   #news: string | undefined;
   /** The attempt to have a session; undefined in the pause between two. */
   #attempt: { readonly address: string; readonly end: (reason: unknown) => void } | undefined;
+  /** The last manager that has not answered in time, since the last session. */
+  #late = "";
   #pause = new AbortController();
   /** The last refusal that was logged. */
   #refusal = "";
@@ -107,7 +110,10 @@ export class DispatcherClient {
   }
 
   start(): void {
-    this.#done = this.#run();
+    const unsubscribe = this.#deps.channels.detours?.onChange((address) =>
+      this.#followPath(address),
+    );
+    this.#done = this.#run().finally(unsubscribe);
   }
 
   /** Checks the node description now, and sends it to the leader if it has changed. */
@@ -151,11 +157,13 @@ export class DispatcherClient {
   async #run(): Promise<void> {
     const { clock, log } = this.#deps;
     while (!this.#stop.signal.aborted) {
+      const hint = this.#leaderHint;
       const address = this.#pickManager();
+      const isSlow = address === hint && address === this.#late;
       let backoff = this.#backoff;
       if (address !== undefined) {
         try {
-          await this.#session(address);
+          await this.#session(address, isSlow);
         } catch (error) {
           if (this.#stop.signal.aborted) return;
           if (isClusterError(error, "PERMISSION_DENIED") && error.details["refused"] === "node") {
@@ -164,6 +172,7 @@ export class DispatcherClient {
             if (isFinal) return;
           }
           this.#warnOfRefusal(error);
+          if (isClusterError(error, "DEADLINE_EXCEEDED")) this.#late = address;
           if (isClusterError(error, "RESOURCE_EXHAUSTED")) backoff = this.#busyBackoff;
           this.#leaderHint = leaderOf(error, address);
           log.debug({ address, err: errorMessage(error) }, "session with manager ended");
@@ -181,6 +190,19 @@ export class DispatcherClient {
     }
   }
 
+  #followPath(address: string): void {
+    this.describeAgain();
+    this.#pause.abort();
+    if (this.#attempt?.address !== address) return;
+    this.#news ??= address;
+    this.#attempt.end(new ClusterError("UNAVAILABLE", "the path to the manager has changed"));
+  }
+
+  #describe(): NodeDescription {
+    const managers = this.#deps.channels.detours?.managers() ?? [];
+    return { ...this.#deps.describe(), ...(managers.length > 0 && { detours: { managers } }) };
+  }
+
   /** Logs once that the manager refuses the node description. A retry cannot change that. */
   #warnOfRefusal(error: unknown): void {
     if (!isClusterError(error, "INVALID_ARGUMENT") || error.message === this.#refusal) return;
@@ -195,7 +217,7 @@ export class DispatcherClient {
     return named ?? this.#picker.next(this.#deps.managers());
   }
 
-  async #session(address: string): Promise<void> {
+  async #session(address: string, isSlow: boolean): Promise<void> {
     const { channels, listener, clock } = this.#deps;
     const session = new AbortController();
     const end = (reason: unknown): void => session.abort(reason);
@@ -204,23 +226,24 @@ export class DispatcherClient {
     this.#stop.signal.addEventListener("abort", onStop, { once: true });
     const signal = session.signal;
     const waitFor = (timeoutMs: number): Timer =>
-      clock.setTimer(timeoutMs, () =>
+      setPatientTimer(clock, timeoutMs, 2, () =>
         end(new ClusterError("DEADLINE_EXCEEDED", `manager ${address} does not answer`)),
       );
-    let firstTimer = waitFor(acceptTimeoutMs);
+    let firstTimer = waitFor(isSlow ? slowAcceptTimeoutMs : acceptTimeoutMs);
     const onAccepted = (): void => {
       if (parallel.length > 0) return;
       firstTimer.cancel();
       firstTimer = waitFor(firstMessageTimeoutMs);
     };
     const parallel: Promise<void>[] = [];
-    const description = this.#deps.describe();
+    const description = this.#describe();
+    const isRelayed = channels.detours?.relayTo(address) !== undefined;
     try {
       const messages = channels.serverStream<SessionRequestInput, SessionMessage>(
         address,
         "Dispatcher",
         "Session",
-        { description, sessionId: this.#sessionId },
+        { description, sessionId: this.#sessionId, ...(isRelayed && { isRelayed }) },
         { signal, onAccepted },
       );
       for await (const message of messages) {
@@ -230,15 +253,17 @@ export class DispatcherClient {
         firstTimer.cancel();
         this.#sessionId = message.sessionId;
         this.#leader = address;
+        this.#late = "";
         this.#backoff.reset();
         this.#busyBackoff.reset();
         this.#wasRedirected = false;
         listener.connected(address, this.#statusSender(address, message, signal), (request) =>
           this.#attach(address, request),
         );
+        const opened = { address, sessionId: message.sessionId, signal };
         parallel.push(
-          sendHeartbeats({ address, sessionId: message.sessionId, signal }, this.#deps).catch(end),
-          this.#assignments(address, signal).catch(end),
+          sendHeartbeats(opened, this.#deps).catch(end),
+          receiveAssignments(opened, this.#deps).catch(end),
           this.#descriptions(address, description, signal).catch(end),
         );
       }
@@ -261,20 +286,27 @@ export class DispatcherClient {
 
   /** Sends the node description whenever it has changed. `sent` is the one that the session began with. */
   async #descriptions(address: string, sent: NodeDescription, signal: AbortSignal): Promise<void> {
-    const { channels, clock, describe } = this.#deps;
-    let last = sent;
+    const { channels, clock } = this.#deps;
+    let last: NodeDescription | undefined = sent;
     for (;;) {
       await this.#untilNextCheck(clock, signal);
-      const description = describe();
+      const description = this.#describe();
       if (isDeepStrictEqual(description, last)) continue;
-      await channels.unary<UpdateNodeDescriptionRequestInput, object>(
-        address,
-        "Dispatcher",
-        "UpdateNodeDescription",
-        { sessionId: this.#sessionId, description },
-        { timeoutMs: callTimeoutMs, signal },
-      );
-      last = description;
+      try {
+        await channels.unary<UpdateNodeDescriptionRequestInput, object>(
+          address,
+          "Dispatcher",
+          "UpdateNodeDescription",
+          { sessionId: this.#sessionId, description },
+          { timeoutMs: busyTimeoutMs, signal },
+        );
+        last = description;
+      } catch (error) {
+        // A new session would cost a slow leader far more than another description.
+        if (signal.aborted || !isClusterError(error, "DEADLINE_EXCEEDED")) throw error;
+        last = undefined;
+        this.#isCheckRequested = true;
+      }
     }
   }
 
@@ -289,48 +321,6 @@ export class DispatcherClient {
     requested.abort(); // removes the listener from the session's signal
     signal.throwIfAborted();
     this.#isCheckRequested = false;
-  }
-
-  async #assignments(address: string, signal: AbortSignal): Promise<void> {
-    const { channels, listener } = this.#deps;
-    const sessionId = this.#sessionId;
-    const stream = channels.serverStream<AssignmentsRequestInput, AssignmentsMessage>(
-      address,
-      "Dispatcher",
-      "Assignments",
-      { sessionId, takesParts: true },
-      { signal },
-    );
-    let last: string | undefined;
-    let parts: AssignmentsMessage[] = [];
-    for await (const part of stream) {
-      if (part.type === "INCREMENTAL" && part.appliesTo !== last) {
-        throw new ClusterError("OUT_OF_DATE", "an assignments message is missing");
-      }
-      last = part.resultsIn;
-      parts.push(part);
-      if (part.more) continue;
-      const message = joinParts(parts);
-      parts = [];
-      const acknowledge = async (): Promise<void> => {
-        await listener.assignments(message);
-        if (message.needsNoAck) return;
-        await channels.unary<AckAssignmentsRequestInput, object>(
-          address,
-          "Dispatcher",
-          "AckAssignments",
-          { sessionId, resultsIn: message.resultsIn },
-          { timeoutMs: callTimeoutMs, signal },
-        );
-      };
-      // Not awaited, so that the next message can be received while the networks are being updated.
-      acknowledge().catch((error: unknown) => {
-        if (!signal.aborted) {
-          this.#deps.log.warn({ err: errorMessage(error) }, "could not acknowledge assignments");
-        }
-      });
-    }
-    throw new ClusterError("UNAVAILABLE", `manager ${address} ended the assignments`);
   }
 
   #statusSender(
@@ -354,7 +344,7 @@ export class DispatcherClient {
         "Dispatcher",
         "UpdateTaskStatus",
         { sessionId, updates },
-        { timeoutMs: callTimeoutMs, signal: this.#stop.signal },
+        { timeoutMs: busyTimeoutMs, signal: this.#stop.signal },
       );
     };
   }
@@ -371,15 +361,6 @@ export class DispatcherClient {
       { timeoutMs: attachTimeoutMs, signal: this.#stop.signal },
     );
   }
-}
-
-/** Joins the parts of a large message into one. */
-function joinParts(parts: readonly AssignmentsMessage[]): AssignmentsMessage {
-  const first = must(parts[0], "a part");
-  const last = must(parts.at(-1), "a last part");
-  if (first === last) return first;
-  const changes = parts.flatMap((part) => part.changes);
-  return { ...first, resultsIn: last.resultsIn, changes, more: false };
 }
 
 function leaderOf(error: unknown, address: string): string | undefined {

@@ -25,7 +25,7 @@ import { TaskImages } from "./task-images.ts";
 /** How long a question waits for the leader, and a change of the images for the managers to store it. */
 const leaderTimeoutMs = 3_000;
 
-export interface ImageSharingDeps extends Pick<SourceListenerDeps, "volumeSource"> {
+export interface ImageSharingDeps extends Pick<SourceListenerDeps, "volumeSource" | "managers"> {
   readonly images: ImageStore;
   readonly executor: Pick<PullNotesDeps, "tasks" | "show">;
   readonly pressure: Pick<PressureWatch, "shortages">;
@@ -69,7 +69,14 @@ export class ImageSharing {
       },
       deps,
     );
-    const openPeers = () => new ChannelPool({ identity, clock, log, serverRole: "worker" });
+    const openPeers = () =>
+      new ChannelPool({
+        identity,
+        clock,
+        log,
+        detours: deps.channels.detours,
+        serverRole: "worker",
+      });
     this.catalog = catalog;
     const onTransfers = () => this.#notes.follow();
     this.tasks = new TaskImages({ images, catalog, openPeers, onTransfers, clock, log });
@@ -85,6 +92,7 @@ export class ImageSharing {
       identity,
       clock,
       log,
+      managers: deps.managers,
       volumeSource: deps.volumeSource,
     });
   }

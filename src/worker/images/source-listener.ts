@@ -2,6 +2,7 @@ import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
 import { workerImagePort } from "../../model/defaults.ts";
+import { type RelayDeps, serveRelay } from "../../rpc/relay/relay-server.ts";
 import { RpcServer, type RpcServerDeps } from "../../rpc/server/rpc-server.ts";
 import {
   type VolumeSource,
@@ -16,11 +17,11 @@ export interface NodeAddresses {
   readonly advertiseAddress: string;
 }
 
-export interface SourceListenerDeps extends RpcServerDeps {
+export interface SourceListenerDeps extends Omit<RpcServerDeps, "clock">, RelayDeps {
   readonly volumeSource: () => VolumeSource;
 }
 
-/** Serves images and volumes while this node is a worker. A manager serves them on the port that it has anyway. */
+/** Serves images, volumes and the relay while this node is a worker. A manager serves them on the port that it has anyway. */
 export class SourceListener {
   readonly #addresses: NodeAddresses;
   readonly #source: ImageSourceDeps;
@@ -75,6 +76,7 @@ export class SourceListener {
       volumeSourceHandlers(this.#deps.volumeSource),
       volumeSourceRoles,
     );
+    serveRelay(this.#server, this.#deps);
     for (const port of [workerImagePort, 0]) {
       try {
         this.#port = await this.#server.listen(withPort(this.#addresses.listenAddress, port));

@@ -1,0 +1,49 @@
+import { formatHostPort } from "../../base/ip.ts";
+import { workerImagePort } from "../../model/defaults.ts";
+import { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { IdentitySource } from "../../rpc/credentials.ts";
+import { Detours, type DetoursDeps } from "../../rpc/relay/detours.ts";
+import { probePath } from "../../rpc/relay/tunnel.ts";
+import type { Worker } from "../../worker/worker.ts";
+import { localAddress } from "../config/addresses.ts";
+import type { MemberState } from "./member-file.ts";
+
+interface Member {
+  readonly state: MemberState;
+  managers(): readonly string[];
+  peers(): readonly { readonly nodeId: string }[];
+  worker(): Pick<Worker, "assigned"> | undefined;
+}
+
+/** The connections of a node to its managers. Broken paths get a detour until `stopping` aborts. */
+export function openNodeChannels(
+  node: Member,
+  identity: IdentitySource,
+  stopping: AbortSignal,
+  { clock, random, log }: Pick<DetoursDeps, "clock" | "random" | "log">,
+): ChannelPool {
+  const isOwn = (address: string): boolean => address === node.state.advertiseAddress;
+  const detours = new Detours({
+    managers: () => node.managers().filter((address) => !isOwn(address)),
+    workers: () => otherWorkers(node),
+    probe: (path, signal) => probePath(path, identity.current(), signal),
+    clock,
+    random,
+    log: log.child({ module: "detours" }),
+  });
+  stopping.addEventListener("abort", () => detours.stop());
+  // Behind NAT, this host may not reach itself at its advertised address.
+  const route = (address: string): string =>
+    isOwn(address) ? localAddress(node.state.listenAddress) : address;
+  return new ChannelPool({ identity, log, clock, detours, route });
+}
+
+/** A node knows those with which it shares a network, also after a restart without a leader. */
+function otherWorkers(node: Member): string[] {
+  const skipped = new Set([node.state, ...node.peers()].map(({ nodeId }) => nodeId));
+  const hosts = new Set<string>();
+  for (const { nodeId, dataPathAddress } of node.worker()?.assigned().endpoint.values() ?? []) {
+    if (dataPathAddress !== "" && !skipped.has(nodeId)) hosts.add(dataPathAddress);
+  }
+  return [...hosts].map((host) => formatHostPort(host, workerImagePort));
+}

@@ -1,0 +1,187 @@
+import { isIPv4, isIPv6, type Socket } from "node:net";
+import type { TLSSocket } from "node:tls";
+import { Client, connectivityState, status } from "@grpc/grpc-js";
+import type { Clock } from "../base/clock.ts";
+import { ClusterError } from "../base/errors.ts";
+import { splitHostPort } from "../base/ip.ts";
+import type { Logger } from "../base/log.ts";
+import { channelCredentials, type IdentitySource, tlsServerName } from "./credentials.ts";
+import { callerOptions, workerPings } from "./limits.ts";
+import { Link, type LinkEvents } from "./link/link.ts";
+import type { Detours } from "./relay/detours.ts";
+import { dialManager, openTunnel } from "./relay/tunnel.ts";
+import type { NodeRoleName } from "./roles.ts";
+
+export interface ConnectionsDeps {
+  readonly identity: IdentitySource;
+  readonly log: Logger;
+  /** Must show the system's time, because grpc-js compares deadlines with that. */
+  readonly clock?: Clock;
+  /** Maps an address to the one to connect to, since a node may not reach itself at its advertised address. */
+  readonly route?: (address: string) => string;
+  /** "worker" lets calls go to any node of the cluster. The default is "manager". */
+  readonly serverRole?: NodeRoleName;
+  /** Without it, all connections are direct. */
+  readonly detours?: Pick<Detours, "relayTo" | "managers" | "doubt" | "onChange"> | undefined;
+}
+
+/** A connection and the number of its active calls. */
+interface PooledClient {
+  readonly address: string;
+  readonly client: Client;
+  calls: number;
+}
+
+/** The part of a grpc-js call that reports its end. */
+interface CallEnd {
+  once(event: "status", listener: (end: { code: status }) => void): unknown;
+}
+
+/** The maximum number of connections that stay open only for their active calls. */
+const retiredMax = 64;
+/** The maximum number of connected managers. Beyond it, the least recently used connection is closed. */
+const channelsMax = 256;
+/** The path of a connection that is not open after this time is checked. */
+const slowOpenMs = 500;
+const channelOptions = {
+  ...callerOptions,
+  "grpc.initial_reconnect_backoff_ms": 100,
+  "grpc.min_reconnect_backoff_ms": 100,
+  "grpc.max_reconnect_backoff_ms": 1_000,
+  "grpc.enable_http_proxy": 0,
+  "grpc.service_config_disable_resolution": 1,
+  // Keeps a new channel from sharing the connection of one with an old certificate.
+  "grpc.use_local_subchannel_pool": 1,
+  "grpc.ssl_target_name_override": tlsServerName,
+} as const;
+
+/**
+ * The connections of a `ChannelPool`. Each is opened by its first call. After the node's certificate or the path to a
+ * manager has changed, new calls use new connections, and active calls finish on the old ones.
+ */
+export class Connections {
+  readonly #deps: ConnectionsDeps;
+  readonly #clock: Clock;
+  readonly #clients = new Map<string, PooledClient>();
+  /** Replaced connections that still have active calls; oldest first. */
+  readonly #retired = new Set<PooledClient>();
+  readonly #links = new Map<Link, { readonly address: string; readonly socket: TLSSocket }>();
+  readonly #unsubscribe: readonly ((() => void) | undefined)[];
+  #stopped = false;
+
+  constructor(deps: ConnectionsDeps, clock: Clock) {
+    this.#deps = deps;
+    this.#clock = clock;
+    const log = deps.log.child({ module: "channel-pool" });
+    this.#unsubscribe = [
+      deps.identity.onChange(() => {
+        log.debug(
+          { channels: this.#clients.size },
+          "certificate changed; new calls use new connections",
+        );
+        for (const pooled of this.#clients.values()) this.#retire(pooled);
+      }),
+      deps.detours?.onChange((address) => this.#leavePath(address)),
+    ];
+  }
+
+  /** The connection for a new call, which must be passed to `track`. */
+  to(address: string): PooledClient {
+    if (this.#stopped) throw stopping();
+    const pooled = this.#clients.get(address) ?? { address, client: this.#open(address), calls: 0 };
+    this.#clients.delete(address); // keeps the map in order of last use
+    this.#clients.set(address, pooled);
+    const [oldest] = this.#clients.values();
+    if (this.#clients.size > channelsMax && oldest !== undefined) this.#retire(oldest);
+    return pooled;
+  }
+
+  /** Counts a call as active until it ends. */
+  track<C extends CallEnd>(pooled: PooledClient, call: C): C {
+    const doubt = (): void => {
+      if (!isOpen(pooled)) this.#deps.detours?.doubt(pooled.address);
+    };
+    const timer = isOpen(pooled) ? undefined : this.#clock.setTimer(slowOpenMs, doubt);
+    pooled.calls += 1;
+    call.once("status", ({ code }) => {
+      timer?.cancel();
+      if (code === status.UNAVAILABLE) this.#deps.detours?.doubt(pooled.address);
+      pooled.calls -= 1;
+      if (pooled.calls === 0 && this.#retired.delete(pooled)) pooled.client.close();
+    });
+    return call;
+  }
+
+  link(address: string, protocol: string, events: LinkEvents): Link {
+    if (this.#stopped) throw stopping();
+    const { detours, identity } = this.#deps;
+    const path = { manager: address, relay: detours?.relayTo(address) };
+    const socket = dialManager(path, protocol, identity.current());
+    const link = new Link({ socket, address, sendsPings: true, clock: this.#clock }, events);
+    this.#links.set(link, { address, socket });
+    socket.once("close", () => {
+      this.#links.delete(link);
+      detours?.doubt(address);
+    });
+    return link;
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    for (const unsubscribe of this.#unsubscribe) unsubscribe?.();
+    for (const { client } of [...this.#clients.values(), ...this.#retired]) client.close();
+    this.#clients.clear();
+    this.#retired.clear();
+    for (const link of this.#links.keys()) link.close();
+  }
+
+  #open(address: string): Client {
+    const { detours, route, serverRole = "manager" } = this.#deps;
+    const identity = this.#deps.identity.current();
+    const relay = detours?.relayTo(address);
+    const tunnel = (socket: Socket) =>
+      relay === undefined ? socket : openTunnel(socket, address, identity);
+    const credentials = channelCredentials(identity, relay ? "manager" : serverRole, tunnel);
+    const isWorkerToManager = identity.role === "worker" && serverRole === "manager";
+    const options = isWorkerToManager ? { ...channelOptions, ...workerPings } : channelOptions;
+    return new Client(targetOf(relay ?? route?.(address) ?? address), credentials, options);
+  }
+
+  // Links, and calls that still wait for their connection, fail at once. Their owners repeat them on the new path.
+  #leavePath(address: string): void {
+    for (const link of this.#links.values()) if (link.address === address) link.socket.destroy();
+    const pooled = this.#clients.get(address);
+    if (pooled === undefined) return;
+    this.#clients.delete(address);
+    if (isOpen(pooled)) this.#retire(pooled);
+    else pooled.client.close();
+  }
+
+  // Keeps a connection with active calls open: a closing connection does not answer the next keepalive, which
+  // ends its streams.
+  #retire(pooled: PooledClient): void {
+    this.#clients.delete(pooled.address);
+    if (pooled.calls === 0) pooled.client.close();
+    else this.#retired.add(pooled);
+    const [oldest] = this.#retired;
+    if (this.#retired.size <= retiredMax || oldest === undefined) return;
+    this.#retired.delete(oldest);
+    oldest.client.close();
+  }
+}
+
+function stopping(): ClusterError {
+  return new ClusterError("CANCELLED", "this node is stopping");
+}
+
+/** The target name of grpc-js for "host:port". IP addresses need no resolver. */
+export function targetOf(address: string): string {
+  const { host, port } = splitHostPort(address, 0);
+  if (port === 0) throw new ClusterError("INVALID_ARGUMENT", `address ${address} has no port`);
+  if (isIPv4(host)) return `ipv4:${host}:${port}`;
+  return isIPv6(host) ? `ipv6:[${host}]:${port}` : `dns:${host}:${port}`;
+}
+
+function isOpen({ client }: PooledClient): boolean {
+  return client.getChannel().getConnectivityState(false) === connectivityState.READY;
+}

@@ -1,0 +1,70 @@
+import type { Socket } from "node:net";
+import { Duplex, PassThrough } from "node:stream";
+import type { TLSSocket } from "node:tls";
+import { errnoCode } from "../../base/errors.ts";
+import { dialNode, type TlsIdentity } from "../credentials.ts";
+import { greeting, readGreeting, relayProtocol } from "./greeting.ts";
+
+/** The way to a manager. Both are "host:port". */
+export interface ControlPath {
+  readonly manager: string;
+  /** Undefined for the direct way. */
+  readonly relay?: string | undefined;
+}
+
+/**
+ * A stream of bytes to the manager through `relay`, which is an address or an open TCP connection. The caller speaks TLS
+ * on it, so the relay can neither read nor change anything.
+ */
+export function openTunnel(relay: string | Socket, manager: string, identity: TlsIdentity): Duplex {
+  const socket = dialNode(relay, relayProtocol, identity, "worker").setNoDelay(true);
+  const [readable, writable] = [new PassThrough(), new PassThrough()];
+  const tunnel = Duplex.from({ readable, writable });
+  // The relay's errors are not passed on, since "connection refused" would be taken for the manager's own answer.
+  socket.on("error", () => {}).once("close", () => tunnel.destroy());
+  tunnel.on("error", () => {}).once("close", () => socket.destroy());
+  greet(socket, manager).then(
+    () => writable.pipe(socket).pipe(readable),
+    () => socket.destroy(),
+  );
+  return tunnel;
+}
+
+/** Opens a TLS connection to the manager for a protocol (ALPN). */
+export function dialManager(
+  { manager, relay }: ControlPath,
+  protocol: string,
+  identity: TlsIdentity,
+): TLSSocket {
+  const way = relay === undefined ? manager : openTunnel(relay, manager, identity);
+  return dialNode(way, protocol, identity, "manager");
+}
+
+/** Whether the manager's daemon answers full-size packets on this path before the signal aborts. Never rejects. */
+export async function probePath(
+  path: ControlPath,
+  identity: TlsIdentity,
+  signal: AbortSignal,
+): Promise<boolean> {
+  let socket: TLSSocket | undefined;
+  const close = (): void => void socket?.destroy();
+  signal.addEventListener("abort", close);
+  try {
+    signal.throwIfAborted();
+    socket = dialManager(path, relayProtocol, identity).on("error", () => {});
+    await greet(socket.setNoDelay(true), "");
+    return true;
+  } catch (error) {
+    // A version before 0.6.0 refuses the protocol. It gets no relayed session, whose address it would take for the node's.
+    const isOlder = errnoCode(error) === "ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL";
+    return isOlder && path.relay === undefined;
+  } finally {
+    signal.removeEventListener("abort", close);
+    close();
+  }
+}
+
+async function greet(socket: TLSSocket, address: string): Promise<void> {
+  socket.once("secureConnect", () => socket.write(greeting(address)));
+  await readGreeting(socket);
+}
