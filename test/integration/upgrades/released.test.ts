@@ -8,6 +8,11 @@ import { failed, nodesOf, serviceOf, skep } from "../../support/cluster/test-clu
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { buildTestImage } from "../../support/images/test-image.ts";
+import {
+  checkLedger,
+  checkPast,
+  checkUsersAndVariables,
+} from "../../support/released/released-ledger.ts";
 import { checkWiki, floatingIp, wikiOn } from "../../support/released/released-project.ts";
 import {
   checkSite,
@@ -22,18 +27,19 @@ import { until } from "../../support/until.ts";
 // The daemons of each version have written a folder of test/released (test/support/released/make-released-state.ts). The hosts
 // must have the same addresses as then: the manager the first one and the worker the second.
 
-/** The first versions had no builds, autoscaling or encrypted networks. 0.3.0 added the site, and 0.4.0 the wiki. */
+/** The first versions had no builds, autoscaling or encrypted networks. 0.3.0 added the site, 0.4.0 the wiki, and 0.5.0 the ledger. */
 function contentOf(version: string) {
   const isFirst = ["9b044b9", "5997d44"].includes(version);
   const hasSite = !isFirst && version !== "9787e61";
-  return { isFirst, hasSite, hasWiki: hasSite && version !== "7687929" };
+  const hasWiki = hasSite && version !== "7687929";
+  return { isFirst, hasSite, hasWiki, hasLedger: hasWiki && version !== "09fdd86e" };
 }
 
 for (const version of readdirSync(releasedFolder)) {
   describe(`the state of version ${version}`, function () {
     this.timeout(300_000);
     const folder = join(releasedFolder, version);
-    const { isFirst, hasSite, hasWiki } = contentOf(version);
+    const { isFirst, hasSite, hasWiki, hasLedger } = contentOf(version);
     const repository = join(folder, "repository.tar.xz");
     /** Gives a daemon its own view of the folder in which the state expects the repository. */
     let prefix: string[] = [];
@@ -77,6 +83,10 @@ for (const version of readdirSync(releasedFolder)) {
         floatingIp,
       );
       await checkWiki(wikiOn(must(manager, "the manager")));
+      if (!hasLedger) return;
+      await checkLedger(must(manager, "the manager"));
+      const past = JSON.parse(readFileSync(join(folder, "past.json"), "utf8"));
+      await checkPast(must(manager, "the manager"), past);
     });
 
     it("can be a locked manager, which its unlock key unlocks", async () => {
@@ -163,17 +173,20 @@ function moveRecords(data: string): void {
 }
 
 async function checkCluster(manager: TestDaemon, version: string): Promise<void> {
-  const { isFirst, hasSite, hasWiki } = contentOf(version);
+  const { isFirst, hasSite, hasWiki, hasLedger } = contentOf(version);
   const list = async (...args: string[]) =>
     (await skep(manager, ...args)).trim().split("\n").sort();
   assert.deepEqual(await list("service", "ls", "--format", "{{.Name}} {{.Mode}}"), [
     "agent global",
-    ...(isFirst ? [] : ["db replicated", "scaled replicated"]),
+    ...(isFirst ? [] : ["db replicated"]),
+    ...(hasLedger ? ["ledger_db replicated"] : []),
+    ...(isFirst ? [] : ["scaled replicated"]),
     ...(hasSite ? ["site_notes replicated", "site_web replicated"] : []),
     "web replicated",
     ...(hasWiki ? ["app", "db", "editor"].map((name) => `wiki_${name} replicated`) : []),
     ...(hasWiki ? ["wiki_report replicated job"] : []),
   ]);
+  if (hasLedger) await checkUsersAndVariables(manager);
   if (hasWiki) {
     const option = ["network", "inspect", "--format", "{{.Options.encrypted}}", "back"];
     assert.deepEqual(await list(...option), ["swarm"]);
@@ -186,10 +199,14 @@ async function checkCluster(manager: TestDaemon, version: string): Promise<void>
     assert.match(String(options), /"encrypted"/);
   }
   const secrets = await list("secret", "ls", "--format", "{{.Name}}");
-  const ofWiki = secrets.filter((name) => name.startsWith("wiki_"));
-  assert.equal(ofWiki.length, hasWiki ? 4 : 0, "one for each path whose files travel");
+  const ofFiles = secrets.filter((name) => /^(wiki|ledger)_/.test(name));
+  assert.equal(
+    ofFiles.length,
+    (hasWiki ? 4 : 0) + (hasLedger ? 1 : 0),
+    "one for each path whose files travel",
+  );
   assert.deepEqual(
-    secrets.filter((name) => !ofWiki.includes(name)),
+    secrets.filter((name) => !ofFiles.includes(name)),
     hasSite ? ["certificate", "password", "restic", "site_key"] : ["password"],
   );
   assert.deepEqual(await list("config", "ls", "--format", "{{.Name}}"), ["settings"]);

@@ -7,6 +7,7 @@ import { projectRoot } from "../cluster/test-daemon.ts";
 import { buildTestImage } from "../images/test-image.ts";
 import { until } from "../until.ts";
 import type * as Interfaces from "./interfaces.ts";
+import { makeLedger, readPast } from "./released-ledger.ts";
 import { floatingIp, makeWiki, wikiOn } from "./released-project.ts";
 import { makeSite, releasedRepository } from "./released-site.ts";
 
@@ -52,12 +53,14 @@ async function make(manager: Daemon, worker: Daemon): Promise<void> {
   await makeStatefulService(manager, worker);
   writeFileSync(join(folder, "site-root.pem"), await makeSite(manager, releasedRepository));
   await makeWiki(wikiOn(manager));
+  await makeLedger(manager);
   await skep(manager, "swarm", "update", "--encrypted");
   await skep(manager, "swarm", "address", "add", floatingIp);
   await skep(manager, "swarm", "repository", "backup");
   await until("two running tasks", 30_000, async () => {
     return (await cluster.containersOf("web", [worker])).length === 2;
   });
+  writeFileSync(join(folder, "past.json"), `${JSON.stringify(await readPast(manager))}\n`);
   const [backup, key] = [join(folder, "cluster.backup"), join(folder, "cluster.key")];
   await skep(manager, "swarm", "backup", backup, "--key-file", key);
   await worker.stop();

@@ -19,6 +19,7 @@ export const releases = {
   "0.2.0": "9787e61",
   "0.3.0": "7687929",
   "0.4.0": "09fdd86e",
+  "0.5.0": "cf816ad1",
 } as const;
 
 /**
@@ -27,7 +28,8 @@ export const releases = {
  */
 export async function releasedBuild(version: keyof typeof releases): Promise<string> {
   const commit = releases[version];
-  const built = await cachedFolder("release", [commit, process.arch], async (folder) => {
+  // Each version is a kind of its own, so that the cache never removes a build that another test is running.
+  const built = await cachedFolder(`skep-${version}`, [commit, process.arch], async (folder) => {
     const archive = join(folder, "sources.tar");
     const found = await tryCommand("git", ["-C", projectRoot, "archive", "-o", archive, commit]);
     if (found.exitCode !== 0) {
