@@ -29,6 +29,7 @@ export const defaultSubnetSize = 24;
 export const defaultIngressPrefix = 16;
 /** The UDP port for VXLAN (IANA). */
 export const defaultVxlanPort = 4_789;
+export const defaultSwarmPort = 2377;
 /** The TCP port on which workers serve images to other nodes. */
 export const workerImagePort = 7947;
 

@@ -10,8 +10,8 @@ import {
   type TcpInfo,
 } from "../base/kernel/socket-options.ts";
 
-// A host's kernel answers TCP even while its daemon is busy, suspended or gone. So silence on a connection means that
-// the host's containers cannot be reached either, however slow the machine is.
+// A host's kernel answers TCP even while its daemon is busy, suspended or gone. So silence on a connection is a
+// fault of the host or the network, however slow the machine is.
 
 /** Probes are sent after one and two idle seconds. These limits allow time for each answer. */
 const lateMs = 1_200;
@@ -20,11 +20,12 @@ const silentMs = 2_300;
 const connectMs = 500;
 /** The errors with which the kernel gives up a connection that nobody answers. */
 const silenceErrors = ["ETIMEDOUT", "EHOSTUNREACH", "ENETUNREACH", "EHOSTDOWN"];
+const refusals = ["ECONNREFUSED", "ECONNRESET"];
 
 export interface HostState {
   /** A late host has missed one probe, and a silent one two. A host that closed the connection has answered. */
   readonly kind: "answering" | "late" | "silent";
-  /** The host cannot turn silent sooner than this. */
+  /** The host cannot be late sooner than this. */
   readonly safeForMs: number;
 }
 
@@ -40,13 +41,13 @@ export interface HostWatch {
 export interface HostWatches {
   /** Watches the connection that was accepted from "ip:port"; undefined if it has ended. */
   accepted(remoteAddress: string): HostWatch | undefined;
-  /** Tries one connection to "ip:port". Accepting and refusing it are both answers. */
+  /** Tries one connection to "ip:port". Accepting and refusing it are both answers; until then the host is late. */
   connect(address: string): HostWatch;
 }
 
 /** Pure: the state of a host. Time alone is not enough, since this machine may have been paused and sent no probes. */
 export function hostStateOf({ quietMs, unanswered }: Omit<TcpInfo, "isConnecting">): HostState {
-  const safeForMs = Math.max(0, silentMs - quietMs);
+  const safeForMs = Math.max(0, lateMs - quietMs);
   if (quietMs >= silentMs && unanswered >= 2) return { kind: "silent", safeForMs };
   return { kind: quietMs >= lateMs && unanswered >= 1 ? "late" : "answering", safeForMs };
 }
@@ -82,10 +83,13 @@ function watchNewConnection(address: string, clock: Clock): HostWatch {
   socket.on("error", () => {}); // The socket keeps the error.
   return {
     state() {
-      if (socket.destroyed) return stateAfterEnd(socket);
+      if (socket.destroyed) {
+        const isAnswer = !socket.errored || refusals.includes(errnoCode(socket.errored) ?? "");
+        return { kind: isAnswer ? "answering" : "silent", safeForMs: 0 };
+      }
       const isUnanswered = readTcpInfo(descriptorOf(socket))?.isConnecting === true;
       const isOverdue = clock.monotonic() - startMs >= connectMs;
-      return { kind: isUnanswered && isOverdue ? "silent" : "answering", safeForMs: 0 };
+      return { kind: isUnanswered && isOverdue ? "silent" : "late", safeForMs: 0 };
     },
     probeOften() {},
     stop: () => void socket.destroy(),

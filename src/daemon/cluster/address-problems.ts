@@ -1,8 +1,9 @@
 import { networkInterfaces } from "node:os";
 import { splitHostPort } from "../../base/ip.ts";
+import { defaultSwarmPort } from "../../model/defaults.ts";
 import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
 import { lostAddresses } from "../config/address-origins.ts";
-import { defaultSwarmPort, type Interfaces } from "../config/addresses.ts";
+import type { Interfaces } from "../config/addresses.ts";
 import type { MemberState } from "./member-file.ts";
 import type { NodeRunner } from "./node-runner.ts";
 

@@ -2,13 +2,12 @@ import { bySwarm } from "../../api/syntax/network-settings.ts";
 import { readSubnet } from "../../api/syntax/routes/route-text.ts";
 import { canonicalIp, splitHostPort } from "../../base/ip.ts";
 import type { NetworkAssignment } from "../../gen/skep/NetworkAssignment.ts";
-import { defaultVxlanPort } from "../../model/defaults.ts";
+import { defaultSwarmPort, defaultVxlanPort } from "../../model/defaults.ts";
 import { describeClearTraffic } from "../../model/networks/clear-traffic.ts";
 import { asksForEncryption } from "../../model/networks/encrypted-network.ts";
 import type { ClusterTraffic } from "../../network/firewall/expected-packets.ts";
 import type { DataPath } from "../../network/walls/vxlan-rules.ts";
 import type { AssignmentSet } from "../../worker/agent/assignment-set.ts";
-import { defaultSwarmPort } from "../config/addresses.ts";
 import type { SwarmMember, SwarmView } from "./swarm-view.ts";
 
 /** The address and ports that the other nodes of the swarm send to; empty while this node runs in none. */

@@ -1,8 +1,9 @@
 import { ClusterError } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
+import { defaultSwarmPort } from "../../model/defaults.ts";
 import type { InitSwarmOptions } from "../../rest/backend.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
-import { defaultSwarmPort, type WantedAddresses } from "../config/addresses.ts";
+import type { WantedAddresses } from "../config/addresses.ts";
 import type { MemberState } from "./member-file.ts";
 
 /** Docker's CLI sends this when the user gives no --listen-addr. */

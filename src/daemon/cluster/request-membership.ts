@@ -5,9 +5,9 @@ import { formatHostPort, splitHostPort } from "../../base/ip.ts";
 import type { Random } from "../../base/random.ts";
 import { parseJoinToken } from "../../ca/join-token.ts";
 import { joinCluster } from "../../ca/node/ca-client.ts";
+import { defaultSwarmPort } from "../../model/defaults.ts";
 import type { JoinSwarmOptions } from "../../rest/backend.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
-import { defaultSwarmPort } from "../config/addresses.ts";
 import { checkVxlanPort, listenObstacle } from "../config/needed-ports.ts";
 import type { JoinWork } from "./join-attempt.ts";
 

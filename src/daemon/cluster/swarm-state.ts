@@ -1,6 +1,6 @@
 import { splitHostPort } from "../../base/ip.ts";
+import { defaultSwarmPort } from "../../model/defaults.ts";
 import type { SwarmStateData } from "../../rest/backend/node-info.ts";
-import { defaultSwarmPort } from "../config/addresses.ts";
 import { lockedText } from "./membership-errors.ts";
 import type { NodeRunner } from "./node-runner.ts";
 

@@ -1,8 +1,8 @@
 import { canonicalIp, formatHostPort, splitHostPort } from "../../base/ip.ts";
+import { defaultSwarmPort } from "../../model/defaults.ts";
 import { linkWith } from "../../overlay/state/underlay.ts";
 import {
   type ChosenAddresses,
-  defaultSwarmPort,
   type Interfaces,
   isWildcard,
   ownAddresses,

@@ -8,12 +8,11 @@ import {
   isLoopback,
   splitHostPort,
 } from "../../base/ip.ts";
+import { defaultSwarmPort } from "../../model/defaults.ts";
 import { isForContainers } from "../../network/ports/own-addresses.ts";
 
 /** The result of os.networkInterfaces(). */
 export type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
-
-export const defaultSwarmPort = 2377;
 
 interface Address {
   /** In canonical form. */

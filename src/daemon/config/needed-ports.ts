@@ -1,9 +1,8 @@
 import { tryCommand } from "../../base/command.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
-import { defaultVxlanPort } from "../../model/defaults.ts";
+import { defaultSwarmPort, defaultVxlanPort } from "../../model/defaults.ts";
 import { bindFailure } from "../../network/ports/port-check.ts";
-import { defaultSwarmPort } from "./addresses.ts";
 
 const timeoutMs = 5_000;
 

@@ -28,7 +28,7 @@ export function usesIngress(service: Service): boolean {
   return hasIngressPorts(service) || isRouted(service.spec);
 }
 
-function hasIngressPorts(service: Service): boolean {
+export function hasIngressPorts(service: Service): boolean {
   return (service.spec?.endpoint?.ports ?? []).some((port) => port.publishMode === "INGRESS");
 }
 

@@ -13,18 +13,16 @@ import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Peer } from "../../gen/skep/Peer.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
 import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
-import { logCollectorOf } from "../../model/log-collector.ts";
 import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { changeNode, withState } from "../common/change-node.ts";
-import { servicesWithNews, upcomingImages } from "../common/upcoming-images.ts";
+import { servicesWithNews } from "../common/upcoming-images.ts";
 import { ExecRelay } from "../exec/exec-relay.ts";
 import { demotedIfTooOld } from "../features/manager-role.ts";
 import { AddressLoop } from "../floating/address-loop.ts";
 import { Holdings } from "../images/holdings.ts";
 import { described } from "../images/tag-records.ts";
-import { formerRaftIds } from "../membership/removed-members.ts";
 import { ClusterMetrics } from "../metrics/cluster-metrics.ts";
 import { ProbeOrders } from "../network-check/probe-orders.ts";
 import { hookRunner } from "../one-off/hooks.ts";
@@ -32,14 +30,16 @@ import { OneOffs } from "../one-off/one-offs.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
 import { NodeClocks } from "./clocks/node-clocks.ts";
 import { nextBeatMs } from "./heartbeats.ts";
+import { MissingHosts } from "./hosts/missing-hosts.ts";
 import { NetworkAttacher } from "./network-attacher.ts";
 import { NodeLiveness } from "./node-liveness.ts";
 import { NodeOrders } from "./node-orders.ts";
 import { afterLeaderChange, leaveMessage, registered } from "./node-states.ts";
 import { PathQuestions } from "./path-questions.ts";
+import { withRecordedPaths } from "./path-reports.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
 import { RollCalls } from "./roll-calls.ts";
-import { bundleOf } from "./root-bundle.ts";
+import { sessionFacts } from "./session-message.ts";
 import { SessionRateLimit } from "./session-rate-limit.ts";
 import { SilentNodes } from "./silent-nodes.ts";
 import { StatusIntake } from "./status-intake.ts";
@@ -87,6 +87,7 @@ export class Dispatcher {
   readonly #sessionLimit: SessionRateLimit;
   readonly #feed: AssignmentFeed;
   readonly #silent: SilentNodes;
+  readonly #missing: MissingHosts;
   readonly #intake: StatusIntake;
   readonly #attacher: NetworkAttacher;
   #unsubscribe: () => void = () => {};
@@ -100,7 +101,6 @@ export class Dispatcher {
       ...deps,
       log: this.#log,
       onOutOfRotation: (tasks) => this.#feed.setOutOfRotation(tasks),
-      onSilence: () => this.floating.changed(),
     });
     this.#intake = new StatusIntake(deps);
     this.#attacher = new NetworkAttacher(deps);
@@ -118,10 +118,14 @@ export class Dispatcher {
       ...deps,
       runHook: hookRunner(deps, this.oneOffs),
       wakeSessions: () => this.peersChanged(),
-      contactOf: (nodeId) => {
-        if (this.#silent.has(nodeId)) return "silent";
-        return this.rollCalls.isConnected(nodeId) ? "connected" : "disconnected";
-      },
+      contactOf: (nodeId) => this.#missing.contactOf(nodeId),
+    });
+    this.#missing = new MissingHosts({
+      ...deps,
+      log: this.#log,
+      wakeSession,
+      isConnected: (nodeId) => this.rollCalls.isConnected(nodeId),
+      onContact: () => this.floating.changed(),
     });
     this.clocks = new NodeClocks(deps);
     this.metrics = new ClusterMetrics(deps);
@@ -129,6 +133,7 @@ export class Dispatcher {
     this.#liveness = new NodeLiveness({
       ...deps,
       log: this.#log,
+      missing: this.#missing,
       onOverdue: (nodeId) =>
         this.#end(nodeId, new ClusterError("DEADLINE_EXCEEDED", "heartbeat failure")),
     });
@@ -139,6 +144,7 @@ export class Dispatcher {
     const { store } = this.#deps;
     this.#feed.start();
     this.#silent.start();
+    this.#missing.start();
     this.oneOffs.start();
     // If the previous leader's host has died, it will open no session on which its silence could be noticed.
     for (const { nodeId, address } of this.#deps.peers()) {
@@ -161,6 +167,7 @@ export class Dispatcher {
     this.#unsubscribe();
     this.#liveness.stop();
     this.#silent.stop();
+    this.#missing.stop();
     this.metrics.stop();
     this.execRelay.stop();
     this.oneOffs.stop();
@@ -180,6 +187,7 @@ export class Dispatcher {
   /** Watches the node's host through its connection from "ip:port", on which it opens a session. */
   watchHost(nodeId: string, remoteAddress: string): void {
     this.#silent.watch(nodeId, this.#deps.hosts?.accepted(remoteAddress));
+    this.#missing.watch(nodeId, remoteAddress);
   }
 
   /** Serves a session stream until the node disconnects, opens a newer session, or the leadership ends. */
@@ -220,6 +228,7 @@ export class Dispatcher {
       changeNode(tx, nodeId, (node) => withState(node, "DOWN", leaveMessage(node)));
     });
     this.#liveness.left(nodeId);
+    this.#missing.forget(nodeId);
     this.#end(nodeId, new ClusterError("CANCELLED", "the node has left the swarm"));
     this.#log.info({ nodeId }, "node has left");
   }
@@ -278,7 +287,7 @@ export class Dispatcher {
     address: string,
   ): Promise<Session> {
     if (this.#stopped) throw new ClusterError("NOT_LEADER", "this manager is no longer the leader");
-    const { store, random } = this.#deps;
+    const { store, random, clock } = this.#deps;
     // Only known nodes are counted, which limits the memory for it.
     if (store.view().get("node", nodeId) !== undefined && !this.#sessionLimit.allow(nodeId)) {
       throw new ClusterError(
@@ -303,7 +312,10 @@ export class Dispatcher {
       if (node === undefined) return false;
       tx.update(
         "node",
-        demotedIfTooOld(tx.cluster(), registered(this.#described(node, description), address)),
+        demotedIfTooOld(
+          tx.cluster(),
+          registered(this.#described(node, description), address, clock.now()),
+        ),
       );
       return true;
     });
@@ -319,22 +331,16 @@ export class Dispatcher {
   #described(node: Node, description: NodeDescription | null): Node {
     const { store, clock } = this.#deps;
     const context = { view: store.view(), holdings: this.#holdings, nowMs: clock.now() };
-    return description === null ? node : described(context, node, description);
+    return description === null
+      ? node
+      : described(context, node, withRecordedPaths(context, node, description));
   }
 
   #sessionMessage(session: Session): SessionMessageInput {
-    const view = this.#deps.store.view();
-    const cluster = view.cluster();
-    const rootCa = cluster?.rootCa;
-    const upcoming = upcomingImages(view, session.nodeId);
     return {
       sessionId: session.id,
-      node: view.get("node", session.nodeId) ?? null,
-      managers: this.#deps.peers().map((peer) => ({ peer, weight: 1 })),
-      rootCa: rootCa ? bundleOf(rootCa) : Buffer.alloc(0),
-      logCollector: logCollectorOf(cluster?.spec) ?? null,
-      formerRaftIds: formerRaftIds(cluster, session.nodeId),
-      ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
+      ...sessionFacts(this.#deps.store.view(), session.nodeId, this.#deps.peers()),
+      ...this.#missing.questionFor(session.nodeId),
       ...this.orders.ordersFor(session.nodeId),
       ...this.paths.question(),
       ...this.floating.ordersFor(session.nodeId),
@@ -360,6 +366,7 @@ export class Dispatcher {
       this.floating.changed();
     for (const event of events) {
       this.#silent.apply(event);
+      this.#missing.apply(event);
       this.metrics.apply(event);
       this.paths.apply(event);
       if (event.table === "cluster") this.peersChanged();

@@ -2,14 +2,18 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import { clusterSettingsOf } from "../../model/defaults.ts";
 import type { Store } from "../../store/store.ts";
-import { changeNode, withState } from "../common/change-node.ts";
+import { changeNode } from "../common/change-node.ts";
 import { graceFactor, Heartbeats, unknownGraceFactor } from "./heartbeats.ts";
+import type { MissingHosts } from "./hosts/missing-hosts.ts";
+import { afterMissedHeartbeats } from "./node-states.ts";
 import { periodsForCrowd, ReconnectTracker } from "./reconnect-tracker.ts";
 
 export interface NodeLivenessDeps {
   readonly store: Store;
   /** Called before a node is marked as down. */
   readonly onOverdue: (nodeId: string) => void;
+  /** Checks a node's host from halfway to the deadline on, so that the result delays no failover. */
+  readonly missing?: Pick<MissingHosts, "expect" | "answers">;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -34,12 +38,14 @@ export class NodeLiveness {
   expect(nodeId: string): void {
     const periods = unknownGraceFactor + periodsForCrowd(this.#deps.store.view().count("node"));
     this.#heartbeats.beat(nodeId, this.#periodMs(), periods);
+    this.#deps.missing?.expect(nodeId, (this.#periodMs() * periods) / 2);
   }
 
   /** Records a sign of life, and returns the period of heartbeats in milliseconds. */
   beat(nodeId: string): number {
     const periodMs = this.#periodMs();
     this.#heartbeats.beat(nodeId, periodMs, graceFactor);
+    this.#deps.missing?.expect(nodeId, (periodMs * graceFactor) / 2);
     return periodMs;
   }
 
@@ -78,13 +84,7 @@ export class NodeLiveness {
         (tx) =>
           !isBack() &&
           changeNode(tx, nodeId, (node) =>
-            withState(
-              node,
-              "DOWN",
-              node.status?.state === "UNKNOWN"
-                ? 'heartbeat failure for node in "unknown" state'
-                : "heartbeat failure",
-            ),
+            afterMissedHeartbeats(node, this.#deps.missing?.answers(nodeId) === true),
           ),
       );
       if (isDown) this.#deps.log.info({ nodeId }, "node is down");

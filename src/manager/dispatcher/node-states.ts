@@ -3,10 +3,11 @@ import type { Node } from "../../gen/skep/Node.ts";
 import { withState } from "../common/change-node.ts";
 
 /** The node after it has opened a session. */
-export function registered(node: Node, addr: string): Node {
+export function registered(node: Node, addr: string, nowMs: number): Node {
+  const returned = node.status?.state === "DOWN" && { returnedAtMs: nowMs };
   return {
     ...node,
-    status: { state: "READY_NODE", message: "", addr: reachableAddress(node, addr) },
+    status: { state: "READY_NODE", message: "", addr: reachableAddress(node, addr), ...returned },
   };
 }
 
@@ -21,6 +22,23 @@ export function leaveMessage(node: Node): string {
   return node.description?.shuttingDown === true
     ? "the node's machine was shut down"
     : "the node has left the swarm";
+}
+
+/** The node after its heartbeats have stopped. One that was shutting down has stopped its tasks, whatever answers. */
+export function afterMissedHeartbeats(node: Node, hostAnswers: boolean): Node {
+  const message =
+    node.status?.state === "UNKNOWN"
+      ? 'heartbeat failure for node in "unknown" state'
+      : "heartbeat failure";
+  const down = withState(node, "DOWN", message);
+  return withHostAnswers(down, hostAnswers && !node.description?.shuttingDown);
+}
+
+/** The node with news of its host. Only one that is down changes. */
+export function withHostAnswers(node: Node, hostAnswers: boolean): Node {
+  if (node.status?.state !== "DOWN") return node;
+  const { state, message, addr } = node.status;
+  return { ...node, status: { state, message, addr, ...(hostAnswers && { hostAnswers }) } };
 }
 
 /** The node after a change of leader. If it was up, its state is unknown until it connects. */

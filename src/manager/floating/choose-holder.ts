@@ -1,16 +1,22 @@
+import { familyOf } from "../../base/cidr.ts";
 import type { FloatingAddress } from "../../gen/skep/FloatingAddress.ts";
 import type { FloatingOrder } from "../../gen/skep/FloatingOrder.ts";
 import type { FloatingReport } from "../../gen/skep/FloatingReport.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import { hasFeature } from "../../model/features/features.ts";
+import { judgeDataPaths } from "../../model/networks/path-verdicts.ts";
 import { isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { hasIngressPorts } from "../allocator/allocate-service.ts";
 
-/** What the leader knows of a node beyond the store. A daemon that restarts is "disconnected": its host still answers. */
-export type Contact = "connected" | "disconnected" | "silent";
+/**
+ * What the leader knows of a node beyond the store. A daemon that restarts is "disconnected": its host still answers.
+ * It is "outdated" once it has missed the end of a backend. A "silent" host answers no node.
+ */
+export type Contact = "connected" | "disconnected" | "outdated" | "silent";
 
 /** Each drawback weighs more than all smaller ones together. */
-const drawbacks = { drained: 1, oneSitePort: 2, noProxy: 4, shuttingDown: 8 };
+const drawbacks = { drained: 1, oneSitePort: 2, cutOff: 4, noProxy: 8, shuttingDown: 16 };
 
 export function addressesOf(view: Pick<StoreView, "cluster">): readonly FloatingAddress[] {
   return view.cluster()?.floating?.addresses ?? [];
@@ -40,7 +46,7 @@ export function planAddresses(
     if (address.isRestored) continue;
     const holder = view.get("node", address.nodeId);
     const present =
-      holder && canStay(address, holder, contactOf(holder.id))
+      holder && canStay(view, address, holder, contactOf(holder.id))
         ? drawbackOf(holder, true)
         : Number.POSITIVE_INFINITY;
     const [better] = candidatesFor(view, address.ip)
@@ -82,9 +88,19 @@ export function movedTo(address: FloatingAddress, nodeId: string): FloatingAddre
   return { ...address, nodeId, formerNodeId, isSettled: false, hookError: "" };
 }
 
-function canStay({ ip, isSettled }: FloatingAddress, node: Node, contact: Contact): boolean {
+function canStay(
+  view: StoreView,
+  { ip, isSettled }: FloatingAddress,
+  node: Node,
+  contact: Contact,
+): boolean {
   const report = reportOf(node, ip);
-  if (contact === "silent" || node.status?.state === "DOWN" || report?.obstacle) return false;
+  if (contact === "silent" || report?.obstacle) return false;
+  if (node.status?.state === "DOWN") {
+    if (!node.status.hostAnswers || contact === "outdated") return false;
+    // It is the daemon that relays IPv6 to published ports.
+    if (familyOf(ip) === 6 && [...view.all("service")].some(hasIngressPorts)) return false;
+  }
   if (!hasFeature(node.description, "floating-addresses")) return false;
   return contact === "connected" || isSettled || report?.isHeld === true;
 }
@@ -94,6 +110,9 @@ function drawbacksIn(view: StoreView): (node: Node, isHolder?: boolean) => numbe
   const hasProxies = [...view.all("node")].some(
     ({ status, description }) => status?.state !== "DOWN" && description?.proxy,
   );
+  // No timer plans again, so the paths of a node that has just returned count at once.
+  const pairs = judgeDataPaths(view.all("node"), Number.POSITIVE_INFINITY);
+  const cutOff = new Set(pairs.map(({ culprit }) => culprit?.id));
   const ofProxy = (node: Node, isHolder: boolean): number => {
     const { ports = [], problems = [] } = node.description?.proxy ?? {};
     if (!isProxyNode(node, settings)) return drawbacks.noProxy;
@@ -103,6 +122,7 @@ function drawbacksIn(view: StoreView): (node: Node, isHolder?: boolean) => numbe
   };
   return (node, isHolder = false) =>
     ofProxy(node, isHolder) +
+    (cutOff.has(node.id) ? drawbacks.cutOff : 0) +
     (node.spec?.availability === "DRAIN" ? drawbacks.drained : 0) +
     (node.description?.shuttingDown ? drawbacks.shuttingDown : 0);
 }

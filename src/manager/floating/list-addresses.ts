@@ -48,7 +48,8 @@ function problemText(
   }
   const holder = view.get("node", nodeId);
   const report = reportOf(holder, ip);
-  if (holder === undefined || holder.status?.state === "DOWN" || report?.obstacle) {
+  const isDead = holder?.status?.state === "DOWN" && !holder.status.hostAnswers;
+  if (holder === undefined || isDead || report?.obstacle) {
     if (candidatesFor(view, ip).length > 0) return "";
     return `no node can hold it (${describeObstacles(view.all("node"), ip)})`;
   }

@@ -17,6 +17,7 @@ import { imageProblems } from "./image-problems.ts";
 import { killProblems } from "./kill-problems.ts";
 import { clockProblems, nodeProblems, quorumProblems } from "./node-problems.ts";
 import { outdatedVolumeProblems } from "./outdated-volumes.ts";
+import { pathProblems } from "./path-problems.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 import { releaseProblems } from "./release-problems.ts";
 import { serviceProblems } from "./service-problems.ts";
@@ -43,6 +44,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield controlPathProblems(view);
   yield clockProblems(view);
   yield tunnelProblems(view);
+  yield pathProblems(view, nowMs);
   yield clearTrafficProblems(view);
   yield natProblems(view);
   yield* subnetProblems(view);

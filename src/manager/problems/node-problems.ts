@@ -1,6 +1,7 @@
 import { elapsedInWords } from "../../base/elapsed.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
+import { defaultSwarmPort } from "../../model/defaults.ts";
 import { diskFaultIn, shortagesOf } from "../../model/pressure.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -13,7 +14,10 @@ export function nodeProblems(node: Node): Problem[] {
   if (node.status?.state === "DOWN") {
     if (node.spec?.availability === "DRAIN") return [];
     const text = [`node ${name} is down`, node.status.message].filter(Boolean).join(": ");
-    return [problemOf(subject, "node-down", text)];
+    const advice = node.status.hostAnswers
+      ? `; its host still answers, so its tasks run on: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp. To stop waiting for its jobs, run "skep node update --availability drain ${name}"`
+      : "";
+    return [problemOf(subject, "node-down", text + advice)];
   }
   const fault = diskFaultIn(shortagesOf(node));
   if (fault !== undefined) {

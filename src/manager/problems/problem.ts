@@ -14,6 +14,7 @@ export type ProblemKind =
   | "control-path"
   | StrainKind
   | "memory-kills"
+  | "data-path"
   | "encryption"
   | "clear-traffic"
   | "nat"

@@ -14,34 +14,21 @@ import { encryptsAll } from "../../model/networks/network-settings.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { usesIngress } from "../allocator/allocate-service.ts";
-import { tunnelAddressOf } from "../encryption/tunnel-assignments.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 
-/** Pure: the nodes on which encrypted networks do not work, or not with all others. */
+/** Pure: the nodes on which encrypted networks do not work. */
 export function tunnelProblems(view: StoreView): Problem[] {
   if (!view.cluster()?.tunnelKeys) return [];
   const ready = [...view.all("node")].filter(({ status }) => status?.state === "READY_NODE");
-  // A node that is down or has no device is a problem itself, and not one of its peers.
-  const peers = new Map(
-    ready
-      .filter(({ description }) => !description?.tunnelFaults?.obstacle)
-      .map((node) => [tunnelAddressOf(node.id, view), node]),
-  );
   return ready.flatMap((node) => {
     const name = hostnameOf(node);
     const problem = (text: string) =>
       problemOf({ object: "node", objectId: node.id, name, stack: "" }, "encryption", text);
-    const { obstacle = "", silentPeers = [] } = node.description?.tunnelFaults ?? {};
+    const { obstacle = "" } = node.description?.tunnelFaults ?? {};
     if (encryptsAll(view.cluster()?.spec) && !hasFeature(node.description, "encryption"))
       return problem(`node ${name} cannot use encrypted networks: upgrade Skep there`);
     if (obstacle !== "") return problem(`node ${name} cannot use encrypted networks: ${obstacle}`);
-    const silent = silentPeers
-      .flatMap((address) => peers.get(address) ?? [])
-      .map((peer) => `${hostnameOf(peer)} (${peer.description?.wireguardPort}/udp)`);
-    if (silent.length === 0) return [];
-    return problem(
-      `encrypted networks carry nothing from node ${name} to ${silent.join(", ")}: open WireGuard's port in all firewalls between them`,
-    );
+    return [];
   });
 }
 

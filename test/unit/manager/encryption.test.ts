@@ -6,6 +6,7 @@ import { completeRequests, createControl } from "../../../src/manager/control/lo
 import { nodeSources } from "../../../src/manager/dispatcher/vxlan-senders.ts";
 import { judgeTrial } from "../../../src/manager/encryption/try-tunnel.ts";
 import type { ProbeOrders } from "../../../src/manager/network-check/probe-orders.ts";
+import { pathProblems } from "../../../src/manager/problems/path-problems.ts";
 import {
   clearTrafficProblems,
   tunnelProblems,
@@ -254,7 +255,10 @@ describe("the problems of traffic between nodes", () => {
     memory.seed("node", node("b"));
     memory.seed("node", node("c", { tunnelFaults: { obstacle: "wg is missing" } }));
     memory.seed("node", node("d", {}, { status: { state: "DOWN" } }));
-    const [first, second, ...others] = tunnelProblems(memory.store.view()).map(({ text }) => text);
+    const view = memory.store.view();
+    const [first, second, ...others] = [...pathProblems(view, 0), ...tunnelProblems(view)].map(
+      ({ text }) => text,
+    );
     assert.match(must(first, "a problem"), /from node a to b \(51820\/udp\): open/);
     assert.equal(second, "node c cannot use encrypted networks: wg is missing");
     assert.deepEqual(others, []);

@@ -1,0 +1,25 @@
+import type { Peer } from "../../gen/skep/Peer.ts";
+import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
+import { logCollectorOf } from "../../model/log-collector.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { upcomingImages } from "../common/upcoming-images.ts";
+import { formerRaftIds } from "../membership/removed-members.ts";
+import { bundleOf } from "./root-bundle.ts";
+
+/** Pure: what a node's session tells it of itself and the cluster. */
+export function sessionFacts(
+  view: StoreView,
+  nodeId: string,
+  peers: readonly Peer[],
+): SessionMessageInput {
+  const cluster = view.cluster();
+  const upcoming = upcomingImages(view, nodeId);
+  return {
+    node: view.get("node", nodeId) ?? null,
+    managers: peers.map((peer) => ({ peer, weight: 1 })),
+    rootCa: cluster?.rootCa ? bundleOf(cluster.rootCa) : Buffer.alloc(0),
+    logCollector: logCollectorOf(cluster?.spec) ?? null,
+    formerRaftIds: formerRaftIds(cluster, nodeId),
+    ...(upcoming.length === 0 ? {} : { upcomingImages: upcoming }),
+  };
+}
