@@ -1,21 +1,23 @@
 import { diskFaultIn, shortagesOf } from "../model/pressure.ts";
+import type { Cut } from "./broken-paths.ts";
 import type { NodeInfo, NodeLoad } from "./node-info.ts";
 import type { Spread } from "./spread.ts";
 
 const faultWindowMs = 5 * 60_000;
 
-/**
- * How strongly a group of tasks avoids the node: 0 not at all, 1 if it is low on a resource, 2 if it has lately rejected
- * one of them for a fault of its own, 3 if a resource is used up, and 4 if its disk is sick.
- */
-export function avoidanceOf(info: NodeInfo, groupKey: string, nowMs: number): number {
+/** From the mildest reason to the gravest. A node has "rejected" a task of the group lately for a fault of its own. */
+const levels = { low: 1, cutFromSome: 2, cutFromMost: 3, rejected: 4, usedUp: 5, sickDisk: 6 };
+
+/** How strongly a group of tasks avoids the node; 0 means not at all. */
+export function avoidanceOf(info: NodeInfo, groupKey: string, nowMs: number, cut?: Cut): number {
   const shortages = shortagesOf(info.node);
-  if (shortages.length === 0 && info.faultTimes.size === 0) return 0;
-  if (diskFaultIn(shortages) !== undefined) return 4;
-  if (shortages.some(({ isUsedUp }) => isUsedUp)) return 3;
+  if (shortages.length === 0 && info.faultTimes.size === 0 && cut === undefined) return 0;
+  if (diskFaultIn(shortages) !== undefined) return levels.sickDisk;
+  if (shortages.some(({ isUsedUp }) => isUsedUp)) return levels.usedUp;
   const rejectedAtMs = info.faultTimes.get(groupKey);
-  if (rejectedAtMs !== undefined && nowMs - rejectedAtMs < faultWindowMs) return 2;
-  return shortages.length > 0 ? 1 : 0;
+  if (rejectedAtMs !== undefined && nowMs - rejectedAtMs < faultWindowMs) return levels.rejected;
+  if (cut !== undefined) return cut === "most" ? levels.cutFromMost : levels.cutFromSome;
+  return shortages.length > 0 ? levels.low : 0;
 }
 
 /**

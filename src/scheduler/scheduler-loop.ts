@@ -225,7 +225,7 @@ export class SchedulerLoop {
     const { store, clock } = this.#deps;
     while (!this.#nodes.refresh(store.view(), () => slice.isTimeUp())) await slice.pause();
     if (slice.isTimeUp()) await slice.pause();
-    const pass = new SchedulingPass(clock.now());
+    const pass = new SchedulingPass(clock.now(), (id) => store.view().get("network", id));
     await slice.run(pass.addNodes(this.#nodes.infos()));
     return pass;
   }

@@ -1,10 +1,13 @@
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
+import type { Network } from "../gen/skep/Network.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { needsOfTask } from "../model/features/uses.ts";
 import { isAttachment } from "../model/networks/attachment.ts";
+import type { BrokenPair } from "../model/networks/path-verdicts.ts";
 import { privilegesOf } from "../model/privileges/task-privileges.ts";
 import { claimReserved } from "../model/resources.ts";
 import { AvoidingSpread, avoidanceOf } from "./avoidance.ts";
+import { type Cut, cutsFor, pathsToAvoid } from "./broken-paths.ts";
 import { neededAddresses } from "./filters/host-ports.ts";
 import { hasNode, pinOf } from "./filters/pin.ts";
 import { preferImageHolder } from "./image-holder.ts";
@@ -96,8 +99,12 @@ export class SchedulingPass {
   #spread: { readonly groupKey: string; readonly spread: Spread } | undefined;
   /** The requirements of the last task. Consecutive batches often have the same ones. */
   #lastRequirements: Requirements | undefined;
+  readonly #networkOf: ((id: string) => Network | undefined) | undefined;
+  #brokenPairs: readonly BrokenPair[] | undefined;
 
-  constructor(nowMs: number) {
+  /** Without `networkOf`, broken data paths are ignored. */
+  constructor(nowMs: number, networkOf?: (id: string) => Network | undefined) {
+    this.#networkOf = networkOf;
     this.nowMs = nowMs;
   }
 
@@ -179,6 +186,21 @@ export class SchedulingPass {
     this.#candidateSets.clear();
   }
 
+  /** How strongly the task's group avoids each node. */
+  avoidanceFor(task: Task): (load: NodeLoad) => number {
+    const groupKey = groupKeyOf(task);
+    const cuts = this.#cutsFor(task);
+    return (load) => avoidanceOf(load, groupKey, this.nowMs, cuts?.get(load.id));
+  }
+
+  #cutsFor(task: Task): ReadonlyMap<string, Cut> | undefined {
+    if (task.networks.length === 0) return undefined;
+    this.#brokenPairs ??= pathsToAvoid(this.#loads, this.nowMs);
+    if (this.#brokenPairs.length === 0) return undefined;
+    const networks = task.networks.flatMap(({ networkId }) => this.#networkOf?.(networkId) ?? []);
+    return cutsFor(networks, this.#brokenPairs, (id) => this.loadOf(id)?.holders ?? nothing);
+  }
+
   #nodePicker(
     group: readonly Task[],
     first: Task,
@@ -187,10 +209,9 @@ export class SchedulingPass {
   ): () => NodeLoad | undefined {
     const groupKey = groupKeyOf(first);
     const hasRoom = (load: NodeLoad) => pipeline.hasRoom(load);
+    const avoidance = this.avoidanceFor(first);
     const isFine = (load: NodeLoad) =>
-      hasRoom(load) &&
-      avoidanceOf(load, groupKey, this.nowMs) === 0 &&
-      !keepsFailing(load, groupKey, this.nowMs);
+      hasRoom(load) && avoidance(load) === 0 && !keepsFailing(load, groupKey, this.nowMs);
     const suits = (load: NodeLoad) => load.countOf(first.serviceId) === 0 && isFine(load);
     let shared = this.#sharesOrder(group, first, set) ? set.order() : undefined;
     let spread: Spread | undefined;
@@ -227,7 +248,7 @@ export class SchedulingPass {
     const spread = new AvoidingSpread(
       yield* spreadOver(partition, first, this.nowMs),
       () => resultOf(spreadOver(partition, first, this.nowMs)),
-      (load) => avoidanceOf(load, groupKey, this.nowMs),
+      this.avoidanceFor(first),
     );
     this.#spread = { groupKey, spread };
     return spread;

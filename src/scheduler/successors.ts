@@ -2,8 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Task } from "../gen/skep/Task.ts";
 import { hasClaim } from "../model/claim.ts";
 import { atLeast } from "../model/task-state.ts";
-import { avoidanceOf } from "./avoidance.ts";
-import { groupKeyOf, type NodeInfo, type NodeLoad, usageOf } from "./node-info.ts";
+import { type NodeInfo, type NodeLoad, usageOf } from "./node-info.ts";
 import { nodeWithout } from "./node-without.ts";
 import { Pipeline } from "./pipeline.ts";
 import { placeBatch } from "./schedule.ts";
@@ -68,9 +67,7 @@ export class Successors {
     if (!stopsFirst || (!hasLimit && !mayAttachOnce(old))) return undefined;
     const load = this.#pass.loadOf(old.nodeId);
     const isAvoided =
-      load !== undefined &&
-      !mayAttachOnce(old) &&
-      avoidanceOf(load, groupKeyOf(task), this.#pass.nowMs) > 0;
+      load !== undefined && !mayAttachOnce(old) && this.#pass.avoidanceFor(task)(load) > 0;
     if (!isAvoided) {
       const placed = this.#pass.placePreassigned({ ...task, nodeId: old.nodeId });
       if (placed.assignments.length > 0) return placed;

@@ -1,0 +1,55 @@
+import type { Network } from "../gen/skep/Network.ts";
+import type { Node } from "../gen/skep/Node.ts";
+import type { Task } from "../gen/skep/Task.ts";
+import { isEncrypted } from "../model/networks/encrypted-network.ts";
+import { isOverlay } from "../model/networks/network-drivers.ts";
+import {
+  type BrokenPair,
+  judgeDataPaths,
+  unprobedPathsOf,
+} from "../model/networks/path-verdicts.ts";
+import { atLeast } from "../model/task-state.ts";
+import type { NodeInfo } from "./node-info.ts";
+
+/** Whether a task on a node would be cut off from some of the nodes that it talks to, or from most. */
+export type Cut = "some" | "most";
+
+/** Pure: the paths that are broken, or were when they could last be probed. */
+export function pathsToAvoid(infos: readonly NodeInfo[], nowMs: number): BrokenPair[] {
+  const reportOf = (node: Node) =>
+    node.description?.dataPaths?.broken.concat(unprobedPathsOf(node, nowMs)) ?? [];
+  if (infos.every(({ node }) => reportOf(node).length === 0)) return [];
+  const nodes = infos.map(({ node }) => node);
+  return judgeDataPaths(nodes, nowMs, reportOf);
+}
+
+/** Pure: by id, the nodes on which a task with these networks would need a broken path. */
+export function cutsFor(
+  networks: readonly Network[],
+  pairs: readonly BrokenPair[],
+  tasksOn: (nodeId: string) => readonly Task[],
+): Map<string, Cut> {
+  const cuts = new Map<string, Cut>();
+  for (const network of networks.filter(isOverlay)) {
+    const isMember = (task: Task) =>
+      !atLeast(task.desiredState, "SHUTDOWN") &&
+      task.networks.some(({ networkId }) => networkId === network.id);
+    // On the ingress network, every node sends requests.
+    const note = (node: Node, peer: Node) => {
+      if (!cuts.has(node.id) && (network.spec?.ingress || tasksOn(peer.id).some(isMember)))
+        cuts.set(node.id, "some");
+    };
+    const taken = pairs.filter((pair) => pair.isEncrypted === isEncrypted(network));
+    for (const { nodes, culprit } of taken) {
+      if (culprit !== undefined) {
+        cuts.set(culprit.id, "most");
+        continue;
+      }
+      note(nodes[0], nodes[1]);
+      note(nodes[1], nodes[0]);
+      // If neither has a task yet, the new ones must not go to both.
+      if (!nodes.some(({ id }) => cuts.has(id))) cuts.set(nodes[1].id, "some");
+    }
+  }
+  return cuts;
+}
