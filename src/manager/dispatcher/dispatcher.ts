@@ -143,14 +143,9 @@ export class Dispatcher {
   async start(): Promise<void> {
     const { store } = this.#deps;
     this.#feed.start();
-    this.#silent.start();
+    this.#silent.start(this.#deps.peers(), this.#deps.hosts);
     this.#missing.start();
     this.oneOffs.start();
-    // If the previous leader's host has died, it will open no session on which its silence could be noticed.
-    for (const { nodeId, address } of this.#deps.peers()) {
-      if (nodeId === this.#deps.nodeId || !this.#silent.isChecked(nodeId)) continue;
-      this.#silent.watch(nodeId, this.#deps.hosts?.connect(address));
-    }
     this.#unsubscribe = store.subscribe((events) => this.#apply(events));
     const nodes = [...store.view().all("node")].filter(({ status }) => status?.state !== "DOWN");
     for (const { id } of nodes) this.#liveness.expect(id);

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import type { HostWatch } from "../../rpc/host-watch.ts";
+import type { HostWatch, HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { isBackend, planOutOfRotation } from "./plan-rotation.ts";
@@ -42,8 +42,10 @@ export class SilentNodes {
   }
 
   /** Counts the backends in the store. All later changes must be passed to `apply`. */
-  start(): void {
+  start(peers: readonly { nodeId: string; address: string }[] = [], hosts?: HostWatches): void {
     for (const task of this.#deps.store.view().all("task")) this.#count(task, 1);
+    for (const { nodeId, address } of peers)
+      if (this.isChecked(nodeId)) this.watch(nodeId, hosts?.connect(address));
   }
 
   stop(): void {
