@@ -117,6 +117,10 @@ bench-lost-requests: deps-cluster deps-docker compile
 bench-any-plug: deps-cluster deps-routes deps-volumes deps-debian-root compile
 	@node dist/bench/any-plug.js
 
+## Counts failed requests and stopped tasks under partial failures, beside 0.5.0 and Docker Swarm. ARGS chooses rows.
+bench-partitions: deps-cluster deps-docker deps-routes deps-encryption compile
+	@node dist/bench/partitions/main.js $(ARGS)
+
 ## Compares routes with an HAProxy that is configured by hand, and with Traefik.
 bench-routes: deps-cluster deps-routes deps-web-load compile
 	@node dist/bench/routes/main.js

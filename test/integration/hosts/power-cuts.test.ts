@@ -9,6 +9,7 @@ import { hasLoopDevices, TestDisk } from "../../support/disks/test-disk.ts";
 import { type Trial, writingCommands } from "../../support/disks/writing-commands.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 import { until } from "../../support/until.ts";
+import { wholeNumber } from "../../support/whole-number.ts";
 
 const commands = Object.entries(writingCommands);
 const seed = wholeNumber("SKEP_TEST_SEED", 0);
@@ -123,10 +124,4 @@ async function complete(trial: Trial): Promise<void> {
     },
     1000,
   ).catch((error: unknown) => assert.fail(`${error}; last refusal: ${refusal}`));
-}
-
-function wholeNumber(variable: string, otherwise: number): number {
-  const text = process.env[variable] ?? String(otherwise);
-  assert.match(text, /^\d{1,9}$/, `${variable} must be a whole number`);
-  return Number(text);
 }

@@ -88,17 +88,7 @@ export class TestCluster {
 
   /** Ends and removes everything. Copies the logs to $SKEP_TEST_LOGS if that is set. */
   async destroy(): Promise<void> {
-    const keep = process.env["SKEP_TEST_LOGS"];
-    if (keep !== undefined) {
-      mkdirSync(keep, { recursive: true });
-      for (const { host, logFile } of this.daemons) {
-        try {
-          copyFileSync(logFile, join(keep, `${host.name}.log`));
-        } catch {
-          // The daemon never started.
-        }
-      }
-    }
+    keepLogs(this.daemons);
     await this.network.destroy();
   }
 
@@ -195,6 +185,20 @@ export class TestCluster {
       const ready = nodes.filter((node) => node.Status.State === "ready");
       return ready.length === this.members.length && reachable.length === this.managers.length;
     });
+  }
+}
+
+/** Copies the daemons' logs to $SKEP_TEST_LOGS if that is set. */
+export function keepLogs(daemons: readonly TestDaemon[]): void {
+  const keep = process.env["SKEP_TEST_LOGS"];
+  if (keep === undefined) return;
+  mkdirSync(keep, { recursive: true });
+  for (const { host, logFile } of daemons) {
+    try {
+      copyFileSync(logFile, join(keep, `${host.name}.log`));
+    } catch {
+      // The daemon never started.
+    }
   }
 }
 

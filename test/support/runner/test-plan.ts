@@ -95,6 +95,7 @@ export const mainAbilities = [
 export const slowFiles = [
   "backups/volume-backups",
   "volumes/volume-faults",
+  "networks/partial-failures",
   "hosts/power-cuts",
   "hosts/sick-disks",
   "monitoring/last-night",
