@@ -255,13 +255,15 @@ export async function openHostParts(
 }
 
 function volumeUsers(runtime: ContainerRuntime): VolumeUser[] {
-  return runtime.list().map(({ id, state }) => {
+  return runtime.list().map(({ id, state, labels }) => {
     const { mounts } = runtime.spec(id);
+    // A task keeps its mounts until its node has decided against a restart.
+    const isTask = "com.docker.swarm.task.id" in labels;
     return {
       containerId: id,
       volumes: mounts.flatMap(({ volume }) => volume ?? []),
       writable: mounts.flatMap(({ volume, readOnly }) => (readOnly ? [] : (volume ?? []))),
-      isActive: state !== "exited",
+      isActive: state !== "exited" || (isTask && runtime.reusable.canRerun(id)),
       isRunning: state === "running",
     };
   });

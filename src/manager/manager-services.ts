@@ -55,7 +55,7 @@ export function addManagerServices(
     controlRoles(),
   );
   const recordedAddress = (nodeId: string) => store.view().get("node", nodeId)?.status?.addr;
-  const dispatcher = { active: parts.dispatcher, leaderAddress, recordedAddress };
+  const dispatcher = { active: parts.dispatcher, leaderAddress, recordedAddress, readBarrier };
   add("Dispatcher", dispatcherHandlers(dispatcher, news, parts.started), dispatcherRoles);
   add("TaskExec", taskExecHandlers(dispatcher), taskExecRoles);
   const state = caStateOver({ store, isLeader, leaderAddress, readBarrier });

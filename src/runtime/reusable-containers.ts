@@ -1,4 +1,5 @@
-import { mkdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { existsSync, statSync } from "node:fs";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import type { Clock } from "../base/clock.ts";
@@ -26,6 +27,7 @@ import {
   makeContainer,
   removeRunFolders,
 } from "./container/make-container.ts";
+import { readSecrets } from "./container/read-secrets.ts";
 import { startContainer } from "./container/start-container.ts";
 import type { ContainerResources, ContainerSpec, EtcFiles } from "./container-spec.ts";
 import type { VolumeFreezer } from "./freezer/volume-freezer.ts";
@@ -53,6 +55,8 @@ export interface ReusableContainersParts extends MakerDeps {
  */
 export class ReusableContainers {
   readonly #parts: ReusableContainersParts;
+  /** The runs that are known not to be repeated. */
+  readonly #finished = new WeakSet<Container>();
 
   constructor(parts: ReusableContainersParts) {
     this.#parts = parts;
@@ -110,6 +114,35 @@ export class ReusableContainers {
     });
   }
 
+  /** Whether the container has exited and can `rerun`. A reboot ends that, and so does `finish`. */
+  canRerun(id: string): boolean {
+    const container = this.#parts.containers.get(id);
+    if (container?.record.exit === undefined || this.#finished.has(container)) return false;
+    const { folders, spec } = container;
+    const needed = [folders.pidFile, spec.networkNamespacePath ?? "/"];
+    if (needed.every((path) => existsSync(path)) && isMountPoint(folders.rootfs)) return true;
+    this.#finished.add(container);
+    return false;
+  }
+
+  /** Runs an exited container again with its spec, secrets and log, and with an empty writable layer. */
+  async rerun(id: string): Promise<void> {
+    const container = this.#exited(id);
+    const secrets = await readSecrets(container);
+    await this.reset(id);
+    const { upper, work } = container.folders;
+    for (const path of [upper, work]) await rm(path, { recursive: true, force: true });
+    await this.launch({ ...container.spec, ...secrets });
+  }
+
+  /** Rules out a `rerun`, also by a later daemon. It needs no space on the disk, and never rejects. */
+  async finish(id: string): Promise<void> {
+    const container = this.#parts.containers.get(id);
+    if (container === undefined) return;
+    this.#finished.add(container);
+    await rm(container.folders.pidFile).catch(() => {});
+  }
+
   /** Removes the mounts of an exited container, and processes that an interrupted launch has left. */
   async reset(id: string): Promise<void> {
     await this.#parts.mutex.run(id, () => this.#reset(this.#exited(id)));
@@ -153,7 +186,7 @@ export class ReusableContainers {
       const container = this.#get(id);
       const { folders, record, spec } = container;
       if (record.exit === undefined) return `/proc/${record.process.pid}/root`;
-      if (!(await isMountPoint(folders.rootfs))) {
+      if (!isMountPoint(folders.rootfs)) {
         await mkdir(folders.bundle, { recursive: true });
         await mountRootfs(spec.layerPaths, folders);
         await addStandardFiles(folders.rootfs);
@@ -258,9 +291,10 @@ async function isStillRunning({ record }: Container): Promise<boolean> {
 }
 
 // A mount point is on another device than its parent folder.
-async function isMountPoint(path: string): Promise<boolean> {
-  const [own, parent] = await Promise.all(
-    [path, `${path}/..`].map((name) => stat(name).catch(() => undefined)),
-  );
-  return own !== undefined && parent !== undefined && own.dev !== parent.dev;
+function isMountPoint(path: string): boolean {
+  try {
+    return statSync(path).dev !== statSync(`${path}/..`).dev;
+  } catch {
+    return false;
+  }
 }

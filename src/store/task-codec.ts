@@ -5,6 +5,7 @@ import type { Driver, DriverInput } from "../gen/skep/Driver.ts";
 import type { Endpoint, EndpointInput } from "../gen/skep/Endpoint.ts";
 import type { GenericResource, GenericResourceInput } from "../gen/skep/GenericResource.ts";
 import type { Kept, KeptInput } from "../gen/skep/Kept.ts";
+import type { LocalRestarts, LocalRestartsInput } from "../gen/skep/LocalRestarts.ts";
 import type { Meta } from "../gen/skep/Meta.ts";
 import type { NetworkAttachment, NetworkAttachmentInput } from "../gen/skep/NetworkAttachment.ts";
 import type { PortStatus, PortStatusInput } from "../gen/skep/PortStatus.ts";
@@ -18,6 +19,7 @@ import type { TrafficFailure, TrafficFailureInput } from "../gen/skep/TrafficFai
 import type { Trial, TrialInput } from "../gen/skep/Trial.ts";
 import type { Unreachable, UnreachableInput } from "../gen/skep/Unreachable.ts";
 import type { Version } from "../gen/skep/Version.ts";
+import { withLocalRestarts } from "../model/local-restarts.ts";
 import { withKills } from "../model/memory-kills.ts";
 import { taskStateOrder, taskStates } from "../model/task-state.ts";
 import { messageCodec } from "../rpc/load-proto.ts";
@@ -29,6 +31,7 @@ import type { FieldReader, FieldWriter } from "./wire.ts";
 const annotationsCodec = messageCodec<AnnotationsInput, Annotations>("Annotations");
 const networkCodec = messageCodec<NetworkAttachmentInput, NetworkAttachment>("NetworkAttachment");
 const endpointCodec = messageCodec<EndpointInput, Endpoint>("Endpoint");
+const restartsCodec = messageCodec<LocalRestartsInput, LocalRestarts>("LocalRestarts");
 const driverCodec = messageCodec<DriverInput, Driver>("Driver");
 const genericCodec = messageCodec<GenericResourceInput, GenericResource>("GenericResource");
 const trialCodec = messageCodec<TrialInput, Trial>("Trial");
@@ -118,6 +121,7 @@ function writeStatus(writer: FieldWriter, field: number, status: TaskStatus): vo
   writeTime(writer, 9, status.runningAt);
   if (status.reason) writer.bytes(100, reasonCodec.encode(status.reason));
   if (status.memoryKills) writer.number(173, status.memoryKills);
+  if (status.localRestarts) writer.bytes(197, restartsCodec.encode(status.localRestarts));
   writer.end(start);
 }
 
@@ -247,6 +251,7 @@ function readStatus(reader: FieldReader): TaskStatus {
   let reason: TaskReason | undefined;
   let runningAt: Timestamp | null = null;
   let kills = 0;
+  let restarts: LocalRestarts | undefined;
   while (reader.next()) {
     const { field } = reader;
     if (field === 1) timestamp = readTime(reader.inner());
@@ -260,6 +265,7 @@ function readStatus(reader: FieldReader): TaskStatus {
     else if (field === 9) runningAt = readTime(reader.inner());
     else if (field === 100) reason = reasonCodec.decode(reader.content());
     else if (field === 173) kills = reader.value;
+    else if (field === 197) restarts = restartsCodec.decode(reader.content());
   }
   const status = {
     timestamp,
@@ -272,7 +278,8 @@ function readStatus(reader: FieldReader): TaskStatus {
     appliedAt,
     runningAt,
   };
-  return withKills(reason ? { ...status, reason, _reason: "reason" } : status, kills);
+  const whole = withKills(reason ? { ...status, reason, _reason: "reason" } : status, kills);
+  return withLocalRestarts(whole, restarts);
 }
 
 function readContainer(reader: FieldReader): ContainerStatus {

@@ -1,5 +1,6 @@
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import { containerIdOf } from "../model/task-name.ts";
+import { isTerminal } from "../model/task-state.ts";
 import type { AssignmentSet } from "./agent/assignment-set.ts";
 import type { Executor } from "./executor/executor.ts";
 import { planResumption } from "./executor/resume-task.ts";
@@ -27,11 +28,18 @@ export async function adoptTasks(
     const sandbox = sandboxes.get(containerId);
     const container = runtime.find(containerId);
     const state = container?.state;
-    // A created container needs the resolver, too, because its start does not create one.
-    if (sandbox !== undefined && (state === "running" || state === "created")) {
+    const stored = statuses.get(task.id) ?? task.status;
+    if (stored !== null && isTerminal(stored.state) && runtime.reusable.canRerun(containerId)) {
+      // Versions before 0.6.0 did not mark the container of a task that has ended.
+      await runtime.reusable.finish(containerId);
+      await deps.volumes.release(containerId);
+    }
+    const mayRun =
+      state === "running" || state === "created" || runtime.reusable.canRerun(containerId);
+    // A container that is yet to start needs the resolver, too, because its start does not create one.
+    if (sandbox !== undefined && mayRun) {
       await networking.adopt(task, containerId, sandbox);
     }
-    const stored = statuses.get(task.id) ?? task.status;
     if (stored !== null) executor.assign(task, planResumption(stored, container));
   }
   await removeUnknown(new Set([...set.task.keys()].map(containerIdOf)), statuses, deps);

@@ -16,7 +16,7 @@ import type { ContainerRuntime } from "../runtime/container-runtime.ts";
 import type { DockerPlace } from "./adoption/docker-watch.ts";
 import type { ExecRunnerDeps } from "./agent/exec-runner.ts";
 import type { SwarmAttachments } from "./executor/attachment-tasks.ts";
-import type { OnContainer } from "./executor/container-task.ts";
+import type { OnContainer } from "./executor/container-events.ts";
 import type { ImageSharingDeps } from "./images/image-sharing.ts";
 import type { DiskHealth } from "./pressure/disk-health.ts";
 import type { PressureWatch } from "./pressure/pressure-watch.ts";

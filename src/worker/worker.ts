@@ -26,6 +26,7 @@ import { ContainerTasks } from "./executor/container-task.ts";
 import { Controllers } from "./executor/controllers.ts";
 import { Executor } from "./executor/executor.ts";
 import type { HealthView } from "./executor/health-watch.ts";
+import { Restarter } from "./executor/restarter.ts";
 import { shutDownTasks } from "./executor/shut-down-tasks.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
 import { NodeAddresses } from "./floating/node-addresses.ts";
@@ -140,6 +141,7 @@ export class Worker implements SessionListener {
     this.#reporter = new Reporter({ clock, log: deps.log.child({ module: "reporter" }) });
     this.#executor = new Executor({
       controller: new Controllers(this.#controller, this.attachments, deps.disk),
+      supervisor: new Restarter({ ...deps, containers: this.#controller, leader: this.#reporter }),
       clock,
       log: deps.log.child({ module: "executor" }),
       killsOf: (taskId) => deps.runtime.find(containerIdOf(taskId))?.oomKills ?? 0,
@@ -300,7 +302,7 @@ export class Worker implements SessionListener {
     this.#hasSession = true;
     this.sharing.useLeader(address);
     this.attachments.connected(attach);
-    this.#reporter.connected(send, this.#executor.statuses());
+    this.#reporter.connected(send, this.#executor.confirmedStatuses());
     this.#logs.publisher.connected(address);
     this.#traffic.meter.useLeader(address);
     this.#execs.connected(address);

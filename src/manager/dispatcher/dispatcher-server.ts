@@ -13,6 +13,8 @@ import { fitsPeriod } from "./heartbeats.ts";
 import type { LeaderNews } from "./leader-news.ts";
 
 export interface DispatcherServerDeps {
+  /** Resolves when a quorum has confirmed the leader. */
+  readonly readBarrier?: () => Promise<void>;
   /** Returns the dispatcher that runs in this process; undefined unless this manager is the leader. */
   readonly active: () => Dispatcher | undefined;
   readonly leaderAddress: () => string | undefined;
@@ -96,7 +98,9 @@ export function dispatcherHandlers(
     },
     async streamTaskStatus(requests, context, stream) {
       for await (const { sessionId, updates } of requests) {
-        await active().updateTaskStatus(nodeIdOf(context), sessionId, updates);
+        // Without updates, the node asks whether this manager could replace a task, which takes a quorum.
+        if (updates.length === 0 && deps.readBarrier) await deps.readBarrier();
+        else await active().updateTaskStatus(nodeIdOf(context), sessionId, updates);
         await stream.write({});
       }
     },

@@ -5,6 +5,7 @@ import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
+import { withLocalRestarts } from "../../model/local-restarts.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { killsOf, withKills } from "../../model/memory-kills.ts";
 import { reasonOf, withReason } from "../../model/reasons.ts";
@@ -169,7 +170,8 @@ export function nextStatus(
     appliedAt: now,
     runningAt: before?.runningAt ?? firstRunning,
   };
-  const after = withKills(withReason(plain, reasonOf({ status: reported })), killsOf(task));
+  const counted = withLocalRestarts(plain, reported.localRestarts ?? before?.localRestarts);
+  const after = withKills(withReason(counted, reasonOf({ status: reported })), killsOf(task));
   // A kill that the task survives leaves the times of its state alone.
   const base = before !== null && isSameReport(before, after) ? before : after;
   const next = withKills(base, killsOf({ status: reported }));

@@ -1,3 +1,4 @@
+import { anySignal } from "../../base/async/any-signal.ts";
 import { type Clock, sleep, type Timer } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -26,10 +27,17 @@ export class Reporter {
   #timer: Timer | undefined;
   #dueMs = 0;
   #sending = false;
+  /** The questions are numbered. An empty batch asks all that there are when it is sent. */
+  #asked = 0;
+  #answered = 0;
+  readonly #waiters = new Set<() => void>();
+  /** Undefined while there is a session, and no question is open. */
+  #silentSinceMs: number | undefined;
 
   constructor(deps: { clock: Clock; log: Logger }) {
     this.#clock = deps.clock;
     this.#log = deps.log;
+    this.#silentSinceMs = deps.clock.monotonic();
   }
 
   report(taskId: string, status: TaskStatus, task?: DesiredTask): void {
@@ -38,17 +46,50 @@ export class Reporter {
     this.#schedule(mayWait ? passingDelayMs : batchDelayMs);
   }
 
+  /**
+   * Asks whether there is a leader with a quorum, which a session does not prove: its end shows only after seconds. The
+   * function that is returned waits for the answer, and resolves with false after `maxMs` or when it is aborted.
+   */
+  askLeader(): (maxMs: number, signal: AbortSignal) => Promise<boolean> {
+    const question = ++this.#asked;
+    const isAnswered = () => this.#answered >= question;
+    this.#silentSinceMs ??= this.#clock.monotonic();
+    this.#schedule(0);
+    return async (maxMs, signal) => {
+      if (isAnswered()) return true;
+      const ended = new AbortController();
+      const wake = () => isAnswered() && ended.abort();
+      this.#waiters.add(wake);
+      await sleep(this.#clock, maxMs, anySignal(signal, ended.signal)).catch(() => {});
+      this.#waiters.delete(wake);
+      ended.abort(); // removes the listener from the other signal
+      return isAnswered();
+    };
+  }
+
+  /** For how long there has been no session, or no answer to `askLeader`. */
+  noLeaderMs(): number {
+    const nowMs = this.#clock.monotonic();
+    return nowMs - (this.#silentSinceMs ?? nowMs);
+  }
+
   /** Starts to send to a new leader, beginning with the latest status of every task (`statuses`). */
   connected(send: SendStatuses, statuses: Iterable<readonly [string, TaskStatus]>): void {
+    // Only `statuses` tells whether a task still runs.
+    for (const [taskId, { status }] of this.#pending) {
+      if (status.state === "RUNNING") this.#pending.delete(taskId);
+    }
     for (const [taskId, status] of statuses) {
       if (!this.#pending.has(taskId)) this.#pending.set(taskId, { status, mayWait: false });
     }
     this.#send = send;
+    this.#heard();
     this.#schedule(0);
   }
 
   disconnected(): void {
     this.#send = undefined;
+    this.#silentSinceMs ??= this.#clock.monotonic();
     this.#timer?.cancel();
     this.#timer = undefined;
   }
@@ -62,8 +103,26 @@ export class Reporter {
     }
   }
 
+  get #isAsking(): boolean {
+    return this.#asked > this.#answered;
+  }
+
+  #heard(): void {
+    const isWaiting = this.#isAsking || this.#send === undefined;
+    this.#silentSinceMs = isWaiting ? this.#clock.monotonic() : undefined;
+  }
+
+  async #ask(send: SendStatuses): Promise<void> {
+    const question = this.#asked;
+    await send([]);
+    this.#answered = question;
+    this.#heard();
+    for (const wake of this.#waiters) wake();
+  }
+
   #schedule(delayMs: number): void {
-    if (this.#send === undefined || this.#sending || this.#pending.size === 0) return;
+    if (this.#pending.size === 0 && !this.#isAsking) return;
+    if (this.#send === undefined || this.#sending) return;
     const dueMs = this.#clock.monotonic() + delayMs;
     if (this.#timer !== undefined && this.#dueMs <= dueMs) return;
     this.#timer?.cancel();
@@ -77,15 +136,17 @@ export class Reporter {
   async #flush(): Promise<void> {
     const send = this.#send;
     if (send === undefined) return;
-    const batch = [...this.#pending].slice(0, updatesPerCallMax);
     this.#sending = true;
     let delayMs = 0;
     try {
-      await send(batch.map(([taskId, { status }]) => ({ taskId, status })));
+      if (this.#isAsking) await this.#ask(send);
+      const batch = [...this.#pending].slice(0, updatesPerCallMax);
+      if (batch.length > 0) await send(batch.map(([taskId, { status }]) => ({ taskId, status })));
       for (const [taskId, sent] of batch) {
         if (this.#pending.get(taskId) === sent) this.#pending.delete(taskId);
       }
-      if ([...this.#pending.values()].every(({ mayWait }) => mayWait)) delayMs = passingDelayMs;
+      if (!this.#isAsking && [...this.#pending.values()].every(({ mayWait }) => mayWait))
+        delayMs = passingDelayMs;
     } catch (error) {
       delayMs = retryDelayMs;
       this.#log.debug({ err: errorMessage(error) }, "could not report task states; will retry");

@@ -13,7 +13,9 @@ const intervalMaxMs = 6 * usageIntervalMs;
 const tasksPerStep = 25;
 
 export interface UsageMeterDeps {
-  readonly statuses: () => Iterable<readonly [taskId: string, Pick<TaskStatus, "state">]>;
+  readonly statuses: () => Iterable<
+    readonly [taskId: string, Pick<TaskStatus, "state"> & Partial<TaskStatus>]
+  >;
   /** Returns undefined if the task has no running container. */
   readonly readerOf: (taskId: string) => CounterReader | undefined;
   readonly clock: Clock;
@@ -21,6 +23,7 @@ export interface UsageMeterDeps {
 
 interface Reading {
   readonly read: CounterReader;
+  readonly pid: number | undefined;
   readonly counters: Counters;
   readonly atMs: number;
 }
@@ -42,14 +45,16 @@ export class UsageMeter {
     this.#measuredAtMs = clock.monotonic();
     const readings = new Map<string, Reading>();
     const usages: TaskUsage[] = [];
-    for (const [taskId, { state }] of statuses()) {
+    for (const [taskId, { state, container }] of statuses()) {
       if (state !== "RUNNING") continue;
       const before = this.#readings.get(taskId);
-      const read = before?.read ?? readerOf(taskId);
+      // A container that was restarted in place has another process.
+      const isSame = before !== undefined && before.pid === container?.pid;
+      const read = isSame ? before.read : readerOf(taskId);
       const counters = read?.();
       if (read === undefined || counters === undefined) continue;
       const atMs = clock.monotonic();
-      readings.set(taskId, { read, counters, atMs });
+      readings.set(taskId, { read, pid: container?.pid, counters, atMs });
       const usage = before && usageBetween(before.counters, counters, atMs - before.atMs);
       if (before && usage) usages.push({ taskId, usage, ...throttling(before.counters, counters) });
       if (readings.size % tasksPerStep === 0) await sleep(clock, 0);

@@ -4,7 +4,7 @@ import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { AttachNetworkRequestInput } from "../../gen/skep/AttachNetworkRequest.ts";
 import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import type { TaskController, TaskExit } from "./task-runner.ts";
+import type { TaskController, TaskExit } from "./task-controller.ts";
 
 /** A standalone container's request to be attached to a network of the swarm. */
 export type AttachmentRequest = Required<

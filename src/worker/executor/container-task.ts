@@ -16,7 +16,6 @@ import { routedPorts } from "../../model/routes/service-routes.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import { durationMs } from "../../model/time.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import type { ExitStatus } from "../../runtime/container-spec.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import type { TaskImages } from "../images/task-images.ts";
 import type { KeptFolders } from "../kept/kept-folders.ts";
@@ -26,6 +25,7 @@ import type { TaskFiles } from "../project-files/task-files.ts";
 import type { PrepareMounts } from "../volumes/mount-preparer.ts";
 import type { TaskVolumes } from "../volumes/task-volumes.ts";
 import { awaitListening } from "./await-listening.ts";
+import { ContainerEvents, type OnContainer } from "./container-events.ts";
 import { withTimeForSetup } from "./first-setup.ts";
 import {
   type HealthCheck,
@@ -36,28 +36,14 @@ import {
 import { type HealthProbe, type HealthView, HealthWatch } from "./health-watch.ts";
 import { readHostNames } from "./name-files.ts";
 import { planContainer, taskMounts } from "./plan-container.ts";
+import type { RestartableContainers } from "./restarter.ts";
 import { runHooks } from "./run-hooks.ts";
 import { watchStart } from "./slow-start.ts";
+import type { TaskController, TaskExit } from "./task-controller.ts";
+import { failureOf, throwIfLost } from "./task-exit.ts";
 import type { TaskNetworking } from "./task-networking.ts";
-import type { TaskController, TaskExit } from "./task-runner.ts";
 
 const defaultGraceMs = 10_000;
-
-/** The container events of the Docker API. */
-export type ContainerAction =
-  | "create"
-  | "start"
-  | "oom"
-  | "die"
-  | "destroy"
-  | `health_status: ${HealthStatus}`;
-
-/** Receives the events of tasks' containers. `attributes` has the container's labels and, for some events, more. */
-export type OnContainer = (
-  action: ContainerAction,
-  containerId: string,
-  attributes: Readonly<Record<string, string>>,
-) => void;
 
 export interface ContainerTaskDeps {
   readonly nodeId: string;
@@ -79,13 +65,15 @@ export interface ContainerTaskDeps {
 }
 
 /** Carries out the steps of all tasks that run a container. */
-export class ContainerTasks implements TaskController {
+export class ContainerTasks implements TaskController, RestartableContainers {
   readonly #deps: ContainerTaskDeps;
+  readonly #events: ContainerEvents;
   readonly #failedChecks = new Map<string, HealthProbe>();
   readonly #health = new Map<string, HealthWatch>();
 
   constructor(deps: ContainerTaskDeps) {
     this.#deps = deps;
+    this.#events = new ContainerEvents(deps);
   }
 
   async prepare(task: Task, signal: AbortSignal): Promise<void> {
@@ -94,24 +82,22 @@ export class ContainerTasks implements TaskController {
     const created = new AbortController();
     const create = () => this.#create(id, task, signal, created.signal);
     await pastReplacedFiles(create).finally(() => created.abort());
-    this.#emit("create", id);
+    this.#events.emit("create", id);
   }
 
   async start(task: Task, signal: AbortSignal): Promise<void> {
     const { runtime } = this.#deps;
     const id = containerIdOf(task.id);
-    const info = runtime.find(id);
-    if (info === undefined)
-      throw new ClusterError("NOT_FOUND", `the container of task ${task.id} no longer exists`);
+    throwIfLost(task, runtime);
     const own = this.#healthCheck(task);
     let check = own && withStartPeriod(own, task.startPeriodMs);
-    if (info.state === "created") {
+    if (runtime.find(id)?.state === "created") {
       await this.#untilVolumesAreFree(id, task, signal);
       check &&= await withTimeForSetup(check, task, runtime);
       await runtime.start(id);
-      this.#emit("start", id);
+      this.#events.emit("start", id);
     }
-    this.#watchOom(id);
+    this.#events.watchOom(id);
     await runHooks(task, "post_start", this.#deps, signal);
     const ports = routedPorts(task.serviceAnnotations?.labels);
     if (check === undefined && ports.length === 0) return;
@@ -132,7 +118,7 @@ export class ContainerTasks implements TaskController {
     });
     if (typeof first !== "string") {
       if (first.exitCode === 0) return; // finished before the first health check
-      this.#emitExit(id, first);
+      this.#events.emitExit(id, first);
       throw new ClusterError("INTERNAL", failureOf(first));
     }
     if (first === "unhealthy") {
@@ -141,8 +127,15 @@ export class ContainerTasks implements TaskController {
   }
 
   async wait(task: Task, signal: AbortSignal): Promise<TaskExit> {
+    const exit = await this.untilEnd(task, signal);
+    await this.#release(task);
+    return exit;
+  }
+
+  async untilEnd(task: Task, signal: AbortSignal, onUnhealthy?: () => void): Promise<TaskExit> {
     const id = containerIdOf(task.id);
-    this.#watchOom(id);
+    throwIfLost(task, this.#deps.runtime);
+    this.#events.watchOom(id);
     const check = this.#healthCheck(task);
     void this.#deps.files.keepSaving(task, signal);
     // Only a task from before a restart of the daemon has no watch yet. It is serving, so its first probe can wait.
@@ -155,16 +148,31 @@ export class ContainerTasks implements TaskController {
       unhealthy.then(() => "unhealthy" as const),
     ]);
     if (ended === "unhealthy") {
-      const exit = await this.shutdown(task);
+      onUnhealthy?.();
+      const exitCode = await this.halt(task);
       return {
-        exitCode: exit.exitCode,
-        error: `task: non-zero exit (${exit.exitCode}): dockerexec: unhealthy container`,
+        exitCode,
+        error: `task: non-zero exit (${exitCode}): dockerexec: unhealthy container`,
       };
     }
-    this.#emitExit(id, ended);
-    await this.#release(task);
-    if (ended.exitCode === 0) return { exitCode: 0, error: "" };
+    this.#events.emitExit(id, ended);
+    this.#stopHealth(id);
     return { exitCode: ended.exitCode, error: failureOf(ended) };
+  }
+
+  canRunAgain(task: Task): boolean {
+    const { runtime, volumes } = this.#deps;
+    const id = containerIdOf(task.id);
+    return runtime.reusable.canRerun(id) && volumes.mayRestart(task, runtime.spec(id).mounts);
+  }
+
+  async runAgain(task: Task): Promise<void> {
+    const id = containerIdOf(task.id);
+    this.#deps.volumes.markStarted(id);
+    await this.#deps.files.save(task);
+    await this.#deps.runtime.reusable.rerun(id);
+    this.#failedChecks.delete(id);
+    this.#events.emit("start", id);
   }
 
   async drain(task: Task, signal: AbortSignal): Promise<void> {
@@ -187,6 +195,12 @@ export class ContainerTasks implements TaskController {
   }
 
   async shutdown(task: Task): Promise<TaskExit> {
+    const exitCode = await this.halt(task);
+    await this.#release(task);
+    return { exitCode, error: "" };
+  }
+
+  async halt(task: Task): Promise<number> {
     const { runtime } = this.#deps;
     const id = containerIdOf(task.id);
     this.#stopHealth(id);
@@ -196,11 +210,10 @@ export class ContainerTasks implements TaskController {
       const graceMs = durationMs(task.spec?.container?.stopGracePeriod ?? null, defaultGraceMs);
       const signal = task.spec?.container?.stopSignal ?? "";
       const exit = await runtime.stop(id, { ...(signal === "" ? {} : { signal }), graceMs });
-      this.#emitExit(id, exit);
+      this.#events.emitExit(id, exit);
       exitCode = exit.exitCode;
     }
-    await this.#release(task);
-    return { exitCode, error: "" };
+    return exitCode;
   }
 
   async remove(task: Task): Promise<void> {
@@ -314,7 +327,7 @@ export class ContainerTasks implements TaskController {
     const { runtime, networking, volumes } = this.#deps;
     await volumes.abandon(id);
     if (runtime.find(id) !== undefined) {
-      const attributes = this.#attributes(id);
+      const attributes = this.#events.attributes(id);
       await runtime.remove(id, { force: true });
       this.#deps.onContainer("destroy", id, attributes);
     }
@@ -323,30 +336,11 @@ export class ContainerTasks implements TaskController {
     await networking.detach(id);
   }
 
-  #emit(action: ContainerAction, id: string, more: Readonly<Record<string, string>> = {}): void {
-    this.#deps.onContainer(action, id, { ...this.#attributes(id), ...more });
-  }
-
-  #watchOom(id: string): void {
-    this.#deps.runtime.onOom(id, () => this.#emit("oom", id));
-  }
-
-  #emitExit(id: string, { exitCode }: ExitStatus): void {
-    this.#watchOom(id); // A task that is stopped right after a restart of the daemon has had no listener.
-    this.#emit("die", id, { exitCode: String(exitCode) });
-  }
-
-  #attributes(id: string): Record<string, string> {
-    const { runtime } = this.#deps;
-    if (runtime.find(id) === undefined) return { name: "" };
-    const { labels, name, log } = runtime.spec(id);
-    return { ...labels, name, image: log?.image ?? "" };
-  }
-
   // Releases the addresses, names and mounts of an exited container. Its logs are kept.
   async #release(task: Task): Promise<void> {
     const id = containerIdOf(task.id);
     this.#stopHealth(id);
+    await this.#deps.runtime.reusable.finish(id);
     await this.#deps.files.save(task);
     await this.#deps.volumes.release(id);
     this.#deps.files.sweep();
@@ -364,7 +358,7 @@ export class ContainerTasks implements TaskController {
     const existing = this.#health.get(id);
     if (existing !== undefined) return existing;
     const { runtime, clock } = this.#deps;
-    const onChange = (status: HealthStatus) => this.#emit(`health_status: ${status}`, id);
+    const onChange = (status: HealthStatus) => this.#events.emit(`health_status: ${status}`, id);
     const watch = new HealthWatch(id, check, firstProbeMs, {
       runtime,
       clock,
@@ -382,9 +376,4 @@ export class ContainerTasks implements TaskController {
     this.#health.get(id)?.stop();
     this.#health.delete(id);
   }
-}
-
-function failureOf({ exitCode, oomKilled, reason }: ExitStatus): string {
-  const cause = oomKilled ? "out of memory" : reason;
-  return `task: non-zero exit (${exitCode})${cause ? `: ${cause}` : ""}`;
 }

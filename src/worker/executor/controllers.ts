@@ -3,7 +3,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
 import type { DiskHealth } from "../pressure/disk-health.ts";
 import { prepareAndStart, prepareOrCheck } from "./late-links.ts";
-import type { TaskController, TaskExit } from "./task-runner.ts";
+import type { TaskController, TaskExit } from "./task-controller.ts";
 
 /**
  * Selects the controller for each task: for a container, or for the attachment of a standalone container.

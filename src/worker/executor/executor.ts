@@ -1,21 +1,12 @@
 import type { TaskReasonFacts } from "../../api/syntax/reasons/kinds.ts";
-import type { Clock } from "../../base/clock.ts";
-import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { isAttachment } from "../../model/networks/attachment.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import type { Resumption } from "./resume-task.ts";
-import { type TaskController, TaskRunner } from "./task-runner.ts";
+import { TaskRunner, type TaskRunnerDeps } from "./task-runner.ts";
 
-export interface ExecutorDeps {
-  readonly controller: TaskController;
-  readonly clock: Clock;
-  readonly log: Logger;
-  /** How many processes of the task the kernel has killed for memory. */
-  readonly killsOf?: (taskId: string) => number;
-  /** Returns the text for an error that is this node's fault, and undefined for others. */
-  readonly explainFault?: (error: unknown) => Promise<string | undefined>;
-  readonly onStatus: (taskId: string, status: TaskStatus) => void;
+export interface ExecutorDeps extends TaskRunnerDeps {
   /** Called when a task and everything that belongs to it have been removed. */
   readonly onRemoved: (taskId: string) => void;
 }
@@ -84,6 +75,15 @@ export class Executor {
 
   statuses(): readonly (readonly [string, TaskStatus])[] {
     return [...this.#runners].map(([id, { status }]) => [id, status] as const);
+  }
+
+  /** The statuses without those that still say RUNNING of a container that has ended. A leader would adopt such a task. */
+  confirmedStatuses(): readonly (readonly [string, TaskStatus])[] {
+    const isAlive = (task: Task) =>
+      isAttachment(task) || this.#deps.controller.containerStatus(task)?.pid;
+    return this.states()
+      .filter(({ task, status }) => status.state !== "RUNNING" || isAlive(task))
+      .map(({ task, status }) => [task.id, status] as const);
   }
 
   /** Stops and removes all tasks. */

@@ -1,6 +1,6 @@
 import { isClusterError } from "../../base/errors.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import type { TaskController } from "./task-runner.ts";
+import type { TaskController } from "./task-controller.ts";
 
 // On macvlan, ipvlan and bridge networks the node gives out the addresses. A range may have only one, which the task
 // that is being replaced holds until its successor is READY.

@@ -1,5 +1,6 @@
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { isRestarting } from "../../model/local-restarts.ts";
 import { withReason } from "../../model/reasons.ts";
 import { atLeast, isTerminal } from "../../model/task-state.ts";
 import type { ContainerInfo } from "../../runtime/container-spec.ts";
@@ -19,7 +20,8 @@ export function planResumption(
   stored: TaskStatus,
   container: Pick<ContainerInfo, "startedAtMs"> | undefined,
 ): Resumption {
-  if (atLeast(stored.state, "RUNNING")) return { status: stored, isInDoubt: false };
+  if (atLeast(stored.state, "RUNNING") || isRestarting(stored))
+    return { status: stored, isInDoubt: false };
   if (container !== undefined && container.startedAtMs > 0) {
     const status: TaskStatus = {
       ...withReason(stored, undefined),

@@ -5,48 +5,26 @@ import { sleep } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
+import { isRestarting, withLocalRestarts, withRestart } from "../../model/local-restarts.ts";
 import { killsOf, repeatedKills, withKills } from "../../model/memory-kills.ts";
+import { isAttachment } from "../../model/networks/attachment.ts";
 import { reasonOf, withReason } from "../../model/reasons.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { journalText } from "./journal-text.ts";
 import { nextTaskStep, type TaskStep } from "./next-task-step.ts";
 import { settleDoubt } from "./resume-task.ts";
+import type { RunningTask, TaskController, TaskExit, TaskSupervisor } from "./task-controller.ts";
 
 const retryMs = 1_000;
 
-/** How a task's container exited. */
-export interface TaskExit {
-  readonly exitCode: number;
-  /** Why the task has failed; "" when it succeeded. */
-  readonly error: string;
-}
-
-/**
- * Carries out the steps of a task. Calls may be repeated after a crash, and are aborted when the assignment changes.
- */
-export interface TaskController {
-  /** Pulls the image and creates sandbox and container. */
-  prepare(task: Task, signal: AbortSignal): Promise<void>;
-  /** Starts the container, and waits until it is healthy. */
-  start(task: Task, signal: AbortSignal): Promise<void>;
-  /** Resolves when the container has exited or become unhealthy. */
-  wait(task: Task, signal: AbortSignal): Promise<TaskExit>;
-  /** Gives busy connections time to end before a planned stop. */
-  drain?(task: Task, signal: AbortSignal): Promise<void>;
-  /** Stops the container but keeps its logs. */
-  shutdown(task: Task): Promise<TaskExit>;
-  /** Removes the container with everything that belongs to it. */
-  remove(task: Task): Promise<void>;
-  containerStatus(task: Task): ContainerStatus | null;
-}
-
 export interface TaskRunnerDeps {
   readonly controller: TaskController;
+  /** Without it, no container is restarted in place. */
+  readonly supervisor?: TaskSupervisor;
   readonly clock: Clock;
   readonly log: Logger;
   /** How many processes of the task the kernel has killed for memory. */
@@ -61,7 +39,7 @@ export interface TaskRunnerDeps {
 const manyKills = { count: 20, pauseMs: 60_000 };
 
 /** Brings one task to its desired state, step by step. */
-export class TaskRunner {
+export class TaskRunner implements RunningTask {
   readonly #deps: TaskRunnerDeps;
   #task: Task;
   #status: TaskStatus;
@@ -118,6 +96,7 @@ export class TaskRunner {
   waitsFor(note: string, reason?: TaskReasonFacts): void {
     const { state, message } = this.#status;
     if (state !== "PREPARING" && state !== "STARTING") return;
+    if (isRestarting(this.#status)) return;
     this.#setStatus(state, message, note, {
       reason: reason ?? (note === "" ? undefined : { kind: "node-wait" }),
     });
@@ -141,6 +120,21 @@ export class TaskRunner {
     this.#isRestarted = true;
   }
 
+  markDown(error: string): void {
+    if (isRestarting(this.#status) && this.#status.err === error) return;
+    this.#setStatus("STARTING", "restarting", error);
+  }
+
+  countRestart({ exitCode }: TaskExit): void {
+    this.#isRestarted = false;
+    this.#status = withRestart(this.#status, this.#deps.clock.now(), exitCode);
+    this.#setStatus("STARTING", "restarting");
+  }
+
+  markUp(): void {
+    this.#setStatus("RUNNING", "restarted by its node");
+  }
+
   /** Stops the task and removes everything that belongs to it. */
   async remove(): Promise<void> {
     this.#removed = true;
@@ -161,7 +155,7 @@ export class TaskRunner {
 
   #nextStep(): TaskStep {
     const desired: TaskState = this.#removed ? "REMOVE" : this.#task.desiredState;
-    const step = nextTaskStep(desired, this.#status.state);
+    const step = nextTaskStep(desired, isRestarting(this.#status) ? "RUNNING" : this.#status.state);
     return this.#isInDoubt && step.kind !== "shutdown" ? { kind: "idle" } : step;
   }
 
@@ -191,7 +185,7 @@ export class TaskRunner {
   }
 
   async #runStep(step: TaskStep, signal: AbortSignal): Promise<void> {
-    const { controller } = this.#deps;
+    const { controller, supervisor } = this.#deps;
     switch (step.kind) {
       case "enter":
         this.#setStatus(step.state, step.message);
@@ -207,7 +201,10 @@ export class TaskRunner {
         this.#setStatus("RUNNING", "started");
         return;
       case "wait": {
-        const exit = await controller.wait(this.#task, signal);
+        const exit =
+          supervisor && !isAttachment(this.#task)
+            ? await supervisor.supervise(this, signal)
+            : await controller.wait(this.#task, signal);
         if (exit.error === "") this.#setStatus("COMPLETE", "finished", "", exit);
         else this.#setStatus("FAILED", "started", exit.error, exit);
         return;
@@ -240,6 +237,10 @@ export class TaskRunner {
     if (!(await this.#stopFailed(signal))) return;
     if (fault !== undefined)
       this.#setStatus("REJECTED", nodeFaultMessage, fault, { reason: { kind: "node-fault" } });
+    else if (isClusterError(error) && error.details["reason"] === "host-restarted")
+      this.#setStatus("FAILED", this.#status.message, message, {
+        reason: { kind: "host-restarted" },
+      });
     else this.#setStatus(early ? "REJECTED" : "FAILED", early ? "preparing" : "starting", message);
   }
 
@@ -311,7 +312,7 @@ export class TaskRunner {
     };
     const former = reasonOf({ status: this.#status });
     this.#status = withReason(
-      withKills(status, this.#kills()),
+      withKills(withLocalRestarts(status, this.#status.localRestarts), this.#kills()),
       reason ?? (former?.kind === "slow-start" ? former : undefined),
     );
     this.#deps.onStatus(this.#task.id, this.#status);

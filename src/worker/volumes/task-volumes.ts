@@ -77,6 +77,24 @@ export class TaskVolumes {
     if (!this.#filled.has(request.containerId)) await volumes.fill(request, mounts);
   }
 
+  /** Whether the task may run again with the mounts that it still has, although no leader can confirm that. */
+  mayRestart(task: Task, mounts: readonly MountSpec[]): boolean {
+    const { agent, volumes } = this.#deps;
+    const service = task.serviceAnnotations?.name ?? "";
+    return mounts.every(({ volume: name, readOnly, isManaged }) => {
+      if (name === undefined || readOnly) return true;
+      // A replacement on another node may be writing to a plugin's volume or a device by now.
+      if (!isManaged) return false;
+      const [orders, copy] = [agent.ordersOf(name) ?? [], volumes.copies.underName(name)];
+      return judgeUse({ name, service, orders, copy }) === undefined;
+    });
+  }
+
+  /** Counts a container that is restarted as a writer. */
+  markStarted(containerId: string): void {
+    this.#deps.volumes.users.markStarted(containerId);
+  }
+
   /** See `Volumes.abandon`. */
   async abandon(containerId: string): Promise<void> {
     await this.#deps.volumes.abandon(containerId);

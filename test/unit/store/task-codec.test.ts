@@ -36,9 +36,14 @@ const statusFields = {
   appliedAt: time,
   runningAt: time,
   memoryKills: fc.integer({ min: 1, max: 2 ** 32 - 1 }),
+  localRestarts: fc.record({
+    count: fc.integer({ min: 1 }),
+    atMs: fc.array(whole),
+    exitCode: fc.integer(),
+  }),
   reason: fc.record({ kind: text, fullSubnets: fc.array(text), allowedMs: whole }),
 } satisfies Record<
-  Exclude<keyof TaskStatusInput, "_reason" | "_memoryKills">,
+  Exclude<keyof TaskStatusInput, "_reason" | "_memoryKills" | "_localRestarts">,
   fc.Arbitrary<unknown>
 >;
 const status = fc.record(statusFields, { requiredKeys: [] });

@@ -6,7 +6,7 @@ import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../../src/gen/skep/TaskStatus.ts";
 import { Executor } from "../../../src/worker/executor/executor.ts";
 import { planResumption } from "../../../src/worker/executor/resume-task.ts";
-import type { TaskController, TaskExit } from "../../../src/worker/executor/task-runner.ts";
+import type { TaskController, TaskExit } from "../../../src/worker/executor/task-controller.ts";
 import { TaskRunner } from "../../../src/worker/executor/task-runner.ts";
 import { aTask } from "../../support/fakes/builders.ts";
 import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";

@@ -27,6 +27,8 @@ export type TaskReasonKind =
   | "evicted"
   /** Its node has stopped it for `docker restart`, so it is replaced whatever its restart policy says. */
   | "restarted"
+  /** Its container was gone when the daemon started, as after a reboot. That is no failure of its program. */
+  | "host-restarted"
   /** It runs, but there is something to know. This is not stored. */
   | "warning";
 

@@ -1,0 +1,31 @@
+import { readFile, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { ContainerSpec, FileSpec } from "../container-spec.ts";
+import type { OciSpec } from "../oci/oci-types.ts";
+import type { IdRange } from "../userns/id-map.ts";
+import { exists } from "./adopt-containers.ts";
+import type { Container } from "./container.ts";
+
+/** Reads what the stored spec lacks from the tmpfs of the container's last run, which outlasts the daemon. */
+export async function readSecrets({
+  folders,
+  record: { idMaps },
+}: Container): Promise<Pick<ContainerSpec, "files" | "secretEnv">> {
+  const config = JSON.parse(await readFile(folders.config, "utf8")) as OciSpec;
+  const files: FileSpec[] = [];
+  for (const { source, destination } of config.mounts) {
+    if (dirname(source) !== folders.secrets) continue;
+    const { mode, uid, gid } = await stat(source);
+    const owner = { uid: idInside(uid, idMaps?.uids), gid: idInside(gid, idMaps?.gids) };
+    files.push({ path: destination, content: await readFile(source), mode, ...owner });
+  }
+  if (!(await exists(join(folders.secrets, "config.json")))) return { files };
+  // The configuration does not tell which of its variables are secret.
+  const variables = config.process.env.map((text) => text.split(/=(.*)/s, 2));
+  return { files, secretEnv: Object.fromEntries(variables) };
+}
+
+function idInside(id: number, ranges: readonly IdRange[] = []): number {
+  const range = ranges.find(({ hostID, size }) => id >= hostID && id < hostID + size);
+  return range === undefined ? id : range.containerID + id - range.hostID;
+}

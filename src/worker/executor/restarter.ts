@@ -1,0 +1,101 @@
+import type { Clock } from "../../base/clock.ts";
+import { errorMessage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { isRestarting } from "../../model/local-restarts.ts";
+import type { Reporter } from "../agent/reporter.ts";
+import { journalText } from "./journal-text.ts";
+import { nextRestartStep } from "./next-restart-step.ts";
+import type { RunningTask, TaskController, TaskExit, TaskSupervisor } from "./task-controller.ts";
+
+/** How long each wait for the leader lasts. If it answers within the first, the task goes straight to its final state. */
+const answerWaitMs = 500;
+
+/** The steps of a container that can run more than once. */
+export interface RestartableContainers
+  extends Pick<TaskController, "start" | "shutdown" | "containerStatus"> {
+  /** Resolves when the container has exited, or was stopped as unhealthy. It keeps its network and mounts. */
+  untilEnd(task: Task, signal: AbortSignal, onUnhealthy: () => void): Promise<TaskExit>;
+  /** Stops the container, which keeps its network and mounts. Resolves with the exit code. */
+  halt(task: Task): Promise<number>;
+  canRunAgain(task: Task): boolean;
+  runAgain(task: Task): Promise<void>;
+}
+
+export interface RestarterDeps {
+  readonly containers: RestartableContainers;
+  readonly leader: Pick<Reporter, "askLeader" | "noLeaderMs">;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/**
+ * Restarts tasks in place while no leader answers. The end of a run is either reported or followed by a restart, and
+ * never both, so no leader has acted on the failure of a task that runs again (decision 0197).
+ */
+export class Restarter implements TaskSupervisor {
+  readonly #deps: RestarterDeps;
+
+  constructor(deps: RestarterDeps) {
+    this.#deps = deps;
+  }
+
+  async supervise(run: RunningTask, signal: AbortSignal): Promise<TaskExit> {
+    const { containers, log } = this.#deps;
+    for (;;) {
+      const exit = await this.#untilEnd(run, signal);
+      if (!(await this.#untilRestart(run, exit, signal))) {
+        await containers.shutdown(run.task);
+        return exit;
+      }
+      log.warn(
+        { taskId: run.task.id, exitCode: exit.exitCode, err: journalText(run.task, exit.error) },
+        "restarting a task on this node, because no leader answers",
+      );
+      run.countRestart(exit);
+      await containers.runAgain(run.task);
+    }
+  }
+
+  async #untilEnd(run: RunningTask, signal: AbortSignal): Promise<TaskExit> {
+    const { containers } = this.#deps;
+    const isAlive = () => Boolean(containers.containerStatus(run.task)?.pid);
+    if (isRestarting(run.status) && isAlive()) {
+      try {
+        await containers.start(run.task, signal);
+      } catch (error) {
+        signal.throwIfAborted();
+        return { exitCode: await containers.halt(run.task), error: errorMessage(error) };
+      }
+      if (isAlive()) run.markUp();
+    }
+    const exit = await containers.untilEnd(run.task, signal, () =>
+      run.markDown("task: unhealthy container"),
+    );
+    // The previous daemon may have stopped an unhealthy container, which has exited with 0.
+    return isRestarting(run.status) ? { ...exit, error: exit.error || run.status.err } : exit;
+  }
+
+  /** Resolves with false as soon as the end is to be reported instead. */
+  async #untilRestart(run: RunningTask, exit: TaskExit, signal: AbortSignal): Promise<boolean> {
+    const { containers, leader, clock } = this.#deps;
+    const [endedAtMs, sinceMs] = [clock.now(), clock.monotonic()];
+    let isAnswered: ReturnType<Reporter["askLeader"]> | undefined;
+    for (;;) {
+      const step = nextRestartStep({
+        task: run.task,
+        status: run.status,
+        hasFailed: exit.error !== "",
+        endedAtMs,
+        nowMs: endedAtMs + clock.monotonic() - sinceMs,
+        noLeaderMs: leader.noLeaderMs(),
+        canRunAgain: containers.canRunAgain(run.task),
+      });
+      if (step.kind !== "wait") return step.kind === "restart";
+      isAnswered ??= leader.askLeader();
+      if (await isAnswered(Math.min(step.forMs, answerWaitMs), signal)) return false;
+      signal.throwIfAborted();
+      run.markDown(exit.error);
+    }
+  }
+}
