@@ -15,6 +15,7 @@ import type { ChannelPool } from "../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
 import type { DockerPlace } from "./adoption/docker-watch.ts";
 import type { ExecRunnerDeps } from "./agent/exec-runner.ts";
+import type { Refusal } from "./agent/refusal.ts";
 import type { SwarmAttachments } from "./executor/attachment-tasks.ts";
 import type { OnContainer } from "./executor/container-events.ts";
 import type { ImageSharingDeps } from "./images/image-sharing.ts";
@@ -40,10 +41,10 @@ export interface WorkerDeps extends Pick<ImageSharingDeps, "identity" | "address
   readonly onSession: (message: SessionMessage) => void;
   /** Called when `assigned` has changed. */
   readonly onAssignments: () => void;
-  /** Called when a manager refuses this node, for example because it was removed from the cluster. */
   readonly carryOutDiskOrder: (order: DiskOrder) => Promise<DiskReport>;
   readonly hostFindings: () => Promise<HostFindings>;
-  readonly onRefused: (reason: string, isFinal: boolean) => void;
+  /** Called when a manager refuses this node, for example because it was removed from the cluster. */
+  readonly onRefused: (refusal: Refusal) => void;
   /** Runs a build that a manager has sent. */
   readonly serveBuild: ExecRunnerDeps["serveBuild"];
   readonly images: ImageStore;

@@ -5,7 +5,6 @@ import type { SessionMessage } from "../gen/skep/SessionMessage.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { TaskStatusUpdateInput } from "../gen/skep/TaskStatusUpdate.ts";
-import { isAttachment } from "../model/networks/attachment.ts";
 import { containerIdOf } from "../model/task-name.ts";
 import { adoptTasks } from "./adopt-tasks.ts";
 import { NodeAdoption } from "./adoption/node-adoption.ts";
@@ -19,6 +18,7 @@ import { describeNetworks } from "./agent/describe-networks.ts";
 import { DispatcherClient, type SessionListener } from "./agent/dispatcher-client.ts";
 import { ExecRunner } from "./agent/exec-runner.ts";
 import { NodeOrders } from "./agent/node-orders.ts";
+import type { Refusal } from "./agent/refusal.ts";
 import { Reporter } from "./agent/reporter.ts";
 import { watchLeader } from "./agent/watch-leader.ts";
 import { AttachmentTasks, type RequestAttachment } from "./executor/attachment-tasks.ts";
@@ -322,14 +322,9 @@ export class Worker implements SessionListener {
     this.#leaderWatch?.abort();
   }
 
-  refused(reason: string, isFinal: boolean): void {
-    this.#deps.onRefused(reason, isFinal);
+  refused(refusal: Refusal): void {
+    this.#deps.onRefused(refusal);
     this.floating.follow([]);
-    if (!isFinal) return;
-    // Another machine is this node now and runs its tasks. Stopped containers keep their data.
-    for (const task of this.#executor.tasks()) {
-      if (!isAttachment(task)) this.#executor.assign({ ...task, desiredState: "SHUTDOWN" });
-    }
   }
 
   message(message: SessionMessage): void {

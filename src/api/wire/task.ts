@@ -26,6 +26,8 @@ export interface TaskStatusJson {
   Err?: string;
   /** Not part of Docker's API: why the task waits, or was rejected. */
   Reason?: TaskReasonKind;
+  /** Not part of Docker's API: how often its node has restarted it without a leader, and after which exit code last. */
+  LocalRestarts?: { Count: number; ExitCode: number };
   ContainerStatus?: { ContainerID: string; PID: number; ExitCode: number };
   PortStatus: { Ports?: PortJson[] };
 }

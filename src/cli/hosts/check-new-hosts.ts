@@ -8,7 +8,7 @@ import { eachHost, noting } from "./each-host.ts";
 import { ask, type ExaminedHost } from "./examine-hosts.ts";
 import { formerNode } from "./former-place.ts";
 import type { AddressChoice } from "./host-flags.ts";
-import { needsPackage, newHostProblem, type Offer } from "./host-problems.ts";
+import { errorProblem, needsPackage, newHostProblem, type Offer } from "./host-problems.ts";
 import type { Installer } from "./installer.ts";
 import { chosenManagers, usualSpec } from "./marks.ts";
 import type { NodeLogins } from "./node-logins.ts";
@@ -74,9 +74,11 @@ export async function checkNewHosts(
   });
   const managerIps = managerPorts(nodes).map(({ ip }) => ip);
   const fresh: NewHost[] = [];
-  await eachHost(session, outside, async (host) => {
-    const problem = newHostProblem(host, hosts, nodes, offer);
+  await eachHost(session, hosts, async (host) => {
+    const isNew = outside.includes(host);
+    const problem = isNew ? newHostProblem(host, hosts, nodes, offer) : errorProblem(host.daemon);
     if (problem !== undefined) throw new Error(problem);
+    if (!isNew) return;
     const former = formers.get(host.remote);
     const isManager = former
       ? usualSpec(former.Spec).Role === "manager"

@@ -21,6 +21,8 @@ export interface SeenHost {
 export interface DaemonFacts {
   readonly version: string;
   readonly state: InfoJson["Swarm"]["LocalNodeState"];
+  /** Why its node does not work. */
+  readonly error?: string;
   readonly nodeId: string;
   /** The address that its node advertises. */
   readonly nodeIp?: string;
@@ -71,6 +73,7 @@ export async function readDaemon(client: ApiClient): Promise<DaemonFacts> {
     version,
     state,
     nodeId,
+    ...(Swarm.Error && { error: Swarm.Error }),
     nodeIp: Swarm.NodeAddr,
     isManager,
     isEmptySwarm: Swarm.Nodes === 1 && Containers === 0,

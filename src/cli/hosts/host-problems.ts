@@ -49,14 +49,22 @@ export function membershipProblem(daemon: DaemonFacts | undefined): string | und
   if (daemon.state === "pending")
     return 'it is still trying to reach a swarm; "skep info" there names the port.\nOpen that port, or run "skep swarm leave" there.';
   if (daemon.state === "locked") return lockedText;
-  if (daemon.state === "error")
-    return 'it is a node that does not work in its swarm.\n"skep info" there says why, and what to do.';
+  if (daemon.state === "error") return errorProblem(daemon);
   if (daemon.isEmptySwarm)
     return 'it is a node of another swarm.\nThat has no other node and no container. If it was founded by mistake, "skep swarm leave" on that host says how to end it.';
   const other = daemon.isManager
     ? " To add hosts to that swarm, name it first, with a new --name."
     : "";
   return `it is a node of another swarm.\nCheck the address and the context. To move it, first run "skep node retire" in that swarm.${other}`;
+}
+
+/** What the daemon says if its node is in the state "error". */
+export function errorProblem(daemon: DaemonFacts | undefined): string | undefined {
+  if (daemon?.state !== "error") return undefined;
+  const why = daemon.error
+    ? `Its daemon says: ${daemon.error}`
+    : '"skep info" there says why, and what to do.';
+  return `it is a node that does not work in its swarm.\n${why}`;
 }
 
 /** Why the daemon at the address of `node` cannot be taken for it. */

@@ -9,6 +9,7 @@ import { checkPorts } from "./closed-ports.ts";
 import { persistently } from "./each-host.ts";
 import { ask, type ExaminedHost, readDaemon } from "./examine-hosts.ts";
 import { hostText } from "./host-flags.ts";
+import { errorProblem } from "./host-problems.ts";
 import { isWorking } from "./upgrade-order.ts";
 
 const readyMsMax = 120_000;
@@ -54,8 +55,11 @@ export async function awaitNode(
 ): Promise<NodeJson> {
   const address = hostText(host.remote.address);
   const node = await persistently(session, readyMsMax, async () => {
-    const { nodeId } = await readDaemon(host.remote.client);
-    const node = (await ask(swarm.nodes.list)).find(({ ID }) => ID === nodeId);
+    const daemon = await readDaemon(host.remote.client);
+    // A daemon that has just started learns of a refusal only now. It is not thrown, because that would be retried.
+    const problem = errorProblem(daemon);
+    if (problem !== undefined) return new Error(problem);
+    const node = (await ask(swarm.nodes.list)).find(({ ID }) => ID === daemon.nodeId);
     if (node === undefined || !isWorking(node))
       throw new Error(`its node has not become ready.\n${doctorHint}`);
     if (sshIn(node.Spec.Labels) === address) return node;
@@ -66,6 +70,7 @@ export async function awaitNode(
     );
     return node;
   });
+  if (node instanceof Error) throw node;
   session.print(`${host.name}: ${node.Description.Hostname} is ready as a ${node.Spec.Role}`);
   return node;
 }

@@ -41,7 +41,7 @@ export async function printTasks(
   if (notes.length > 0) session.print(`\n${notes.map(escapeControl).join("\n")}`);
 }
 
-/** Pure: the errors that are too long for their column, each once, and what current tasks say about their volumes. */
+/** Pure: the errors that are too long for their column, each once, and what current tasks say about volumes and restarts. */
 export function taskNotes(tasks: readonly TaskJson[], services: ObjectNames["services"]): string[] {
   const current = tasks.filter(
     ({ DesiredState }) => DesiredState === "running" || DesiredState === "ready",
@@ -62,7 +62,13 @@ export function taskNotes(tasks: readonly TaskJson[], services: ObjectNames["ser
     shown.add(error);
     return `${taskLabel(task, services)}: ${error}`;
   });
-  return [...notes, ...long, ...new Set(warnings)];
+  const restarts = sortTasks(current, services).flatMap((task) => {
+    if (task.Status.LocalRestarts === undefined) return [];
+    const { Count, ExitCode } = task.Status.LocalRestarts;
+    const times = Count === 1 ? "once" : `${Count} times`;
+    return `${taskLabel(task, services)}: its node restarted it ${times} while it had no leader; the last exit code was ${ExitCode}`;
+  });
+  return [...notes, ...restarts, ...long, ...new Set(warnings)];
 }
 
 function hasWarning(task: TaskJson): boolean {

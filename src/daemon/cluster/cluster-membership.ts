@@ -133,6 +133,7 @@ export class ClusterMembership {
       // With a new id, messages that the other managers still send to the old one are refused.
       raftId: newRaftId(new Set([state.raftId]), random),
       takingOver: "force-new-cluster",
+      isRemoved: undefined,
     };
     await this.#member?.stop();
     this.#member = undefined;

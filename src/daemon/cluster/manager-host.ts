@@ -6,6 +6,7 @@ import type { Logger } from "../../base/log.ts";
 import type { Meter } from "../../base/meter.ts";
 import type { Random } from "../../base/random.ts";
 import { Restic } from "../../base/restic/restic.ts";
+import { isRemoved as isRemovedNode } from "../../ca/issuing/ca-server.ts";
 import { HealthLoop } from "../../manager/backups/health/health-loop.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import { catalogHandlers, catalogRoles } from "../../manager/images/catalog-server.ts";
@@ -118,6 +119,7 @@ export class ManagerHost {
       clock,
       log,
       refuse: (peer) => manager?.refusalOf(peer),
+      isRemoved: ({ nodeId }) => isRemovedNode(manager?.store.view().cluster(), nodeId),
       roleOf: (peer, validFromMs) => manager?.roleOf(peer, validFromMs) ?? peer.role,
     });
     // Added before the port opens, because nodes take a manager without the catalog for an older version.

@@ -42,6 +42,8 @@ export interface MemberState {
    * continues with that.
    */
   readonly takingOver?: TakingOver | undefined;
+  /** Set once a manager has said that this node was removed, and until one accepts it again. */
+  readonly isRemoved?: true | undefined;
   /** The features that a version must have to start this node. */
   readonly features?: readonly string[];
 }

@@ -7,6 +7,7 @@ import type { Manager } from "../../manager/manager.ts";
 import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
+import { stopServing } from "../../worker/stop-serving.ts";
 import { Worker } from "../../worker/worker.ts";
 import { socketPathsOf } from "../api/api-sockets.ts";
 import { CurrentIdentity } from "../keys/current-identity.ts";
@@ -19,6 +20,7 @@ import type { MemberState } from "./member-file.ts";
 import { MemberRecord } from "./member-record.ts";
 import { openNodeChannels } from "./node-channels.ts";
 import { nodeOffers } from "./node-offers.ts";
+import { NodeRefusal } from "./node-refusal.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { hasOtherRole, isRenewalDue } from "./wanted-role.ts";
 
@@ -35,7 +37,7 @@ export class NodeRunner {
   #worker: Worker | undefined;
   #session: SessionMessage | undefined;
   readonly #stopping = new AbortController();
-  #refusal = "";
+  readonly #refusal: NodeRefusal;
   #isShuttingDown = false;
   #reserving = async (): Promise<void> => {};
   #joining: Promise<void> = Promise.resolve();
@@ -51,6 +53,12 @@ export class NodeRunner {
     this.#record = new MemberRecord(state, deps);
     const [record, stopping] = [this.#record, this.#stopping.signal];
     this.#addresses = new AddressFollower({ node: this, record, stopping, clock, log });
+    this.#refusal = new NodeRefusal({
+      record,
+      suspendManager: () => this.#role.suspend(),
+      stopServing: async () => this.#worker && (await stopServing(this.#worker)),
+      log,
+    });
     this.#identity = new CurrentIdentity(identity);
     this.#channels = openNodeChannels(this, this.#identity, stopping, deps);
     this.#role = new ManagerRole(
@@ -62,8 +70,8 @@ export class NodeRunner {
         managers: () => this.managers(),
         worker: () => this.#worker,
         session: () => this.#session,
-        isRefused: () => this.#refusal !== "",
-        onRefused: (reason) => this.#onRefused(reason),
+        isRefused: () => this.refusal !== "",
+        onRefused: (reason) => this.#refusal.refused({ reason, kind: "other" }),
         followFeatures: () => this.#followFeatures(),
       },
       deps,
@@ -106,6 +114,7 @@ export class NodeRunner {
       // A locked manager only runs the tasks that it already knows of, without contact to the cluster.
       if (!member.isLocked) await member.#resumeRole(bootstrap);
       await member.#startWorker();
+      member.#refusal.resume();
       if (!member.isLocked) member.#startRenewer(isNew);
     } catch (error) {
       await member.stop().catch((err: unknown) => {
@@ -164,14 +173,14 @@ export class NodeRunner {
 
   /** Why the cluster no longer accepts this node; "" while it does. */
   get refusal(): string {
-    return this.#refusal;
+    return this.#refusal.text;
   }
 
   /** Whether this is a worker without a session, whose known manager addresses may be outdated. */
   get isCutOff(): boolean {
     const { role } = this.#identity.current();
     const served = this.#worker?.hasSession ?? false;
-    return role === "worker" && !served && !this.isLocked && this.#refusal === "";
+    return role === "worker" && !served && !this.isLocked && this.refusal === "";
   }
 
   /** Looks for the leader at these host:port addresses from now on. Tasks keep running. */
@@ -212,6 +221,7 @@ export class NodeRunner {
       () => this.#addresses.idle(),
       () => this.#renewer.stop(),
       () => this.#joining,
+      () => this.#refusal.idle(),
       () => this.#worker?.stop(),
       () => this.#role.host?.stop(),
       async () => this.#channels.stop(),
@@ -225,7 +235,7 @@ export class NodeRunner {
     await this.#addresses.idle();
     // Comes first, because a renewal would make a manager that has left the Raft group join it again.
     await this.#renewer.stop();
-    await this.#joining;
+    await Promise.all([this.#joining, this.#refusal.idle()]);
     // Telling the other managers is optional: without it they notice later that this one is gone.
     await this.manager()
       ?.leaveRaft()
@@ -287,10 +297,10 @@ export class NodeRunner {
         hostFindings: this.#deps.hostFindings,
         serveBuild: this.#deps.serveBuild,
         proxies: this.#deps.config.registries.proxies,
-        onRefused: (reason, isFinal) => {
-          this.#onRefused(reason);
+        onRefused: (refusal) => {
+          if (!this.#stopping.signal.aborted) this.#refusal.refused(refusal);
           // A copy of a node must not get certificates in its name.
-          if (isFinal) void this.#renewer.stop();
+          if (refusal.kind === "copy") void this.#renewer.stop();
         },
         identity: this.#identity,
         addresses: this.#record,
@@ -318,8 +328,7 @@ export class NodeRunner {
   #onSession(message: SessionMessage): void {
     const before = this.#session;
     this.#session = message;
-    // A cluster that was restored from a backup may accept this node again.
-    if (this.#identity.current().role === "worker") this.#refusal = "";
+    this.#refusal.accepted(this.#identity.current().role);
     if (this.registered) this.#onRegistered();
     this.#record.followManagers(message);
     const current = { role: this.#identity.current().role, raftId: this.state.raftId };
@@ -335,15 +344,6 @@ export class NodeRunner {
     }
   }
 
-  // Taking part could do harm: together with other removed managers this one could commit entries that the
-  // cluster does not know of, or it could vote although it has lost entries that it had acknowledged.
-  #onRefused(reason: string): void {
-    if (this.#refusal !== "") return;
-    this.#refusal = reason;
-    this.#deps.log.error({ reason }, "the cluster no longer accepts this node");
-    void this.#role.suspend();
-  }
-
   async #renew(): Promise<void> {
     const { role } = this.#identity.current();
     const before = this.#session;
@@ -353,10 +353,11 @@ export class NodeRunner {
       // Only here does a worker with an expired certificate learn that it was refused. A manager keeps running,
       // because the clock of the leader may be wrong.
       const isRefused = isClusterError(error) && error.details["refused"] === "node";
-      if (isRefused && role === "worker") this.#onRefused(error.message);
+      if (isRefused && role === "worker")
+        this.#refusal.refused({ reason: error.message, kind: "other" });
       throw error;
     }
-    if (role === "worker") this.#refusal = "";
+    if (role === "worker") this.#refusal.accepted(role);
     const now = this.#identity.current().role;
     if (now !== role) this.#deps.log.info({ role: now }, "role changed");
     // A role that arrived during the renewal was compared with the old certificate.

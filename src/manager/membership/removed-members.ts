@@ -35,11 +35,11 @@ export function formerRaftIds(cluster: Cluster | undefined, nodeId: string): num
 export function refusalOf(view: StoreView, { nodeId }: PeerIdentity): string | undefined {
   const cluster = view.cluster();
   if (isRemoved(cluster, nodeId)) {
-    return `node ${nodeId} was removed from the cluster; run "swarm leave --force" on it, then it can join again`;
+    return `node ${nodeId} was removed from the cluster; run "skep swarm leave --force" on it, then it can join again`;
   }
   const dropped = cluster?.removedRaftIds.some((entry) => entry.nodeId === nodeId && entry.dropped);
   return dropped === true
-    ? `node ${nodeId} is no longer a manager of this cluster: it was left behind when a new cluster was forced, or restored from a backup, on another manager; run "swarm leave --force" on it, then it can join again`
+    ? `node ${nodeId} is no longer a manager of this cluster: it was left behind when a new cluster was forced, or restored from a backup, on another manager; run "skep swarm leave --force" on it, then it can join again`
     : undefined;
 }
 

@@ -39,6 +39,8 @@ export interface RpcServerDeps {
   readonly clock?: Clock;
   /** Returns the reason to refuse a node with a valid certificate, for example after it was removed. */
   readonly refuse?: (peer: PeerIdentity) => string | undefined;
+  /** Whether the cluster has recorded the removal of a node that is refused. That node then stops its tasks. */
+  readonly isRemoved?: (peer: PeerIdentity) => boolean;
   /** The maximum number of connections without a certificate. The default is 512. */
   readonly anonymousConnectionsMax?: number;
   /**
@@ -293,7 +295,8 @@ export class RpcServer {
     if (peer instanceof Error) throw new ClusterError("UNAUTHENTICATED", peer.message);
     const refusal = this.#deps.refuse?.(peer);
     if (refusal !== undefined) {
-      throw new ClusterError("PERMISSION_DENIED", refusal, { details: { refused: "node" } });
+      const details = { refused: "node", ...(this.#deps.isRemoved?.(peer) && { removed: "yes" }) };
+      throw new ClusterError("PERMISSION_DENIED", refusal, { details });
     }
     const validFromMs = (): number => Date.parse(certificate.valid_from);
     return { ...peer, role: this.#deps.roleOf?.(peer, validFromMs) ?? peer.role };

@@ -19,6 +19,7 @@ import type { UpdateTaskStatusRequestInput } from "../../gen/skep/UpdateTaskStat
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { ManagerPicker } from "./manager-picker.ts";
 import { receiveAssignments } from "./receive-assignments.ts";
+import { type Refusal, refusalIn } from "./refusal.ts";
 import type { SendStatuses } from "./reporter.ts";
 import {
   answerRollCall,
@@ -52,8 +53,8 @@ export interface SessionListener {
     attach: (request: AttachNetworkRequestInput) => Promise<AttachNetworkResponse>,
   ): void;
   disconnected(): void;
-  /** A manager refuses this node, for example because it was removed. Unless that `isFinal`, the client keeps trying. */
-  refused(reason: string, isFinal: boolean): void;
+  /** A manager refuses this node, for example because it was removed. Unless it is a copy, the client keeps trying. */
+  refused(refusal: Refusal): void;
   /** The node object, managers and root certificates: at the start of a session and after each change. */
   message(message: SessionMessage): void;
   /**
@@ -166,11 +167,9 @@ export class DispatcherClient {
           await this.#session(address, isSlow);
         } catch (error) {
           if (this.#stop.signal.aborted) return;
-          if (isClusterError(error, "PERMISSION_DENIED") && error.details["refused"] === "node") {
-            const isFinal = error.details["final"] === "yes";
-            this.#deps.listener.refused(error.message, isFinal);
-            if (isFinal) return;
-          }
+          const refusal = refusalIn(error);
+          if (refusal !== undefined) this.#deps.listener.refused(refusal);
+          if (refusal?.kind === "copy") return;
           this.#warnOfRefusal(error);
           if (isClusterError(error, "DEADLINE_EXCEEDED")) this.#late = address;
           if (isClusterError(error, "RESOURCE_EXHAUSTED")) backoff = this.#busyBackoff;

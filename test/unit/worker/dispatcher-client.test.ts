@@ -144,7 +144,7 @@ class Listener implements SessionListener {
     this.events.push("disconnected");
   }
 
-  refused(reason: string): void {
+  refused({ reason }: { reason: string }): void {
     this.events.push(`refused: ${reason}`);
   }
 

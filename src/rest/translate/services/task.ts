@@ -62,7 +62,7 @@ function specJson({ spec }: Task): TaskJson["Spec"] {
 function statusJson(task: Task): TaskStatusJson {
   const { status, endpoint } = task;
   if (status === null) return { State: "new", PortStatus: {} };
-  const { container } = status;
+  const { container, localRestarts: restarts } = status;
   const hostPorts = (status.state === "RUNNING" ? (endpoint?.ports ?? []) : []).filter(
     ({ publishMode, publishedPort }) => publishMode === "HOST" && publishedPort !== 0,
   );
@@ -72,6 +72,7 @@ function statusJson(task: Task): TaskStatusJson {
     Message: status.message || undefined,
     Err: status.err || undefined,
     Reason: waitOf(task),
+    LocalRestarts: restarts ? { Count: restarts.count, ExitCode: restarts.exitCode } : undefined,
     ContainerStatus:
       container === null
         ? undefined

@@ -1,0 +1,74 @@
+import { errorMessage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Refusal } from "../../worker/agent/refusal.ts";
+import type { MemberRecord } from "./member-record.ts";
+
+export interface NodeRefusalDeps {
+  readonly record: Pick<MemberRecord, "state" | "change">;
+  readonly suspendManager: () => Promise<void>;
+  readonly stopServing: () => Promise<void>;
+  readonly log: Logger;
+}
+
+/** Knows whether the cluster refuses this node, and stops what must not run then (decision 0198). */
+export class NodeRefusal {
+  readonly #deps: NodeRefusalDeps;
+  #reason = "";
+  #stopping: Promise<void> | undefined;
+
+  constructor(deps: NodeRefusalDeps) {
+    this.#deps = deps;
+  }
+
+  /** Why the cluster no longer accepts this node; "" while it does. */
+  get text(): string {
+    const { isRemoved, nodeId } = this.#deps.record.state;
+    if (!isRemoved) return this.#reason;
+    return `node ${nodeId} was removed from the cluster, so it has stopped its tasks and routes, and keeps its volumes; run "skep swarm leave --force" on it, then it can join again`;
+  }
+
+  /** Completes what the previous daemon may have left undone. */
+  resume(): void {
+    if (this.#deps.record.state.isRemoved) this.refused({ reason: this.text, kind: "removed" });
+  }
+
+  refused({ reason, kind }: Refusal): void {
+    const { suspendManager, stopServing, log } = this.#deps;
+    if (this.#reason === "") {
+      this.#reason = reason;
+      log.error({ reason }, "the cluster no longer accepts this node");
+      // Taking part could do harm: together with other removed managers this one could commit entries that the
+      // cluster does not know of, or it could vote although it has lost entries that it had acknowledged.
+      void suspendManager();
+    }
+    if (kind === "other" || this.#stopping !== undefined) return;
+    log.error({ reason }, "stopping this node's tasks and routes; its volumes stay");
+    const stored = kind === "removed" ? this.#store(true) : undefined;
+    this.#stopping = Promise.all([stopServing(), stored]).then(
+      () => {},
+      (error: unknown) => {
+        this.#stopping = undefined; // The next refusal tries again.
+        log.warn({ err: errorMessage(error) }, "could not take this node out of service");
+      },
+    );
+  }
+
+  /** A cluster that was restored from a backup may accept the node again. A manager stays suspended until a restart. */
+  accepted(role: "worker" | "manager"): void {
+    if (role === "worker") this.#reason = "";
+    if (!this.#deps.record.state.isRemoved) return;
+    this.#stopping = undefined;
+    void this.#store(undefined);
+  }
+
+  async idle(): Promise<void> {
+    await this.#stopping;
+  }
+
+  async #store(isRemoved: true | undefined): Promise<void> {
+    await this.#deps.record.change({ isRemoved }).catch((error: unknown) => {
+      const err = errorMessage(error);
+      this.#deps.log.warn({ err }, "could not store whether this node is removed");
+    });
+  }
+}
