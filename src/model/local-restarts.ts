@@ -22,8 +22,14 @@ export function withLocalRestarts(
 
 /** The status with one more restart, after a run that ended with `exitCode`. */
 export function withRestart(status: TaskStatus, nowMs: number, exitCode: number): TaskStatus {
-  const { count, atMs } = localRestartsOf({ status });
-  return withLocalRestarts(status, { count: count + 1, atMs: [...atMs, nowMs], exitCode });
+  const restart = { count: 1, atMs: [nowMs], exitCode };
+  return withLocalRestarts(status, joinRestarts(localRestartsOf({ status }), restart));
+}
+
+/** Two series of restarts as one. */
+export function joinRestarts(earlier: LocalRestarts, later: LocalRestarts): LocalRestarts {
+  const atMs = [...earlier.atMs, ...later.atMs].slice(-timesMax);
+  return { count: earlier.count + later.count, atMs, exitCode: later.exitCode };
 }
 
 /** Whether the task has run, and is now between two runs or not healthy again yet. */

@@ -72,6 +72,7 @@ export function writeTask(writer: FieldWriter, task: Task, spec: Uint8Array | un
   if (task.hostname !== undefined) writer.bytes(126, Buffer.from(task.hostname));
   writer.number(129, task.startPeriodMs ?? 0);
   if (task.unreachable) writer.bytes(190, unreachableCodec.encode(task.unreachable));
+  if (task.earlierRestarts) writer.bytes(198, restartsCodec.encode(task.earlierRestarts));
 }
 
 function writeMeta(writer: FieldWriter, field: number, meta: Meta): void {
@@ -148,6 +149,7 @@ export function readTask(
   let trial: Trial | undefined;
   let appliedVolumes: AppliedVolumes | undefined;
   let startPeriodMs = 0;
+  let earlierRestarts: LocalRestarts | undefined;
   let unreachable: Unreachable | undefined;
   let trafficFailure: TrafficFailure | undefined;
   const networks: NetworkAttachment[] = [];
@@ -178,6 +180,7 @@ export function readTask(
     else if (field === 126) hostname = reader.text();
     else if (field === 129) startPeriodMs = reader.value;
     else if (field === 190) unreachable = unreachableCodec.decode(reader.content());
+    else if (field === 198) earlierRestarts = restartsCodec.decode(reader.content());
   }
   // This must be one object literal. An object that grows field by field takes twice the memory, and four times when it
   // is frozen.
@@ -208,6 +211,7 @@ export function readTask(
   if (hostname !== undefined) whole = { ...whole, hostname, _hostname: "hostname" };
   if (startPeriodMs) whole = { ...whole, startPeriodMs, _startPeriodMs: "startPeriodMs" };
   if (unreachable) whole = { ...whole, unreachable, _unreachable: "unreachable" };
+  if (earlierRestarts) whole = { ...whole, earlierRestarts, _earlierRestarts: "earlierRestarts" };
   return whole;
 }
 

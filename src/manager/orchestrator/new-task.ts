@@ -4,6 +4,7 @@ import { isJob } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { keptOfSlot } from "../../model/volumes/task-volumes.ts";
 import type { Action, DesiredState } from "./actions.ts";
+import { earlierRestarts } from "./earlier-restarts.ts";
 import type { TaskAnswers } from "./judging/task-answers.ts";
 import type { ReleaseTerms } from "./release-terms.ts";
 import { startPeriodMs } from "./start-period.ts";
@@ -66,6 +67,7 @@ export function createTask(
       jobIteration: isJob(service) ? { index: jobIterationOf(service) } : null,
       ...(service.appliedVolumes && { appliedVolumes: service.appliedVolumes }),
       ...(periodMs > 0 && { startPeriodMs: periodMs }),
+      ...earlierRestarts(service, before),
     },
   };
 }

@@ -21,7 +21,8 @@ export async function readSecrets({
   }
   if (!(await exists(join(folders.secrets, "config.json")))) return { files };
   // The configuration does not tell which of its variables are secret.
-  const variables = config.process.env.map((text) => text.split(/=(.*)/s, 2));
+  const { env } = config.process;
+  const variables = env.map((text) => text.split(/=(.*)/s, 2));
   return { files, secretEnv: Object.fromEntries(variables) };
 }
 

@@ -76,10 +76,11 @@ export class Reporter {
   /** Starts to send to a new leader, beginning with the latest status of every task (`statuses`). */
   connected(send: SendStatuses, statuses: Iterable<readonly [string, TaskStatus]>): void {
     // Only `statuses` tells whether a task still runs.
+    const current = new Map(statuses);
     for (const [taskId, { status }] of this.#pending) {
-      if (status.state === "RUNNING") this.#pending.delete(taskId);
+      if (status.state === "RUNNING" && !current.has(taskId)) this.#pending.delete(taskId);
     }
-    for (const [taskId, status] of statuses) {
+    for (const [taskId, status] of current) {
       if (!this.#pending.has(taskId)) this.#pending.set(taskId, { status, mayWait: false });
     }
     this.#send = send;

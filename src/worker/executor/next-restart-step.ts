@@ -3,7 +3,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import type { RestartPolicyValues } from "../../model/defaults.ts";
 import { restartPolicyOfTask } from "../../model/job-schedule.ts";
-import { localRestartsOf } from "../../model/local-restarts.ts";
+import { joinRestarts, localRestartsOf } from "../../model/local-restarts.ts";
 
 /** Longer than an election or the start of a manager, after which the leader replaces a task as usual. */
 export const leaderPatienceMs = 5_000;
@@ -35,7 +35,8 @@ export type RestartStep =
 export function nextRestartStep(run: EndedRun): RestartStep {
   const { task, hasFailed, endedAtMs, nowMs, noLeaderMs } = run;
   const policy = restartPolicyOfTask(task);
-  const restarts = localRestartsOf(run);
+  const own = localRestartsOf(run);
+  const restarts = task.earlierRestarts ? joinRestarts(task.earlierRestarts, own) : own;
   const hasAttempts =
     policy.maxAttempts === 0 || attemptsOf(restarts, endedAtMs, policy) < policy.maxAttempts;
   if (!run.canRunAgain || !hasAttempts || !isWanted(task, hasFailed, policy))

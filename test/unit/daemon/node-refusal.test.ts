@@ -8,7 +8,10 @@ import { refusalIn } from "../../../src/worker/agent/refusal.ts";
 
 function aNode(stored: Partial<MemberState> = {}) {
   const [log, nothing] = [silentLogger, async () => {}];
-  const record = new MemberRecord({ nodeId: "n1", ...stored } as MemberState, { stateDir: { writeMember: nothing }, log });
+  const record = new MemberRecord({ nodeId: "n1", ...stored } as MemberState, {
+    stateDir: { writeMember: nothing },
+    log,
+  });
   let stops = 0;
   const stopServing = async () => void ++stops;
   const node = new NodeRefusal({ record, suspendManager: nothing, stopServing, log });
@@ -17,7 +20,8 @@ function aNode(stored: Partial<MemberState> = {}) {
 
 describe("a node whose session is refused", () => {
   const text = "node n1 was removed from the cluster";
-  const denied = (details: Record<string, string>) => new ClusterError("PERMISSION_DENIED", text, { details });
+  const denied = (details: Record<string, string>) =>
+    new ClusterError("PERMISSION_DENIED", text, { details });
   const refused = denied({ refused: "node" });
   const removed = denied({ refused: "node", removed: "yes" });
   const cases: [name: string, errors: Error[], stops: number, remembers: boolean][] = [
@@ -25,13 +29,19 @@ describe("a node whose session is refused", () => {
     ["serves on when it is left behind", [refused], 0, false],
     ["stops when it is left behind and then removed", [refused, removed], 1, true],
     ["serves on when a restored manager does not know it", [denied({})], 0, false],
-    ["serves on with an expired certificate", [new ClusterError("UNAUTHENTICATED", text, refused)], 0, false],
+    [
+      "serves on with an expired certificate",
+      [new ClusterError("UNAUTHENTICATED", text, refused)],
+      0,
+      false,
+    ],
     ["stops as a copy", [denied({ refused: "node", final: "yes" })], 1, false],
   ];
   for (const [name, errors, ...want] of cases) {
     it(name, () => {
       const { node, outcome } = aNode();
-      for (const refusal of errors.flatMap((error) => refusalIn(error) ?? [])) node.refused(refusal);
+      for (const refusal of errors.flatMap((error) => refusalIn(error) ?? []))
+        node.refused(refusal);
       assert.deepEqual(outcome(), want);
     });
   }

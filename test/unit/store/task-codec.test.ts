@@ -71,6 +71,7 @@ const taskFields = {
   appliedVolumes: fc.record({ sources: fc.array(text) }),
   kept: fc.record({ volumes: fc.array(fc.record({ name: text, path: text })) }),
   hostname: text,
+  earlierRestarts: statusFields.localRestarts,
   unreachable: fc.record({ isReplaced: fc.boolean(), isReported: fc.boolean() }),
   trafficFailure: fc.record({ reason: text }),
   startPeriodMs: fc.integer({ min: 1, max: 86_400_000 }),

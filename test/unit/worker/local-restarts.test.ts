@@ -28,7 +28,11 @@ describe("nextRestartStep", () => {
     ["a crash", {}, "restart"],
     ["a success", { hasFailed: false }, "restart"],
     ["a crash with on-failure", { policy: { condition: "RESTART_ON_FAILURE" } }, "restart"],
-    ["a success with on-failure", { hasFailed: false, policy: { condition: "RESTART_ON_FAILURE" } }, "report"],
+    [
+      "a success with on-failure",
+      { hasFailed: false, policy: { condition: "RESTART_ON_FAILURE" } },
+      "report",
+    ],
     ["the condition none", { policy: { condition: "RESTART_NONE" } }, "report"],
     ["within the delay", { nowMs: 102_000 }, 3_000],
     ["no delay", { nowMs: 100_000, policy: { delay: seconds(0) } }, 1_000],
@@ -40,6 +44,11 @@ describe("nextRestartStep", () => {
     ["a container that cannot run again", { canRunAgain: false }, "report"],
     ["an attempt left", { policy: twice(0), at: [1] }, "restart"],
     ["no attempt left", { policy: twice(0), at: [1, 9] }, "report"],
+    [
+      "an attempt that the leader has used",
+      { policy: twice(0), at: [9], task: { earlierRestarts: { count: 1 } } },
+      "report",
+    ],
     ["an attempt before the window", { policy: twice(60), at: [30, 90] }, "restart"],
     ["all attempts in the window", { policy: twice(60), at: [50, 90] }, "report"],
     ["a window that the delays fill", { policy: twice(3), at: [93, 99] }, "report"],
@@ -72,9 +81,18 @@ function aNode() {
   let end = (_: TaskExit): void => {};
   const nothing = async () => {};
   const wait = (_: Task, signal: AbortSignal) =>
-    untilAborted(new Promise<TaskExit>((resolve) => { end = resolve; }), signal);
+    untilAborted(
+      new Promise<TaskExit>((resolve) => {
+        end = resolve;
+      }),
+      signal,
+    );
   const containers = {
-    prepare: nothing, start: nothing, remove: nothing, wait, untilEnd: wait,
+    prepare: nothing,
+    start: nothing,
+    remove: nothing,
+    wait,
+    untilEnd: wait,
     halt: async () => 1,
     async shutdown() {
       state.isReleased = true;
@@ -91,7 +109,10 @@ function aNode() {
     onStatus: (id, status) => reporter.report(id, status),
     onRemoved: () => {},
   });
-  const task = aTask({ desiredState: "RUNNING", status: { state: "RUNNING", runningAt: toTimestamp(1) } });
+  const task = aTask({
+    desiredState: "RUNNING",
+    status: { state: "RUNNING", runningAt: toTimestamp(1) },
+  });
   executor.assign(task);
   const events = {
     connect() {
@@ -118,11 +139,26 @@ describe("a node with a running task", () => {
   const cases: [name: string, steps: Step[], runs: number, reports: string][] = [
     ["reports a crash to a leader at once", ["connect", 10, "crash"], 1, "RUNNING FAILED"],
     ["restarts it without a leader", ["crash", 5_100, "connect"], 2, "RUNNING"],
-    ["tells a leader that does not answer of no failure", ["connect", 10, "mute", "crash", 5_100], 2, "RUNNING"],
-    ["reports to a leader that returns within the delay", ["crash", 3_000, "connect", 9_000], 1, "STARTING FAILED"],
+    [
+      "tells a leader that does not answer of no failure",
+      ["connect", 10, "mute", "crash", 5_100],
+      2,
+      "RUNNING",
+    ],
+    [
+      "reports to a leader that returns within the delay",
+      ["crash", 3_000, "connect", 9_000],
+      1,
+      "STARTING FAILED",
+    ],
     ["reports no stale RUNNING", ["crash", 5_100, "crash", "connect"], 2, "FAILED"],
     ["does not restart it after a stop", ["crash", 1_000, "stop", 9_000, "connect"], 1, "SHUTDOWN"],
-    ["leaves it alone when it is assigned again", ["connect", 10, "disconnect", 60_000, "connect", "assign"], 1, "RUNNING RUNNING"],
+    [
+      "leaves it alone when it is assigned again",
+      ["connect", 10, "disconnect", 60_000, "connect", "assign"],
+      1,
+      "RUNNING RUNNING",
+    ],
   ];
   for (const [name, steps, runs, reports] of cases) {
     it(name, async () => {

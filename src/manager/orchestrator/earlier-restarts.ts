@@ -1,0 +1,24 @@
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { restartPolicyOfTask } from "../../model/job-schedule.ts";
+import { joinRestarts, localRestartsOf } from "../../model/local-restarts.ts";
+import { timestampMs } from "../../model/time.ts";
+import { isAttempt } from "./restart-policy.ts";
+import { createdAtMs, observedAtMs, specVersionOf } from "./task-facts.ts";
+
+/** Pure: the attempts that the slot's tasks `before` a new one have used, if the restart policy limits them. */
+export function earlierRestarts(
+  service: Service,
+  before: readonly Task[],
+): Pick<Task, "earlierRestarts"> {
+  const sinceMs = timestampMs(service.startedAt ?? null);
+  const restarts = before.flatMap((task) => {
+    const { maxAttempts, delayMs } = restartPolicyOfTask(task);
+    const isCurrent =
+      specVersionOf(task) === specVersionOf(service) && createdAtMs(task) >= sinceMs;
+    if (maxAttempts === 0 || !isCurrent || !isAttempt(task)) return [];
+    const atMs = [Math.round(observedAtMs(task) + delayMs)];
+    return [localRestartsOf(task), { count: 1, atMs, exitCode: 0 }];
+  });
+  return restarts.length === 0 ? {} : { earlierRestarts: restarts.reduce(joinRestarts) };
+}
