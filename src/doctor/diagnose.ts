@@ -2,7 +2,9 @@ import { diskFaults } from "../api/syntax/disk-faults.ts";
 import type { Shortage } from "../gen/skep/Shortage.ts";
 import { workerImagePort } from "../model/defaults.ts";
 import { encryptionRemedy } from "../model/networks/clear-traffic.ts";
+import type { NeighbourTable } from "../network/kernel/neighbour-limits.ts";
 import type { HostProblemData, HostReportData } from "../rest/backend/host-report.ts";
+import { neighbourProblems } from "./neighbour-problems.ts";
 
 type Problem = Omit<HostProblemData, "check">;
 
@@ -24,6 +26,7 @@ export interface HostState {
   readonly programs: readonly ProgramFact[];
   /** net.ipv4.ip_forward */
   readonly isForwarding: boolean;
+  readonly neighbourTables?: readonly NeighbourTable[];
   /** Traffic that Skep needs but the host's firewall blocks. */
   readonly refusals: readonly Problem[];
   /** What keeps this node from using the encrypted networks that it was given. */
@@ -162,6 +165,7 @@ const checks: Readonly<Record<string, (host: HostState) => readonly Problem[]>> 
         : "skep swarm init --data-path-port 4790",
     })),
   ],
+  neighbours: ({ neighbourTables = [] }) => neighbourTables.flatMap(neighbourProblems),
   disk: ({ shortages }) => shortageProblems(shortages, "disk", "inodes", ...diskFaults),
   memory: ({ shortages }) => shortageProblems(shortages, "memory"),
   pids: ({ shortages }) => shortageProblems(shortages, "pids"),

@@ -9,6 +9,7 @@ import type { HostProblem } from "../network/firewall/describe-refusal.ts";
 import { readForwarding } from "../network/firewall/forwarding.ts";
 import type { HostFirewall } from "../network/firewall/host-firewall.ts";
 import { listJson } from "../network/kernel/commands.ts";
+import { readNeighbourTables } from "../network/kernel/neighbour-limits.ts";
 import { bindFailure } from "../network/ports/port-check.ts";
 import type { Overlay } from "../overlay/overlay.ts";
 import type { HostReportData } from "../rest/backend/host-report.ts";
@@ -61,6 +62,7 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
         }),
     programs: await Promise.all(neededPrograms.map(({ name }) => programFact(name))),
     isForwarding: readForwarding() !== "off",
+    neighbourTables: await readNeighbourTables().catch(() => []),
     refusals: host.firewall.problems(),
     tunnelProblem: host.overlay.tunnel.problem,
     clearTraffic: deps.clearTraffic,

@@ -12,6 +12,7 @@ import { checkFloating } from "./floating.ts";
 import type { Hosts } from "./hosts.ts";
 import { checkIpv6 } from "./ipv6.ts";
 import { checkMeasures } from "./measures.ts";
+import { checkNeighbours } from "./neighbours.ts";
 import { checkNodeAdd } from "./node-add.ts";
 import { checkRemoval, checkUnpacking, checkUpgrade } from "./package.ts";
 import { checkProject } from "./project.ts";
@@ -70,6 +71,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
     checkFirstService(theHosts);
     checkSteering(theHosts);
     checkFastPath(theHosts);
+    checkNeighbours(() => theHosts().debian12);
     checkWalls(theHosts);
     checkRouting(theHosts);
     checkEncryption(theHosts);

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import type { Logger } from "../../base/log.ts";
 import { setSysctls } from "../kernel/commands.ts";
 import type { LinkInfo } from "../kernel/link-info.ts";
+import { raiseNeighbourLimits } from "../kernel/neighbour-limits.ts";
 import { RuleTable } from "../kernel/rule-table.ts";
 import { planGuard } from "./plan-guard.ts";
 
@@ -26,8 +27,10 @@ export class HostForwarding {
 
   /**
    * Turns forwarding on if it is off. A host that was no router then forwards only the packets of container networks.
+   * The first call also makes room for the containers in the neighbour table.
    */
   async ensure(links: readonly LinkInfo[]): Promise<void> {
+    if (!this.#wasOn) raiseNeighbourLimits(this.#log);
     const now = readForwarding();
     if (now === "router") {
       await this.#guard.remove();
