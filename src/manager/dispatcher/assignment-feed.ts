@@ -7,6 +7,7 @@ import type {
 import type { Task } from "../../gen/skep/Task.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
+import { isWorthWaiting } from "./absent-senders.ts";
 import { AssignmentIndex, type DirtyItem } from "./assignment-index.ts";
 import { isOnlyProgress } from "./assignment-items.ts";
 import { FeedPace } from "./feed-pace.ts";
@@ -24,6 +25,7 @@ interface Subscriber {
 /** Sends each node with a session its assignments: first all of them, then changes. */
 export class AssignmentFeed {
   readonly #store: Store;
+  readonly #isExpectedBack: (nodeId: string) => boolean;
   readonly #index = new AssignmentIndex();
   readonly #pace: FeedPace;
   readonly #holds: StopHolds;
@@ -32,11 +34,16 @@ export class AssignmentFeed {
   #outOfRotation: ReadonlyMap<string, Task> = new Map();
   #unsubscribe: (() => void)[] = [];
 
-  constructor(deps: { readonly store: Store; readonly clock: Clock; readonly log: Logger }) {
+  constructor(
+    deps: { readonly store: Store; readonly clock: Clock; readonly log: Logger },
+    isExpectedBack: (nodeId: string) => boolean = () => false,
+  ) {
+    this.#isExpectedBack = isExpectedBack;
     this.#store = deps.store;
     this.#pace = new FeedPace(deps.clock, deps.store);
     const onRelease = (task: Task) => this.#markTaskDirty(task.nodeId, `task/${task.id}`);
-    this.#holds = new StopHolds({ clock: deps.clock, log: deps.log, onRelease });
+    const isAwaited = (nodeId: string, task: Task) => this.#isAwaited(nodeId, task);
+    this.#holds = new StopHolds({ clock: deps.clock, log: deps.log, onRelease, isAwaited });
     this.#proxyHolds = new ProxyHolds(deps.clock, onRelease);
   }
 
@@ -143,8 +150,9 @@ export class AssignmentFeed {
         // A change of the ingress networks affects all nodes, but it is rare.
         for (const { assignments } of this.#subscribers.values()) assignments.markInterestsDirty();
       } else if (event.table === "node") {
-        const isDown = event.kind === "remove" || event.object.status?.state === "DOWN";
-        if (isDown) this.#holds.nodeDown(event.object.id);
+        const { id, status } = event.object;
+        const isDead = status?.state === "DOWN" && !status.hostAnswers;
+        if (isDead || event.kind === "remove") this.#holds.nodeDown(id);
       }
       const task = goesOutOfService(event);
       if (task !== undefined) stopping.push(task);
@@ -159,7 +167,7 @@ export class AssignmentFeed {
     ];
     const waitingFor = new Map<string, number>();
     for (const { id, status } of this.#store.view().all("node")) {
-      if (status?.state === "DOWN") continue;
+      if (status?.state === "DOWN" && !tasks.some((task) => this.#isAwaited(id, task))) continue;
       const assignments = this.#subscribers.get(id)?.assignments;
       // If this leader has not sent the node anything yet, nobody knows which tasks the node balances.
       const isConcerned =
@@ -171,6 +179,12 @@ export class AssignmentFeed {
     this.#proxyHolds.hold(tasks, this.#store.view());
     // Every node must either get a message, or find that it has no changes.
     for (const { wakeup } of this.#subscribers.values()) wakeup.wake();
+  }
+
+  #isAwaited(nodeId: string, task: Task): boolean {
+    const view = this.#store.view();
+    const node = view.get("node", nodeId);
+    return node !== undefined && this.#isExpectedBack(nodeId) && isWorthWaiting(view, node, task);
   }
 
   #markDirty({ scope, key }: DirtyItem): void {

@@ -96,7 +96,7 @@ export class Dispatcher {
   constructor(deps: DispatcherDeps) {
     this.#deps = deps;
     this.#log = deps.log.child({ module: "dispatcher" });
-    this.#feed = new AssignmentFeed(deps);
+    this.#feed = new AssignmentFeed(deps, (nodeId) => this.#missing.isExpectedBack(nodeId));
     this.#silent = new SilentNodes({
       ...deps,
       log: this.#log,

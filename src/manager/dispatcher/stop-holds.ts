@@ -11,13 +11,16 @@ import type { StoreEvent } from "../../store/objects.ts";
 /** Maximum time that a stop is held back. On an overloaded machine, a node needed 3.2 s to update its rules. */
 const holdMaxMs = 10_000;
 const holdSteps = 5;
+/** A node that is expected back prolongs a hold at most so often. */
+const extensionsMax = 7;
+const extensionMs = 5_000;
 
 /** Tasks that went out of service at the same time. */
 interface Hold {
-  readonly tasks: readonly Task[];
+  tasks: readonly Task[];
   /** By node: the number of the message that the node must have applied. */
   readonly waitingFor: Map<string, number>;
-  readonly timer: Timer;
+  timer: Timer;
 }
 
 /**
@@ -44,13 +47,14 @@ export function isStopping(task: Task): boolean {
 
 /**
  * Implements the stop order. A task that goes out of service is stopped only after every node that may send it requests
- * has removed it from its load balancers and DNS, or after 10 s. That includes nodes that cannot be reached, until they
- * are down, because their rules work without the daemon.
+ * has removed it from its load balancers and DNS, or after 10 s. That includes nodes that cannot be reached, because
+ * their rules work without the daemon. One that is expected back gets up to 35 s more.
  */
 export class StopHolds {
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #onRelease: (task: Task) => void;
+  readonly #isAwaited: (nodeId: string, task: Task) => boolean;
   readonly #holds = new Set<Hold>();
   readonly #taskIds = new Set<string>();
 
@@ -58,7 +62,10 @@ export class StopHolds {
     readonly clock: Clock;
     readonly log: Logger;
     readonly onRelease: (task: Task) => void;
+    /** Whether the task's stop shall go on waiting for a node that is overdue. */
+    readonly isAwaited: (nodeId: string, task: Task) => boolean;
   }) {
+    this.#isAwaited = deps.isAwaited;
     this.#clock = deps.clock;
     this.#log = deps.log;
     this.#onRelease = deps.onRelease;
@@ -77,14 +84,8 @@ export class StopHolds {
   /** Holds back the stop of `tasks`. `waitingFor` contains the number of the next message for each node. */
   hold(tasks: readonly Task[], waitingFor: Map<string, number>): void {
     if (waitingFor.size === 0) return;
-    const timer = setPatientTimer(this.#clock, holdMaxMs, holdSteps, () => {
-      this.#log.warn(
-        { tasks: tasks.length, nodeIds: [...waitingFor.keys()] },
-        "stopping tasks that these nodes may still send requests to, because they did not update their rules in time",
-      );
-      this.#release(hold);
-    });
-    const hold = { tasks, waitingFor, timer };
+    const timer = setPatientTimer(this.#clock, holdMaxMs, holdSteps, () => this.#expire(hold, 0));
+    const hold: Hold = { tasks, waitingFor, timer };
     this.#holds.add(hold);
     for (const { id } of tasks) this.#taskIds.add(id);
   }
@@ -106,7 +107,7 @@ export class StopHolds {
     this.#stopWaiting(nodeId, (wanted) => wanted === sequence);
   }
 
-  /** Must be called when the node is down or was removed. */
+  /** Must be called when the node's host is dead, or the node was removed. */
   nodeDown(nodeId: string): void {
     this.#stopWaiting(nodeId, () => true);
   }
@@ -126,10 +127,30 @@ export class StopHolds {
     }
   }
 
+  #expire(hold: Hold, extensions: number): void {
+    const nodeIds = [...hold.waitingFor.keys()];
+    const isKept = (task: Task) =>
+      extensions < extensionsMax && nodeIds.some((nodeId) => this.#isAwaited(nodeId, task));
+    const due = new Set(hold.tasks.filter((task) => !isKept(task)));
+    hold.tasks = hold.tasks.filter((task) => !due.has(task));
+    if (hold.tasks.length === 0) this.#holds.delete(hold);
+    else hold.timer = this.#clock.setTimer(extensionMs, () => this.#expire(hold, extensions + 1));
+    if (due.size === 0) return;
+    this.#log.warn(
+      { tasks: due.size, nodeIds },
+      "stopping tasks that these nodes may still send requests to, because they did not update their rules in time",
+    );
+    this.#letStop([...due]);
+  }
+
   #release(hold: Hold): void {
     hold.timer.cancel();
     this.#holds.delete(hold);
-    for (const { id } of hold.tasks) this.#taskIds.delete(id);
-    for (const task of hold.tasks) this.#onRelease(task);
+    this.#letStop(hold.tasks);
+  }
+
+  #letStop(tasks: readonly Task[]): void {
+    for (const { id } of tasks) this.#taskIds.delete(id);
+    for (const task of tasks) this.#onRelease(task);
   }
 }

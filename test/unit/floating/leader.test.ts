@@ -16,12 +16,13 @@ const ip = "192.0.2.100";
 const described = (description: NodeDescriptionInput): Given => ({ description });
 const drained: Given = { spec: { availability: "DRAIN" } };
 const down: Given = { status: { state: "DOWN" } };
+const answering: Given = { status: { state: "DOWN", hostAnswers: true }, contact: "disconnected" };
 const noProxy = described({ proxy: { problems: ["HAProxy is missing"] } });
 const noLink = described({ floating: { reports: [{ ip, obstacle: "no link" }] } });
 const old = described({ features: ["routes"], floating: null });
 
 /** The address is on node a. */
-function storeOf(nodes: { a: Given; b: Given }, hook = "") {
+function storeOf(nodes: Record<string, Given>, hook = "") {
   const memory = createMemoryStore();
   memory.seed(
     "cluster",
@@ -48,6 +49,13 @@ describe("a floating address", () => {
     ["its daemon has not reported yet", described({ proxy: null, floating: null }), {}, "stays"],
     ["its node is silent", { contact: "silent" }, drained, "moves"],
     ["its node is down", down, {}, "moves"],
+    ["its node is down and its host answers", answering, {}, "stays"],
+    [
+      "that host has missed the end of a backend",
+      { ...answering, contact: "outdated" },
+      {},
+      "moves",
+    ],
     ["its node is drained", drained, {}, "moves"],
     ["its node shuts down", described({ shuttingDown: true }), drained, "moves"],
     ["its node has lost the link", noLink, {}, "moves"],
@@ -72,6 +80,14 @@ describe("a floating address", () => {
       );
     });
   }
+
+  it("leaves a node that is cut from the data paths, but not one end of a single path", () => {
+    const holderWithout = (...ids: string[]) => {
+      const a = described({ dataPaths: { broken: ids.map((nodeId) => ({ nodeId })) } });
+      return planAddresses(storeOf({ a, b: {}, c: {} }).view(), () => "connected")[0]?.nodeId;
+    };
+    assert.deepEqual([holderWithout("b"), holderWithout("b", "c")], ["a", "b"]);
+  });
 
   it("is a problem without a node, or with a rival", () => {
     const texts = (a: Given) =>

@@ -30,8 +30,10 @@ const stepMs = 200;
 const witnessesMax = 50;
 /** So many dead hosts are asked about, which leaves room for those that go missing later. */
 const lostMax = reportedPathsMax / 2;
-/** An upgrade or a short cut is over by then. */
-const returnMs = 60_000;
+/** An upgrade or a short cut is over by then. Updates stand still for this long. */
+const returnMs = 30_000;
+/** Nodes that were cut off together return within this time. */
+const followMs = 10_000;
 
 export interface MissingHostsDeps {
   readonly store: Store;
@@ -65,6 +67,7 @@ export class MissingHosts {
   #silent: readonly string[] = [];
   #question = { about: [] as string[], witnesses: [] as string[] };
   #timer: Timer | undefined;
+  #lastReturnMs = Number.NEGATIVE_INFINITY;
   #isStopped = false;
 
   constructor(deps: MissingHostsDeps) {
@@ -98,7 +101,10 @@ export class MissingHosts {
   /** The node is missing unless this is called again in time. */
   expect(nodeId: string, withinMs: number): void {
     if (this.#isStopped) return;
-    if (this.#late.delete(nodeId)) this.#drop(nodeId);
+    if (this.#late.delete(nodeId)) {
+      this.#drop(nodeId);
+      this.#lastReturnMs = this.#deps.clock.monotonic();
+    }
     const host = this.#missing.get(nodeId);
     if (host !== undefined) host.isOutdated = false;
     this.#lateTimers.get(nodeId)?.cancel();
@@ -124,8 +130,12 @@ export class MissingHosts {
     return host !== undefined && isAnswering(host.evidence);
   }
 
-  /** Whether the host answers, and the node has been missing only for a short time. */
+  /**
+   * Whether the node will probably take its assignments soon. Its host answers, and it has not been missing for long.
+   * Or a node has just returned: then the leader's own link may have been cut, and the others follow.
+   */
   isExpectedBack(nodeId: string): boolean {
+    if (this.#deps.clock.monotonic() - this.#lastReturnMs < followMs) return true;
     return this.answers(nodeId) && (this.#missing.get(nodeId)?.evidence.ageMs ?? 0) < returnMs;
   }
 

@@ -25,8 +25,10 @@ interface Agent {
 describe("the dispatcher", () => {
   let memory: MemoryStore;
   let dispatcher: Dispatcher;
+  let kind: "answering" | "silent";
 
   beforeEach(() => {
+    kind = "silent";
     memory = createMemoryStore();
     memory.seed("node", aNode({ status: { state: "READY_NODE" } }), aNode({ id: "node2" }));
   });
@@ -39,6 +41,10 @@ describe("the dispatcher", () => {
       nodeId: "manager1",
       peers: () => [{ nodeId: "manager1", address: "10.0.0.1:2377" }],
       clock,
+      hosts: {
+        accepted: () => undefined,
+        connect: () => ({ state: () => ({ kind, safeForMs: 0 }), probeOften() {}, stop() {} }),
+      },
       random: seededRandom(1),
       log: silentLogger,
     });
@@ -434,6 +440,46 @@ describe("the dispatcher", () => {
       });
       await memory.clock.run(20);
       assert.deepEqual(brief(one.messages[2]), ["task task1 SHUTDOWN"]);
+    });
+
+    /** Lets the first node work for so long, and says whether it was told to stop its task. */
+    async function stopsWithin(one: Agent, seconds: number): Promise<boolean> {
+      for (let second = 0; second < seconds; second += 1) {
+        dispatcher.heartbeat("node1", one.sessionId);
+        dispatcher.acknowledge("node1", one.sessionId, String(one.messages.at(-1)?.resultsIn));
+        await memory.clock.run(1_000);
+      }
+      return one.messages.flatMap(brief).includes("task task1 SHUTDOWN");
+    }
+
+    for (const awaySeconds of [1, 20]) {
+      it(`waits about 40 s for a host that answers, whose daemon has been away for ${awaySeconds} s`, async () => {
+        kind = "answering";
+        const [one] = await twoNodes();
+        await stopsWithin(one, awaySeconds);
+        await shutDown("task1");
+        assert.equal(await stopsWithin(one, 37 - awaySeconds), false);
+        assert.equal(await stopsWithin(one, 6), true);
+      });
+    }
+
+    it("does not wait for that host with the last task of a service", async () => {
+      kind = "answering";
+      const [one] = await twoNodes();
+      await stopsWithin(one, 20);
+      await shutDown("task2");
+      await shutDown("task1");
+      assert.equal(await stopsWithin(one, 1), true);
+    });
+
+    it("waits for the other nodes when the first returns after the leader was cut off", async () => {
+      await twoNodes();
+      await memory.clock.run(30_000);
+      const one = await connect("node1");
+      await shutDown("task1");
+      assert.equal(await stopsWithin(one, 5), false);
+      dispatcher.acknowledge("node2", (await connect("node2")).sessionId, "1");
+      assert.equal(await stopsWithin(one, 1), true);
     });
 
     it("continues after a change of leader", async () => {
