@@ -12,6 +12,7 @@ import type { IngressPorts } from "./sandboxes/ingress-wall.ts";
 import { LinkMtus } from "./sandboxes/link-mtus.ts";
 import type { Sandbox } from "./sandboxes/sandbox.ts";
 import { SandboxSet } from "./sandboxes/sandbox-set.ts";
+import type { SegmentRules } from "./sandboxes/segment-rules.ts";
 import { egressPorts, type Sender } from "./state/bridge-ports.ts";
 import type { AttachedContainer, SandboxRecord } from "./state/network-state.ts";
 import { Tunnel } from "./tunnel/tunnel.ts";
@@ -33,6 +34,7 @@ export interface OverlayParts {
 /** What the parts ask of the whole. */
 export interface OverlayHooks {
   readonly virtualIps: () => VirtualIps;
+  readonly segmentRules: SegmentRules;
   readonly ingressPorts: () => IngressPorts | undefined;
   readonly reconcile: () => Promise<void>;
   readonly isPublished: (protocol: PortProtocol, port: number) => boolean;
@@ -41,6 +43,7 @@ export interface OverlayHooks {
 /** Creates the parts and connects them. It changes nothing in the kernel. */
 export function createParts(options: OverlayOptions, hooks: OverlayHooks): OverlayParts {
   const { log, execRoot } = options;
+  const { segmentRules } = hooks;
   const names = hostNames(options.instance);
   const folder = join(execRoot, "netns");
   const bridge = new EgressBridge({
@@ -75,7 +78,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     records,
     senders: () => [...tasks(), ...standalone()],
   });
-  const host = new HostNetwork({ ...options, names, bridge, networks, records });
+  const host = new HostNetwork({ ...options, segmentRules, names, bridge, networks, records });
   const sandboxes = new SandboxSet({
     userNamespace: options.userNamespace,
     folder,
@@ -86,6 +89,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     networks,
     egressSources,
     virtualIps: hooks.virtualIps,
+    segmentRules,
     ingressPorts: hooks.ingressPorts,
     reconcile: hooks.reconcile,
     isPortHeld: options.isPortHeld ?? (() => false),
@@ -95,6 +99,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     recordsFolder: join(execRoot, "guests"),
     networks,
     virtualIps: hooks.virtualIps,
+    segmentRules,
     reconcile: hooks.reconcile,
     log,
   });

@@ -4,10 +4,12 @@ import { throwCombined } from "../base/async/for-each-limited.ts";
 import type { Listener } from "../network/ports/listeners.ts";
 import type { PortProtocol } from "../network/ports/port-protocol.ts";
 import { RepairTimer } from "../network/repair-timer.ts";
+import { endConnections, type GoneEndpoint } from "./flows/end-connections.ts";
 import { heldPortLookMs } from "./host/held-ports.ts";
 import type { OverlayOptions } from "./overlay-options.ts";
 import { createParts, type OverlayParts } from "./overlay-parts.ts";
 import { Reconciler } from "./reconciler.ts";
+import { planSegmentRules } from "./sandboxes/segment-rules.ts";
 import type {
   AttachedContainer,
   Attachment,
@@ -33,11 +35,13 @@ export class Overlay {
   readonly #defaultHostIp: string | undefined;
   /** Settles with all calls of `apply` so far. */
   #applied: Promise<unknown> = Promise.resolve();
+  #applying = 0;
   #started: Promise<void> | undefined;
 
   constructor(options: OverlayOptions) {
     this.#parts = createParts(options, {
       virtualIps: () => this.#reconciler.virtualIps,
+      segmentRules: (...place) => planSegmentRules(this.#reconciler.behindLowMtu, ...place),
       ingressPorts: () => this.#reconciler.ingressPorts,
       reconcile: () => this.#reconciler.run(),
       isPublished: (protocol, port) => this.isPublished(protocol, port),
@@ -98,9 +102,34 @@ export class Overlay {
    * rejects with the failures, and the repair retries them every 30 s.
    */
   apply(state: NetworkState): Promise<void> {
-    const applied = this.start().then(() => this.#reconciler.apply(state));
-    this.#applied = Promise.allSettled([this.#applied, applied]);
-    return applied;
+    return this.#track(() => this.#reconciler.apply(state));
+  }
+
+  /**
+   * Like `apply`, for the state that a previous daemon has applied and stored. That lacks the tunnel's keys, so only the
+   * load balancers follow it. It does nothing after a reboot, or once `apply` has been called.
+   */
+  applyStored(state: NetworkState): Promise<void> {
+    return this.#track(() => this.#reconciler.applyStored(state));
+  }
+
+  get isApplying(): boolean {
+    return this.#applying > 0;
+  }
+
+  /** Ends this node's connections to the tasks, once the load balancers are ready for the clients' next ones. */
+  async endConnections(gone: readonly GoneEndpoint[]): Promise<void> {
+    await this.#applied;
+    await endConnections(gone, this.#reconciler.clients());
+  }
+
+  /** The MTU of the link to other nodes, as of the last state or `findUnderlay`. */
+  get underlayMtu(): number {
+    return this.#parts.networks.underlay.mtu;
+  }
+
+  findUnderlay(): Promise<void> {
+    return this.#reconciler.findUnderlay();
   }
 
   /**
@@ -228,6 +257,15 @@ export class Overlay {
     const errors = await this.#reconciler.removeAll();
     this.#started = undefined;
     throwCombined(errors);
+  }
+
+  #track(apply: () => Promise<void>): Promise<void> {
+    this.#applying += 1;
+    const applied = this.start().then(apply);
+    this.#applied = Promise.allSettled([this.#applied, applied]).then(() => {
+      this.#applying -= 1;
+    });
+    return applied;
   }
 
   async #followHolders(): Promise<void> {

@@ -3,6 +3,7 @@ import { forEachLimited, throwCombined } from "../base/async/for-each-limited.ts
 import { ClusterError } from "../base/errors.ts";
 import { namespaceExists } from "../network/kernel/namespace-file.ts";
 import { rebalanceFlows } from "./flows/balancer-flows.ts";
+import type { Clients } from "./flows/end-connections.ts";
 import type { IngressLink } from "./host/plan-ingress-link.ts";
 import { withPrefix } from "./networks/plan-network.ts";
 import type { OverlayOptions } from "./overlay-options.ts";
@@ -10,9 +11,11 @@ import { linkedSandboxes, type OverlayParts } from "./overlay-parts.ts";
 import { type VirtualIps, virtualIpsByNetwork } from "./sandboxes/balancer-rules.ts";
 import { type IngressPorts, ingressPorts } from "./sandboxes/ingress-wall.ts";
 import { backendOffset } from "./state/backends.ts";
+import { bridgeGateway } from "./state/bridge-addresses.ts";
 import {
   emptyNetworkState,
   type NetworkState,
+  type OverlayEndpoint,
   type OverlayNetwork,
 } from "./state/network-state.ts";
 import { planPublishedPorts } from "./state/published-ports.ts";
@@ -29,6 +32,9 @@ export class Reconciler {
   readonly #run = new CoalescedRun(() => this.#reconcile());
   /** The state for the next run; `NetworkSet` holds the state of the current run. */
   #wanted: NetworkState = emptyNetworkState;
+  /** The state that the load balancers follow in the current run. */
+  #balanced: NetworkState = emptyNetworkState;
+  #behindLowMtu: readonly OverlayEndpoint[] = [];
   #virtualIps: VirtualIps = new Map();
   #ingressPorts: IngressPorts | undefined;
   /** Whether any state was applied; until then the kernel's networks are left unchanged. */
@@ -52,6 +58,27 @@ export class Reconciler {
     return this.#ingressPorts;
   }
 
+  get behindLowMtu(): readonly OverlayEndpoint[] {
+    return this.#behindLowMtu;
+  }
+
+  clients(): Clients {
+    const { networks, bridge } = this.#parts;
+    const network = this.#ingressNetwork();
+    return {
+      sandboxes: linkedSandboxes(this.#parts),
+      ingress: network && {
+        id: network.id,
+        path: networks.namespace(network.id).path,
+        gateway: bridgeGateway(bridge.subnet),
+      },
+    };
+  }
+
+  async findUnderlay(): Promise<void> {
+    this.#parts.networks.underlay = await this.#underlay.find(this.#options.dataPathAddress());
+  }
+
   /** Resolves after a run that began after this call. */
   run(): Promise<void> {
     return this.#run.request();
@@ -71,6 +98,22 @@ export class Reconciler {
     if (before === undefined) await this.#parts.networks.guardSources();
     // The caller stops the removed backends once this promise resolves. Their unanswered connections must be
     // forgotten before that, because TCP repeats its first packet after a second.
+    await this.#rebalance(before, state);
+  }
+
+  /** See `Overlay.applyStored`. */
+  async applyStored(state: NetworkState): Promise<void> {
+    const exists = ({ id }: OverlayNetwork) =>
+      namespaceExists(this.#parts.networks.existing(id)?.path ?? "");
+    if (this.#known || state.networks.length === 0 || !state.networks.every(exists)) return;
+    this.#wanted = state;
+    await this.#run.request();
+    // The previous daemon may have used any of the endpoints.
+    const endpoints = state.endpoints.map((one) => ({ ...one, serving: one.taskId !== "" }));
+    await this.#rebalance({ ...state, endpoints }, state);
+  }
+
+  async #rebalance(before: NetworkState | undefined, state: NetworkState): Promise<void> {
     const ingress = this.#ingressNetwork();
     await rebalanceFlows(before, state, {
       ingressPath: ingress && this.#parts.networks.namespace(ingress.id).path,
@@ -92,7 +135,7 @@ export class Reconciler {
     this.#known = false;
     this.#wanted = emptyNetworkState;
     this.#parts.networks.state = emptyNetworkState;
-    this.#virtualIps = new Map();
+    this.#planBalancers();
     const ids = this.#parts.sandboxes.all().map(({ record }) => record.containerId);
     const attached = this.#parts.attached
       .sandboxes()
@@ -118,19 +161,21 @@ export class Reconciler {
     if (verify) await this.#parts.egressSources.sync(true);
     if (!this.#known) {
       // Ports published by a previous daemon stay published until the first state arrives.
-      if (!this.#parts.host.adopted) await this.#publish(verify);
+      if (this.#wanted !== emptyNetworkState) {
+        this.#planBalancers();
+        throwCombined(await this.#balance(verify));
+      } else if (!this.#parts.host.adopted) await this.#publish(verify);
       return;
     }
     const networks = this.#parts.networks;
     // Use one state for the whole run: a load balancer must not name an endpoint that the networks cannot reach yet.
     networks.state = this.#wanted;
-    this.#virtualIps = virtualIpsByNetwork(this.#wanted, this.#virtualIps);
-    this.#ingressPorts = ingressPorts(this.#wanted, this.#options.defaultHostIp);
+    this.#planBalancers();
     const local = this.#options.dataPathAddress();
     if (local === "" && networks.state.networks.length > 0) {
       throw new ClusterError("UNAVAILABLE", "this node's data path address is not known yet");
     }
-    networks.underlay = await this.#underlay.find(local);
+    await this.findUnderlay();
     await Promise.all([this.#options.closeVxlanPort?.(), networks.syncTunnel(verify)]);
     if (verify) this.#verifyPresence();
     const errors = await forEachLimited(networks.state.networks, concurrencyMax, async ({ id }) => {
@@ -140,19 +185,33 @@ export class Reconciler {
       await this.#parts.mtus.follow(id, verify);
       if (verify) await namespace.sources.sync(true);
     });
-    const ofBalancers = await Promise.all([
+    const ofBalancers = await this.#balance(verify);
+    await networks.removeUnused(this.#usedNetworks());
+    throwCombined([...errors, ...ofBalancers]);
+  }
+
+  #planBalancers(): void {
+    const state = this.#wanted;
+    this.#balanced = state;
+    this.#virtualIps = virtualIpsByNetwork(state, this.#virtualIps);
+    this.#ingressPorts = ingressPorts(state, this.#options.defaultHostIp);
+    this.#behindLowMtu = state.endpoints.filter(({ isBehindLowMtu }) => isBehindLowMtu);
+  }
+
+  /** Resolves with the failures. */
+  async #balance(verify: boolean): Promise<unknown[]> {
+    const errors = await Promise.all([
       forEachLimited(linkedSandboxes(this.#parts), concurrencyMax, (sandbox) =>
         sandbox.balance(verify),
       ),
       attempt(() => this.#publish(verify)),
     ]);
-    await networks.removeUnused(this.#usedNetworks());
-    throwCombined([...errors, ...ofBalancers.flat()]);
+    return errors.flat();
   }
 
   /** The ingress network (routing mesh), if this node is on it. */
   #ingressNetwork(): OverlayNetwork | undefined {
-    const { networks } = this.#parts.networks.state;
+    const { networks } = this.#balanced;
     return networks.find(({ ingress, nodeAddress }) => ingress && nodeAddress !== "");
   }
 
@@ -170,7 +229,7 @@ export class Reconciler {
 
   #publish(verify: boolean): Promise<void> {
     const ports = planPublishedPorts(
-      this.#parts.networks.state,
+      this.#balanced,
       linkedSandboxes(this.#parts).map(({ record }) => record),
       this.#options.defaultHostIp,
     );

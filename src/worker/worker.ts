@@ -33,7 +33,8 @@ import { NodeAddresses } from "./floating/node-addresses.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
 import { NodeLogs } from "./logs/node-logs.ts";
 import { NodeMeter } from "./measures/node-meter.ts";
-import { usableSet } from "./paths/usable-set.ts";
+import type { PathWatch } from "./paths/path-watch.ts";
+import { watchPaths } from "./paths/watch-paths.ts";
 import { NodeProxy } from "./proxy/node-proxy.ts";
 import { createTaskStorage } from "./task-storage.ts";
 import { NodeTraffic } from "./traffic/node-traffic.ts";
@@ -57,6 +58,7 @@ export class Worker implements SessionListener {
   readonly #volumes: VolumeAgent;
   readonly #store: AssignmentStore;
   readonly #networking: TaskNetworking;
+  readonly #paths: PathWatch;
   readonly #controller: ContainerTasks;
   readonly #executor: Executor;
   readonly #meter: NodeMeter;
@@ -107,6 +109,13 @@ export class Worker implements SessionListener {
       random,
       log: deps.log.child({ module: "proxy" }),
     });
+    this.#paths = watchPaths({
+      ...deps,
+      nodeId: options.nodeId,
+      networking: this.#networking,
+      proxy: this.proxy,
+      onReport: () => this.describeAgain(),
+    });
     this.floating = new NodeAddresses({
       ...deps,
       hostIp: deps.proxyHost.hostIp,
@@ -156,7 +165,7 @@ export class Worker implements SessionListener {
         ...deps.describe(),
         images: this.sharing.inventory(),
         volumes: this.#volumes.inventory(),
-        ...describeNetworks(deps.overlay),
+        ...describeNetworks(deps.overlay, this.#paths.report()),
         docker: this.#adoption.facts,
         ...this.proxy.describe(),
         ...this.floating.describe(),
@@ -196,6 +205,7 @@ export class Worker implements SessionListener {
     const worker = new Worker(options, deps, store);
     try {
       await worker.#logs.start();
+      await deps.overlay.findUnderlay();
       await worker.#adopt();
       const { sharing, volumeSource } = worker;
       // The first inventory of volumes needs the listener's address: without one, the leader undoes this node's moves.
@@ -204,6 +214,7 @@ export class Worker implements SessionListener {
       await agent.start(createVolumeParts({ ...options, ...deps, agent, sharing, volumeSource }));
     } catch (error) {
       // A new worker could not open the store otherwise, and two workers could drive the same tasks.
+      worker.#paths.stop();
       await worker.#executor.stop();
       await worker.#logs.stop();
       await worker.#volumes.stop();
@@ -279,9 +290,9 @@ export class Worker implements SessionListener {
     return this.#executor.expectRestart(containerId);
   }
 
-  /** The latest assignments from the leader. */
+  /** The latest assignments from the leader, in which only the endpoints that this node uses are serving. */
   assigned(): AssignmentSet {
-    return this.#set;
+    return this.#paths.usable;
   }
 
   /** See `AssignmentStore.setBarrier`. */
@@ -300,6 +311,7 @@ export class Worker implements SessionListener {
     attach: RequestAttachment,
   ): void {
     this.#hasSession = true;
+    this.#paths.setLeader(true);
     this.sharing.useLeader(address);
     this.attachments.connected(attach);
     this.#reporter.connected(send, this.#executor.confirmedStatuses());
@@ -314,6 +326,7 @@ export class Worker implements SessionListener {
 
   disconnected(): void {
     this.#hasSession = false;
+    this.#paths.setLeader(false);
     this.sharing.useLeader(undefined);
     this.attachments.connected(undefined);
     this.#reporter.disconnected();
@@ -333,6 +346,7 @@ export class Worker implements SessionListener {
     this.floating.follow(message.floating?.orders ?? []);
     for (const id of message.execIds) this.#execs.take(id);
     this.#volumes.hostPaths.follow(message.pathQuestion);
+    this.#paths.setMissing(message.missingNodes);
     this.#orders.follow(message);
     this.#logs.follow(message);
   }
@@ -341,6 +355,7 @@ export class Worker implements SessionListener {
     const wasComplete = this.#set.isComplete;
     const { set, deltas } = applyAssignments(this.#set, message);
     this.#set = set;
+    const usable = this.#paths.follow(set);
     this.#deps.onAssignments();
     this.#traffic.follow(set);
     if (set.isComplete && (!wasComplete || deltas.some(({ kind }) => kind === "volume"))) {
@@ -348,7 +363,6 @@ export class Worker implements SessionListener {
     }
     const holders = this.#deps.overlay.portHolders();
     // Networks come first, because a task that starts waits for the networks of the same message.
-    const usable = usableSet(set, () => false);
     const applied = this.#networking.apply(usable);
     for (const { kind, id } of deltas) {
       if (kind !== "task") continue;
@@ -362,6 +376,7 @@ export class Worker implements SessionListener {
   }
 
   async #stopAgents(): Promise<void> {
+    this.#paths.stop();
     this.#adoption.stop();
     await this.#volumes.stop();
     await this.sharing.stop();
@@ -372,7 +387,7 @@ export class Worker implements SessionListener {
   async #adopt(): Promise<void> {
     const { set, statuses } = await this.#store.load();
     this.#set = set;
-    await adoptTasks(set, statuses, {
+    await adoptTasks(this.#paths.follow(set), statuses, {
       ...this.#deps,
       networking: this.#networking,
       executor: this.#executor,

@@ -4,6 +4,7 @@ import koffi from "koffi";
 // Socket options that Node does not offer, from socket(7) and tcp(7).
 
 const solSocket = 1;
+const solPacket = 263;
 const ipprotoIp = 0;
 const ipprotoTcp = 6;
 const ipprotoIpv6 = 41;
@@ -18,6 +19,7 @@ const options = {
   IP_FREEBIND: [ipprotoIp, 15],
   IPV6_V6ONLY: [ipprotoIpv6, 26],
   SO_RCVBUFFORCE: [solSocket, 33],
+  PACKET_IGNORE_OUTGOING: [solPacket, 23],
   TCP_KEEPIDLE: [ipprotoTcp, 4],
   TCP_KEEPINTVL: [ipprotoTcp, 5],
   TCP_USER_TIMEOUT: [ipprotoTcp, 18],

@@ -6,6 +6,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceAssignment } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { canaryPercentOf } from "../../model/canary.ts";
+import { probeMtuOf } from "../../model/networks/probe-mtu.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { rekeyedNetworks, TunnelAssignments } from "../encryption/tunnel-assignments.ts";
@@ -165,6 +166,7 @@ export class AssignmentIndex {
     const addressesOf = (one: Node | undefined) => [
       one?.description?.dataPathAddress,
       taskSources(one),
+      probeMtuOf(one),
     ];
     if (!isDeepStrictEqual(addressesOf(previous), addressesOf(node))) {
       for (const task of view.tasksOfNode(object.id)) {

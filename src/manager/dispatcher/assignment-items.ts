@@ -20,6 +20,7 @@ import {
 } from "../../model/networks/balancer-labels.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
+import { probeMtuOf } from "../../model/networks/probe-mtu.ts";
 import { isBound } from "../../model/networks/service-ports.ts";
 import { taskHostname } from "../../model/networks/task-hostname.ts";
 import { isRouted, routedPorts } from "../../model/routes/service-routes.ts";
@@ -147,6 +148,7 @@ export function endpointsOfTask(
       ports: isIngress ? ingressPorts(task.endpoint) : [],
       ...(routed.length > 0 && { routed: { ports: routed } }),
       ...taskSources(node),
+      ...probeMtuOf(node, task),
     };
   });
 }
@@ -172,6 +174,7 @@ export function endpointsOfNode(node: Node): EndpointAssignment[] {
       serving: false,
       ports: [],
       ...nodeSources(node),
+      ...probeMtuOf(node),
     };
   });
 }

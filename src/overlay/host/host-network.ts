@@ -10,6 +10,7 @@ import { HairpinPorts } from "../../network/ports/hairpin-ports.ts";
 import { type Listener, useOf } from "../../network/ports/listeners.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { PortFlows } from "../flows/port-flows.ts";
+import type { SegmentRules } from "../sandboxes/segment-rules.ts";
 import { bridgeGateway } from "../state/bridge-addresses.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
 import type { EgressBridge } from "./egress-bridge.ts";
@@ -21,6 +22,7 @@ import { IngressGateway } from "./ingress-gateway.ts";
 import type { IngressLink } from "./plan-ingress-link.ts";
 
 export interface HostNetworkOptions extends HostIpv6Options, FastPathOptions {
+  readonly segmentRules: SegmentRules;
   readonly bridge: EgressBridge;
   readonly clock: Clock;
 }

@@ -11,6 +11,7 @@ import { RuleTable } from "../../network/kernel/rule-table.ts";
 import { type HostNames, ingressUplink, networkBridge, sandboxTable } from "../../network/names.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { MeshForwarding } from "../fast-path/mesh-forwarding.ts";
+import type { SegmentRules } from "../sandboxes/segment-rules.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
 import { planIngressRules } from "./ingress-rules.ts";
 import { type IngressLink, planIngressLink } from "./plan-ingress-link.ts";
@@ -18,12 +19,17 @@ import { type IngressLink, planIngressLink } from "./plan-ingress-link.ts";
 /** The load balancer of published ports, in the ingress network's namespace. Calls must not overlap. */
 export class IngressGateway {
   readonly #names: HostNames;
+  readonly #segmentRules: SegmentRules;
   readonly #fastPath: MeshForwarding;
   /** The current link; undefined if unknown. */
   #link: IngressLink | "none" | undefined;
   #table: { readonly path: string; readonly rules: RuleTable } | undefined;
 
-  constructor(names: HostNames, options: FastPathOptions) {
+  constructor(
+    names: HostNames,
+    options: FastPathOptions & { readonly segmentRules: SegmentRules },
+  ) {
+    this.#segmentRules = options.segmentRules;
     this.#names = names;
     this.#fastPath = new MeshForwarding(options);
   }
@@ -44,7 +50,10 @@ export class IngressGateway {
       this.#table = { path: link.namespacePath, rules };
     }
     if (verify) await this.#table.rules.check();
-    await this.#table.rules.show(planIngressRules(link.nodeAddress, ports, offset));
+    await this.#table.rules.show([
+      ...planIngressRules(link.nodeAddress, ports, offset),
+      ...this.#segmentRules(4),
+    ]);
     // The link comes last. Without the rules, the namespace would reset the connections that arrive by it.
     if (verify || !isDeepStrictEqual(link, this.#link)) await this.#connect(link);
     this.#fastPath.update(link, new Set(ports.flatMap(({ targets }) => targets)), verify);

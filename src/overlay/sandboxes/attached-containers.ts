@@ -12,12 +12,14 @@ import { addOverlayExtras } from "./overlay-extras.ts";
 import { Sandbox } from "./sandbox.ts";
 import { planNetworkLink } from "./sandbox-links.ts";
 import { SandboxStore } from "./sandbox-store.ts";
+import type { SegmentRules } from "./segment-rules.ts";
 
 export interface AttachedContainersOptions {
   /** The folder of the containers' records. */
   readonly recordsFolder: string;
   readonly networks: NetworkSet;
   readonly virtualIps: () => VirtualIps;
+  readonly segmentRules: SegmentRules;
   /** Requests a run over all networks of the node, for a change of unused networks. */
   readonly reconcile: () => Promise<void>;
   readonly log: Logger;
@@ -160,9 +162,10 @@ export class AttachedContainers {
       return;
     }
     const offset = backendOffset(containerId);
-    const sandbox: Sandbox = new Sandbox(record, namespacePath, (family) =>
-      planBalancer(sandbox.record.attachments, this.#options.virtualIps(), offset, family),
-    );
+    const sandbox: Sandbox = new Sandbox(record, namespacePath, (family) => [
+      ...planBalancer(sandbox.record.attachments, this.#options.virtualIps(), offset, family),
+      ...this.#options.segmentRules(family, sandbox.record.attachments),
+    ]);
     sandbox.linked = true;
     this.#sandboxes.set(containerId, sandbox);
   }

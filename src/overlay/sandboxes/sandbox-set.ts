@@ -33,6 +33,7 @@ import { addOverlayExtras } from "./overlay-extras.ts";
 import { Sandbox } from "./sandbox.ts";
 import { planSandboxLinks } from "./sandbox-links.ts";
 import { SandboxStore } from "./sandbox-store.ts";
+import type { SegmentRules } from "./segment-rules.ts";
 
 export interface SandboxSetOptions {
   /** The folder where namespaces are mounted. */
@@ -47,6 +48,7 @@ export interface SandboxSetOptions {
   readonly networks: NetworkSet;
   readonly egressSources: SourceGuard;
   readonly virtualIps: () => VirtualIps;
+  readonly segmentRules: SegmentRules;
   readonly ingressPorts: () => IngressPorts | undefined;
   /** Requests a run over all networks of the node, for a change of host ports or of unused networks. */
   readonly reconcile: () => Promise<void>;
@@ -267,6 +269,7 @@ export class SandboxSet {
     const path = join(this.#options.folder, record.containerId);
     const sandbox = new Sandbox(record, path, (family) => [
       ...planBalancer(record.attachments, this.#options.virtualIps(), offset, family),
+      ...this.#options.segmentRules(family, record.attachments),
       ...planIngressWall(record.attachments, this.#options.ingressPorts(), family),
     ]);
     this.#sandboxes.set(record.containerId, sandbox);

@@ -40,6 +40,8 @@ export interface OverlayEndpoint {
   readonly dataPathAddress: string;
   /** Whether load balancers send new connections to this endpoint. */
   readonly serving: boolean;
+  /** Whether the path to its node drops full-size packets. */
+  readonly isBehindLowMtu?: boolean;
   readonly local: boolean;
   /** On an encrypted network: how the tunnel reaches the endpoint's node. */
   readonly peer?: TunnelPeer;

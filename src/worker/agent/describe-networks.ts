@@ -1,3 +1,4 @@
+import type { DataPaths } from "../../gen/skep/DataPaths.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
 import { describeAddresses, describeHeldPorts } from "./held-ports.ts";
@@ -7,14 +8,16 @@ const silentPeersMax = 20;
 
 /** The part of the node's description that is about its networks. */
 export function describeNetworks(
-  overlay: Pick<Overlay, "portHolders" | "hostRoutes" | "tunnel">,
-): Pick<NodeDescription, "heldPorts" | "addresses" | "routes" | "tunnelFaults"> {
+  overlay: Pick<Overlay, "portHolders" | "hostRoutes" | "tunnel" | "underlayMtu">,
+  paths: DataPaths,
+): Pick<NodeDescription, "heldPorts" | "addresses" | "routes" | "tunnelFaults" | "dataPaths"> {
   const { problem } = overlay.tunnel;
   const obstacle = problem ? `${problem.problem}: ${problem.remedy}` : "";
   const silentPeers = overlay.tunnel.silentPeers.slice(0, silentPeersMax);
   return {
     heldPorts: describeHeldPorts(overlay.portHolders()),
     addresses: describeAddresses(),
+    dataPaths: { ...paths, mtu: overlay.underlayMtu },
     routes: { subnets: [...overlay.hostRoutes] },
     ...((obstacle !== "" || silentPeers.length > 0) && { tunnelFaults: { obstacle, silentPeers } }),
   };

@@ -2,10 +2,10 @@ import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { asksForEncryption } from "../../model/networks/encrypted-network.ts";
 import type { HostPort, NetworkState, TaskPort } from "../../overlay/state/network-state.ts";
-import type { AssignmentSet } from "../agent/assignment-set.ts";
+import type { UsableSet } from "../paths/usable-set.ts";
 
 /** Pure: converts the assignments of this node to the networks, endpoints and services that the overlay must set up. */
-export function planNetworkState(set: AssignmentSet, nodeId: string): NetworkState {
+export function planNetworkState(set: UsableSet, nodeId: string): NetworkState {
   return {
     networks: [...set.network.values()]
       .filter(({ localSpec }) => !localSpec)
@@ -33,6 +33,7 @@ export function planNetworkState(set: AssignmentSet, nodeId: string): NetworkSta
       ...(endpoint.address6 !== undefined && { address6: endpoint.address6 }),
       dataPathAddress: endpoint.dataPathAddress,
       serving: endpoint.serving,
+      ...(set.behindLowMtu?.has(endpoint.id) && { isBehindLowMtu: true }),
       local: endpoint.nodeId === nodeId,
       ...(endpoint.peer ? { peer: endpoint.peer } : {}),
       ports: endpoint.ports.map(portOf),

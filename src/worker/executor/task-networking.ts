@@ -21,6 +21,7 @@ import { bridgeGateway } from "../../overlay/state/bridge-addresses.ts";
 import { handshakeWaitMs } from "../../overlay/tunnel/first-handshakes.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { emptyAssignmentSet } from "../agent/assignment-set.ts";
+import type { UsableSet } from "../paths/usable-set.ts";
 import { planHostPorts, planNetworkState } from "./network-state.ts";
 import { planTaskLinks } from "./plan-task-links.ts";
 import { stopDelayMs } from "./stop-delay.ts";
@@ -61,7 +62,7 @@ export class TaskNetworking {
   }
 
   /** Applies new assignments. Resolves when DNS and load balancers of this node are up to date. */
-  apply(set: AssignmentSet): Promise<void> {
+  apply(set: UsableSet): Promise<void> {
     this.#set = set;
     const applied = this.#deps.overlay.apply(planNetworkState(set, this.#deps.nodeId));
     this.#applied = applied;
@@ -79,6 +80,12 @@ export class TaskNetworking {
   /** Sets the assignments that were stored before a restart. The kernel still has their networks. */
   restore(set: AssignmentSet): void {
     this.#set = set;
+  }
+
+  /** Changes the backends of the stored assignments, while no leader has sent new ones. */
+  applyStored(set: UsableSet): Promise<void> {
+    this.#set = set;
+    return this.#deps.overlay.applyStored(planNetworkState(set, this.#deps.nodeId));
   }
 
   /** Creates the network namespace of a task with its addresses and its resolver. Returns the namespace's path. */

@@ -75,6 +75,13 @@ export class NodeProxy {
     await loop.follow(isNewest ? set : undefined);
   }
 
+  /** See `ProxyLoop.followStored`. */
+  async followStored(set: AssignmentSet): Promise<void> {
+    if (!this.#isInherited) return;
+    const loop = await this.#load();
+    if (!this.#isStopped && this.#given === 0) await loop.followStored(set);
+  }
+
   /** For a daemon that stops. HAProxy runs on. */
   async stop(): Promise<void> {
     this.#isStopped = true;

@@ -87,6 +87,15 @@ export class ProxyLoop {
     return this.#run.request();
   }
 
+  /**
+   * Until a leader has sent the routes, the HAProxy of an earlier daemon stays as it is. Its wall refuses the tasks that
+   * do not serve in this set, so that it turns to others at once.
+   */
+  followStored(set: AssignmentSet): Promise<void> {
+    const endpoint = new Map([...set.endpoint].filter(([, { serving }]) => serving));
+    return this.follow({ ...set, endpoint });
+  }
+
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#run.idle();
@@ -104,6 +113,7 @@ export class ProxyLoop {
     if (this.#isStopped) return;
     const { clock, log } = this.#deps;
     const set = this.#set;
+    if (!set.isComplete) return await this.#showWall(set);
     const settings = set.proxy.get("proxy");
     let pauseMs = checkMs;
     try {
@@ -122,6 +132,12 @@ export class ProxyLoop {
       this.#isCheckDue = true;
       void this.#run.request();
     });
+  }
+
+  async #showWall({ network, endpoint }: AssignmentSet): Promise<void> {
+    const ingress = [...network.values()].find((one) => one.ingress);
+    const path = ingress && this.#deps.networkPath(ingress.id);
+    if (path !== undefined) await this.#enclosure.show(path, endpoint);
   }
 
   /** Resolves with what is wrong; undefined if it is too early to say. */

@@ -1,0 +1,114 @@
+import { forEachLimited, throwCombined } from "../../base/async/for-each-limited.ts";
+import { addressOf, formatHostPort } from "../../base/ip.ts";
+import type { TcpEnd } from "../../base/kernel/conntrack-socket.ts";
+import { PacketSocket } from "../../base/kernel/packet-socket.ts";
+import { tryIn } from "../../network/kernel/commands.ts";
+import { deleteFlows, hasFlows } from "../../network/kernel/conntrack.ts";
+import { ingressUplink } from "../../network/names.ts";
+import { frameOf, tcpFlags, writeSegment } from "../probes/packets.ts";
+import type { Sandbox } from "../sandboxes/sandbox.ts";
+
+const concurrencyMax = 4;
+/** The kernel limits the length of a filter, so further connections take another call of ss(8). */
+const conditionsMax = 200;
+
+/** A task whose connections will never get an answer. */
+export interface GoneEndpoint {
+  readonly networkId: string;
+  readonly address: string;
+  readonly address6?: string | undefined;
+}
+
+/** Where this node's connections to tasks begin. */
+export interface Clients {
+  readonly sandboxes: readonly Pick<Sandbox, "path" | "record">[];
+  /** The ingress network, with the host's address on the link into its namespace. */
+  readonly ingress:
+    | { readonly id: string; readonly path: string; readonly gateway: string }
+    | undefined;
+}
+
+/** A tracked connection. `dialed` is the address that the client knows, such as a virtual IP. */
+export interface Connection {
+  readonly client: TcpEnd;
+  readonly dialed: TcpEnd;
+  readonly backend: string;
+}
+
+/** Ends the TCP connections of containers, of the proxy and of the routing mesh's clients to these tasks. */
+export async function endConnections(
+  gone: readonly GoneEndpoint[],
+  { sandboxes, ingress }: Clients,
+): Promise<void> {
+  const places = sandboxes.map(({ path, record }) => ({
+    path,
+    networkIds: record.attachments.map(({ networkId }) => networkId),
+  }));
+  if (ingress) places.unshift({ path: ingress.path, networkIds: [ingress.id] });
+  const errors = await forEachLimited(places, concurrencyMax, async ({ path, networkIds }) => {
+    const addresses = gone
+      .filter(({ networkId }) => networkIds.includes(networkId))
+      .flatMap(({ address, address6 }) => (address6 ? [address, address6] : [address]))
+      .map(addressOf);
+    if (addresses.length === 0 || !hasFlows(path)) return;
+    const found = await findConnections(path, addresses);
+    await closeSockets(path, found);
+    const backends = new Set(found.map(({ backend }) => backend));
+    await deleteFlows(
+      path,
+      [...backends].map((ip) => `-p tcp --reply-src ${ip}`),
+    );
+    if (path === ingress?.path) wakeClients(path, ingress.gateway, found);
+  });
+  throwCombined(errors);
+}
+
+/** Pure: the connections in a listing of conntrack(8) on which a client may be waiting. */
+export function waitingConnections(listing: string): Connection[] {
+  const pattern =
+    / (?:SYN_SENT|ESTABLISHED|FIN_WAIT|CLOSE_WAIT) src=(\S+) dst=(\S+) sport=(\d+) dport=(\d+) .*?src=(\S+)/g;
+  return [...listing.matchAll(pattern)].map(
+    ([, from = "", to = "", fromPort, toPort, backend = ""]) => ({
+      client: { ip: from, port: Number(fromPort) },
+      dialed: { ip: to, port: Number(toPort) },
+      backend,
+    }),
+  );
+}
+
+// A listing of all connections could be longer than the output that is kept of a command.
+async function findConnections(path: string, addresses: readonly string[]): Promise<Connection[]> {
+  let listing = "";
+  for (const ip of addresses) {
+    listing += (await tryIn(path, "conntrack", ["-L", "-p", "tcp", "--reply-src", ip])).stdout;
+  }
+  return waitingConnections(listing);
+}
+
+// On a kernel without CONFIG_INET_DIAG_DESTROY this does nothing, and another backend resets the next packet.
+async function closeSockets(path: string, connections: readonly Connection[]): Promise<void> {
+  const conditions = connections.map(
+    ({ client, dialed }) =>
+      `( sport = :${client.port} and dst ${formatHostPort(dialed.ip, dialed.port)} )`,
+  );
+  for (let at = 0; at < conditions.length; at += conditionsMax) {
+    await tryIn(path, "ss", ["-HKtn", conditions.slice(at, at + conditionsMax).join(" or ")]);
+  }
+}
+
+/**
+ * A client on another machine takes a reset only with the right sequence number, which nobody here knows. But it answers
+ * a SYN with an acknowledgement (RFC 5961 §4), which is balanced anew, and reset by whoever gets it.
+ */
+function wakeClients(path: string, gateway: string, connections: readonly Connection[]): void {
+  const forwarded = connections.filter(({ dialed, backend }) => dialed.ip !== backend);
+  if (forwarded.length === 0) return;
+  const socket = new PacketSocket(path, ingressUplink);
+  try {
+    for (const { client, dialed } of forwarded) {
+      socket.send(frameOf(writeSegment(dialed, client, tcpFlags.syn | tcpFlags.ack), gateway));
+    }
+  } finally {
+    socket.close();
+  }
+}

@@ -1,0 +1,105 @@
+import { ipToNumber } from "../../base/ip.ts";
+import type { TcpEnd } from "../../base/kernel/conntrack-socket.ts";
+
+// IPv4 packets that a kernel answers by itself. All functions are pure.
+
+/** An echo request, or a stray TCP segment, which is answered with a reset even where pings are ignored. */
+export interface ProbePacket {
+  readonly protocol: "icmp" | "tcp";
+  readonly source: string;
+  readonly target: string;
+  readonly isFullSize: boolean;
+  /** Below 2^31. The answer repeats it. */
+  readonly token: number;
+}
+
+/** The identifier of the echo requests, and both ports of the segments: that of the discard service. */
+export const probeId = 9;
+export const protocolNumbers = { icmp: 1, tcp: 6 } as const;
+/** The size of a small probe, and all that must be read of an answer. */
+export const headersBytes = 40;
+export const ethernetBytes = 14;
+export const tcpFlags = { syn: 2, reset: 4, ack: 16 } as const;
+const echoRequest = 8;
+const ethernetHeader = Buffer.from("0242000000000242000000000800", "hex");
+
+/** It may be fragmented, so a path whose routers report a low MTU works for it as it does for tasks. */
+export function writeProbe(probe: ProbePacket, mtu: number): Buffer {
+  const { protocol, source, target, isFullSize } = probe;
+  const bytes = isFullSize ? mtu : headersBytes;
+  const tag = probe.token * 2 + Number(isFullSize);
+  if (protocol === "tcp") {
+    const end = (ip: string) => ({ ip, port: probeId });
+    return writeSegment(end(source), end(target), tcpFlags.ack, tag, bytes);
+  }
+  const packet = ipPacket(protocol, source, target, bytes);
+  packet.writeUInt8(echoRequest, 20);
+  packet.writeUInt16BE(probeId, 24);
+  packet.writeUInt32BE(tag, 28);
+  packet.writeUInt16BE(checksum(packet, 20, headersBytes), 22);
+  return packet;
+}
+
+/** The probe that an echo reply or a reset answers. */
+export function readAnswer(packet: Buffer): ProbePacket {
+  const protocol = packet[9] === protocolNumbers.icmp ? "icmp" : "tcp";
+  // The sequence number of a reset is what the segment has acknowledged (RFC 9293 §3.5.2).
+  const tag = packet.readUInt32BE(protocol === "icmp" ? 28 : 24);
+  const ipAt = (at: number) => packet.subarray(at, at + 4).join(".");
+  return {
+    protocol,
+    source: ipAt(16),
+    target: ipAt(12),
+    isFullSize: tag % 2 === 1,
+    token: tag >>> 1,
+  };
+}
+
+/** A TCP segment whose sequence number and data are zeros. */
+export function writeSegment(
+  from: TcpEnd,
+  to: TcpEnd,
+  flags: number,
+  acknowledged = 0,
+  bytes = headersBytes,
+): Buffer {
+  const packet = ipPacket("tcp", from.ip, to.ip, bytes);
+  packet.writeUInt16BE(from.port, 20);
+  packet.writeUInt16BE(to.port, 22);
+  packet.writeUInt32BE(acknowledged, 28);
+  packet.writeUInt16BE(0x5000 | flags, 32);
+  packet.writeUInt16BE(checksum(packet, 12, headersBytes, protocolNumbers.tcp + bytes - 20), 36);
+  return packet;
+}
+
+/** The Ethernet frame from the packet's source to `nextHop`, with the addresses that `macOf` gives them. */
+export function frameOf(packet: Buffer, nextHop: string): Buffer {
+  const frame = Buffer.concat([ethernetHeader, packet]);
+  frame.writeUInt32BE(ipToNumber(nextHop), 2);
+  frame.writeUInt32BE(packet.readUInt32BE(12), 8);
+  return frame;
+}
+
+function ipPacket(
+  protocol: ProbePacket["protocol"],
+  from: string,
+  to: string,
+  bytes: number,
+): Buffer {
+  const packet = Buffer.allocUnsafe(bytes).fill(0);
+  packet.writeUInt8(0x45, 0);
+  packet.writeUInt16BE(bytes, 2);
+  packet.writeUInt8(64, 8);
+  packet.writeUInt8(protocolNumbers[protocol], 9);
+  packet.writeUInt32BE(ipToNumber(from), 12);
+  packet.writeUInt32BE(ipToNumber(to), 16);
+  packet.writeUInt16BE(checksum(packet, 0, 20), 10);
+  return packet;
+}
+
+// RFC 1071. The zeros after the headers add nothing.
+function checksum(packet: Buffer, start: number, end: number, initial = 0): number {
+  let sum = initial;
+  for (let at = start; at < end; at += 2) sum += packet.readUInt16BE(at);
+  return 0xffff - (sum % 0xffff || 0xffff);
+}

@@ -1,0 +1,100 @@
+import { type FilterStep, PacketSocket } from "../../base/kernel/packet-socket.ts";
+import { networkVxlan } from "../../network/names.ts";
+import {
+  ethernetBytes,
+  frameOf,
+  headersBytes,
+  type ProbePacket,
+  probeId,
+  protocolNumbers,
+  readAnswer,
+  tcpFlags,
+  writeProbe,
+} from "./packets.ts";
+
+/** One call of `answers` reads at most so many frames of a network, and leaves the others for the next. */
+const readsMax = 4096;
+const [loadHalf, loadByte, ifEqual, ifAnyBit, accept] = [0x28, 0x30, 0x15, 0x45, 6];
+
+/** Passes the echo replies and resets that have `probeId`. */
+const answersOnly: readonly FilterStep[] = [
+  [loadHalf, 0, 0, 12],
+  [ifEqual, 0, 12, 0x0800],
+  [loadByte, 0, 0, 23],
+  [ifEqual, 0, 4, protocolNumbers.icmp],
+  [loadByte, 0, 0, 34],
+  [ifEqual, 0, 8, 0],
+  [loadHalf, 0, 0, 38],
+  [ifEqual, 5, 6, probeId],
+  [ifEqual, 0, 5, protocolNumbers.tcp],
+  [loadHalf, 0, 0, 36],
+  [ifEqual, 0, 3, probeId],
+  [loadByte, 0, 0, 47],
+  [ifAnyBit, 0, 1, tcpFlags.reset],
+  [accept, 0, 0, ethernetBytes + headersBytes],
+  [accept, 0, 0, 0],
+];
+
+export interface Probe extends ProbePacket {
+  readonly networkId: string;
+  /** The largest packet that the target's node takes on this network. */
+  readonly mtuMax: number;
+}
+
+/** Sends probes through the networks' VXLAN devices, with the addresses of this node's endpoints (decision 0191). */
+export class PathProbes {
+  readonly #networkPath: (networkId: string) => string | undefined;
+  readonly #sockets = new Map<string, PacketSocket>();
+  readonly #frame = Buffer.alloc(ethernetBytes + headersBytes);
+
+  constructor(networkPath: (networkId: string) => string | undefined) {
+    this.#networkPath = networkPath;
+  }
+
+  /** Returns false if the network's device is missing, as while it is being made or replaced. */
+  send(probe: Probe): boolean {
+    const socket = this.#sockets.get(probe.networkId) ?? this.#open(probe.networkId);
+    if (socket === undefined) return false;
+    const packet = writeProbe(probe, Math.min(socket.mtu, probe.mtuMax));
+    if (socket.send(frameOf(packet, probe.target))) return true;
+    this.#close(probe.networkId);
+    return false;
+  }
+
+  /** The probes that have been answered since the last call. */
+  answers(): ProbePacket[] {
+    const found: ProbePacket[] = [];
+    const packet = this.#frame.subarray(ethernetBytes);
+    for (const socket of this.#sockets.values()) {
+      for (let reads = 0; reads < readsMax; reads += 1) {
+        const length = socket.receive(this.#frame);
+        if (length < 0) break;
+        if (length === this.#frame.length) found.push(readAnswer(packet));
+      }
+    }
+    return found;
+  }
+
+  /** Closes the sockets of all other networks. */
+  keep(networkIds: ReadonlySet<string>): void {
+    for (const id of this.#sockets.keys()) if (!networkIds.has(id)) this.#close(id);
+  }
+
+  #open(networkId: string): PacketSocket | undefined {
+    const path = this.#networkPath(networkId);
+    if (path === undefined) return undefined;
+    try {
+      const socket = new PacketSocket(path, networkVxlan, answersOnly);
+      this.#sockets.set(networkId, socket);
+      return socket;
+    } catch {
+      // The next probe tries again.
+      return undefined;
+    }
+  }
+
+  #close(networkId: string): void {
+    this.#sockets.get(networkId)?.close();
+    this.#sockets.delete(networkId);
+  }
+}

@@ -1,0 +1,40 @@
+import type { IpFamily } from "../../base/cidr.ts";
+import { addressOf } from "../../base/ip.ts";
+import type { Chain } from "../../network/kernel/plan-table.ts";
+import type { Attachment, OverlayEndpoint } from "../state/network-state.ts";
+
+/** With all headers of VXLAN and WireGuard, such a segment fits an MTU of 750. */
+const segmentBytes = 536;
+
+/** `planSegmentRules` for the current state. */
+export type SegmentRules = (
+  family: IpFamily,
+  attachments?: readonly Attachment[],
+) => readonly Chain[];
+
+/**
+ * Pure: the chains that make both ends of new TCP connections with these endpoints send small segments, because the
+ * path to them drops large ones. `attachments` limits them to the networks of a container.
+ */
+export function planSegmentRules(
+  endpoints: readonly OverlayEndpoint[],
+  family: IpFamily,
+  attachments?: readonly Attachment[],
+): Chain[] {
+  const isAttached = ({ networkId }: OverlayEndpoint) =>
+    attachments?.some((one) => one.networkId === networkId && (family === 4 || one.address6)) ??
+    true;
+  const addresses = endpoints
+    .filter(isAttached)
+    .flatMap((one) => (family === 4 ? one.address : one.address6) ?? []);
+  if (addresses.length === 0) return [];
+  const set = `{ ${[...new Set(addresses.map(addressOf))].join(", ")} }`;
+  const chain = (hook: string, field: string) => ({
+    name: `segments_${hook}`,
+    hook: `type filter hook ${hook} priority -160`,
+    rules: [
+      `${family === 4 ? "ip" : "ip6"} ${field} ${set} tcp flags & syn == syn tcp option maxseg size set ${segmentBytes}`,
+    ],
+  });
+  return [chain("prerouting", "saddr"), chain("postrouting", "daddr")];
+}

@@ -1,0 +1,265 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Clock, Timer } from "../../base/clock.ts";
+import type { Logger } from "../../base/log.ts";
+import type { DataPaths } from "../../gen/skep/DataPaths.ts";
+import type { EndpointAssignment } from "../../gen/skep/EndpointAssignment.ts";
+import type { PathProbes } from "../../overlay/probes/path-probes.ts";
+import { type AssignmentSet, emptyAssignmentSet } from "../agent/assignment-set.ts";
+import { Check } from "./check.ts";
+import { endsConnections, type Verdict } from "./health.ts";
+import { isBackend, planChecks } from "./plan-checks.ts";
+import { type UsableSet, usableSet } from "./usable-set.ts";
+
+const roundMs = 1_000;
+const quickRoundMs = 150;
+/** A timer that is later than this shows that the host is starved, and may not have handled the answers either. */
+const lateMs = 500;
+/** An election is over before so many rounds. */
+const roundsToBeAlone = 4;
+/** With more tasks to probe than this, they take turns. */
+const tasksPerRoundMax = 25;
+/** The lists are limited because every manager stores them. */
+const reportedMax = 100;
+
+export interface PathWatchDeps {
+  readonly nodeId: string;
+  readonly probes: Pick<PathProbes, "send" | "answers" | "keep">;
+  /** Whether the kernel may still lack some of the assignments. */
+  readonly isApplying: () => boolean;
+  /** Called when `usable` must be applied, except after `follow`. */
+  readonly onUsable: (usable: UsableSet) => void;
+  /** Receives the tasks whose connections must end. */
+  readonly onGone: (endpoints: readonly EndpointAssignment[]) => void;
+  readonly onReport: () => void;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Probes this node's data paths, and decides which endpoints get its traffic. It needs no leader (decision 0191). */
+export class PathWatch {
+  readonly #deps: PathWatchDeps;
+  readonly #checks = new Map<string, Check>();
+  #byToken = new Map<number, Check>();
+  #set: AssignmentSet = emptyAssignmentSet;
+  #usable: UsableSet = emptyAssignmentSet;
+  /** The verdicts other than "open", by endpoint. */
+  #faults = new Map<string, Verdict>();
+  #report: Pick<DataPaths, "broken" | "answering"> = { broken: [], answering: [] };
+  #missingNodes: readonly string[] = [];
+  #downTasks: ReadonlySet<string> = new Set();
+  /** The round in which the node has lost its leader; undefined while it has one. */
+  #aloneSince: number | undefined = 0;
+  #isPlanned = true;
+  #tokens = 0;
+  #round = 0;
+  #roundAtMs = 0;
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(deps: PathWatchDeps) {
+    this.#deps = deps;
+  }
+
+  /** The same object until it changes. */
+  get usable(): UsableSet {
+    return this.#usable;
+  }
+
+  report(): Pick<DataPaths, "broken" | "answering"> {
+    return this.#report;
+  }
+
+  /** Takes new assignments, and returns `usable`. */
+  follow(set: AssignmentSet): UsableSet {
+    this.#set = set;
+    this.#planSoon();
+    // A new task behind a broken path must get no traffic. Otherwise one plan serves all messages of a round.
+    if ([...this.#checks.values()].some(({ health }) => health.verdict !== "open")) this.#plan();
+    this.#faults = this.#findFaults();
+    return this.#filter();
+  }
+
+  setLeader(hasLeader: boolean): void {
+    this.#aloneSince = hasLeader ? undefined : (this.#aloneSince ?? this.#round);
+    if (hasLeader) this.#planSoon();
+    else this.setMissing([]);
+  }
+
+  /** Takes the nodes whose hosts the leader asks about. */
+  setMissing(nodeIds: readonly string[]): void {
+    const missing = nodeIds.slice(0, reportedMax);
+    if (isDeepStrictEqual(missing, this.#missingNodes)) return;
+    this.#missingNodes = missing;
+    this.#plan();
+    this.#schedule(0);
+  }
+
+  /** Takes this node's own tasks that do not run, of which the leader may not know. */
+  setDownTasks(taskIds: ReadonlySet<string>): void {
+    if (this.#isStopped || isDeepStrictEqual(taskIds, this.#downTasks)) return;
+    this.#downTasks = new Set(taskIds);
+    this.#deps.onUsable(this.#filter());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#deps.probes.keep(new Set());
+  }
+
+  get #roundsAlone(): number {
+    return this.#round - (this.#aloneSince ?? this.#round);
+  }
+
+  #planSoon(): void {
+    this.#isPlanned = false;
+    if (this.#timer === undefined && this.#set.endpoint.size > 0) this.#schedule(quickRoundMs);
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#isStopped) return;
+    const { clock } = this.#deps;
+    const dueMs = clock.monotonic() + delayMs;
+    this.#timer?.cancel();
+    this.#timer = clock.setTimer(delayMs, () => {
+      this.#timer = undefined;
+      this.#tick(clock.monotonic() - dueMs > lateMs);
+    });
+  }
+
+  #tick(isLate: boolean): void {
+    const { probes, clock } = this.#deps;
+    // A timer may fire a moment early.
+    const isRegular = clock.monotonic() >= this.#roundAtMs - 10;
+    if (isRegular) this.#round += 1;
+    const hasBecomeAlone = isRegular && this.#roundsAlone === roundsToBeAlone;
+    for (const answer of probes.answers()) this.#byToken.get(answer.token)?.hear(answer);
+    const due = [...this.#checks.values()].filter((check) => isRegular || check.isUrgent);
+    const failing = due.filter((check) => this.#endRound(check, isLate));
+    if (!this.#isPlanned || hasBecomeAlone) this.#plan();
+    const faults = this.#findFaults();
+    // The previous daemon may have left out backends that answer again, and no leader's message will bring them back.
+    if (!isDeepStrictEqual(faults, this.#faults) || (hasBecomeAlone && !this.#set.isComplete)) {
+      this.#faults = faults;
+      this.#deps.onUsable(this.#filter());
+    }
+    this.#endConnections(failing);
+    this.#updateReport();
+    const isUrgent = this.#beginRounds(isRegular);
+    if (isRegular) this.#roundAtMs = clock.monotonic() + roundMs;
+    if (this.#checks.size === 0) return;
+    this.#schedule(isUrgent ? quickRoundMs : this.#roundAtMs - clock.monotonic());
+  }
+
+  /** Returns whether the round has counted, and the check has a fault. */
+  #endRound(check: Check, isLate: boolean): boolean {
+    const before = check.health;
+    if (!check.end(isLate || (before.answers === 0 && this.#deps.isApplying()))) return false;
+    const { verdict } = check.health;
+    const { kind, nodeId, isEncrypted } = check.plan;
+    if (kind === "path" && verdict !== before.verdict) {
+      this.#deps.log.info({ nodeId, isEncrypted, verdict }, "the data path to a node has changed");
+    }
+    return verdict !== "open";
+  }
+
+  /** Returns whether one of the rounds is a quick one. */
+  #beginRounds(isRegular: boolean): boolean {
+    const checks = [...this.#checks.values()];
+    const tasks = checks.filter(({ plan }) => plan.kind === "task");
+    const turns = Math.ceil(tasks.length / tasksPerRoundMax);
+    let isUrgent = false;
+    for (const check of checks) {
+      const hasTurn = check.plan.kind !== "task" || (check.token + this.#round) % turns === 0;
+      if (!check.isUrgent && !(isRegular && hasTurn)) continue;
+      if (check.begin((probe) => this.#deps.probes.send(probe))) isUrgent ||= check.isUrgent;
+    }
+    return isUrgent;
+  }
+
+  #plan(): void {
+    const { nodeId, probes, onGone } = this.#deps;
+    const plans = planChecks(this.#set, {
+      nodeId,
+      isAlone: this.#roundsAlone >= roundsToBeAlone,
+      missingNodes: this.#missingNodes,
+      hasFault: (key) => (this.#checks.get(key)?.health.verdict ?? "open") !== "open",
+    });
+    const givenUp = new Set<EndpointAssignment>();
+    for (const [key, { plan, health }] of this.#checks) {
+      if (!plans.has(key)) this.#checks.delete(key);
+      if (health.verdict !== "silent" || health.silences === 0) continue;
+      // The leader has given up a task that cannot tell its clients so.
+      for (const one of plan.covers.filter(isBackend)) {
+        const now = this.#set.endpoint.get(one.id);
+        if (now === undefined || !isBackend(now)) givenUp.add(one);
+      }
+    }
+    for (const [key, plan] of plans) {
+      const check = this.#checks.get(key);
+      if (check) check.plan = plan;
+      else this.#checks.set(key, new Check(plan, this.#tokens++ % 2 ** 31));
+    }
+    this.#byToken = new Map([...this.#checks.values()].map((check) => [check.token, check]));
+    const targets = [...plans.values()].flatMap((plan) => plan.targets);
+    probes.keep(new Set(targets.map(({ networkId }) => networkId)));
+    this.#isPlanned = true;
+    if (givenUp.size > 0) onGone([...givenUp]);
+  }
+
+  #findFaults(): Map<string, Verdict> {
+    const faults = new Map<string, Verdict>();
+    for (const { plan, health } of this.#checks.values()) {
+      if (health.verdict === "open") continue;
+      for (const { id } of plan.covers)
+        if (faults.get(id) !== "silent") faults.set(id, health.verdict);
+    }
+    return faults;
+  }
+
+  #filter(): UsableSet {
+    this.#usable = usableSet(this.#set, ({ id, taskId }) =>
+      this.#downTasks.has(taskId) ? "silent" : (this.#faults.get(id) ?? "open"),
+    );
+    return this.#usable;
+  }
+
+  #endConnections(failing: readonly Check[]): void {
+    if (failing.length === 0) return;
+    const { endpoint } = this.#usable;
+    const reached = [...endpoint.values()].filter(
+      (one) => isBackend(one) && !this.#faults.has(one.id),
+    );
+    const served = new Set(reached.map(({ networkId, serviceId }) => `${networkId}/${serviceId}`));
+    const gone = failing.flatMap(({ plan, health }) =>
+      plan.covers.filter(({ id, networkId, serviceId }) =>
+        endsConnections(health, {
+          isUsed: endpoint.get(id)?.serving === true,
+          hasOthers: served.has(`${networkId}/${serviceId}`),
+        }),
+      ),
+    );
+    if (gone.length > 0) this.#deps.onGone([...new Set(gone)]);
+  }
+
+  #updateReport(): void {
+    const sorted = (isListed: (check: Check) => boolean) =>
+      [...this.#checks]
+        .filter(([, check]) => isListed(check))
+        .sort(([a], [b]) => (a < b ? -1 : 1))
+        .slice(0, reportedMax);
+    const broken = sorted(({ plan, health }) => plan.kind === "path" && health.reported !== "open");
+    const answering = sorted((check) => check.plan.kind === "host" && check.isAnswering);
+    const report = {
+      broken: broken.map(([, { plan, health }]) => ({
+        nodeId: plan.nodeId,
+        isEncrypted: plan.isEncrypted,
+        passesSmallPackets: health.reported === "low-mtu",
+      })),
+      answering: answering.map(([, { plan }]) => plan.nodeId),
+    };
+    if (isDeepStrictEqual(report, this.#report)) return;
+    this.#report = report;
+    this.#deps.onReport();
+  }
+}

@@ -1,0 +1,140 @@
+import { addressOf } from "../../base/ip.ts";
+import type { EndpointAssignment } from "../../gen/skep/EndpointAssignment.ts";
+import { asksForEncryption } from "../../model/networks/encrypted-network.ts";
+import { maxInnerMtu } from "../../overlay/state/underlay.ts";
+import { encryptedMtu } from "../../overlay/tunnel/plan-tunnel.ts";
+import type { AssignmentSet } from "../agent/assignment-set.ts";
+
+/** Further tasks are judged by the paths to their nodes alone. */
+const taskChecksMax = 500;
+const sourcesMax = 3;
+const mtuMin = 576;
+
+/** Something that is probed. An answer from any of its targets is enough. */
+export interface CheckPlan {
+  /** A path to a node, a task's own address, or a host that the leader is missing. */
+  readonly kind: "path" | "task" | "host";
+  readonly nodeId: string;
+  readonly isEncrypted: boolean;
+  readonly targets: readonly Target[];
+  /** Whether the targets are known to be able to answer. */
+  readonly mustAnswer: boolean;
+  /** The tasks for which its verdict holds. */
+  readonly covers: readonly EndpointAssignment[];
+}
+
+export interface Target {
+  readonly networkId: string;
+  readonly ip: string;
+  /** This node's addresses on the network. The other node can only answer those that it has been told of. */
+  readonly sources: readonly string[];
+  readonly mtuMax: number;
+}
+
+export interface CheckFacts {
+  readonly nodeId: string;
+  /** Whether no leader is there to say which tasks have ended. */
+  readonly isAlone: boolean;
+  readonly missingNodes: readonly string[];
+  /** Whether the check with this key has found a fault. It then goes on for as long as it has targets. */
+  readonly hasFault: (key: string) => boolean;
+}
+
+/** Whether the leader lets traffic go to the endpoint. */
+export function isBackend({ serviceId, serving, servesIfReachable }: EndpointAssignment): boolean {
+  return serviceId !== "" && (serving || servesIfReachable === true);
+}
+
+/** Pure: what this node probes, by keys that stay the same while it does. */
+export function planChecks(
+  set: Pick<AssignmentSet, "network" | "endpoint">,
+  facts: CheckFacts,
+): Map<string, CheckPlan> {
+  const isEncrypted = ({ networkId }: EndpointAssignment) =>
+    asksForEncryption(set.network.get(networkId)?.driverOptions ?? {});
+  // A node's own address comes first, because it outlasts all tasks.
+  const rank = (one: EndpointAssignment) => (one.taskId === "" ? 0 : isBackend(one) ? 1 : 2);
+  const endpoints = [...set.endpoint.values()]
+    .filter(({ networkId, taskId }) => {
+      const network = set.network.get(networkId);
+      return network && !network.localSpec && (taskId !== "" || network.ingress);
+    })
+    .sort((a, b) => rank(a) - rank(b));
+  const own = groupBy(
+    endpoints.filter(({ nodeId }) => nodeId === facts.nodeId),
+    ({ networkId }) => networkId,
+  );
+  const sources = new Map(
+    [...own].map(([id, all]) => [
+      id,
+      all.slice(0, sourcesMax).map(({ address }) => addressOf(address)),
+    ]),
+  );
+  const remote = endpoints.filter((one) => one.nodeId !== facts.nodeId && own.has(one.networkId));
+
+  const checks = new Map<string, CheckPlan>();
+  const add = (
+    key: string,
+    kind: CheckPlan["kind"],
+    targets: readonly EndpointAssignment[],
+    covers = targets,
+  ) => {
+    const [first] = targets;
+    if (first === undefined) return;
+    checks.set(key, {
+      kind,
+      nodeId: first.nodeId,
+      isEncrypted: isEncrypted(first),
+      mustAnswer: Boolean(first.probeMtu),
+      covers: covers.filter(({ taskId }) => taskId !== ""),
+      targets: targets.map((one) => ({
+        networkId: one.networkId,
+        ip: addressOf(one.address),
+        sources: sources.get(one.networkId) ?? [],
+        mtuMax: mtuMaxOf(one, isEncrypted(one)),
+      })),
+    });
+  };
+  for (const [path, all] of groupBy(remote, (one) => `path/${one.nodeId}/${isEncrypted(one)}`)) {
+    // A task that is starting or stopping may have no address in the kernel.
+    const present = all.filter((one) => one.taskId === "" || isBackend(one));
+    const able = present.filter(({ probeMtu }) => probeMtu);
+    // That one task has answered says nothing about its successor.
+    const key = able.length > 0 ? path : `${path}/${present[0]?.id}`;
+    if (present.some(isBackend) || facts.hasFault(key))
+      add(key, "path", able.length > 0 ? able : present, all);
+  }
+  const unwatched = remote.filter(
+    (one) =>
+      isBackend(one) &&
+      (one.servesIfReachable || facts.isAlone || facts.hasFault(`task/${one.id}`)),
+  );
+  for (const one of unwatched.slice(0, taskChecksMax)) add(`task/${one.id}`, "task", [one]);
+  for (const id of facts.missingNodes) {
+    add(
+      `host/${id}`,
+      "host",
+      remote.filter(({ nodeId }) => nodeId === id),
+      [],
+    );
+  }
+  return checks;
+}
+
+// Hosts may have different MTUs, and TCP between their tasks then uses the lower one.
+function mtuMaxOf({ probeMtu, dataPathAddress }: EndpointAssignment, isEncrypted: boolean): number {
+  if (!probeMtu) return Number.POSITIVE_INFINITY;
+  const underlay = { local: dataPathAddress, source: "", mtu: probeMtu };
+  return Math.max(mtuMin, isEncrypted ? encryptedMtu(underlay) : maxInnerMtu(underlay));
+}
+
+function groupBy<T>(values: readonly T[], keyOf: (value: T) => string): Map<string, T[]> {
+  const groups = new Map<string, T[]>();
+  for (const value of values) {
+    const key = keyOf(value);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [value]);
+    else group.push(value);
+  }
+  return groups;
+}
