@@ -16,6 +16,7 @@ import {
   writeForwardQuery,
 } from "../wire.ts";
 import { AnswerCache } from "./cache.ts";
+import { SilentServers } from "./silent-servers.ts";
 
 const waitingMax = 1_024;
 const upstreamsMax = 3;
@@ -37,6 +38,7 @@ export class Forwarder {
   readonly #random: Random;
   readonly #cache: AnswerCache;
   readonly #inFlight = new Map<string, Promise<Buffer>>();
+  readonly #silent: SilentServers;
   #waiting = 0;
 
   constructor(
@@ -47,6 +49,7 @@ export class Forwarder {
     this.#upstreams = deps.upstreams;
     this.#clock = deps.clock;
     this.#random = deps.random;
+    this.#silent = new SilentServers(deps.clock);
     this.#cache = new AnswerCache(deps.clock);
   }
 
@@ -86,9 +89,11 @@ export class Forwarder {
   async #query(request: Buffer, question: Buffer): Promise<Buffer> {
     const deadline = this.#clock.monotonic() + totalMs;
     let failure: Buffer | undefined;
-    for (const upstream of this.#upstreams().slice(0, upstreamsMax)) {
+    const upstreams = this.#upstreams()
+      .slice(0, upstreamsMax)
+      .filter((upstream) => canonicalIp(splitHostPort(upstream, 53).host) !== ownAddress);
+    for (const upstream of upstreams) {
       const { host, port } = splitHostPort(upstream, 53);
-      if (canonicalIp(host) === ownAddress) continue;
       const leftMs = deadline - this.#clock.monotonic();
       if (leftMs <= 0) break;
       const id = randomInteger(this.#random, 0, 0xffff);
@@ -102,7 +107,10 @@ export class Forwarder {
         namespacePath: this.namespacePath,
       };
       try {
-        let packet = await queryByUdp(attempt, Math.min(leftMs, attemptMs));
+        let packet = await this.#silent.ask(upstream, upstreams, () =>
+          queryByUdp(attempt, Math.min(leftMs, attemptMs)),
+        );
+        if (packet === undefined) continue;
         if (isTruncated(packet)) {
           packet = await queryByTcp(attempt, Math.max(1, deadline - this.#clock.monotonic()));
         }
