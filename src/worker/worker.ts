@@ -28,14 +28,14 @@ import { Executor } from "./executor/executor.ts";
 import type { HealthView } from "./executor/health-watch.ts";
 import { Restarter } from "./executor/restarter.ts";
 import { shutDownTasks } from "./executor/shut-down-tasks.ts";
-import { TaskNetworking } from "./executor/task-networking.ts";
-import { NodeAddresses } from "./floating/node-addresses.ts";
+import type { TaskNetworking } from "./executor/task-networking.ts";
+import type { NodeAddresses } from "./floating/node-addresses.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
 import { NodeLogs } from "./logs/node-logs.ts";
 import { NodeMeter } from "./measures/node-meter.ts";
+import { createNetworkParts } from "./network-parts.ts";
 import type { PathWatch } from "./paths/path-watch.ts";
-import { watchPaths } from "./paths/watch-paths.ts";
-import { NodeProxy } from "./proxy/node-proxy.ts";
+import type { NodeProxy } from "./proxy/node-proxy.ts";
 import { createTaskStorage } from "./task-storage.ts";
 import { NodeTraffic } from "./traffic/node-traffic.ts";
 import { createVolumeParts } from "./volume-parts.ts";
@@ -75,7 +75,7 @@ export class Worker implements SessionListener {
   #set: AssignmentSet = emptyAssignmentSet;
 
   private constructor(options: WorkerOptions, deps: WorkerDeps, store: AssignmentStore) {
-    const { clock, random } = deps;
+    const { clock } = deps;
     this.#deps = deps;
     this.#store = store;
     this.sharing = new ImageSharing({
@@ -93,35 +93,11 @@ export class Worker implements SessionListener {
       log: deps.log.child({ module: "volumes" }),
     });
     this.volumeSource = new VolumeSource(this.#volumes, clock);
-    this.#networking = new TaskNetworking({
-      nodeId: options.nodeId,
-      overlay: deps.overlay,
-      taskLinks: deps.taskLinks,
-      dns: deps.dns,
-      clock,
-    });
-    this.proxy = new NodeProxy({
-      ...deps.proxyHost,
-      stateDir: options.stateDir,
-      networkPath: (networkId) => deps.overlay.networkPath(networkId),
-      onStatus: () => this.describeAgain(),
-      clock,
-      random,
-      log: deps.log.child({ module: "proxy" }),
-    });
-    this.#paths = watchPaths({
-      ...deps,
-      nodeId: options.nodeId,
-      networking: this.#networking,
-      proxy: this.proxy,
-      onReport: () => this.describeAgain(),
-    });
-    this.floating = new NodeAddresses({
-      ...deps,
-      hostIp: deps.proxyHost.hostIp,
-      hasSession: () => this.#hasSession,
-      onReports: () => this.describeAgain(),
-    });
+    const network = createNetworkParts(options, deps, this);
+    this.#networking = network.networking;
+    this.#paths = network.paths;
+    this.proxy = network.proxy;
+    this.floating = network.floating;
     this.#controller = new ContainerTasks({
       ...deps,
       keptLogs: { keep: (owner, path) => this.#logs.keep(owner, path) },

@@ -9,7 +9,7 @@ const silentPeersMax = 20;
 /** The part of the node's description that is about its networks. */
 export function describeNetworks(
   overlay: Pick<Overlay, "portHolders" | "hostRoutes" | "tunnel" | "underlayMtu">,
-  paths: DataPaths,
+  paths: Pick<DataPaths, "broken" | "answering">,
 ): Pick<NodeDescription, "heldPorts" | "addresses" | "routes" | "tunnelFaults" | "dataPaths"> {
   const { problem } = overlay.tunnel;
   const obstacle = problem ? `${problem.problem}: ${problem.remedy}` : "";
@@ -17,7 +17,7 @@ export function describeNetworks(
   return {
     heldPorts: describeHeldPorts(overlay.portHolders()),
     addresses: describeAddresses(),
-    dataPaths: { ...paths, mtu: overlay.underlayMtu },
+    dataPaths: { ...paths, unprobed: [], mtu: overlay.underlayMtu },
     routes: { subnets: [...overlay.hostRoutes] },
     ...((obstacle !== "" || silentPeers.length > 0) && { tunnelFaults: { obstacle, silentPeers } }),
   };
