@@ -7,7 +7,7 @@ import type { PathProbes } from "../../overlay/probes/path-probes.ts";
 import { type AssignmentSet, emptyAssignmentSet } from "../agent/assignment-set.ts";
 import { Check } from "./check.ts";
 import { endsConnections, type Verdict } from "./health.ts";
-import { isBackend, planChecks } from "./plan-checks.ts";
+import { isBackend, planChecks, switchesEncryption } from "./plan-checks.ts";
 import { type UsableSet, usableSet } from "./usable-set.ts";
 
 const roundMs = 1_000;
@@ -49,6 +49,8 @@ export class PathWatch {
   #downTasks: ReadonlySet<string> = new Set();
   /** The round in which the node has lost its leader; undefined while it has one. */
   #aloneSince: number | undefined = 0;
+  /** While a network's encryption is being switched, its probes could take the former path. */
+  #isSwitching = false;
   #isPlanned = true;
   #tokens = 0;
   #round = 0;
@@ -71,6 +73,7 @@ export class PathWatch {
 
   /** Takes new assignments, and returns `usable`. */
   follow(set: AssignmentSet): UsableSet {
+    this.#isSwitching ||= switchesEncryption(this.#set, set);
     this.#set = set;
     this.#planSoon();
     // A new task behind a broken path must get no traffic. Otherwise one plan serves all messages of a round.
@@ -145,7 +148,8 @@ export class PathWatch {
     }
     this.#endConnections(failing);
     this.#updateReport();
-    const isUrgent = this.#beginRounds(isRegular);
+    this.#isSwitching &&= this.#deps.isApplying();
+    const isUrgent = !this.#isSwitching && this.#beginRounds(isRegular);
     if (isRegular) this.#roundAtMs = clock.monotonic() + roundMs;
     if (this.#checks.size === 0) return;
     this.#schedule(isUrgent ? quickRoundMs : this.#roundAtMs - clock.monotonic());
@@ -170,7 +174,9 @@ export class PathWatch {
     const turns = Math.ceil(tasks.length / tasksPerRoundMax);
     let isUrgent = false;
     for (const check of checks) {
-      const hasTurn = check.plan.kind !== "task" || (check.token + this.#round) % turns === 0;
+      const { plan, health, token } = check;
+      const isReturning = health.verdict !== "open" && health.streak > 0;
+      const hasTurn = plan.kind !== "task" || isReturning || (token + this.#round) % turns === 0;
       if (!check.isUrgent && !(isRegular && hasTurn)) continue;
       if (check.begin((probe) => this.#deps.probes.send(probe))) isUrgent ||= check.isUrgent;
     }

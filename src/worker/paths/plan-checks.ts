@@ -121,6 +121,14 @@ export function planChecks(
   return checks;
 }
 
+/** Pure: whether a network moves from one kind of path to the other. */
+export function switchesEncryption(before: AssignmentSet, after: AssignmentSet): boolean {
+  return [...after.network.values()].some(({ id, driverOptions }) => {
+    const former = before.network.get(id)?.driverOptions ?? driverOptions;
+    return asksForEncryption(former) !== asksForEncryption(driverOptions);
+  });
+}
+
 // Hosts may have different MTUs, and TCP between their tasks then uses the lower one.
 function mtuMaxOf({ probeMtu, dataPathAddress }: EndpointAssignment, isEncrypted: boolean): number {
   if (!probeMtu) return Number.POSITIVE_INFINITY;

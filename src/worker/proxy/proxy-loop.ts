@@ -92,7 +92,7 @@ export class ProxyLoop {
    * do not serve in this set, so that it turns to others at once.
    */
   followStored(set: AssignmentSet): Promise<void> {
-    const endpoint = new Map([...set.endpoint].filter(([, { serving }]) => serving));
+    const endpoint = new Map([...set.endpoint].filter(([, one]) => one.serving || !one.routed));
     return this.follow({ ...set, endpoint });
   }
 

@@ -21,6 +21,7 @@ class WatchingNode {
   sent = 0;
   changes = 0;
   timerDelayMs = 0;
+  isApplying = false;
   #passes: (probe: Probe) => boolean = always;
 
   constructor(onB: Partial<EndpointAssignment> = {}) {
@@ -33,7 +34,7 @@ class WatchingNode {
     this.watch = new PathWatch({
       nodeId: "a",
       probes: { send, answers: () => answers.splice(0), keep: () => {} },
-      isApplying: never,
+      isApplying: () => this.isApplying,
       onUsable: () => this.changes++,
       onGone: (endpoints) => {
         for (const { id } of endpoints) this.gone.add(id);
@@ -54,7 +55,7 @@ class WatchingNode {
     return [...this.watch.usable.endpoint.values()].flatMap((one) => (one.serving ? one.id : []));
   }
 
-  assign(onB: Partial<EndpointAssignment>): this {
+  assign(onB: Partial<EndpointAssignment>, driverOptions = {}): this {
     const endpoints = all.map((id) => {
       const [serviceId, nodeId] = id.split("-");
       const common = {
@@ -66,7 +67,7 @@ class WatchingNode {
       const one = { ...common, id, taskId: id, address: id, serviceId, nodeId };
       return [id, { ...one, ...(nodeId === "b" && onB) } as EndpointAssignment] as const;
     });
-    const network = new Map([["n", { id: "n", driverOptions: {} } as NetworkAssignment]]);
+    const network = new Map([["n", { id: "n", driverOptions } as NetworkAssignment]]);
     this.watch.follow({
       ...emptyAssignmentSet,
       isComplete: true,
@@ -130,6 +131,15 @@ describe("a node that watches its data paths", () => {
     const node = new WatchingNode().run(12, never);
     assert.deepEqual([node.used, node.watch.report().broken, node.gone.size], [withoutB, [], 0]);
     assert.equal(node.run(6, never).watch.report().broken.length, 1);
+  });
+
+  it("keeps the connections during a slow switch to encryption", () => {
+    const node = new WatchingNode().run(5);
+    node.isApplying = true;
+    node.assign({}, { encrypted: "" }).run(3);
+    node.isApplying = false;
+    assert.deepEqual([node.run(10, never).gone.size, node.watch.report().broken], [0, []]);
+    assert.deepEqual(node.run(2).used, all);
   });
 
   it("ends the connections to a sole task much later than others", () => {
