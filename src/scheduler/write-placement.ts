@@ -102,6 +102,7 @@ function assigned(
     moving: task.moving,
   };
   if (task.kept) placed.kept = task.kept;
+  if (task.earlierRestarts) placed.earlierRestarts = task.earlierRestarts;
   if (task.startPeriodMs) placed.startPeriodMs = task.startPeriodMs;
   return task.appliedVolumes ? { ...placed, appliedVolumes: task.appliedVolumes } : placed;
 }

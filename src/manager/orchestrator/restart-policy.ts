@@ -1,6 +1,7 @@
 import type { Task } from "../../gen/skep/Task.ts";
 import { type RestartPolicyValues, stopGracePeriodMs } from "../../model/defaults.ts";
 import { restartPolicyOfTask } from "../../model/job-schedule.ts";
+import { localRestartsOf } from "../../model/local-restarts.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { beforeStopSignalMs } from "../../model/networks/balancer-labels.ts";
 import { isNodeFault } from "../../model/pressure.ts";
@@ -39,16 +40,17 @@ export function mayRestart(ended: Task, tasksOfSlot: readonly Task[]): boolean {
   if (policy.condition === "RESTART_NONE") return false;
   if (succeeded && (isJob || policy.condition === "RESTART_ON_FAILURE")) return false;
   if (policy.maxAttempts === 0 || !isAttempt(ended)) return true;
-  // The first task of a version does not count as a restart.
+  // The first run of a version does not count as a restart.
   const restarts = tasksOfSlot
     .filter((task) => specVersionOf(task) === specVersionOf(ended) && isAttempt(task))
+    .flatMap(runsOf)
     .slice(1);
   return attemptsOf(restarts, observedAtMs(ended), policy) < policy.maxAttempts;
 }
 
 /** Whether the task counts against its slot's restart attempts. One that was stopped, or lost with its node, does not. */
 export function isAttempt(task: Task): boolean {
-  return endedByItself(task) && !isExcused(task);
+  return endedByItself(task) && !isExcused(task) && task.status?.reason?.kind !== "host-restarted";
 }
 
 // The end of such a task says nothing about its program.
@@ -56,20 +58,34 @@ function isExcused(task: Task): boolean {
   return isNodeFault(task) || task.status?.reason?.kind === "restarted";
 }
 
+interface Run {
+  readonly atMs: number;
+  readonly lastedMs: number;
+}
+
+// A task has several runs if its node restarted it without a leader.
+function runsOf(task: Task): Run[] {
+  const starts = [runningAtMs(task) ?? observedAtMs(task), ...localRestartsOf(task).atMs];
+  const { delayMs } = restartPolicyOfTask(task);
+  return starts.map((startMs, index) => {
+    const nextMs = starts[index + 1];
+    const endMs = nextMs === undefined ? observedAtMs(task) : nextMs - delayMs;
+    return { atMs: index === 0 ? createdAtMs(task) : startMs, lastedMs: endMs - startMs };
+  });
+}
+
 // Counts the restarts within the window. If the delays alone would fill the window, the limit could never be reached.
 // Then all restarts count since the last one that ran for a whole window.
 function attemptsOf(
-  restarts: readonly Task[],
+  restarts: readonly Run[],
   endMs: number,
   { windowMs, delayMs, maxAttempts }: RestartPolicyValues,
 ): number {
   if (windowMs === 0) return restarts.length;
   if (windowMs > maxAttempts * delayMs) {
-    return restarts.filter((task) => createdAtMs(task) >= endMs - windowMs).length;
+    return restarts.filter(({ atMs }) => atMs >= endMs - windowMs).length;
   }
-  const hasLasted = (task: Task): boolean =>
-    observedAtMs(task) - (runningAtMs(task) ?? observedAtMs(task)) >= windowMs;
-  return restarts.length - 1 - restarts.findLastIndex(hasLasted);
+  return restarts.length - 1 - restarts.findLastIndex(({ lastedMs }) => lastedMs >= windowMs);
 }
 
 /**

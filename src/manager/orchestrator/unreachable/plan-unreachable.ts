@@ -18,7 +18,10 @@ import {
 import { isTaskDirty, sameTaskSpec } from "../updates/dirty.ts";
 import { isSoleWriter } from "./replacement-wait.ts";
 
-/** A node reports all its tasks when it connects. If that report came just before the task was marked, none follows. */
+/**
+ * A node reports all its tasks when it connects. It may be restarting this one, or have reported it just before it was
+ * marked. After this time the slot goes on with its replacement, if one runs.
+ */
 const reportWaitMs = 30_000;
 const pathPollMs = 5_000;
 /** One entry removes so many replacements, the newest ones. Older ones have ended, and stay in the history. */
@@ -76,6 +79,7 @@ function planTask(
   const trustedMs = isReported ? 0 : timestampMs(node.meta?.updatedAt) + reportWaitMs;
   const atMs = isReplaced && hasBrokenPath(task, node, nodes) ? nowMs + pathPollMs : trustedMs;
   if (atMs > nowMs) return [...actions, { kind: "wakeAt", atMs }];
+  if (isReplaced && !isReported) return giveUp;
   // The successors of an update stay, and take over in the update's order.
   return [adoption(task, isOutdated ? later.filter((one) => sameTaskSpec(one, task)) : later)];
 }

@@ -125,6 +125,29 @@ describe("mayRestart", () => {
     });
   }
 
+  for (const [name, status, want] of [
+    ["a task that was lost", { state: "RUNNING" }, true],
+    ["a task that was stopped", { state: "SHUTDOWN" }, true],
+    ["a reboot", { state: "FAILED", reason: { kind: "host-restarted" } }, true],
+    ["a crash", { state: "FAILED" }, false],
+  ] as const) {
+    it(`${want ? "does not count" : "counts"} ${name} as an attempt`, () => {
+      const spec = aTaskSpec({ restart: { maxAttempts: 1 } });
+      const [other, crashed] = [aTask({ spec, status }), made(5, "FAILED", 6, { spec })];
+      assert.equal(mayRestart(crashed, [other, crashed]), want);
+      assert.equal(mayRestart(other, [crashed, other]), want);
+    });
+  }
+
+  it("counts the restarts of a node without a leader", () => {
+    const status = { state: "FAILED" as const, localRestarts: { count: 2, atMs: [t0, t0 + 1] } };
+    const results = [2, 3].map((maxAttempts) => {
+      const task = aTask({ spec: aTaskSpec({ restart: { maxAttempts } }), status });
+      return mayRestart(task, [task]);
+    });
+    assert.deepEqual(results, [false, true]);
+  });
+
   it("does not count tasks of other versions", () => {
     const spec = aTaskSpec({ restart: { maxAttempts: 1 } });
     const old = [0, 1, 2].map((n) => made(n, "FAILED", n + 1, { spec, specVersion: { index: 1 } }));

@@ -91,6 +91,10 @@ describe("a task whose node the leader has lost", () => {
     ],
     "does not wait for ever": [
       { original: marked, replacement: {}, laterMs: 30_000 },
+      "SHUTDOWN RUNNING",
+    ],
+    "is adopted without a report if nothing else runs": [
+      { original: marked, replacement: pending, laterMs: 30_000 },
       "RUNNING REMOVE",
     ],
     "takes its slot back": [{ original: reported, replacement: {} }, "RUNNING REMOVE"],
