@@ -97,6 +97,10 @@ bench-soak: deps-cluster deps-debian-root deps-disks compile
 bench-agents: deps-cluster compile
 	@node dist/bench/agents.js
 
+## Starts and updates swarms of 5, 20 and 50 real daemons, beside 0.5.0. `make bench-scale NODES=5` chooses the sizes.
+bench-scale: deps-cluster deps-routes deps-encryption compile
+	@node dist/bench/scale/main.js $(if $(NODES),--nodes $(NODES))
+
 ## Measures what metrics cost: the CPU time of the leader and of an agent, and the leader's memory.
 bench-metrics: deps-cluster compile
 	@node --expose-gc dist/bench/metrics/main.js
