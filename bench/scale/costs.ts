@@ -8,7 +8,7 @@ export const repairSeconds = 30;
 const calmSecondsMax = 20;
 /** Replacements go on until so many readings of a worker are taken, within these numbers of rounds. */
 const readingsMin = 60;
-const rounds = { min: 3, max: 12 };
+const rounds = { min: 3, max: 10 };
 
 /** A worker's mean CPU time in each of the next seconds. */
 export async function steadyCost({ workers }: Swarm, seconds: number): Promise<CpuTime> {
@@ -48,7 +48,7 @@ export async function replacementCost(swarm: Swarm, steady: CpuTime): Promise<Cp
 // A node that lags behind would apply two changes for the price of one.
 async function untilCalm(swarm: Swarm, steady: CpuTime): Promise<void> {
   for (let second = 0; second < calmSecondsMax; second += 1) {
-    if (totalMs(await steadyCost(swarm, 1)) < 1.25 * totalMs(steady)) return;
+    if (totalMs(await steadyCost(swarm, 1)) < 1.5 * totalMs(steady)) return;
   }
 }
 

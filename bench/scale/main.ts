@@ -92,10 +92,9 @@ async function measureCosts(swarm: Swarm): Promise<Costs> {
   // The first repair after a change is part of that change.
   await runPhase(swarm, "settling", () => sleep(repairSeconds * 1000));
   const idle = await runPhase(swarm, "idle", () => steadyCost(swarm, 2 * repairSeconds));
-  const serve = () => steadyCost(swarm, repairSeconds);
-  const steady = await runPhase(swarm, "only requests", serve, swarm.daemons);
-  const replace = () => replacementCost(swarm, steady);
-  const replacement = await runPhase(swarm, "single replacements", replace, swarm.daemons);
+  const replacement = await runPhase(swarm, "single replacements", () =>
+    replacementCost(swarm, idle),
+  );
   return { idle, replacement };
 }
 
