@@ -1,3 +1,4 @@
+import { pollDelayMs } from "../base/async/poll-delay.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 
 const repairMs = 30_000;
@@ -20,7 +21,7 @@ export class RepairTimer {
   }
 
   start(): void {
-    this.#timer = this.#clock.setTimer(this.#pauseMs, () => {
+    this.#timer = this.#clock.setTimer(pollDelayMs(this.#clock, this.#pauseMs), () => {
       void this.#repair().finally(() => {
         if (this.isRunning) this.start();
       });

@@ -1,7 +1,4 @@
-import { close, readSync, write } from "node:fs";
-import { getSystemErrorName, promisify } from "node:util";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
-import { netfilterSocketIn } from "../../base/kernel/namespace-socket.ts";
+import { ClusterError } from "../../base/errors.ts";
 import {
   drop,
   getTable,
@@ -10,7 +7,8 @@ import {
   type Rule,
   replaceIngressTable,
   setTransport,
-} from "./nftables-messages.ts";
+} from "../../base/kernel/nftables-messages.ts";
+import { sendToNftables } from "../../base/kernel/nftables-socket.ts";
 
 export const resolverAddress = "127.0.0.11";
 export const dnsPort = 53;
@@ -19,7 +17,6 @@ const table = "skep-dns";
 const protocols = { udp: { number: 17, checksumAt: 6 }, tcp: { number: 6, checksumAt: 16 } };
 const ends = { source: { addressAt: 12, portAt: 0 }, destination: { addressAt: 16, portAt: 2 } };
 const tcpSequenceAt = 4;
-const netlinkError = 2;
 
 /** The ports on which a resolver really listens. */
 export type ResolverPorts = Readonly<Record<keyof typeof protocols, number>>;
@@ -41,7 +38,7 @@ export async function redirectPorts(namespacePath: string, ports: ResolverPorts)
       changePort(protocol, "source", ports[protocol], dnsPort),
     ]),
   ];
-  const failure = await send(namespacePath, replaceIngressTable(table, "lo", rules));
+  const failure = await sendToNftables(namespacePath, replaceIngressTable(table, "lo", rules));
   if (failure === undefined) return;
   throw new ClusterError(
     "INTERNAL",
@@ -50,7 +47,7 @@ export async function redirectPorts(namespacePath: string, ports: ResolverPorts)
 }
 
 export async function hasRedirect(namespacePath: string): Promise<boolean> {
-  return (await send(namespacePath, getTable(table))) === undefined;
+  return (await sendToNftables(namespacePath, getTable(table))) === undefined;
 }
 
 function changePort(
@@ -76,23 +73,4 @@ function hasEnd(protocol: keyof typeof protocols, end: keyof typeof ends, port: 
 
 function portBytes(port: number): number[] {
   return [port >> 8, port & 0xff];
-}
-
-/** Resolves with the name of the kernel's error, if there is one. Writing and closing may block, so a thread does it. */
-async function send(namespacePath: string, messages: Buffer): Promise<string | undefined> {
-  const fd = netfilterSocketIn(namespacePath);
-  try {
-    await promisify(write)(fd, messages);
-    const reply = Buffer.alloc(20);
-    readSync(fd, reply);
-    return reply.readUInt16LE(4) === netlinkError
-      ? getSystemErrorName(reply.readInt32LE(16))
-      : undefined;
-  } catch (error) {
-    // The kernel replies during the write, and not at all to a transaction that succeeds.
-    if (errnoCode(error) === "EAGAIN") return undefined;
-    throw error;
-  } finally {
-    close(fd, () => {});
-  }
 }

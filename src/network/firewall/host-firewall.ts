@@ -1,5 +1,6 @@
 import { backoffMs } from "../../base/async/backoff.ts";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
+import { pollDelayMs } from "../../base/async/poll-delay.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { NftablesEvents } from "../../base/kernel/nftables-events.ts";
 import type { Logger } from "../../base/log.ts";
@@ -237,7 +238,7 @@ export class HostFirewall {
   }
 
   #schedule(): void {
-    this.#timer = this.#options.clock.setTimer(eventsMs, () => {
+    this.#timer = this.#options.clock.setTimer(pollDelayMs(this.#options.clock, eventsMs), () => {
       if (this.#events === undefined) return;
       this.#handleEvents(this.#events)
         .catch((err: unknown) => {

@@ -9,6 +9,9 @@ const timeoutMs = 15_000;
 /** The path of a network namespace; undefined stands for the host's. */
 export type Namespace = string | undefined;
 
+/** The path of the host's namespace. */
+export const hostNamespace = "/proc/self/ns/net";
+
 /**
  * Runs a program in a namespace. A child process starts in the namespace of the thread that forks it, so `nsenter` is
  * not needed.

@@ -1,12 +1,11 @@
-import { createReadStream, existsSync, openSync, readFileSync, writeFileSync } from "node:fs";
-import { text } from "node:stream/consumers";
+import { closeSync, existsSync, openSync, readFile, readFileSync, writeFileSync } from "node:fs";
+import { promisify } from "node:util";
 import { familyOf } from "../../base/cidr.ts";
 import { errnoCode } from "../../base/errors.ts";
 import { canonicalIp } from "../../base/ip.ts";
 import { inNetworkNamespace } from "../../base/kernel/linux.ts";
-import { type Namespace, tryIn } from "./commands.ts";
+import { hostNamespace, type Namespace, tryIn } from "./commands.ts";
 
-const hostNamespace = "/proc/self/ns/net";
 const settings = "/proc/sys/net/netfilter/nf_conntrack_";
 const listing = "/proc/thread-self/net/nf_conntrack";
 const listedFlowsMax = 512;
@@ -104,7 +103,8 @@ async function listFewFlows(namespace: Namespace): Promise<readonly string[] | u
     if (count === 0) return [];
     if (count > listedFlowsMax || !existsSync(listing)) return undefined;
     const fd = inNetworkNamespace(namespace ?? hostNamespace, () => openSync(listing, "r"));
-    const entries = new Set((await text(createReadStream("", { fd }))).match(/.+/g));
+    const text = await promisify(readFile)(fd, "latin1").finally(() => closeSync(fd));
+    const entries = new Set(text.match(/.+/g));
     // The kernel may skip an entry if the table changes during the reading.
     if (entries.size === count && countFlows(namespace) === count) return [...entries];
   }

@@ -5,13 +5,14 @@ import { linkIndex } from "../../base/kernel/bpf.ts";
 import { inNetworkNamespace, systemError } from "../../base/kernel/linux.ts";
 import { routingSocketIn } from "../../base/kernel/namespace-socket.ts";
 import { attribute } from "../../base/kernel/netlink-attribute.ts";
+import type { LinkInfo } from "./link-info.ts";
+import { dump, ipIn, macIn } from "./routing-dump.ts";
 
 // Each task that comes or goes changes these entries on all nodes of its networks. Starting `ip` and `bridge` for that
 // would be half of all the programs that an update runs, so they are written by rtnetlink(7).
 
 /** A permanent entry of a link. */
-export interface EntryChange {
-  readonly action: "set" | "remove";
+export interface LinkEntry {
   /**
    * - neighbour: `ip` has the address `mac`.
    * - remote: a VXLAN device sends frames for `mac` to the node `ip`.
@@ -21,6 +22,10 @@ export interface EntryChange {
   readonly link: string;
   readonly mac?: string;
   readonly ip?: string;
+}
+
+export interface EntryChange extends LinkEntry {
+  readonly action: "set" | "remove";
 }
 
 /** RTM_NEWNEIGH with NLM_F_REQUEST, NLM_F_REPLACE and NLM_F_CREATE; RTM_DELNEIGH with the first. */
@@ -33,7 +38,9 @@ const bitsOf = {
   remote: { state: 0xc0, flags: 2 },
   port: { state: 0x42, flags: 4 },
 } as const;
-const fields = { ip: 1, mac: 2 } as const;
+const fields = { ip: 1, mac: 2, master: 9 } as const;
+/** NUD_NOARP, the state in which a bridge lists its static entries. */
+const isStatic = 0x40;
 /** struct nlmsghdr and struct ndmsg */
 const headerBytes = 28;
 /** The errors of so many messages fit into the socket's buffer. */
@@ -66,6 +73,21 @@ export async function changeEntries(path: string, changes: readonly EntryChange[
   } finally {
     closeSync(fd);
   }
+}
+
+/** The entries of these links, without those that the kernel has made itself. */
+export async function listEntries(path: string, links: readonly LinkInfo[]): Promise<LinkEntry[]> {
+  const names = new Map(links.map(({ ifindex, ifname }) => [ifindex, ifname]));
+  const all = [...(await dump(path, "neighbours")), ...(await dump(path, "forwarding entries"))];
+  return all.flatMap(({ index, message, fields: found }): LinkEntry | [] => {
+    const [link, mac] = [names.get(index) ?? "", macIn(found.get(fields.mac))];
+    const [ip, state] = [ipIn(found.get(fields.ip)), message.readUInt16LE(24)];
+    if (ip === undefined) {
+      return found.has(fields.master) && state === isStatic ? { kind: "port", link, mac } : [];
+    }
+    if (message.readUInt8(16) === families.bridge) return { kind: "remote", link, mac, ip };
+    return state & bitsOf.neighbour.state ? { kind: "neighbour", link, mac, ip } : [];
+  });
 }
 
 function messageOf(

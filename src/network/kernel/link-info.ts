@@ -1,5 +1,6 @@
 /** A network interface, in the terms of `ip -j link show`. Only `listLinks` gives `linkinfo`. */
 export interface LinkInfo {
+  readonly ifindex?: number;
   readonly ifname: string;
   /** MAC address. */
   readonly address?: string;

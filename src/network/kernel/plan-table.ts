@@ -7,6 +7,14 @@ export interface Chain {
   readonly hook?: string;
   /** Rules must not use maps: see `planTableChange`. */
   readonly rules: readonly string[];
+  /** Set by `balancerChain`: what the rules do. */
+  readonly balancer?: Balancer;
+}
+
+/** Distributes connections by round robin. The targets are "ip:port" if there is a protocol, and otherwise "ip". */
+export interface Balancer {
+  readonly targets: readonly string[];
+  readonly protocol?: "tcp" | "udp" | "sctp";
 }
 
 /** The packets that a table sees, by the names of nftables: IPv4, IPv6, or the frames of bridges. */
@@ -68,6 +76,12 @@ export function roundRobin(targets: readonly string[], match = ""): string[] {
     const remaining = targets.length - index;
     return `${match}${remaining === 1 ? "" : `numgen inc mod ${remaining} 0 `}dnat to ${target}`;
   });
+}
+
+/** Pure: a chain of `roundRobin` alone. Its targets can change without a child process. */
+export function balancerChain(name: string, balancer: Balancer): Chain {
+  const match = balancer.protocol === undefined ? "" : `meta l4proto ${balancer.protocol} `;
+  return { name, rules: roundRobin(balancer.targets, match), balancer };
 }
 
 function table(name: string, chains: readonly string[][]): string[] {

@@ -1,4 +1,6 @@
-import { type Namespace, nftApply, nftTable, tryIn } from "./commands.ts";
+import { nftablesGeneration, sendToNftables } from "../../base/kernel/nftables-socket.ts";
+import { planBalancerChange } from "./balancer-messages.ts";
+import { hostNamespace, type Namespace, nftApply, nftTable, tryIn } from "./commands.ts";
 import { trackLongConnections } from "./conntrack.ts";
 import type { TableFamily } from "./plan-table.ts";
 import { type Chain, planNewTable, planTableChange } from "./plan-table.ts";
@@ -11,6 +13,8 @@ export class RuleTable {
   /** The kernel's current chains, empty without a table; undefined if unknown. */
   #chains: readonly Chain[] | undefined;
   #listing: string | undefined;
+  /** The namespace's last transaction before the listing. */
+  #generation: number | undefined;
 
   constructor(namespace: Namespace, name: string, family: TableFamily = "ip") {
     this.#family = family;
@@ -28,7 +32,8 @@ export class RuleTable {
     if (script === "") return;
     this.#chains = undefined;
     this.#listing = undefined;
-    await nftApply(this.#namespace, script);
+    const isDone = before !== undefined && (await this.#changeBalancers(before, chains));
+    if (!isDone) await nftApply(this.#namespace, script);
     if (before === undefined || before.length === 0) trackLongConnections(this.#namespace);
     this.#chains = chains;
   }
@@ -46,11 +51,25 @@ export class RuleTable {
    */
   async check(): Promise<boolean> {
     if (this.#chains === undefined || this.#chains.length === 0) return false;
+    const generation = await nftablesGeneration(this.#namespace ?? hostNamespace);
+    const isUntouched = generation !== undefined && generation === this.#generation;
+    if (isUntouched && this.#listing !== undefined) return false;
     // The listing is taken at a check rather than after each change, because it costs a child process.
     const listing = await nftTable(this.#namespace, this.#name, this.#family);
     const changed = listing === undefined || (this.#listing ?? listing) !== listing;
     this.#listing = listing;
+    this.#generation = generation;
     if (changed) this.#chains = undefined;
     return changed;
+  }
+
+  /** Resolves with false if nothing was changed. `nft` then does the work, or says why the kernel refuses it. */
+  async #changeBalancers(before: readonly Chain[], after: readonly Chain[]): Promise<boolean> {
+    const messages = this.#family === "ip" && planBalancerChange(this.#name, before, after);
+    if (!messages) return false;
+    return await sendToNftables(this.#namespace ?? hostNamespace, messages).then(
+      (failure) => failure === undefined,
+      () => false,
+    );
   }
 }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import type { Logger } from "../../base/log.ts";
 import { kernelHasIpv6 } from "../kernel/ipv6-links.ts";
@@ -20,6 +21,8 @@ export class VxlanWall {
   readonly #options: VxlanWallOptions;
   readonly #tables: ReadonlyMap<4 | 6, RuleTable>;
   readonly #run = new CoalescedRun(() => this.#apply());
+  /** What the rules in the kernel were planned from. */
+  #shown: readonly unknown[] | undefined;
   #verify = false;
   #isFailing = false;
 
@@ -42,6 +45,9 @@ export class VxlanWall {
     if (dataPath === "unknown") return;
     const verify = this.#verify;
     this.#verify = false;
+    const basis = [dataPath, links(), routesIpv6()];
+    if (!verify && isDeepStrictEqual(basis, this.#shown)) return;
+    this.#shown = undefined;
     try {
       for (const [family, table] of this.#tables) {
         if (verify) await table.check();
@@ -49,6 +55,7 @@ export class VxlanWall {
           ? table.remove()
           : table.show(planVxlanRules(dataPath, links(), family, family === 4 || routesIpv6())));
       }
+      this.#shown = basis;
       this.#isFailing = false;
     } catch (err) {
       if (!this.#isFailing) log.error({ err }, "cannot close the nodes' VXLAN port to containers");

@@ -42,10 +42,9 @@ export class MeshForwarding {
   /** Call this after the link and the rules are in place, at each change of the tasks and at each repair. */
   update(link: MeshEnds, targets: ReadonlySet<string>, isRepair: boolean): void {
     // Each review walks the kernel's whole table. A stale entry does harm only if its task has left.
+    const hasLost = [...this.#targets].some((target) => !targets.has(target));
     const isDue =
-      isRepair ||
-      this.#path !== link.namespacePath ||
-      ([...this.#targets].some((target) => !targets.has(target)) && this.#mayHaveFlows());
+      this.#path !== link.namespacePath || ((isRepair || hasLost) && this.#mayHaveFlows());
     this.#load(link);
     this.#targets = targets;
     this.#path = link.namespacePath;

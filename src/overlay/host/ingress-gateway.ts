@@ -1,12 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import {
-  bridgeBatch,
-  ipBatch,
-  listJson,
-  setSysctls,
-  tryIn,
-} from "../../network/kernel/commands.ts";
-import type { AddressedLink } from "../../network/kernel/link-info.ts";
+import { bridgeBatch, ipBatch, setSysctls, tryIn } from "../../network/kernel/commands.ts";
+import { listIpv4Links } from "../../network/kernel/list-links.ts";
 import { RuleTable } from "../../network/kernel/rule-table.ts";
 import { type HostNames, ingressUplink, networkBridge, sandboxTable } from "../../network/names.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
@@ -70,7 +64,7 @@ export class IngressGateway {
 
   async #connect(link: IngressLink): Promise<void> {
     const path = link.namespacePath;
-    const links = await listJson<AddressedLink>(path, "ip", ["addr", "show"]);
+    const links = await listIpv4Links(path);
     this.#link = undefined;
     const plan = planIngressLink(this.#names, link, links);
     // There may be a link to a former ingress network, or one with another address.

@@ -1,5 +1,5 @@
 import { addressOf } from "../../base/ip.ts";
-import { type Chain, roundRobin } from "../../network/kernel/plan-table.ts";
+import { balancerChain, type Chain } from "../../network/kernel/plan-table.ts";
 import { ingressUplink, networkBridge } from "../../network/names.ts";
 import { admissionRules } from "../fast-path/bypassed-flows.ts";
 import { rotate } from "../state/backends.ts";
@@ -18,10 +18,12 @@ export function planIngressRules(
 ): readonly Chain[] {
   const open = ports.filter(({ mode, targets }) => mode === "ingress" && targets.length > 0);
   return [
-    ...open.map((port) => ({
-      name: chainOf(port),
-      rules: roundRobin(rotate(port.targets, offset), `meta l4proto ${port.protocol} `),
-    })),
+    ...open.map((port) =>
+      balancerChain(chainOf(port), {
+        targets: rotate(port.targets, offset),
+        protocol: port.protocol,
+      }),
+    ),
     {
       name: "publish",
       hook: "type nat hook prerouting priority -100",

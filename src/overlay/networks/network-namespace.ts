@@ -1,8 +1,8 @@
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { ipBatch, listJson, type Namespace, tryIn } from "../../network/kernel/commands.ts";
+import { ipBatch, type Namespace, tryIn } from "../../network/kernel/commands.ts";
 import { allowIpv6Neighbours, canCarryIpv6 } from "../../network/kernel/ipv6-links.ts";
-import { changeEntries } from "../../network/kernel/link-entries.ts";
+import { changeEntries, listEntries } from "../../network/kernel/link-entries.ts";
 import { listLinks } from "../../network/kernel/list-links.ts";
 import {
   makeNamespace,
@@ -16,7 +16,7 @@ import { type BridgePort, filterLldpLine } from "../../network/walls/source-rule
 import { BridgeBypass } from "../fast-path/bridge-bypass.ts";
 import type { FastPathOptions } from "../fast-path/loaded-programs.ts";
 import { withChangedRemotes } from "./changed-remotes.ts";
-import { type ForwardingEntry, type NeighbourEntry, observedNetwork } from "./observed-network.ts";
+import { observedNetwork } from "./observed-network.ts";
 import {
   emptyObservedNetwork,
   expectedNetwork,
@@ -192,20 +192,7 @@ export class NetworkNamespace {
   }
 
   async #observe(): Promise<ObservedNetwork> {
-    const [links, forwarding, neighbours] = await Promise.all([
-      listLinks(this.path),
-      this.#entries<ForwardingEntry>("bridge", ["fdb", "show"]),
-      this.#entries<NeighbourEntry>("ip", ["neigh", "show", "nud", "permanent"]),
-    ]);
-    return observedNetwork(links, forwarding, neighbours);
-  }
-
-  /** A listing that cannot be read counts as empty: all wanted entries are written again, and stale ones stay. */
-  #entries<T>(file: "ip" | "bridge", args: readonly string[]): Promise<readonly T[]> {
-    return listJson<T>(this.path, file, args).catch((err: unknown) => {
-      const { networkId, log } = this.#options;
-      log.warn({ err, networkId }, "cannot read the entries of a network: writing them again");
-      return [];
-    });
+    const links = await listLinks(this.path);
+    return observedNetwork(links, await listEntries(this.path, links));
   }
 }

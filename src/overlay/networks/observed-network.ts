@@ -1,30 +1,12 @@
+import type { LinkEntry } from "../../network/kernel/link-entries.ts";
 import type { LinkInfo } from "../../network/kernel/link-info.ts";
 import { networkBridge, networkVxlan } from "../../network/names.ts";
 import type { ObservedNetwork, VxlanSettings } from "./plan-network.ts";
 
-/** The parts of `bridge -j fdb show` that are read. */
-export interface ForwardingEntry {
-  readonly mac: string;
-  readonly ifname: string;
-  readonly dst?: string;
-  readonly master?: string;
-  readonly flags?: readonly string[];
-  readonly state?: string;
-}
-
-/** The parts of `ip -j neigh show` that are read. */
-export interface NeighbourEntry {
-  readonly dst: string;
-  readonly dev: string;
-  readonly lladdr?: string;
-  readonly state?: readonly string[];
-}
-
-/** Pure: reads the content of a network's namespace from the listings of `ip` and `bridge`. */
+/** Pure: the content of a network's namespace, from the kernel's listings. */
 export function observedNetwork(
   links: readonly LinkInfo[],
-  forwarding: readonly ForwardingEntry[],
-  neighbours: readonly NeighbourEntry[],
+  entries: readonly LinkEntry[],
 ): ObservedNetwork {
   const byName = new Map(links.map((link) => [link.ifname, link]));
   const vxlan = byName.get(networkVxlan);
@@ -33,27 +15,22 @@ export function observedNetwork(
     if (link.linkinfo?.info_kind !== "veth") continue;
     ports.set(link.ifname, { ready: isUp(link) && link.master === networkBridge });
   }
-  const remote = new Map<string, string>();
-  const entries = new Map<string, string>();
-  for (const entry of forwarding) {
-    if (entry.dst !== undefined && entry.ifname === networkVxlan) {
-      remote.set(entry.mac, entry.dst);
-    } else if (entry.master === networkBridge && entry.state === "static") {
-      entries.set(entry.mac, entry.ifname);
-    }
+  const forwarding = new Map<string, string>();
+  const bridgeEntries = new Map<string, string>();
+  const neighbours = new Map<string, string>();
+  for (const { kind, link, mac = "", ip = "" } of entries) {
+    if (kind === "port" && byName.get(link)?.master === networkBridge) bridgeEntries.set(mac, link);
+    if (kind === "remote" && link === networkVxlan) forwarding.set(mac, ip);
+    if (kind === "neighbour" && link === networkVxlan) neighbours.set(ip, mac);
   }
   return {
     bridge: byName.has(networkBridge),
     vxlan: vxlanOf(vxlan),
     linked: isUp(byName.get(networkBridge)) && isUp(vxlan) && vxlan?.master === networkBridge,
     ports,
-    forwarding: remote,
-    bridgeEntries: entries,
-    neighbours: new Map(
-      neighbours
-        .filter(({ dev, state }) => dev === networkVxlan && state?.includes("PERMANENT"))
-        .map(({ dst, lladdr }) => [dst, lladdr ?? ""]),
-    ),
+    forwarding,
+    bridgeEntries,
+    neighbours,
   };
 }
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { familyOf, type IpFamily } from "../../base/cidr.ts";
 import { addressOf } from "../../base/ip.ts";
-import { type Chain, roundRobin } from "../../network/kernel/plan-table.ts";
+import { balancerChain, type Chain } from "../../network/kernel/plan-table.ts";
 import { rotate, servingBackends } from "../state/backends.ts";
 import type { Attachment, NetworkState } from "../state/network-state.ts";
 
@@ -27,7 +27,7 @@ export class VirtualIpBackends {
     const start = this.backends.length === 0 ? 0 : offset % this.backends.length;
     let chain = this.#chains.get(start);
     if (chain === undefined) {
-      chain = { name: chainOf(this.address), rules: roundRobin(rotate(this.backends, start)) };
+      chain = balancerChain(chainOf(this.address), { targets: rotate(this.backends, start) });
       this.#chains.set(start, chain);
     }
     return chain;

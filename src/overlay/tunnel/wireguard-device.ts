@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { type Clock, sleep } from "../../base/clock.ts";
-import { ipBatch, listJson, runIn, tryIn } from "../../network/kernel/commands.ts";
-import type { AddressedLink } from "../../network/kernel/link-info.ts";
+import { ipBatch, runIn, tryIn } from "../../network/kernel/commands.ts";
+import { listIpv4Links } from "../../network/kernel/list-links.ts";
 import { namespaceExists } from "../../network/kernel/namespace-file.ts";
 import {
   type DeviceSettings,
@@ -37,7 +37,7 @@ export class WireguardDevice {
   /** The device's settings; undefined unless it is up and has its address. */
   async observe(): Promise<TunnelState | undefined> {
     const { namespace, link } = this.#options;
-    const links = await listJson<AddressedLink>(namespace, "ip", ["addr", "show"]);
+    const links = await listIpv4Links(namespace);
     const found = links.find(({ ifname, flags }) => ifname === link && flags?.includes("UP"));
     const address = found?.addr_info?.[0]?.local;
     if (address === undefined) return undefined;

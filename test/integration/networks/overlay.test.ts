@@ -32,11 +32,10 @@ const tasks = [
 
 /**
  * Under Linux 6.14, the `ip` of Ubuntu 24.04 breaks its JSON in the details of a VXLAN link. This stand-in does that
- * too, and breaks the listing of neighbours where there is a link named "garbled".
+ * too.
  */
 const ubuntuIp = `case " $* " in
 *" -j -d "*) "$real" "$@" | sed 's/"info_kind":"vxlan"/&fan-map /';;
-*" -j neigh "*) "$real" "$@"; ! "$real" link show garbled >/dev/null 2>&1 || echo garbled;;
 *) exec "$real" "$@";;
 esac`;
 
@@ -465,18 +464,6 @@ describe("overlay networks on two hosts", function () {
     assert.deepEqual([...new Set(answers)].toSorted(byText), ["a", "b", "c"]);
     const published = await ask(hostPath(0), "127.0.0.1", 9080, 3);
     assert.deepEqual(published.toSorted(byText), ["a", "b", "c"]);
-  });
-
-  it("take new tasks after a repair that could not read a listing", async () => {
-    const inNetwork = (line: string) =>
-      tryCommand("nsenter", [`--net=${at(0).execRoot}/netns/net-web`, ...line.split(" ")]);
-    assert.equal((await inNetwork("ip link add garbled type bridge")).exitCode, 0);
-    await at(0).overlay.call("repair");
-    await createTask("next", 0, 22);
-    assert.ok(await ping(pathOf("next"), "10.5.0.10"));
-    assert.ok(await ping(pathOf("client"), "10.5.0.11"));
-    await at(0).overlay.call("removeSandbox", "next");
-    await inNetwork("ip link del garbled");
   });
 
   it("give a task's way out the MTU of the default route", async () => {

@@ -153,7 +153,7 @@ describe("planIngressLink", () => {
 });
 
 describe("observedNetwork", () => {
-  it("reads the listings of ip and bridge", () => {
+  it("reads the links and their entries", () => {
     const seen = observedNetwork(
       [
         { ifname: "br0", flags: ["UP"] },
@@ -168,11 +168,11 @@ describe("observedNetwork", () => {
         { ifname: "p2", flags: ["UP"], linkinfo: { info_kind: "veth" } },
       ],
       [
-        { mac: "m1", ifname: "vxlan0", dst: "192.0.2.2", flags: ["self"], state: "permanent" },
-        { mac: "m1", ifname: "vxlan0", master: "br0", state: "static" },
-        { mac: "m2", ifname: "p1", master: "br0", state: "permanent" },
+        { kind: "remote", link: "vxlan0", mac: "m1", ip: "192.0.2.2" },
+        { kind: "port", link: "vxlan0", mac: "m1" },
+        { kind: "neighbour", link: "vxlan0", mac: "m1", ip: "10.0.0.6" },
+        { kind: "neighbour", link: "p2", mac: "m2", ip: "10.0.0.7" },
       ],
-      [{ dst: "10.0.0.6", dev: "vxlan0", lladdr: "m1", state: ["PERMANENT"] }],
     );
     assert.deepEqual(seen, {
       bridge: true,

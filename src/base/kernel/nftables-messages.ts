@@ -1,14 +1,23 @@
-import { attribute } from "../../base/kernel/netlink-attribute.ts";
+import { attribute } from "./netlink-attribute.ts";
 
-// The few netlink messages of linux/netfilter/nf_tables.h that the resolver needs. Running `nft` instead would add a
-// process to the start of every container. `nft --debug=netlink` shows the expressions of which a rule consists.
+// The few netlink messages of linux/netfilter/nf_tables.h for what happens too often to run
+// `nft` each time. `nft --debug=netlink` shows the expressions of which a rule consists.
 
 const subsystem = 10;
-const netdevFamily = 5;
-const commands = { newTable: 0, getTable: 1, deleteTable: 2, newChain: 3, newRule: 6 };
+const families = { ip: 2, netdev: 5 };
+const commands = {
+  newTable: 0,
+  getTable: 1,
+  deleteTable: 2,
+  newChain: 3,
+  newRule: 6,
+  deleteRule: 8,
+  getGeneration: 16,
+};
 const [batchBegin, batchEnd] = [16, 17];
 const [request, create, append] = [0x1, 0x400, 0x800];
 const [verdictRegister, dataRegister] = [0, 1];
+const natRegisters = { address: 1, port: 2 };
 const metaKeys = { protocol: 1, l4proto: 16 };
 const headers = { network: 1, transport: 2 };
 const chain = "ports";
@@ -20,23 +29,73 @@ export type Rule = readonly Buffer[];
 export function replaceIngressTable(table: string, device: string, rules: readonly Rule[]): Buffer {
   const name = text(1, table);
   const ingressHook = nested(4, number(1, 0), number(2, 0), text(3, device));
-  return Buffer.concat([
-    message(batchBegin, 0, []),
+  return transaction([
     // Creating the table first lets the deletion succeed if there was none.
-    command("newTable", create, name),
-    command("deleteTable", 0, name),
-    command("newTable", create, name),
-    command("newChain", create, name, text(3, chain), ingressHook, text(7, "filter")),
+    command("netdev", "newTable", create, name),
+    command("netdev", "deleteTable", 0, name),
+    command("netdev", "newTable", create, name),
+    command("netdev", "newChain", create, name, text(3, chain), ingressHook, text(7, "filter")),
     ...rules.map((rule) =>
-      command("newRule", create | append, name, text(2, chain), nested(4, ...rule)),
+      command("netdev", "newRule", create | append, name, text(2, chain), nested(4, ...rule)),
     ),
-    message(batchEnd, 0, []),
   ]);
 }
 
 /** A request that fails if the table does not exist. */
 export function getTable(table: string): Buffer {
-  return command("getTable", 0, text(1, table));
+  return command("netdev", "getTable", 0, text(1, table));
+}
+
+/** A request whose answer begins with the number of the last transaction. */
+export function getGeneration(): Buffer {
+  return command("ip", "getGeneration", 0);
+}
+
+/** The kernel applies all of these messages, or none. */
+export function transaction(messages: readonly Buffer[]): Buffer {
+  return Buffer.concat([message(0, batchBegin, 0, []), ...messages, message(0, batchEnd, 0, [])]);
+}
+
+/** Deletes the rules of a chain in a table of IPv4. */
+export function flushChain(table: string, name: string): Buffer {
+  return command("ip", "deleteRule", 0, text(1, table), text(2, name));
+}
+
+/** Adds a rule to a chain in a table of IPv4. */
+export function appendRule(table: string, name: string, rule: Rule): Buffer {
+  return command(
+    "ip",
+    "newRule",
+    create | append,
+    text(1, table),
+    text(2, name),
+    nested(4, ...rule),
+  );
+}
+
+/** `numgen inc mod N 0` */
+export function everyNth(n: number): readonly [counter: Buffer, isZero: Buffer] {
+  return [
+    expression("numgen", number(1, dataRegister), number(3, 0), number(2, n)),
+    equals([0, 0, 0, 0]),
+  ];
+}
+
+/** Sets a part of the destination for `translateDestination`. */
+export function load(part: keyof typeof natRegisters, bytes: readonly number[]): Buffer {
+  return expression("immediate", number(1, natRegisters[part]), data(2, bytes));
+}
+
+/** `dnat` to an address of IPv4. */
+export function translateDestination(hasPort: boolean): Buffer {
+  const port = hasPort ? [number(5, natRegisters.port)] : [];
+  return expression(
+    "nat",
+    number(1, 1),
+    number(2, families.ip),
+    number(3, natRegisters.address),
+    ...port,
+  );
 }
 
 export function metaIs(key: keyof typeof metaKeys, bytes: readonly number[]): Rule {
@@ -88,17 +147,27 @@ function expression(name: string, ...attributes: Buffer[]): Buffer {
   return nested(1, text(1, name), nested(2, ...attributes));
 }
 
-function command(name: keyof typeof commands, flags: number, ...attributes: Buffer[]): Buffer {
-  return message((subsystem << 8) | commands[name], flags, attributes);
+function command(
+  family: keyof typeof families,
+  name: keyof typeof commands,
+  flags: number,
+  ...attributes: Buffer[]
+): Buffer {
+  return message(families[family], (subsystem << 8) | commands[name], flags, attributes);
 }
 
 // The first 20 bytes are struct nlmsghdr and struct nfgenmsg.
-function message(type: number, flags: number, attributes: readonly Buffer[]): Buffer {
+function message(
+  family: number,
+  type: number,
+  flags: number,
+  attributes: readonly Buffer[],
+): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(20), ...attributes]);
   bytes.writeUInt32LE(bytes.length, 0);
   bytes.writeUInt16LE(type, 4);
   bytes.writeUInt16LE(request | flags, 6);
-  bytes.writeUInt8(netdevFamily, 16);
+  bytes.writeUInt8(family, 16);
   bytes.writeUInt16BE(subsystem, 18);
   return bytes;
 }

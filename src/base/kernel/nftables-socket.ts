@@ -1,0 +1,43 @@
+import { close, readSync, write } from "node:fs";
+import { getSystemErrorName, promisify } from "node:util";
+import { errnoCode } from "../errors.ts";
+import { netfilterSocketIn } from "./namespace-socket.ts";
+import { getGeneration } from "./nftables-messages.ts";
+
+const netlinkError = 2;
+/** The headers, and one attribute with a number. */
+const replyBytes = 28;
+
+/** Sends messages of `nftables-messages.ts`, and resolves with the name of the kernel's error, if there is one. */
+export async function sendToNftables(
+  namespacePath: string,
+  messages: Buffer,
+): Promise<string | undefined> {
+  const reply = await exchange(namespacePath, messages);
+  return reply?.readUInt16LE(4) === netlinkError
+    ? getSystemErrorName(reply.readInt32LE(16))
+    : undefined;
+}
+
+/** A number that each transaction in the namespace changes; undefined if the kernel does not tell it. */
+export async function nftablesGeneration(namespacePath: string): Promise<number | undefined> {
+  const reply = await exchange(namespacePath, getGeneration());
+  return reply?.readUInt16LE(4) === netlinkError ? undefined : reply?.readUInt32BE(replyBytes - 4);
+}
+
+/** Resolves with the beginning of the first reply. Writing and closing may block, so a thread does it. */
+async function exchange(namespacePath: string, messages: Buffer): Promise<Buffer | undefined> {
+  const fd = netfilterSocketIn(namespacePath);
+  try {
+    await promisify(write)(fd, messages);
+    const reply = Buffer.alloc(replyBytes);
+    readSync(fd, reply);
+    return reply;
+  } catch (error) {
+    // The kernel replies during the write, and not at all to a transaction that succeeds.
+    if (errnoCode(error) === "EAGAIN") return undefined;
+    throw error;
+  } finally {
+    close(fd, () => {});
+  }
+}

@@ -1,0 +1,65 @@
+import { isDeepStrictEqual } from "node:util";
+import {
+  appendRule,
+  everyNth,
+  flushChain,
+  load,
+  metaIs,
+  transaction,
+  translateDestination,
+} from "../../base/kernel/nftables-messages.ts";
+import type { Balancer, Chain } from "./plan-table.ts";
+
+// Each task that comes or goes changes a load balancer in every container of its networks, on all nodes. Running `nft`
+// for each would be most of what that costs (decision 0201).
+
+const protocolNumbers = { tcp: 6, udp: 17, sctp: 132 } as const;
+/** A write must fit into the socket's buffer, by default 208 KiB. */
+const bytesMax = 200 * 1024;
+
+/**
+ * Pure: the netlink transaction that does the same as `planTableChange` in a table of IPv4. Undefined if anything
+ * differs but the targets of load balancers, or if those are too many.
+ */
+export function planBalancerChange(
+  table: string,
+  before: readonly Chain[],
+  after: readonly Chain[],
+): Buffer | undefined {
+  if (before.length !== after.length) return undefined;
+  const messages: Buffer[] = [];
+  for (const [index, { name, rules, balancer }] of after.entries()) {
+    const old = before[index];
+    if (old?.name !== name) return undefined;
+    if (isDeepStrictEqual(old.rules, rules)) continue;
+    if (balancer === undefined) return undefined;
+    messages.push(flushChain(table, name), ...rulesOf(table, name, balancer));
+  }
+  const bytes = transaction(messages);
+  return bytes.length > bytesMax ? undefined : bytes;
+}
+
+/** The rules of `roundRobin`. They differ only in a few bytes, so they are copies of one message. */
+function rulesOf(table: string, chain: string, { targets, protocol }: Balancer): Buffer[] {
+  const match = protocol === undefined ? [] : metaIs("l4proto", [protocolNumbers[protocol]]);
+  const [counter, isZero] = everyNth(1);
+  const [address, port] = [load("address", [0, 0, 0, 0]), load("port", [0, 0])];
+  const action =
+    protocol === undefined
+      ? [address, translateDestination(false)]
+      : [address, port, translateDestination(true)];
+  const shared = appendRule(table, chain, [...match, counter, isZero, ...action]);
+  const last = appendRule(table, chain, [...match, ...action]);
+  // Each of these expressions ends with its value. The places count from the end, where both messages are alike.
+  const placeOf = (part: Buffer) => shared.length - shared.lastIndexOf(part) - part.length + 4;
+  const places = { counter: placeOf(counter), address: placeOf(address), port: placeOf(port) };
+  return targets.map((target, index) => {
+    const remaining = targets.length - index;
+    const rule = Buffer.from(remaining === 1 ? last : shared);
+    const [ip = "", number] = target.split(":");
+    if (remaining > 1) rule.writeUInt32BE(remaining, rule.length - places.counter);
+    rule.set(ip.split(".").map(Number), rule.length - places.address);
+    if (protocol !== undefined) rule.writeUInt16BE(Number(number), rule.length - places.port);
+    return rule;
+  });
+}

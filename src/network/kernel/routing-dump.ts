@@ -1,0 +1,88 @@
+import { closeSync, read, write } from "node:fs";
+import { promisify } from "node:util";
+import { canonicalIp } from "../../base/ip.ts";
+import { systemError } from "../../base/kernel/linux.ts";
+import { routingSocketIn } from "../../base/kernel/namespace-socket.ts";
+import { hostNamespace, type Namespace } from "./commands.ts";
+
+/** The requests of rtnetlink(7), and the length of the headers in their answers. */
+const kinds = {
+  links: { type: 18, family: 0, headerBytes: 32 },
+  "IPv4 addresses": { type: 22, family: 2, headerBytes: 24 },
+  neighbours: { type: 30, family: 0, headerBytes: 28 },
+  "forwarding entries": { type: 30, family: 7, headerBytes: 28 },
+} as const;
+const messages = { error: 2, done: 3 } as const;
+/** NLM_F_REQUEST | NLM_F_DUMP */
+const dumpRequest = 0x301;
+const answerBytesMax = 65_536;
+
+/** One object of a dump. */
+export interface Dumped {
+  /** The index of its link. */
+  readonly index: number;
+  readonly message: Buffer;
+  readonly fields: ReadonlyMap<number, Buffer>;
+}
+
+/** All objects of a kind. The calls wait while another process changes links, so they run in the thread pool. */
+export async function dump(namespace: Namespace, kind: keyof typeof kinds): Promise<Dumped[]> {
+  const { type, family, headerBytes } = kinds[kind];
+  const request = Buffer.alloc(headerBytes);
+  request.writeUInt32LE(headerBytes, 0);
+  request.writeUInt16LE(type, 4);
+  request.writeUInt16LE(dumpRequest, 6);
+  request.writeUInt8(family, 16);
+  const fd = routingSocketIn(namespace ?? hostNamespace);
+  try {
+    await promisify(write)(fd, request);
+    const found: Dumped[] = [];
+    const buffer = Buffer.allocUnsafe(answerBytesMax);
+    for (;;) {
+      const { bytesRead } = await promisify(read)(fd, buffer, 0, buffer.length, null);
+      const answer = Buffer.from(buffer.subarray(0, bytesRead));
+      for (let at = 0; at < bytesRead; at += aligned(answer.readUInt32LE(at))) {
+        const message = answer.subarray(at, at + answer.readUInt32LE(at));
+        const answered = message.readUInt16LE(4);
+        const isLast = answered === messages.done || answered === messages.error;
+        const errno = isLast ? -message.readInt32LE(16) : 0;
+        if (errno > 0) throw systemError(`list the network ${kind}`, errno);
+        if (isLast) return found;
+        const fields = attributesOf(message.subarray(headerBytes));
+        found.push({ index: message.readUInt32LE(20), message, fields });
+      }
+    }
+  } finally {
+    closeSync(fd);
+  }
+}
+
+/** The contents of netlink attributes by their numbers, whose two highest bits are flags. */
+export function attributesOf(bytes: Buffer = Buffer.alloc(0)): ReadonlyMap<number, Buffer> {
+  const found = new Map<number, Buffer>();
+  for (let at = 0; at + 4 <= bytes.length; at += aligned(bytes.readUInt16LE(at))) {
+    found.set(
+      bytes.readUInt16LE(at + 2) & 0x3fff,
+      bytes.subarray(at + 4, at + bytes.readUInt16LE(at)),
+    );
+  }
+  return found;
+}
+
+/** The address of either family in an attribute. */
+export function ipIn(bytes: Buffer | undefined): string | undefined {
+  return bytes && (bytes.length === 4 ? bytes.join(".") : canonicalIp(hexGroups(bytes, /..../g)));
+}
+
+/** The MAC address in an attribute, or "". */
+export function macIn(bytes: Buffer | undefined): string {
+  return hexGroups(bytes, /../g);
+}
+
+function aligned(length: number): number {
+  return Math.max(4, Math.ceil(length / 4) * 4);
+}
+
+function hexGroups(bytes: Buffer | undefined, group: RegExp): string {
+  return bytes?.toString("hex").match(group)?.join(":") ?? "";
+}
