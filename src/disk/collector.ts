@@ -1,4 +1,5 @@
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
+import { pollDelayMs } from "../base/async/poll-delay.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import { errorMessage, isClusterError } from "../base/errors.ts";
 import type { Logger } from "../base/log.ts";
@@ -53,7 +54,7 @@ export class Collector {
   start(): void {
     if (this.#isStopped) return;
     this.#timer = this.#deps.clock.setTimer(
-      checkEveryMs,
+      pollDelayMs(this.#deps.clock, checkEveryMs),
       () => void this.check().then(() => this.start()),
     );
   }

@@ -1,4 +1,5 @@
 import { networkInterfaces } from "node:os";
+import { pollDelayMs } from "../../base/async/poll-delay.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { linkIndex } from "../../base/kernel/bpf.ts";
@@ -44,7 +45,8 @@ export class AddressFollower {
         log.warn({ err: errorMessage(error) }, "could not store this node's addresses"),
       )
       .finally(() => {
-        if (!stopping.aborted) this.#timer = clock.setTimer(checkMs, () => void this.start());
+        if (!stopping.aborted)
+          this.#timer = clock.setTimer(pollDelayMs(clock, checkMs), () => void this.start());
       });
     return this.#checking;
   }

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import type { ExitStatus } from "../container-spec.ts";
 
@@ -5,6 +6,8 @@ import type { ExitStatus } from "../container-spec.ts";
 export async function readExitFile(
   path: string,
 ): Promise<Pick<ExitStatus, "exitCode" | "finishedAtMs"> | undefined> {
+  // Each running container is asked regularly, and a failed read costs many times as much as this.
+  if (!existsSync(path)) return undefined;
   try {
     const text = (await readFile(path, "utf8")).trim();
     if (!/^-?\d+$/.test(text)) return undefined;

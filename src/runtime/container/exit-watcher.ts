@@ -1,4 +1,5 @@
 import { type FSWatcher, watch } from "node:fs";
+import { pollDelayMs } from "../../base/async/poll-delay.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 
@@ -58,7 +59,7 @@ export class ExitWatcher {
 
   #schedule(): void {
     if (this.#stopped) return;
-    this.#timer = this.#deps.clock.setTimer(pollMs, () => {
+    this.#timer = this.#deps.clock.setTimer(pollDelayMs(this.#deps.clock, pollMs), () => {
       void this.#check().finally(() => this.#schedule());
     });
   }

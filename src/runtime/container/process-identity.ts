@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { readIfPresent } from "../cgroups/counters.ts";
 
 /** Identifies a process. A pid alone is not enough, because the kernel reuses pids. */
 export interface ProcessIdentity {
@@ -19,14 +20,25 @@ export function parseProcStat(text: string): { startTicks: string; state: string
 /** The identity of a running process; undefined when there is none, or it is a zombie. */
 export async function identifyProcess(pid: number): Promise<ProcessIdentity | undefined> {
   if (pid <= 0) return undefined;
-  const text = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => "");
-  const stat = parseProcStat(text);
-  if (stat === undefined || stat.state === "Z" || stat.state === "X") return undefined;
-  return { pid, startTicks: stat.startTicks };
+  return identityIn(await readFile(`/proc/${pid}/stat`, "utf8").catch(() => ""), pid);
+}
+
+/**
+ * Like `identifyProcess` at a fraction of the cost, for conmon and HAProxy. It is not for a container's process: the
+ * read waits while that executes a program, perhaps from a file server that does not answer.
+ */
+export function identifyHelper(pid: number): ProcessIdentity | undefined {
+  return identityIn(readIfPresent(`/proc/${pid}/stat`), pid);
 }
 
 /** Whether that same process is still running. */
 export async function isAlive(identity: ProcessIdentity): Promise<boolean> {
   const now = await identifyProcess(identity.pid);
   return now !== undefined && now.startTicks === identity.startTicks;
+}
+
+function identityIn(text: string, pid: number): ProcessIdentity | undefined {
+  const stat = parseProcStat(text);
+  if (stat === undefined || stat.state === "Z" || stat.state === "X") return undefined;
+  return { pid, startTicks: stat.startTicks };
 }

@@ -7,7 +7,7 @@ import type { Container } from "./container.ts";
 import type { ContainerPaths } from "./container-paths.ts";
 import type { ContainerRecord } from "./container-record.ts";
 import { readExitFile } from "./exit-file.ts";
-import { isAlive } from "./process-identity.ts";
+import { identifyHelper, isAlive } from "./process-identity.ts";
 
 export interface RecordExitDeps {
   readonly cgroupVersion: CgroupVersion;
@@ -54,7 +54,8 @@ export function unknownExit(nowMs: number): ExitStatus {
 }
 
 async function isConmonOrProcessAlive({ conmon, process }: ContainerRecord): Promise<boolean> {
-  return (conmon !== undefined && (await isAlive(conmon))) || (await isAlive(process));
+  if (conmon && identifyHelper(conmon.pid)?.startTicks === conmon.startTicks) return true;
+  return await isAlive(process);
 }
 
 /** Whether conmon has reported that the kernel's OOM killer killed a process of the container. */

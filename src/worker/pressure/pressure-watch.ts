@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { pollDelayMs } from "../../base/async/poll-delay.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Shortage } from "../../gen/skep/Shortage.ts";
@@ -37,7 +38,10 @@ export class PressureWatch {
   async start(): Promise<void> {
     await this.#read();
     if (this.#isStopped) return;
-    this.#timer = this.#deps.clock.setTimer(checkEveryMs, () => void this.start());
+    this.#timer = this.#deps.clock.setTimer(
+      pollDelayMs(this.#deps.clock, checkEveryMs),
+      () => void this.start(),
+    );
   }
 
   stop(): void {

@@ -30,6 +30,8 @@ export interface ProxyDeps extends ProxyHost {
 
 /** HAProxy's current worker. */
 export interface RunningProxy {
+  /** The kernel's counters of the connections to tasks, which change with each packet; undefined if unknown. */
+  readonly tcpCounters: () => string | undefined;
   /** Its command socket. Each worker has another. */
   readonly socketPath: string;
   /** Sends a line to its command socket, and resolves with the answer. */

@@ -3,11 +3,14 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
+import { pollDelayMs } from "../../base/async/poll-delay.ts";
 import type { Timer } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { ProxyAssignment } from "../../gen/skep/ProxyAssignment.ts";
 import type { ProxyStatus } from "../../gen/skep/ProxyStatus.ts";
 import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
+import { readIfPresent } from "../../runtime/cgroups/counters.ts";
+import { identifyHelper } from "../../runtime/container/process-identity.ts";
 import { findProgram } from "../../runtime/find-program.ts";
 import { type AssignmentSet, emptyAssignmentSet } from "../agent/assignment-set.ts";
 import { Driver } from "./driver.ts";
@@ -25,6 +28,8 @@ import type { ProxyDeps, RunningProxy } from "./proxy-deps.ts";
 import { Renewal, type RenewalDeps } from "./renewal.ts";
 
 const checkMs = 1_000;
+/** How often a process that exists must also answer. */
+const askMs = 5_000;
 /** The pause after HAProxy has failed twice in the same way. */
 const retryMs = 5_000;
 /** The leader gives a node its address on the ingress network right after the first route. */
@@ -48,6 +53,7 @@ export class ProxyLoop {
   #status: ProxyStatus | undefined;
   #wantedSinceMs: number | undefined;
   #timer: Timer | undefined;
+  #askAtMs = 0;
   #sweepAtMs = 0;
   #isCheckDue = false;
   #hasTakenOver = false;
@@ -76,6 +82,8 @@ export class ProxyLoop {
       loaded && {
         socketPath: join(this.#deps.folder, loaded.socket),
         ask: (command) => ask(join(this.#deps.folder, loaded.socket), command),
+        tcpCounters: () =>
+          /^Tcp: \d.*/m.exec(readIfPresent(`/proc/${Number(loaded.pid)}/net/snmp`))?.[0],
         serviceOfBackend: (name) => loaded.content.backends.get(name)?.serviceId,
       }
     );
@@ -127,7 +135,7 @@ export class ProxyLoop {
       else log.error({ err: error }, "the proxy fails");
       this.#report([problem]);
     }
-    this.#timer ??= clock.setTimer(pauseMs, () => {
+    this.#timer ??= clock.setTimer(pollDelayMs(clock, pauseMs), () => {
       this.#timer = undefined;
       this.#isCheckDue = true;
       void this.#run.request();
@@ -172,11 +180,14 @@ export class ProxyLoop {
 
   async #check(): Promise<void> {
     this.#isCheckDue = false;
+    const { clock, folder, log } = this.#deps;
+    const exists = identifyHelper(Number(this.#driver.loaded?.pid)) !== undefined;
+    if (exists && clock.monotonic() < this.#askAtMs) return;
+    this.#askAtMs = clock.monotonic() + askMs;
     await this.#driver.verify();
     const { loaded } = this.#driver;
     if (loaded === undefined) return;
     await this.#master.limitOutput();
-    const { clock, folder, log } = this.#deps;
     if (clock.monotonic() < this.#sweepAtMs) return;
     this.#sweepAtMs = clock.monotonic() + sweepMs;
     // Changes of routes do not wait for it.

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { pollDelayMs } from "../../base/async/poll-delay.ts";
 import type { Timer } from "../../base/clock.ts";
 import type { RouteTopOrder } from "../../gen/skep/RouteTopOrder.ts";
 import type { RouteTopReport } from "../../gen/skep/RouteTopReport.ts";
@@ -79,6 +80,7 @@ export class NodeTraffic {
         if (this.#timer === undefined) return;
         this.#watch ??= new loaded.RouteWatch({
           ...deps,
+          onRequest: () => this.meter.noteRequest(),
           send: (report) => this.meter.send(report),
         });
       },
@@ -104,7 +106,10 @@ export class NodeTraffic {
       await this.#watch?.look();
       if (this.#timer === timer) this.#lookLater();
     };
-    const timer = this.#deps.clock.setTimer(intervalMs, () => void look());
+    const timer = this.#deps.clock.setTimer(
+      pollDelayMs(this.#deps.clock, intervalMs),
+      () => void look(),
+    );
     this.#timer = timer;
   }
 }

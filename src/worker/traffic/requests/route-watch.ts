@@ -30,6 +30,7 @@ export interface RouteWatchDeps {
   readonly sinceMs: number;
   readonly routes: () => AssignmentSet["route"] | undefined;
   readonly proxy: () => Pick<RunningProxy, "ask" | "socketPath"> | undefined;
+  readonly onRequest?: () => void;
   readonly send: (report: { durationMs: number; routes: RouteCount[] }) => void;
 }
 
@@ -91,6 +92,7 @@ export class RouteWatch {
 
   #add(request: SeenRequest): void {
     this.#lines += 1;
+    this.#deps.onRequest?.();
     const route = this.#routes().get(request.routeKey);
     if (route === undefined) return;
     this.#counts.addEnded(route, request);

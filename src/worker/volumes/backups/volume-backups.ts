@@ -11,6 +11,8 @@ import { type OrderWithBackup, orderedGroups } from "./ordered-groups.ts";
 
 /** Each report is a write to Raft. */
 const progressEveryMs = 2_000;
+/** A missing restic is looked for at each report, and an installed one only this often. */
+const installedLookMs = 60_000;
 const failureLengthMax = 600;
 
 export interface VolumeBackupsDeps extends BackUpDeps {
@@ -32,6 +34,7 @@ export class VolumeBackups implements VolumePart {
   readonly #deps: VolumeBackupsDeps;
   readonly #jobs = new Map<string, Job>();
   #queue: Promise<void> = Promise.resolve();
+  #lookAtMs = 0;
   #hasRestic = true;
 
   constructor(deps: VolumeBackupsDeps) {
@@ -59,7 +62,7 @@ export class VolumeBackups implements VolumePart {
   }
 
   report(): PartReport {
-    void this.#lookForRestic();
+    if (this.#deps.clock.monotonic() >= this.#lookAtMs) void this.#lookForRestic();
     const backups = [...this.#jobs.values()].flatMap(({ reports }) => reports);
     return { backups, missingPrograms: this.#hasRestic ? [] : ["restic"] };
   }
@@ -120,5 +123,6 @@ export class VolumeBackups implements VolumePart {
 
   async #lookForRestic(): Promise<void> {
     this.#hasRestic = await findProgram("restic").then(Boolean, () => false);
+    this.#lookAtMs = this.#hasRestic ? this.#deps.clock.monotonic() + installedLookMs : 0;
   }
 }

@@ -1,6 +1,7 @@
 import { EventEmitter, once } from "node:events";
 import { statfs } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
+import { pollDelayMs } from "../../../base/async/poll-delay.ts";
 import { type Clock, sleep } from "../../../base/clock.ts";
 import { defined } from "../../../base/defined.ts";
 import { errorMessage } from "../../../base/errors.ts";
@@ -144,7 +145,7 @@ export class VolumeAgent {
     let names: string[] = [];
     while (!this.#stop.signal.aborted) {
       try {
-        await sleep(clock, lookEveryMs, this.#stop.signal);
+        await sleep(clock, pollDelayMs(clock, lookEveryMs), this.#stop.signal);
         if (names.length === 0) names = await this.copies.names();
         await this.#look(names.splice(0, namesPerLook));
       } catch (error) {
