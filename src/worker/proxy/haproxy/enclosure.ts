@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../../base/clock.ts";
 import type { EndpointAssignment } from "../../../gen/skep/EndpointAssignment.ts";
 import { setSysctls } from "../../../network/kernel/commands.ts";
@@ -38,7 +39,7 @@ export class Enclosure {
       setSysctls(path, sysctls);
       await place.rules.check();
     }
-    if (isDue || endpoints !== this.#shown) {
+    if (isDue || this.#changesWall(endpoints)) {
       await place.rules.show(planProxyWall(endpoints.values(), proxyUid));
     }
     this.#shown = endpoints;
@@ -50,5 +51,15 @@ export class Enclosure {
     const place = this.#place;
     this.#place = undefined;
     if (place !== undefined && namespaceExists(place.path)) await place.rules.remove();
+  }
+
+  // The address of a task that has gone leads nowhere. It stays in the wall until the next endpoint comes, which might
+  // get that address, or until the next check.
+  #changesWall(endpoints: ReadonlyMap<string, EndpointAssignment>): boolean {
+    if (endpoints === this.#shown) return false;
+    return [...endpoints].some(([id, { address, routed }]) => {
+      const shown = this.#shown?.get(id);
+      return shown?.address !== address || !isDeepStrictEqual(shown.routed?.ports, routed?.ports);
+    });
   }
 }
