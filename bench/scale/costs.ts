@@ -6,9 +6,7 @@ import type { Swarm } from "./swarm.ts";
 /** Nodes repair their networks at this interval, so steady costs are measured over a multiple of it. */
 export const repairSeconds = 30;
 const calmSecondsMax = 20;
-/** Replacements go on until so many readings of a worker are taken, within these numbers of rounds. */
-const readingsMin = 60;
-const rounds = { min: 3, max: 10 };
+const roundsMin = 3;
 
 /** A worker's mean CPU time in each of the next seconds. */
 export async function steadyCost({ workers }: Swarm, seconds: number): Promise<CpuTime> {
@@ -26,7 +24,8 @@ export async function replacementCost(swarm: Swarm, steady: CpuTime): Promise<Cp
   let sum = { skepdMs: 0, programsMs: 0 };
   let readings = 0;
   let before = await swarm.running(swarm.replicas);
-  for (let round = 0; round < (readings < readingsMin ? rounds.max : rounds.min); round += 1) {
+  const endMs = performance.now() + 2 * repairSeconds * 1000;
+  for (let round = 0; round < roundsMin || performance.now() < endMs; round += 1) {
     const cpuOf = startCpuTimer(swarm.workers);
     const startMs = performance.now();
     await swarm.scale(swarm.replicas - 1);

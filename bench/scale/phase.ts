@@ -42,11 +42,11 @@ export async function runPhase<T>(
   return outcome.value;
 }
 
-// Every version logs these, and reading a log costs the daemons nothing. Each election raises Raft's term.
+// Every version logs these, and reading a log costs the daemons nothing. Each election raises Raft's term from 1.
 function readLogs(managers: readonly TestDaemon[]): { term: number; registrations: number } {
   const text = managers.map(({ logFile }) => readText(logFile)).join("\n");
   const terms = Array.from(text.matchAll(/\bterm(?:":|=)(\d+)/g), ([, term]) => Number(term));
-  return { term: Math.max(0, ...terms), registrations: text.split("node registered").length - 1 };
+  return { term: Math.max(1, ...terms), registrations: text.split("node registered").length - 1 };
 }
 
 function formatCpu({ skepdMs, programsMs }: CpuTime): string {
