@@ -4,7 +4,10 @@ import { dockerCli } from "./hosts.ts";
 
 const [clients, peers] = [6, 200];
 
-/** Needs a manager. An emulated machine cannot start 200 tasks, so one task answers at the addresses of all peers. */
+/**
+ * Needs a manager. An emulated machine cannot start 200 tasks, so one task answers at the addresses of all peers.
+ * NET_ADMIN allows it that, as it does a router.
+ */
 export function checkNeighbours(manager: () => Pick<Machine, "run">): void {
   it(`lets ${clients} tasks talk to ${peers} addresses each, which a stock neighbour table cannot hold`, async () => {
     const host = manager();
@@ -13,7 +16,7 @@ export function checkNeighbours(manager: () => Pick<Machine, "run">): void {
       ${dockerCli} network create -d overlay --subnet 10.93.0.0/23 crowd
       ${dockerCli} service create -d --no-resolve-image --name crowd --network crowd --replicas ${clients + 1} \\
         --constraint node.id==$(${dockerCli} info -f '{{.Swarm.NodeID}}') --endpoint-mode dnsrr --stop-signal KILL \\
-        --no-healthcheck --entrypoint sh nginx:1.27 -c 'mkdir /crowd; cd /crowd; echo here >index.html; exec httpd -f'
+        --cap-add NET_ADMIN --no-healthcheck --entrypoint sh nginx:1.27 -c 'mkdir /crowd; cd /crowd; echo here >index.html; exec httpd -f'
       until [ $(${tasks} | wc -l) = ${clients + 1} ]; do sleep 3; done`);
     try {
       const pids = await host.run(`${dockerCli} inspect -f '{{.State.Pid}}' $(${tasks})`);
