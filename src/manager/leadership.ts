@@ -33,7 +33,7 @@ export interface LeadershipDeps {
   readonly peers: () => readonly Peer[];
   /** Called each time the leader's loops have started. */
   readonly onLeading: () => void;
-  /** Tells which hosts answer. Without it, tasks stay in rotation until their node is down. */
+  /** Tells which hosts answer. Without it, only the probes of other nodes can tell. */
   readonly hosts?: HostWatches;
   readonly clock: Clock;
   /** The clock of the host, if `clock` is the cluster's. */

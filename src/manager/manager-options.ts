@@ -55,7 +55,7 @@ export interface ManagerDeps {
   readonly identity?: IdentitySource;
   /** Must listen before this manager joins, because the leader connects back to it. */
   readonly server: Pick<RpcServer, "add" | "remove">;
-  /** Tells which hosts answer. Without it, tasks stay in rotation until their node is down. */
+  /** Tells which hosts answer. Without it, only the probes of other nodes can tell. */
   readonly hosts?: HostWatches;
   /** The HTTP proxies on the way to the webhook and to the ACME authority. */
   readonly proxies?: Proxies | undefined;

@@ -31,7 +31,6 @@ export class AssignmentFeed {
   readonly #holds: StopHolds;
   readonly #proxyHolds: ProxyHolds;
   readonly #subscribers = new Map<string, Subscriber>();
-  #outOfRotation: ReadonlyMap<string, Task> = new Map();
   #unsubscribe: (() => void)[] = [];
 
   constructor(
@@ -99,25 +98,12 @@ export class AssignmentFeed {
     this.#holds.acknowledged(nodeId, Math.min(sequence, subscriber.assignments.sequence));
   }
 
-  /** Tells all nodes that these tasks do not serve, and that those of the previous call do again. */
-  setOutOfRotation(tasks: readonly Task[]): void {
-    const before = this.#outOfRotation;
-    this.#outOfRotation = new Map(tasks.map((task) => [task.id, task]));
-    for (const { id, networks } of [...before.values(), ...tasks]) {
-      if (before.has(id) === this.#outOfRotation.has(id)) continue;
-      for (const { networkId } of networks) {
-        this.#markDirty({ scope: `network/${networkId}`, key: `endpoint/${networkId}/${id}` });
-      }
-    }
-  }
-
   #nextMessage(assignments: NodeAssignments, isFirst: boolean): AssignmentsMessage | undefined {
     const appliesTo = assignments.sequence;
     const source = {
       view: this.#store.view(),
       index: this.#index,
       held: { has: (id: string) => this.#holds.has(id) || this.#proxyHolds.has(id) },
-      outOfRotation: this.#outOfRotation,
     };
     const changes = assignments.collect(source);
     if (assignments.sequence === appliesTo) {

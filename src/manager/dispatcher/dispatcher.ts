@@ -41,7 +41,6 @@ import type { AttachmentRequest } from "./plan-attachment.ts";
 import { RollCalls } from "./roll-calls.ts";
 import { sessionFacts } from "./session-message.ts";
 import { SessionRateLimit } from "./session-rate-limit.ts";
-import { SilentNodes } from "./silent-nodes.ts";
 import { StatusIntake } from "./status-intake.ts";
 import { Wakeup } from "./wakeup.ts";
 
@@ -51,7 +50,7 @@ export interface DispatcherDeps {
   readonly nodeId: string;
   /** The managers that nodes can connect to. */
   readonly peers: () => readonly Peer[];
-  /** Tells which hosts answer. Without it, tasks stay in rotation until their node is down. */
+  /** Tells which hosts answer. Without it, only the probes of other nodes can tell. */
   readonly hosts?: HostWatches;
   readonly clock: Clock;
   readonly random: Random;
@@ -86,7 +85,6 @@ export class Dispatcher {
   readonly #liveness: NodeLiveness;
   readonly #sessionLimit: SessionRateLimit;
   readonly #feed: AssignmentFeed;
-  readonly #silent: SilentNodes;
   readonly #missing: MissingHosts;
   readonly #intake: StatusIntake;
   readonly #attacher: NetworkAttacher;
@@ -97,11 +95,6 @@ export class Dispatcher {
     this.#deps = deps;
     this.#log = deps.log.child({ module: "dispatcher" });
     this.#feed = new AssignmentFeed(deps, (nodeId) => this.#missing.isExpectedBack(nodeId));
-    this.#silent = new SilentNodes({
-      ...deps,
-      log: this.#log,
-      onOutOfRotation: (tasks) => this.#feed.setOutOfRotation(tasks),
-    });
     this.#intake = new StatusIntake(deps);
     this.#attacher = new NetworkAttacher(deps);
     const wakeSession = (nodeId: string): void => this.#sessions.get(nodeId)?.wakeup.wake();
@@ -143,7 +136,6 @@ export class Dispatcher {
   async start(): Promise<void> {
     const { store } = this.#deps;
     this.#feed.start();
-    this.#silent.start(this.#deps.peers(), this.#deps.hosts);
     this.#missing.start();
     this.oneOffs.start();
     this.#unsubscribe = store.subscribe((events) => this.#apply(events));
@@ -161,7 +153,6 @@ export class Dispatcher {
     this.#stopped = true;
     this.#unsubscribe();
     this.#liveness.stop();
-    this.#silent.stop();
     this.#missing.stop();
     this.metrics.stop();
     this.execRelay.stop();
@@ -181,7 +172,6 @@ export class Dispatcher {
 
   /** Watches the node's host through its connection from "ip:port", on which it opens a session. */
   watchHost(nodeId: string, remoteAddress: string): void {
-    this.#silent.watch(nodeId, this.#deps.hosts?.accepted(remoteAddress));
     this.#missing.watch(nodeId, remoteAddress);
   }
 
@@ -209,8 +199,7 @@ export class Dispatcher {
 
   /** Records a heartbeat and returns when the next one is due, in milliseconds. */
   heartbeat(nodeId: string, sessionId: string): number {
-    this.#check(nodeId, sessionId);
-    return nextBeatMs(this.#liveness.beat(nodeId), this.#deps.random);
+    return nextBeatMs(this.#heard(nodeId, sessionId), this.#deps.random);
   }
 
   /**
@@ -233,7 +222,7 @@ export class Dispatcher {
     sessionId: string,
     updates: readonly TaskStatusUpdate[],
   ): Promise<void> {
-    this.#check(nodeId, sessionId);
+    this.#heard(nodeId, sessionId);
     await this.#intake.take(nodeId, updates);
   }
 
@@ -242,7 +231,7 @@ export class Dispatcher {
     sessionId: string,
     description: NodeDescription | null,
   ): Promise<void> {
-    this.#check(nodeId, sessionId);
+    this.#heard(nodeId, sessionId);
     if (description === null) return;
     await this.#deps.store.update((tx) => {
       changeNode(tx, nodeId, (node) => this.#described(node, description));
@@ -262,7 +251,7 @@ export class Dispatcher {
   }
 
   acknowledge(nodeId: string, sessionId: string, resultsIn: string): void {
-    this.#check(nodeId, sessionId);
+    this.#heard(nodeId, sessionId);
     this.#feed.acknowledge(nodeId, resultsIn);
   }
 
@@ -345,6 +334,12 @@ export class Dispatcher {
     };
   }
 
+  /** Any report shows that a node is alive, even if it is too busy for its heartbeats. Returns their period. */
+  #heard(nodeId: string, sessionId: string): number {
+    this.#check(nodeId, sessionId);
+    return this.#liveness.beat(nodeId);
+  }
+
   #check(nodeId: string, sessionId: string): Session {
     const session = this.#sessions.get(nodeId);
     if (session === undefined || session.id !== sessionId) {
@@ -360,7 +355,6 @@ export class Dispatcher {
     if (events.some(({ table }) => table === "cluster" || table === "node"))
       this.floating.changed();
     for (const event of events) {
-      this.#silent.apply(event);
       this.#missing.apply(event);
       this.metrics.apply(event);
       this.paths.apply(event);

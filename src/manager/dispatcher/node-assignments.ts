@@ -32,8 +32,6 @@ export interface AssignmentSource {
   readonly index: AssignmentIndex;
   /** Tasks whose stop is held back. */
   readonly held: { has(taskId: string): boolean };
-  /** Tasks that get no requests because their node is silent. */
-  readonly outOfRotation?: { has(taskId: string): boolean };
 }
 
 /** Tracks which assignments a node has received, and which of them may have changed. It does no IO. */
@@ -146,7 +144,7 @@ export class NodeAssignments {
 
   #itemOf(
     key: ItemKey,
-    { view, index, held, outOfRotation }: AssignmentSource,
+    { view, index, held }: AssignmentSource,
   ): Assignment | undefined {
     const { kind, id } = splitKey(key);
     switch (kind) {
@@ -184,10 +182,7 @@ export class NodeAssignments {
         const isOurs = this.#interests.networks.has(networkOfEndpoint(key));
         const endpoint = isOurs ? index.endpoint(id) : undefined;
         if (endpoint === undefined) return undefined;
-        const current = outOfRotation?.has(endpoint.taskId)
-          ? { ...endpoint, serving: false }
-          : endpoint;
-        return { endpoint: index.tunnels.endpoint(current, this.nodeId, view), item: "endpoint" };
+        return { endpoint: index.tunnels.endpoint(endpoint, this.nodeId, view), item: "endpoint" };
       }
       case "service": {
         const service = index.service(id);
