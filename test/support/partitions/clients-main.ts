@@ -9,6 +9,7 @@ const { requests, timeoutMs } = JSON.parse(process.argv[2] ?? "") as ClientsPlan
 const headers = { host: "web.test", padding: ".".repeat(3_000) };
 
 process.stdin.resume().on("end", () => process.exit());
+let dueMs = performance.now();
 for (let round = 0; round < roundsMax; round += 1) {
   for (const [index, { url }] of requests.entries()) {
     const sentMs = Date.now();
@@ -16,7 +17,9 @@ for (let round = 0; round < roundsMax; round += 1) {
       const reply: Reply = { index, round, sentMs, ...answer };
       process.stdout.write(`${JSON.stringify(reply)}\n`);
     });
-    await pause(1_000 / requests.length);
+    // After a delay it catches up, but by no more than one round.
+    dueMs = Math.max(dueMs + 1_000 / requests.length, performance.now() - 1_000);
+    if (dueMs > performance.now()) await pause(Math.max(0, dueMs - performance.now()));
   }
 }
 
