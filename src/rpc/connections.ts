@@ -30,6 +30,8 @@ interface PooledClient {
   readonly address: string;
   readonly client: Client;
   calls: number;
+  /** Its latest TCP connection, once that is established. */
+  socket?: Socket;
 }
 
 /** The part of a grpc-js call that reports its end. */
@@ -88,7 +90,7 @@ export class Connections {
   /** The connection for a new call, which must be passed to `track`. */
   to(address: string): PooledClient {
     if (this.#stopped) throw stopping();
-    const pooled = this.#clients.get(address) ?? { address, client: this.#open(address), calls: 0 };
+    const pooled = this.#clients.get(address) ?? this.#open(address);
     this.#clients.delete(address); // keeps the map in order of last use
     this.#clients.set(address, pooled);
     const [oldest] = this.#clients.values();
@@ -108,6 +110,9 @@ export class Connections {
       if (code === status.UNAVAILABLE) this.#deps.detours?.doubt(pooled.address);
       pooled.calls -= 1;
       if (pooled.calls === 0 && this.#retired.delete(pooled)) pooled.client.close();
+      // The kernel repeats an unanswered SYN ever more rarely, and would notice a repaired link up to a minute late.
+      const isUnanswered = stateOf(pooled) === connectivityState.CONNECTING && pooled.socket?.destroyed !== false;
+      if (isUnanswered && this.#clients.get(pooled.address) === pooled) this.#retire(pooled);
     });
     return call;
   }
@@ -135,16 +140,22 @@ export class Connections {
     for (const link of this.#links.keys()) link.close();
   }
 
-  #open(address: string): Client {
+  #open(address: string): PooledClient {
     const { detours, route, serverRole = "manager" } = this.#deps;
     const identity = this.#deps.identity.current();
     const relay = detours?.relayTo(address);
-    const tunnel = (socket: Socket) =>
-      relay === undefined ? socket : openTunnel(socket, address, identity);
+    const tunnel = (socket: Socket) => {
+      // Otherwise grpc-js would leave a connection open that is established after its channel was closed.
+      if (stateOf(pooled) === connectivityState.SHUTDOWN) throw stopping();
+      pooled.socket = socket;
+      return relay === undefined ? socket : openTunnel(socket, address, identity);
+    };
     const credentials = channelCredentials(identity, relay ? "manager" : serverRole, tunnel);
     const isWorkerToManager = identity.role === "worker" && serverRole === "manager";
     const options = isWorkerToManager ? { ...channelOptions, ...workerPings } : channelOptions;
-    return new Client(targetOf(relay ?? route?.(address) ?? address), credentials, options);
+    const client = new Client(targetOf(relay ?? route?.(address) ?? address), credentials, options);
+    const pooled: PooledClient = { address, client, calls: 0 };
+    return pooled;
   }
 
   // Links, and calls that still wait for their connection, fail at once. Their owners repeat them on the new path.
@@ -182,6 +193,10 @@ export function targetOf(address: string): string {
   return isIPv6(host) ? `ipv6:[${host}]:${port}` : `dns:${host}:${port}`;
 }
 
-function isOpen({ client }: PooledClient): boolean {
-  return client.getChannel().getConnectivityState(false) === connectivityState.READY;
+function isOpen(pooled: PooledClient): boolean {
+  return stateOf(pooled) === connectivityState.READY;
+}
+
+function stateOf({ client }: PooledClient): connectivityState {
+  return client.getChannel().getConnectivityState(false);
 }

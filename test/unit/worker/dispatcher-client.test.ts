@@ -31,6 +31,7 @@ class FakeManagers implements Pick<ChannelPool, "unary" | "serverStream" | "uplo
   hints = true;
   readonly calls: string[] = [];
   heartbeatFails = false;
+  lateDescriptions = 0;
   /** Has more to do than it can, and answers no heartbeat in time. */
   heartbeatsAreLate = false;
   /** Says that it has taken a call before it sends anything. */
@@ -49,7 +50,8 @@ class FakeManagers implements Pick<ChannelPool, "unary" | "serverStream" | "uplo
     if (method === "Heartbeat" && this.heartbeatFails) {
       throw new ClusterError("NOT_FOUND", "no such session");
     }
-    if (method === "Heartbeat" && this.heartbeatsAreLate) {
+    const isLate = method === "UpdateNodeDescription" && this.lateDescriptions-- > 0;
+    if (isLate || (method === "Heartbeat" && this.heartbeatsAreLate)) {
       throw new ClusterError("DEADLINE_EXCEEDED", "no answer in time");
     }
     return { period: { seconds: 5, nanos: 0 } } as Response;
@@ -162,6 +164,7 @@ class Listener implements SessionListener {
 describe("DispatcherClient", () => {
   let managers: FakeManagers;
   let listener: Listener;
+  let hostname = "h";
   let clock: FakeClock;
   let client: DispatcherClient;
 
@@ -172,7 +175,7 @@ describe("DispatcherClient", () => {
     client = new DispatcherClient({
       channels: managers,
       managers: () => ["m1", "m2", "m3"],
-      describe: () => descriptions.decode(descriptions.encode({ hostname: "h" })),
+      describe: () => descriptions.decode(descriptions.encode({ hostname })),
       listener,
       clock,
       random: seededRandom(1),
@@ -283,6 +286,15 @@ describe("DispatcherClient", () => {
     assert.ok(beats() - before >= 3, "it does not wait long, as the manager counts the time");
     managers.heartbeatsAreLate = false;
     await clock.run(6_000);
+    assert.ok(!listener.events.includes("disconnected"));
+  });
+
+  it("does the same for a description", async () => {
+    await start("m2");
+    await managers.openSession();
+    [hostname, managers.lateDescriptions] = ["renamed", 1];
+    await clock.run(21_000);
+    assert.equal(managers.calls.filter((call) => call.endsWith("Description")).length, 2);
     assert.ok(!listener.events.includes("disconnected"));
   });
 
