@@ -111,7 +111,8 @@ export class Connections {
       pooled.calls -= 1;
       if (pooled.calls === 0 && this.#retired.delete(pooled)) pooled.client.close();
       // The kernel repeats an unanswered SYN ever more rarely, and would notice a repaired link up to a minute late.
-      const isUnanswered = stateOf(pooled) === connectivityState.CONNECTING && pooled.socket?.destroyed !== false;
+      const isUnanswered =
+        stateOf(pooled) === connectivityState.CONNECTING && pooled.socket?.destroyed !== false;
       if (isUnanswered && this.#clients.get(pooled.address) === pooled) this.#retire(pooled);
     });
     return call;

@@ -19,6 +19,7 @@ export function createNetworkParts(
     clock,
   });
   const proxy = new NodeProxy({
+    nodeId: options.nodeId,
     ...deps.proxyHost,
     stateDir: options.stateDir,
     networkPath: (networkId) => deps.overlay.networkPath(networkId),

@@ -347,7 +347,7 @@ export class Worker implements SessionListener {
       else this.#executor.assign(task);
     }
     this.#logFailure(this.#store.save(deltas, set));
-    await Promise.all([applied, this.proxy.follow(usable, applied)]);
+    await Promise.all([applied, this.proxy.follow(usable, applied, this.#leaderWatch?.signal)]);
     if (this.#deps.overlay.portHolders() !== holders) this.describeAgain();
   }
 

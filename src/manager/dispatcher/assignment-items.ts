@@ -173,6 +173,8 @@ export function endpointsOfNode(node: Node): EndpointAssignment[] {
       hostname: "",
       serving: false,
       ports: [],
+      ...(node.description?.proxy?.takesPassed &&
+        node.status?.state !== "DOWN" && { hasProxy: true }),
       ...nodeSources(node),
       ...probeMtuOf(node),
     };

@@ -8,6 +8,8 @@ import { isBackend } from "./plan-checks.ts";
 export type UsableSet = AssignmentSet & {
   /** The ids of the endpoints that only small packets reach. */
   readonly behindLowMtu?: ReadonlySet<string>;
+  /** The ids of the endpoints that nothing reaches. */
+  readonly silent?: ReadonlySet<string>;
 };
 
 /** Pure. It returns `set` itself if nothing differs. */
@@ -30,5 +32,6 @@ export function usableSet(
     if (one.serviceId === "") return false;
     return behindLowMtu.has(one.id) ? open.has(poolOf(one)) : verdictOf(one) === "silent";
   });
-  return { ...set, behindLowMtu, endpoint: new Map(usable.map((one) => [one.id, one])) };
+  const silent = new Set(given.flatMap((one) => (verdictOf(one) === "silent" ? one.id : [])));
+  return { ...set, behindLowMtu, silent, endpoint: new Map(usable.map((one) => [one.id, one])) };
 }

@@ -19,6 +19,7 @@ export class NodeProxy {
   #loading: Promise<ProxyLoop> | undefined;
   #loop: ProxyLoop | undefined;
   #version: string | undefined;
+  #session: AbortSignal | undefined;
   #given = 0;
   #followed: { readonly number: number; readonly set: AssignmentSet } | undefined;
   #isStopped = false;
@@ -56,9 +57,14 @@ export class NodeProxy {
 
   /**
    * Serves the routes of `set` once `networksReady` has settled. Resolves when no new request goes to a task that does
-   * not serve in this set. It never rejects: what fails is reported in the status, and tried again.
+   * not serve in this set. It never rejects: what fails is reported in the status, and tried again. A set from the
+   * leader comes with `session`, and the routes count as up to date until that aborts.
    */
-  async follow(set: AssignmentSet, networksReady: Promise<void>): Promise<void> {
+  async follow(
+    set: AssignmentSet,
+    networksReady: Promise<void>,
+    session?: AbortSignal,
+  ): Promise<void> {
     if (!set.isComplete || (set.proxy.size === 0 && !this.#isUsed)) return;
     this.#given += 1;
     const number = this.#given;
@@ -73,6 +79,7 @@ export class NodeProxy {
     const isNewest = number > (this.#followed?.number ?? 0);
     if (isNewest) this.#followed = { number, set };
     await loop.follow(isNewest ? set : undefined);
+    if (session?.aborted === false) this.#session = session;
   }
 
   /** See `ProxyLoop.followStored`. */
@@ -107,7 +114,8 @@ export class NodeProxy {
         // HAProxy may have been installed since the daemon's start.
         if (!this.#version) reportVersion();
       };
-      this.#loop = new ProxyLoop({ ...this.#deps, onStatus, onRenewed: reportVersion });
+      const isCurrent = () => this.#session?.aborted === false;
+      this.#loop = new ProxyLoop({ ...this.#deps, isCurrent, onStatus, onRenewed: reportVersion });
       return this.#loop;
     });
     return this.#loading;

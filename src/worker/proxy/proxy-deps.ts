@@ -17,6 +17,7 @@ export interface ProxyHost {
 }
 
 export interface ProxyDeps extends ProxyHost {
+  readonly nodeId: string;
   /** A folder that outlasts a reboot. */
   readonly stateDir: string;
   /** The namespace of an overlay network, if this node is on it. */

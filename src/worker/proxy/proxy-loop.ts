@@ -20,6 +20,7 @@ import { makeFolder } from "./haproxy/folder.ts";
 import { HandshakeSweeper, sweepMs } from "./haproxy/handshakes.ts";
 import { Master } from "./haproxy/master.ts";
 import { closeAll, listenAt, openSiteSockets, sitePorts } from "./haproxy/site-sockets.ts";
+import { PeerKeeper, type PeerKeeperDeps } from "./peer-keeper.ts";
 import type { Listening } from "./plans/frontends.ts";
 import { certificateProblem, failureProblem, noAddress, noProgram } from "./plans/problems.ts";
 import { planWanted, type Wanted } from "./plans/wanted.ts";
@@ -42,6 +43,7 @@ export class ProxyLoop {
   readonly #driver: Driver;
   readonly #ports: PortKeeper;
   readonly #enclosure: Enclosure;
+  readonly #peers: PeerKeeper;
   readonly #renewal: Renewal;
   readonly #handshakes = new HandshakeSweeper();
   readonly #run = new CoalescedRun(() => this.#sync());
@@ -59,12 +61,13 @@ export class ProxyLoop {
   #hasTakenOver = false;
   #isStopped = false;
 
-  constructor(deps: ProxyDeps & RenewalDeps) {
+  constructor(deps: ProxyDeps & RenewalDeps & PeerKeeperDeps) {
     this.#deps = deps;
     this.#master = new Master(deps.folder, deps.clock);
     this.#driver = new Driver({ ...deps, master: this.#master });
     this.#ports = new PortKeeper({ ...deps, file: join(deps.stateDir, "held-ports") });
     this.#enclosure = new Enclosure(deps.clock);
+    this.#peers = new PeerKeeper(deps);
     this.#renewal = new Renewal(deps);
   }
 
@@ -171,6 +174,9 @@ export class ProxyLoop {
     const { loaded } = this.#driver;
     const reload = () => this.#reload(planWanted(set, settings, this.#sockets));
     if (loaded !== undefined) await this.#renewal.follow(loaded.pid, reload);
+    const { running } = this;
+    // The next check finds an HAProxy that does not answer.
+    if (running !== undefined) await this.#peers.follow(set, running).catch(() => {});
     return [
       ...this.#renewal.problems,
       ...this.#portProblems(),
@@ -247,6 +253,7 @@ export class ProxyLoop {
     const lacking = this.#driver.loaded === undefined ? sitePorts : this.#lackingPorts();
     const status = problems && {
       ports: sitePorts.filter((port) => !lacking.some((one) => one === port)),
+      ...(lacking.length === 0 && { takesPassed: true }),
       problems: [...problems, ...this.#deps.firewall.siteProblems()].map(
         ({ problem, remedy }) => `${problem}; ${remedy}`,
       ),

@@ -13,9 +13,21 @@ const cases: readonly { name: string; given: Paths[]; want: string[] }[] = [
   { name: "are no remedy for a slow leader", given: [{ direct: 1_500, follower: 900 }], want: [] },
   { name: "are no remedy for a dead leader", given: [{}], want: [] },
   { name: "prefer a manager", given: [{ follower: 50, worker: 1 }], want: ["follower"] },
-  { name: "replace a relay that hangs", given: [{ follower: 1 }, { worker: 1 }], want: ["follower", "worker"] },
-  { name: "keep a relay that works", given: [{ worker: 1 }, { follower: 1, worker: 900 }], want: ["worker"] },
-  { name: "end when the path heals", given: [{ worker: 1 }, { direct: 50, worker: 1 }], want: ["worker", "direct"] },
+  {
+    name: "replace a relay that hangs",
+    given: [{ follower: 1 }, { worker: 1 }],
+    want: ["follower", "worker"],
+  },
+  {
+    name: "keep a relay that works",
+    given: [{ worker: 1 }, { follower: 1, worker: 900 }],
+    want: ["worker"],
+  },
+  {
+    name: "end when the path heals",
+    given: [{ worker: 1 }, { direct: 50, worker: 1 }],
+    want: ["worker", "direct"],
+  },
 ];
 
 describe("detours", () => {
@@ -26,7 +38,11 @@ describe("detours", () => {
       const detours = new Detours({
         managers: () => ["leader", "follower"],
         workers: () => ["worker"],
-        probe: ({ relay = "direct" }, signal) => sleep(clock, paths[relay] ?? 1e6, signal).then(() => true, () => false),
+        probe: ({ relay = "direct" }, signal) =>
+          sleep(clock, paths[relay] ?? 1e6, signal).then(
+            () => true,
+            () => false,
+          ),
         clock,
         random: seededRandom(1),
         log: silentLogger,

@@ -172,7 +172,9 @@ function signal(pid: number, name: NodeJS.Signals): void {
 /** Without the process ids, so that the same fault has the same text. */
 function alertsIn(output: string): string {
   const alerts = [...output.matchAll(/^(?:\[ALERT\][^:]*:|setpriv:|nsenter:) (.*)$/gm)];
+  // The backends for other proxies are down whenever they are not needed.
   return alerts
+    .filter(([line]) => !line.includes("has no server available"))
     .flatMap(([, text = ""]) => (/no server available/.test(text) ? [] : text))
     .join("; ");
 }

@@ -21,6 +21,7 @@ export const mapNames = [
   "denied",
   "limits",
   "keys",
+  "unreached",
   "routes",
   "hosts",
   "wildcards",
@@ -108,12 +109,13 @@ export function nextContent(
  *   `openRoute`, and "-" if the host is not guarded. SERVICE is the id of one that has an access log.
  * - users, salts, and the options of a route: see `route-options.ts`.
  * - keys: the `keyOfRoute`, by "HOST/PATH/".
+ * - unreached: the backends whose requests go to another proxy.
  * - guards: GUARD, by "HOST/PATH/" in lower case.
  * - allowed: the `subnetKeys` of each GUARD.
  * - denied, limits: see `client-limits.ts`.
  * - http, https: the backend, by the header Host, if all requests with that scheme and host go there without a check or a log.
  */
-function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps"] {
+function mapsOf({ routes, unreached }: Sites, backends: Content["backends"]): Content["maps"] {
   const names = new Map([...backends].map(([name, { key }]) => [key, name]));
   const guarded = guardedHosts(routes);
   const empty = () => new Map<string, string>();
@@ -121,6 +123,9 @@ function mapsOf({ routes }: Sites, backends: Content["backends"]): Content["maps
     allowed: empty().set(`${openRoute}|`, "1"),
     guards: empty(),
     keys: empty(),
+    unreached: new Map(
+      [...backends].filter(([, one]) => unreached?.has(one.serviceId)).map(([name]) => [name, "1"]),
+    ),
     routes: empty(),
     hosts: empty(),
     wildcards: empty(),

@@ -10,6 +10,7 @@ import {
   type Scheme,
   trustLines,
 } from "./forwarding.ts";
+import { healthSection, passingChoices, passingLines, peerSections } from "./passing.ts";
 import {
   requestFields,
   requestLogLines,
@@ -22,7 +23,6 @@ import { singleRunLines, takesHop } from "./single-run.ts";
 import { smallBodyRule } from "./small-bodies.ts";
 import { clientRules, isListed } from "./subnets.ts";
 
-const healthPath = "/.well-known/skep/health";
 const challengePath = "/.well-known/acme-challenge/";
 const plainHost = "req.fhdr(host),field(1,:),rtrim(.),lower";
 /** Applications build links from this header, and may read "shop.test:1,other.test" as the second name. */
@@ -52,6 +52,8 @@ export function frontendLines(settings: FrontendSettings): string[] {
     ...requestLogSections,
     ...frontend("http", settings),
     ...frontend("https", settings),
+    ...peerSections,
+    ...healthSection,
     "backend no_route",
     '  http-request return status 404 content-type text/plain string "No route has this host and path.\\n"',
   ];
@@ -63,7 +65,6 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
   const hasTrust = settings.trustedProxies.length > 0;
   const wholeHost = (one: Scheme) => `set-var(txn.backend) req.fhdr(host),map_str(${one}.map)`;
   const rules = [
-    `return status 200 content-type text/plain string "ok\\n" if { path ${healthPath} }`,
     ...challengeRules(acmeThumbprint),
     ...forwardingRules(scheme, hasTrust),
     // Each further rule costs speed, and a host with a single open route needs none of them.
@@ -74,11 +75,7 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
         ]
       : [wholeHost(scheme)]),
     ...wholeHostRules,
-    "set-var(txn.path) path",
-    `set-var(txn.host) ${plainHost} if ${isOneHost}`,
-    "set-var(txn.site) var(txn.host),map_str(hosts.map)",
-    "set-var(txn.site) var(txn.host),field(2,.,0),map_str(wildcards.map) unless { var(txn.site) -m found }",
-    "set-var(txn.route) var(txn.site),concat(,txn.path,/),map_beg(routes.map)",
+    ...routeRules(),
     ...requestLogRules,
     ...(hasAccessLogs ? accessLogRules : []),
     ...redirectRules(scheme, settings),
@@ -99,12 +96,16 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
     `  http-request ${smallBodyRule}`,
     // The current process judges the requests that a former one passes on.
     "  http-request allow if { stopping }",
-    ...[...singleRunLines, ...sampleRequestLines, ...trustLines(settings.trustedProxies)].map(
-      (line) => `  ${line}`,
-    ),
+    ...[
+      ...singleRunLines,
+      ...passingLines(scheme, routeRules),
+      ...sampleRequestLines,
+      ...trustLines(settings.trustedProxies),
+    ].map((line) => `  ${line}`),
     ...rules.map((rule) => `  http-request ${rule}`),
     ...[...(settings.optionLines ?? []), ...sampleAnswerLines].map((line) => `  ${line}`),
     `  use_backend hop_${scheme} if { stopping } || ${takesHop}`,
+    ...passingChoices(scheme).map((line) => `  ${line}`),
     "  use_backend %[var(txn.backend)]",
     "  default_backend no_route",
     `backend hop_${scheme}`,
@@ -112,6 +113,18 @@ function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
     "  http-reuse never",
     "  option http-server-close",
     `  server current abns@skep-${scheme} send-proxy-v2`,
+  ];
+}
+
+/** The rules that find the route of the requests for which `condition` holds. */
+function routeRules(condition = ""): string[] {
+  const only = condition && ` if ${condition}`;
+  return [
+    `set-var(txn.path) path${only}`,
+    `set-var(txn.host) ${plainHost}${only || " if"} ${isOneHost}`,
+    `set-var(txn.site) var(txn.host),map_str(hosts.map)${only}`,
+    `set-var(txn.site) var(txn.host),field(2,.,0),map_str(wildcards.map)${only || " if"} !{ var(txn.site) -m found }`,
+    `set-var(txn.route) var(txn.site),concat(,txn.path,/),map_beg(routes.map)${only}`,
   ];
 }
 

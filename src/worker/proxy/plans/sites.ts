@@ -4,7 +4,7 @@ import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
 import { unmasked } from "../../../model/routes/route-options.ts";
 import { rankRoutes } from "../../../model/routes/routes-in-force.ts";
 import { defaultWeight, portOnTask } from "../../../model/routes/service-routes.ts";
-import type { AssignmentSet } from "../../agent/assignment-set.ts";
+import type { UsableSet } from "../../paths/usable-set.ts";
 import { type RouteWithExtras, withExtras } from "./route-options.ts";
 
 export interface Server {
@@ -34,10 +34,12 @@ export interface Sites {
     /** The id of the service if it has an access log, and otherwise "". */
     readonly logsAs: string;
   })[];
+  /** See `unreachedServices`. */
+  readonly unreached?: ReadonlySet<string>;
 }
 
 /** Pure: the routes that are in force, and their tasks. */
-export function planSites(set: Pick<AssignmentSet, "route" | "endpoint">): Sites {
+export function planSites(set: Pick<UsableSet, "route" | "endpoint" | "silent">): Sites {
   const tasks = new Map<string, EndpointAssignment[]>();
   for (const endpoint of set.endpoint.values()) {
     if (!endpoint.routed || !endpoint.serving) continue;
@@ -65,7 +67,19 @@ export function planSites(set: Pick<AssignmentSet, "route" | "endpoint">): Sites
     }
     return { ...site, backendKey, logsAs: service.hasAccessLog ? service.id : "" };
   });
-  return { backends, routes };
+  return { backends, routes, unreached: unreachedServices(set) };
+}
+
+/** Pure: the ids of the routed services that have serving tasks, of which this node reaches none. */
+export function unreachedServices({
+  endpoint,
+  silent,
+}: Pick<UsableSet, "endpoint" | "silent">): Set<string> {
+  if (!silent?.size) return new Set();
+  const tasks = [...endpoint.values()].filter(({ routed, serving }) => routed && serving);
+  const services = new Set(tasks.map(({ serviceId }) => serviceId));
+  for (const { id, serviceId } of tasks) if (!silent.has(id)) services.delete(serviceId);
+  return services;
 }
 
 function serversOf(
