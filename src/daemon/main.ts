@@ -6,6 +6,7 @@ import { collectGarbage } from "../base/collect-garbage.ts";
 import { errorMessage, isClusterError } from "../base/errors.ts";
 import { returnFreedMemory } from "../base/freed-memory.ts";
 import { limitMajorCollections, shortenMinorCollections } from "../base/heap.ts";
+import { exitPastThreads } from "../base/kernel/exit-past-threads.ts";
 import { protectFromOomKiller } from "../base/kernel/oom-protection.ts";
 import { optimizeLater } from "../base/optimizer.ts";
 import { fileStepArgument, serveFileStep } from "../base/user-paths/file-step.ts";
@@ -55,6 +56,7 @@ async function main(): Promise<void> {
       "without CAP_SYS_RESOURCE, only the limits of containers keep the OOM killer from the daemon",
     );
   }
+  exitPastThreads();
   let daemon: Daemon | undefined;
   const starting = keptAlive(Daemon.start(config, log));
   setImmediate(prepareForRequests);

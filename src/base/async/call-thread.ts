@@ -24,13 +24,20 @@ interface Answer {
   readonly failure?: Failure;
 }
 
-/** Calls the functions of a module in a thread of its own, which exists only while it has work, and `idleMs` longer. */
+/**
+ * Calls the functions of a module in a thread of its own, which exists only while it has work, and `idleMs` longer.
+ *
+ * Terminating a thread while it loads or calls native code aborts the whole process. So a thread is asked to end itself,
+ * unless it has said that it may be interrupted.
+ */
 export class CallThread<M extends Methods> {
   readonly #module: URL;
   readonly #idleMs: number;
   readonly #heapMegabytes: number;
   readonly #pending = new Map<number, (answer: Answer) => void>();
   #worker: Worker | undefined;
+  /** Resolves once the thread may be terminated, which may be never. */
+  #interruptible: Promise<void> | undefined;
   #idleTimer: NodeJS.Timeout | undefined;
   #sequence = 0;
 
@@ -67,9 +74,11 @@ export class CallThread<M extends Methods> {
     this.#endLater();
   }
 
-  /** Ends the thread at once, whatever it is doing. Its calls throw CANCELLED. */
+  /** Ends the thread as soon as that is safe. Its calls throw CANCELLED at once. */
   cancel(): void {
-    void this.#worker?.terminate();
+    const worker = this.#worker;
+    worker?.postMessage("end");
+    void this.#interruptible?.then(() => worker?.terminate());
     this.#fail(new ClusterError("CANCELLED", "the thread was ended"));
   }
 
@@ -84,7 +93,12 @@ export class CallThread<M extends Methods> {
       maxOldGenerationSizeMb: this.#heapMegabytes,
     };
     const worker = new Worker(this.#module, { resourceLimits });
-    worker.on("message", (answer: Answer) => this.#settle(answer));
+    this.#interruptible = new Promise((resolve) => {
+      worker.on("message", (message: Answer | "interruptible") => {
+        if (message === "interruptible") resolve();
+        else this.#settle(message);
+      });
+    });
     worker.on("error", (cause) => {
       if (this.#worker !== worker) return;
       this.#fail(new ClusterError("INTERNAL", `a thread has failed: ${errorMessage(cause)}`));
@@ -104,14 +118,17 @@ export class CallThread<M extends Methods> {
     clearTimeout(this.#idleTimer);
     this.#worker?.unref();
     this.#idleTimer = setTimeout(() => {
-      void this.#worker?.terminate();
+      this.#worker?.postMessage("end");
       this.#worker = undefined;
     }, this.#idleMs).unref();
   }
 }
 
-/** Answers the calls of the `CallThread` that has started this thread. */
-export function serveCalls(methods: Methods): void {
+/**
+ * Answers the calls of the `CallThread` that has started this thread. Only methods that call no native addon may be
+ * declared interruptible.
+ */
+export function serveCalls(methods: Methods, { isInterruptible = false } = {}): void {
   const answer = async ({ id, method, argument }: Call): Promise<Answer> => {
     try {
       return { id, result: await methods[method]?.(argument as never) };
@@ -119,7 +136,11 @@ export function serveCalls(methods: Methods): void {
       return { id, failure: failureOf(error) };
     }
   };
-  parentPort?.on("message", async (call: Call) => parentPort?.postMessage(await answer(call)));
+  parentPort?.on("message", async (call: Call | "end") => {
+    if (call === "end") process.exit(); // In a thread, this ends only the thread.
+    parentPort?.postMessage(await answer(call));
+  });
+  if (isInterruptible) parentPort?.postMessage("interruptible");
 }
 
 function failureOf(error: unknown): Failure {

@@ -21,4 +21,4 @@ export type SearchThreadMethods = typeof methods;
 
 // On Linux, each thread has its own priority.
 if (getPriority() < niceness) setPriority(niceness);
-serveCalls(methods);
+serveCalls(methods, { isInterruptible: true });
