@@ -11,6 +11,8 @@ export interface Clock {
   monotonic(): number;
   /** Calls `fn` once after at least `delayMs`. A pending timer does not keep the process alive. */
   setTimer(delayMs: number, fn: () => void): Timer;
+  /** For how many milliseconds in all this process has waited for a processor. */
+  starvedMs?(): number;
 }
 
 /** The clock of the system. */

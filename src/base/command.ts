@@ -2,6 +2,7 @@ import type { Socket } from "node:net";
 import { setPatientTimer } from "./async/patient-timer.ts";
 import { sleep, systemClock } from "./clock.ts";
 import { ClusterError } from "./errors.ts";
+import { cpuWaitMs } from "./kernel/cpu-wait.ts";
 import { posixSpawn } from "./kernel/posix-spawn.ts";
 
 const outputBytesMax = 4 * 1024 * 1024;
@@ -45,8 +46,9 @@ export async function tryCommand(
     child.stdout.destroy();
     child.stderr.destroy();
   };
-  // If this process was suspended, the program may have finished in time nevertheless.
-  const timer = setPatientTimer(systemClock, timeoutMs, 2, kill);
+  // A program that waits for a processor does not hang. And if this process waits, the program may have finished.
+  const starvedMs = (): number => cpuWaitMs("self") + cpuWaitMs(child.pid);
+  const timer = setPatientTimer({ ...systemClock, starvedMs }, timeoutMs, 2, kill);
   signal?.addEventListener("abort", kill);
   const [stdout, stderr] = await Promise.all([collect(child.stdout), collect(child.stderr)]);
   timer.cancel();

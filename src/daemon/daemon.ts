@@ -28,6 +28,7 @@ import { instanceOf } from "./config/instance.ts";
 import { settleIpReach } from "./config/ip-reach.ts";
 import { StateDir } from "./config/state-dir.ts";
 import { openStandalone } from "./containers/open-standalone.ts";
+import { daemonClock } from "./daemon-clock.ts";
 import { type HostParts, openHostParts } from "./host-parts.ts";
 import { KeyVault } from "./keys/key-vault.ts";
 import { DaemonMetrics } from "./metrics/daemon-metrics.ts";
@@ -66,7 +67,7 @@ export class Daemon {
 
   /** Adopts running containers, starts the node in its swarm if it is in one, then serves the API. */
   static async start(config: DaemonConfig, log: Logger): Promise<Daemon> {
-    const [clock, random] = [systemClock, systemRandom];
+    const [clock, random] = [daemonClock(), systemRandom];
     const stateDir = new StateDir(config.dataRoot);
     await stateDir.prepare();
     await claimFolders([config.dataRoot, config.execRoot]);

@@ -58,6 +58,10 @@ export class ClusterClock implements Clock {
     return this.#clock.monotonic();
   }
 
+  starvedMs(): number {
+    return this.#clock.starvedMs?.() ?? 0;
+  }
+
   setTimer(delayMs: number, fn: () => void): Timer {
     return this.#clock.setTimer(delayMs, fn);
   }

@@ -29,3 +29,19 @@ export function awaitLeader<T>(
     response.finally(() => timer.cancel()).then(resolve, reject);
   });
 }
+
+/** Resolves with the response to a read. Rejects with NOT_LEADER once another leader could answer it instead. */
+export function untilReplaced<T>(
+  clock: Clock,
+  isReplaced: () => boolean,
+  response: Promise<T>,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const check = (): void => {
+      if (isReplaced()) reject(new ClusterError("NOT_LEADER", "another manager leads now"));
+      else timer = clock.setTimer(recheckMs, check);
+    };
+    let timer = clock.setTimer(recheckMs, check);
+    response.finally(() => timer.cancel()).then(resolve, reject);
+  });
+}

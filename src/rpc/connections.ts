@@ -6,7 +6,7 @@ import { ClusterError } from "../base/errors.ts";
 import { splitHostPort } from "../base/ip.ts";
 import type { Logger } from "../base/log.ts";
 import { channelCredentials, type IdentitySource, tlsServerName } from "./credentials.ts";
-import { callerOptions, workerPings } from "./limits.ts";
+import { callerOptions, frequentPings } from "./limits.ts";
 import { Link, type LinkEvents } from "./link/link.ts";
 import type { Detours } from "./relay/detours.ts";
 import { dialManager, openTunnel } from "./relay/tunnel.ts";
@@ -21,6 +21,8 @@ export interface ConnectionsDeps {
   readonly route?: (address: string) => string;
   /** "worker" lets calls go to any node of the cluster. The default is "manager". */
   readonly serverRole?: NodeRoleName;
+  /** For calls that must not wait for a suspended server, because a service is stopped meanwhile. */
+  readonly pingsOften?: boolean;
   /** Without it, all connections are direct. */
   readonly detours?: Pick<Detours, "relayTo" | "managers" | "doubt" | "onChange"> | undefined;
 }
@@ -152,8 +154,7 @@ export class Connections {
       return relay === undefined ? socket : openTunnel(socket, address, identity);
     };
     const credentials = channelCredentials(identity, relay ? "manager" : serverRole, tunnel);
-    const isWorkerToManager = identity.role === "worker" && serverRole === "manager";
-    const options = isWorkerToManager ? { ...channelOptions, ...workerPings } : channelOptions;
+    const options = { ...channelOptions, ...(this.#deps.pingsOften && frequentPings) };
     const client = new Client(targetOf(relay ?? route?.(address) ?? address), credentials, options);
     const pooled: PooledClient = { address, client, calls: 0 };
     return pooled;

@@ -97,13 +97,17 @@ export function dialNode(
   identity: TlsIdentity,
   serverRole: NodeRoleName,
 ): TLSSocket {
-  return connect({
+  const socket = connect({
     ...(typeof way === "string" ? { ...dialOptions, ...splitHostPort(way, 0) } : { socket: way }),
     ...contextOptions(identity),
     ALPNProtocols: [protocol],
     servername: tlsServerName,
     checkServerIdentity: checkServer(identity, serverRole),
   });
+  if (typeof way !== "string") return socket;
+  // The kernel would repeat a first packet for minutes, ever more rarely.
+  socket.setTimeout(silenceMsMax, () => socket.destroy(new Error("no answer to a new connection")));
+  return socket.once("connect", () => closeDeadConnections(socket.setTimeout(0), silenceMsMax));
 }
 
 function checkServer(

@@ -1,5 +1,6 @@
 import type { ClientDuplexStream } from "@grpc/grpc-js";
 import { assert } from "../base/assert.ts";
+import { setPatientTimer } from "../base/async/patient-timer.ts";
 import type { Clock } from "../base/clock.ts";
 import { ClusterError } from "../base/errors.ts";
 import { fromGrpcError } from "./status.ts";
@@ -33,7 +34,7 @@ export class Exchange<Request, Response> {
     assert(this.#waiting === undefined, "the last request has its response");
     const call = this.#call ?? this.#open();
     // The stream must end, or the late response would be taken for that of the next request.
-    const timer = clock.setTimer(timeoutMs, () =>
+    const timer = setPatientTimer(clock, timeoutMs, 1, () =>
       this.#end(new ClusterError("DEADLINE_EXCEEDED", `${address} does not answer in time`)),
     );
     try {

@@ -66,6 +66,11 @@ export function hostWatches(
   };
 }
 
+/** Whether a socket has failed because nobody answered. */
+export function isSilenceError(error: unknown): boolean {
+  return silenceErrors.includes(errnoCode(error) ?? "");
+}
+
 function watchConnection(socket: Socket): HostWatch {
   return {
     state() {
@@ -97,7 +102,7 @@ function watchNewConnection(address: string, clock: Clock): HostWatch {
 }
 
 function stateAfterEnd({ errored }: Socket): HostState {
-  return silenceErrors.includes(errnoCode(errored) ?? "")
+  return isSilenceError(errored)
     ? { kind: "silent", safeForMs: 0 }
     : { kind: "answering", safeForMs: Number.POSITIVE_INFINITY };
 }

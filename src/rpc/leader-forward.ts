@@ -2,7 +2,7 @@ import { Backoff } from "../base/async/backoff.ts";
 import { type Clock, sleep } from "../base/clock.ts";
 import { ClusterError, isClusterError } from "../base/errors.ts";
 import type { Random } from "../base/random.ts";
-import { awaitLeader } from "./await-leader.ts";
+import { awaitLeader, untilReplaced } from "./await-leader.ts";
 import type { ChannelPool } from "./channel-pool.ts";
 import { serviceDefinition } from "./load-proto.ts";
 
@@ -83,7 +83,10 @@ async function callLeader<Api extends object>(
         const call = channels.unary(address, options.service, name, request, {
           timeoutMs: limits.extendedMs,
         });
-        return await awaitLeader(clock, limits, () => options.leaderAddress() === address, call);
+        const known = [undefined, address, options.leaderAddress()];
+        const isReplaced = (): boolean => !known.includes(options.leaderAddress());
+        const answer = awaitLeader(clock, limits, () => options.leaderAddress() === address, call);
+        return await (options.isRead(name) ? untilReplaced(clock, isReplaced, answer) : answer);
       }
     } catch (error) {
       if (!isClusterError(error)) throw error;

@@ -15,25 +15,24 @@ export const transportOptions = {
 } as const;
 
 /**
- * Clients send pings, which also detect a server that is suspended. A server leaves the detection of dead clients to
- * the kernel, but it must detect them as fast as they detect it. The kernel keeps sending what a client wrote before it
- * gave up. If the server still had the connection when a partition ends, it would execute a request that the client has
- * reported as failed.
+ * Clients ping rarely, and wait long for the answer. Otherwise a node that is busy for a moment would lose its
+ * connections, and be busier still with the new ones. The kernels detect a dead host after `silenceMsMax`, and the other
+ * managers tell when a suspended leader has been replaced.
+ *
+ * A server must detect a dead client as fast as the client detects it. The kernel keeps sending what a client wrote before
+ * it gave up. If the server still had the connection when a partition ends, it would execute a request that the client
+ * has reported as failed.
  */
 export const callerOptions = {
   ...transportOptions,
-  "grpc.keepalive_time_ms": silenceMsMax / 2,
-  "grpc.keepalive_timeout_ms": silenceMsMax / 2,
-} as const;
-
-/**
- * Workers are many, so they ping a manager rarely, and wait long for its answer. Otherwise a manager that is busy for a
- * moment would lose their connections, and be busier still with the new ones. Their kernels detect a dead host as fast
- * as pings would, and the other managers tell them when a suspended leader has been replaced.
- */
-export const workerPings = {
   "grpc.keepalive_time_ms": 20_000,
   "grpc.keepalive_timeout_ms": 20_000,
+} as const;
+
+/** These pings detect a suspended server as fast as a dead host. */
+export const frequentPings = {
+  "grpc.keepalive_time_ms": silenceMsMax / 2,
+  "grpc.keepalive_timeout_ms": silenceMsMax / 2,
 } as const;
 
 /**

@@ -45,7 +45,8 @@ export function createVolumeParts(deps: VolumePartsDeps): VolumePart[] {
     source: deps.volumeSource,
     address: () => sharing.inventory().address,
     taskImages: sharing.tasks,
-    openPeers: () => new ChannelPool({ identity, clock, log, serverRole: "worker" }),
+    openPeers: () =>
+      new ChannelPool({ identity, clock, log, serverRole: "worker", pingsOften: true }),
   });
   return [transfers, new Evictions({ ...deps, log }), backups, verifications];
 }

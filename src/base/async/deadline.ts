@@ -1,9 +1,10 @@
 import type { Clock } from "../clock.ts";
 import { ClusterError } from "../errors.ts";
+import { setPatientTimer } from "./patient-timer.ts";
 
 /**
  * Resolves with `work`. Rejects with DEADLINE_EXCEEDED when that takes longer than `timeoutMs`; `operation` names the
- * operation in the message.
+ * operation in the message. Time in which this process was starved does not count.
  */
 export async function withDeadline<T>(
   clock: Clock,
@@ -13,7 +14,7 @@ export async function withDeadline<T>(
 ): Promise<T> {
   let timer: { cancel(): void } | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = clock.setTimer(timeoutMs, () =>
+    timer = setPatientTimer(clock, timeoutMs, 1, () =>
       reject(
         new ClusterError("DEADLINE_EXCEEDED", `${operation} took longer than ${timeoutMs} ms`),
       ),

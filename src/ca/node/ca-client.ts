@@ -17,6 +17,8 @@ import { isTrusted } from "../x509/trust.ts";
 import { callNodeCa } from "./join-channel.ts";
 
 const callTimeoutMs = 10_000;
+/** The manager has just answered. A join that gave up on it now would leave a node behind that never connects. */
+const issueTimeoutMs = 30_000;
 const redirectsMax = 5;
 
 /**
@@ -95,7 +97,7 @@ export async function joinCluster(
       { kind: "root", rootPem },
       "IssueNodeCertificate",
       input,
-      deps.clock.now() + callTimeoutMs,
+      deps.clock.now() + (address === request.address ? issueTimeoutMs : callTimeoutMs),
     ),
   );
   return identityOf(response, privateKeyPem, deps.clock);

@@ -52,6 +52,7 @@ export class NodeLiveness {
   /** Records that the node has opened a session. */
   registered(nodeId: string): void {
     this.#reconnects.add(nodeId);
+    this.#heartbeats.newSession(nodeId);
   }
 
   /** Expects no more heartbeats of a node that has reported its departure. */

@@ -1,4 +1,5 @@
 import type { Duplex } from "node:stream";
+import { setPatientTimer } from "../../base/async/patient-timer.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { errorFromJson, errorToJson } from "../status.ts";
@@ -14,6 +15,8 @@ export interface LinkEvents {
   readonly onDrain: () => void;
   /** The other side has closed the link, or the connection is lost. Called once, and never after `close`. */
   readonly onEnd: (reason: ClusterError) => void;
+  /** How many times longer than usual the other side may be silent. */
+  readonly patience?: (() => number) | undefined;
 }
 
 /** What a link needs of a TLSSocket. */
@@ -66,7 +69,7 @@ export class Link {
     socket.on("drain", () => {
       if (!this.#hasEnded) events.onDrain();
     });
-    socket.on("error", (error) => this.#end(this.#unavailable(errorMessage(error))));
+    socket.on("error", (error) => this.#end(this.#unavailable(errorMessage(error), error)));
     socket.on("close", () => this.#end(this.#unavailable("the other side closed the connection")));
     this.#watch();
   }
@@ -128,11 +131,11 @@ export class Link {
     else if (kind === "ping") this.#write("pong", empty);
   }
 
-  // Detects a host that has disappeared. TCP alone would need many minutes for that.
+  // Detects a process that hangs, whose kernel still answers.
   #watch(): void {
-    this.#timer = this.#clock.setTimer(pingMs, () => {
+    this.#timer = setPatientTimer(this.#clock, pingMs, 1, () => {
       this.#silentPeriods += 1;
-      if (this.#silentPeriods > this.#silentPeriodsMax) {
+      if (this.#silentPeriods > this.#silentPeriodsMax * (this.#events.patience?.() ?? 1)) {
         this.#end(this.#unavailable("no data was received for too long"));
         return;
       }
@@ -149,7 +152,7 @@ export class Link {
     this.#events.onEnd(reason);
   }
 
-  #unavailable(why: string): ClusterError {
-    return new ClusterError("UNAVAILABLE", `${this.#address}: ${why}`);
+  #unavailable(why: string, cause?: unknown): ClusterError {
+    return new ClusterError("UNAVAILABLE", `${this.#address}: ${why}`, { cause });
   }
 }

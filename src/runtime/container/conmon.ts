@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import type { Readable } from "node:stream";
+import { setPatientTimer } from "../../base/async/patient-timer.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, type ErrorCode } from "../../base/errors.ts";
 import type { ContainerPaths } from "./container-paths.ts";
@@ -78,7 +79,7 @@ export async function launchConmon(
           ),
         ),
       );
-    const timer = deps.clock.setTimer(deps.timeoutMs, () => {
+    const timer = setPatientTimer(deps.clock, deps.timeoutMs, 2, () => {
       child.kill("SIGKILL");
       fail(`conmon did not answer within ${deps.timeoutMs} ms`);
     });

@@ -168,11 +168,11 @@ export class TaskNetworking {
     if (task.networks.length === 0) return;
     // Stored assignments from before a restart may be out of date, so this waits for new ones.
     while (this.#applied === undefined) await sleep(clock, pollMs, signal);
-    const until = clock.monotonic() + networkTimeoutMs;
-    for (;;) {
+    // Only the pauses are counted, so a starved process waits longer.
+    for (let waitedMs = 0; ; waitedMs += pollMs) {
       const missing = task.networks.find(({ networkId }) => !this.#set.network.has(networkId));
       if (missing === undefined) break;
-      if (clock.monotonic() > until) {
+      if (waitedMs > networkTimeoutMs) {
         throw new ClusterError(
           "FAILED_PRECONDITION",
           `network ${missing.networkId} was not set up on this node within ${networkTimeoutMs / 1000} s`,

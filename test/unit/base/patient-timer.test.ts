@@ -44,6 +44,30 @@ describe("a patient timer", () => {
     }
   });
 
+  for (const [share, wantMs] of [
+    [0.05, 1_000],
+    [0.5, 1_875],
+    [1, 10_000],
+  ] as const) {
+    it(`takes ${wantMs} ms for a second if the process waits for a processor ${share * 100}% of the time`, () => {
+      const fake = new FakeClock();
+      const clock = Object.assign(fake, { starvedMs: () => share * fake.monotonic() });
+      const firedAtMs: number[] = [];
+      setPatientTimer(clock, 1_000, 2, () => firedAtMs.push(clock.monotonic()));
+      clock.advance(60_000);
+      assert.deepEqual(firedAtMs, [wantMs]);
+    });
+  }
+
+  it("adds a step if the process was suspended in the last one", () => {
+    const clock = new HeldClock();
+    const firedAtMs: number[] = [];
+    setPatientTimer(clock, 5_000, 1, () => firedAtMs.push(clock.monotonic()));
+    clock.hold(40_000);
+    clock.advance(60_000);
+    assert.deepEqual(firedAtMs, [50_000]);
+  });
+
   it("gives other processes time after this one was suspended", () => {
     const clock = new HeldClock();
     let fired = 0;
