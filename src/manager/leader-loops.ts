@@ -23,6 +23,7 @@ import { copyReconciler } from "./images/copy-reconciler.ts";
 import type { LentLogins } from "./images/lent-logins.ts";
 import { imageRecorder } from "./images/saved/record-images.ts";
 import { tagUpgrader } from "./images/tag-records.ts";
+import { electionRecorder } from "./membership/election-recorder.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
 import { RoleManager } from "./membership/role-manager.ts";
 import { type SlowVerdicts, slowReconciler } from "./metrics/routes/slow-reconciler.ts";
@@ -67,6 +68,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const verify = new ReconcileLoop(verifyReconciler, deps);
   const features = new ReconcileLoop(featureRecorder, deps);
   const slowRoutes = new ReconcileLoop(slowReconciler(deps.slowVerdicts), deps);
+  const elections = new ReconcileLoop(electionRecorder(deps.raft), deps);
   const tags = new ReconcileLoop(tagUpgrader(), deps);
   // By then the tasks of a new service have their nodes, which may fetch the image anyway.
   const copies = new ReconcileLoop(copyReconciler(deps.lentLogins), { ...deps, debounceMs: 2_000 });
@@ -77,6 +79,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   });
   features.start();
   slowRoutes.start();
+  elections.start();
   tags.start();
   copies.start();
   savedImages.start();
@@ -106,6 +109,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
         acme.stop(),
         features.stop(),
         slowRoutes.stop(),
+        elections.stop(),
         tags.stop(),
         copies.stop(),
         savedImages.stop(),

@@ -24,7 +24,7 @@ const onlyRunc = "containers always run with runc";
 const noStore = warned("the managers store the swarm's networks");
 const fixedTransfers = warned("skepd has its own limits for transfers");
 const noRealtime = warned("containers get no real-time scheduling");
-const fixedTicks = warned("the times of Raft are fixed");
+const ownTicks = warned("Skep chooses the times of Raft itself");
 const usesOwnInit = warned("--init uses the host's tini-static or catatonit");
 const wallsStay = warned("other hosts reach containers only by published ports");
 
@@ -81,7 +81,7 @@ export const otherOptions: readonly DaemonOption[] = [
   option("network-diagnostic-port", "int", warned("use skep network check")),
   ...each("cluster-store cluster-advertise", "string", noStore),
   option("cluster-store-opt", "list", noStore, { key: "cluster-store-opts" }),
-  ...each("swarm-raft-heartbeat-tick swarm-raft-election-tick", "int", fixedTicks, { isKeyOnly }),
+  ...each("swarm-raft-heartbeat-tick swarm-raft-election-tick", "int", ownTicks, { isKeyOnly }),
 
   option("init", "bool", warned("set --init for each container or service")),
   option("init-path", "string", usesOwnInit),

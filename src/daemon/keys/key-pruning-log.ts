@@ -26,6 +26,10 @@ export class KeyPruningLog implements RaftStorage {
     this.#deps = deps;
   }
 
+  get blockedMs(): number {
+    return this.#deps.storage.blockedMs ?? 0;
+  }
+
   load(): LoadedLog {
     return this.#deps.storage.load();
   }

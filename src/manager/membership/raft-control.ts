@@ -1,4 +1,5 @@
 import type { RaftMember } from "../../gen/skep/RaftMember.ts";
+import type { LostTerm } from "../../raft/transport/delay-report.ts";
 
 /** The part of `RaftNode` that the manager uses. */
 export interface RaftControl {
@@ -16,6 +17,7 @@ export interface RaftControl {
     readonly leaderlessMs: number;
     readonly members: readonly RaftMember[];
     readonly learners: readonly number[];
+    readonly lostTerms?: readonly LostTerm[];
   };
   onLeadership(
     listener: (event: { readonly isLeader: boolean; readonly term: number }) => void,

@@ -11,6 +11,7 @@ import {
 } from "./backup-problems.ts";
 import { collectorProblems } from "./collector-problems.ts";
 import { controlPathProblems } from "./control-path-problems.ts";
+import { electionProblems } from "./election-problems.ts";
 import { expiryProblems } from "./expiries.ts";
 import { idleScheduleProblems } from "./idle-schedules.ts";
 import { imageProblems } from "./image-problems.ts";
@@ -39,6 +40,7 @@ const sliceMs = 4;
  */
 export function* findProblems(view: StoreView, nowMs: number): Generator<readonly Problem[]> {
   yield quorumProblems(view);
+  yield electionProblems(view, nowMs);
   for (const node of [...view.all("node")]) yield nodeProblems(node);
   yield [...view.all("node")].flatMap((node) => strainProblems(view, node));
   yield controlPathProblems(view);

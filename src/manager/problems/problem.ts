@@ -7,6 +7,7 @@ import { stackLabel } from "../../model/validate/annotations.ts";
 export type ProblemKind =
   | "no-leader"
   | "quorum"
+  | "elections"
   | "node-down"
   | "node-disk"
   | "node-pressure"

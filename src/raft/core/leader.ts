@@ -25,9 +25,9 @@ export function appendEmptyEntry(raft: Raft): void {
 }
 
 /** Sends heartbeats, and steps down when no quorum has responded for too long. */
-export function leaderTick(raft: Raft): void {
+export function leaderTick(raft: Raft, weight: number): void {
   raft.heartbeatElapsed += 1;
-  raft.electionElapsed += 1;
+  raft.electionElapsed += weight;
   if (raft.electionElapsed >= raft.config.electionTicks) {
     raft.electionElapsed = 0;
     raft.quorumTimeouts = raft.tracker.quorumActive() ? 0 : raft.quorumTimeouts + 1;

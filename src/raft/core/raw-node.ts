@@ -43,9 +43,9 @@ export class RawNode {
     this.#softState = this.#currentSoftState();
   }
 
-  /** Advances the member's clock by one tick. */
-  tick(): void {
-    tick(this.#raft);
+  /** Advances the member's clock by one tick. A `weight` below 1 stretches all timeouts, but delays no heartbeat. */
+  tick(weight = 1): void {
+    tick(this.#raft, weight);
   }
 
   /** Handles a message from another member. Messages to others are ignored. */

@@ -5,12 +5,12 @@ import type { Raft } from "./raft.ts";
 import { type Message, makeMessage } from "./types.ts";
 
 /** Advances the member's time by one tick. */
-export function tick(raft: Raft): void {
+export function tick(raft: Raft, weight: number): void {
   if (raft.role === "leader") {
-    leaderTick(raft);
+    leaderTick(raft, weight);
     return;
   }
-  raft.electionElapsed += 1;
+  raft.electionElapsed += weight;
   if (raft.electionElapsed >= raft.electionTimeout && raft.promotable()) {
     raft.electionElapsed = 0;
     hup(raft, "pre-vote");

@@ -2,6 +2,7 @@ import type { RawNode } from "../core/raw-node.ts";
 import type { SnapshotStore } from "../storage/snapshot-store.ts";
 import type { TransportHandler } from "../transport/raft-transport.ts";
 import type { LeaderFailover } from "./leader-failover.ts";
+import type { Patience } from "./patience/patience.ts";
 
 export interface IncomingDeps {
   readonly raw: RawNode;
@@ -12,6 +13,7 @@ export interface IncomingDeps {
   readonly checkRunning: () => void;
   readonly applied: () => number;
   readonly failover: LeaderFailover;
+  readonly patience: Patience;
 }
 
 /** Passes messages from other members to the core. A snapshot's data is stored before its message is handled. */
@@ -22,13 +24,22 @@ export function incoming({
   checkRunning,
   applied,
   failover,
+  patience,
 }: IncomingDeps): TransportHandler {
   return {
-    receive: (message) => perform(() => raw.step(message)),
+    patience: () => patience.factor,
+    receive: (message) =>
+      perform(() => {
+        patience.received(message);
+        raw.step(message);
+      }),
+    hostSilent: (raftId) => perform(() => failover.memberStopped(raftId)),
     unreachable: (raftId, isGone = false) =>
       perform(() => {
         raw.reportUnreachable(raftId);
-        if (isGone) failover.memberStopped(raftId);
+        if (!isGone) return;
+        failover.memberStopped(raftId);
+        patience.lostTerms.memberGone(raftId);
       }),
     receiveSnapshot: async (message, snapshot, chunks) => {
       checkRunning();

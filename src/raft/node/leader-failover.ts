@@ -53,9 +53,9 @@ export class LeaderFailover {
     this.#attempts = attemptsMax;
   }
 
-  /** Advances the core's clock by one tick, and campaigns when it is this member's turn. */
-  tick(): void {
-    this.#raw.tick();
+  /** Advances the core's clock by one tick, and campaigns when it is this member's turn, whatever the `weight`. */
+  tick(weight = 1): void {
+    this.#raw.tick(weight);
     if (this.#wait === undefined) return;
     const { role, term, leaderId, isRefused } = this.#raw.status();
     // Another member campaigns. A campaign now could prevent its victory.

@@ -21,7 +21,7 @@ export interface MemberChangesDeps {
   readonly membership: Membership;
   readonly proposals: Proposals;
   readonly waiters: Waiters;
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, "monotonic">;
   readonly reachable: (raftId: number) => boolean;
   /** Throws once the node has stopped. */
   readonly checkRunning: () => void;

@@ -4,6 +4,7 @@ import type { Random } from "../../base/random.ts";
 import type { Role } from "../core/types.ts";
 import type { RaftStorage } from "../storage/raft-storage.ts";
 import type { RaftMember, SnapshotStore } from "../storage/snapshot-store.ts";
+import type { LostTerm } from "../transport/delay-report.ts";
 import type { RaftTransport } from "../transport/raft-transport.ts";
 import type { StateMachine } from "./state-machine.ts";
 
@@ -86,4 +87,8 @@ export interface RaftNodeStatus {
     { readonly match: number; readonly recentActive: boolean }
   >;
   readonly pendingProposals: number;
+  /** How many times longer than usual the timeouts are. */
+  readonly patience: number;
+  /** The recent terms whose leaders were replaced although they were running. */
+  readonly lostTerms: readonly LostTerm[];
 }

@@ -1,14 +1,14 @@
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import { defaultRaftConfig } from "../core/config.ts";
-import { RawNode } from "../core/raw-node.ts";
+import type { RawNode } from "../core/raw-node.ts";
 import type { Entry, Message, Ready, SnapshotMetadata } from "../core/types.ts";
-import { decodeMemberChange, type MemberChange } from "../storage/conf-change-codec.ts";
+import type { MemberChange } from "../storage/conf-change-codec.ts";
 import type { MemoryStorage } from "../storage/memory-storage.ts";
 import type { RaftMember } from "../storage/snapshot-store.ts";
 import { Applier } from "./applier.ts";
 import { type Booted, boot } from "./boot.ts";
 import { CoreLoop } from "./core-loop.ts";
+import { createCore } from "./create-core.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { incoming } from "./incoming.ts";
 import { LeaderFailover } from "./leader-failover.ts";
@@ -17,6 +17,7 @@ import { LogWriter } from "./log-writer.ts";
 import { MemberChanges } from "./member-changes.ts";
 import { Membership } from "./membership.ts";
 import { errorOfDrop, type KnownLeader, notLeader, unavailable } from "./node-errors.ts";
+import { Patience } from "./patience/patience.ts";
 import { checkProposal, Proposals } from "./proposals.ts";
 import type {
   LeadershipEvent,
@@ -27,7 +28,7 @@ import type {
 import { Reads, readContext, readIdOf } from "./reads.ts";
 import { Snapshotter } from "./snapshotter.ts";
 import { Ticker } from "./ticker.ts";
-import { answerMs, quorumTimeoutsMax } from "./timeouts.ts";
+import { answerMs } from "./timeouts.ts";
 import { Waiters } from "./waiters.ts";
 
 /** One member of the raft group. It runs the core and carries out its decisions; see README.md in this folder. */
@@ -39,6 +40,7 @@ export class RaftNode {
   readonly #raw: RawNode;
   readonly #writer: LogWriter;
   readonly #disk: DiskWatch;
+  readonly #patience: Patience;
   readonly #applier: Applier;
   readonly #snapshotter: Snapshotter;
   readonly #changes: MemberChanges;
@@ -58,12 +60,8 @@ export class RaftNode {
   /** Restores the snapshot, replays the log and joins the group. Throws DATA_LOSS when the disk has lost data. */
   static async start(options: RaftNodeOptions, deps: RaftNodeDeps): Promise<RaftNode> {
     const log = deps.log.child({ module: "raft" });
-    const { raftId, nodeId, address } = options;
-    const bootOptions = {
-      self: { raftId, nodeId, address },
-      bootstrap: options.bootstrap ?? false,
-      forceNewCluster: options.forceNewCluster ?? false,
-    };
+    const { raftId, nodeId, address, bootstrap = false, forceNewCluster = false } = options;
+    const bootOptions = { self: { raftId, nodeId, address }, bootstrap, forceNewCluster };
     const booted = await boot(bootOptions, { ...deps, log });
     const node = new RaftNode(options, { ...deps, log }, booted);
     await node.#begin(booted);
@@ -81,19 +79,16 @@ export class RaftNode {
     if (booted.snapshot !== undefined) this.#membership.restore(booted.snapshot);
     this.#applied = booted.snapshot?.index ?? 0;
     this.#leadership = new LeadershipState(booted.mirror.initialState().hardState.term, deps);
-    const { raftId: id, electionTicks, heartbeatTicks } = options;
-    const config = { ...defaultRaftConfig, id, electionTicks, heartbeatTicks, quorumTimeoutsMax };
-    this.#raw = new RawNode(
-      { ...config, applied: this.#applied },
-      { storage: this.#mirror, random: deps.random, decodeConfChange: decodeMemberChange },
-    );
+    this.#raw = createCore(options, booted, deps.random);
+    const voters = () => this.#membership.confState.voters;
+    this.#patience = new Patience(options, { ...deps, voters });
     const onFailure = (error: unknown): void => this.#fail(error);
     this.#loop = new CoreLoop({
       isRunning: () => this.#stopReason === undefined,
       isWriting: () => this.#writer.busy,
       hasWork: () => this.#raw.hasReady(),
       step: () => this.#handle(this.#raw.ready()),
-      afterPass: () => this.#waiters.check(this.#deps.clock.monotonic()),
+      afterPass: () => this.#waiters.check(this.#patience.monotonic()),
       onFailure,
     });
     this.#writer = new LogWriter({
@@ -104,8 +99,8 @@ export class RaftNode {
       onIdle: () => this.#loop.run(false),
       onFailure,
     });
-    const hangMs = electionTicks * options.tickMs;
-    this.#disk = new DiskWatch(hangMs, () => this.#writer.pendingMs, deps.log);
+    const writingMs = () => this.#patience.own.writingMs / this.#patience.factor;
+    this.#disk = new DiskWatch(options.electionTicks * options.tickMs, writingMs, deps.log);
     this.#snapshotter = new Snapshotter(
       options,
       {
@@ -124,7 +119,7 @@ export class RaftNode {
         membership: this.#membership,
         proposals: this.#proposals,
         waiters: this.#waiters,
-        clock: deps.clock,
+        clock: this.#patience,
         reachable: (raftId) => this.reachable(raftId),
         checkRunning: () => this.#checkRunning(),
         isLeader: () => this.#leadership.isLeader,
@@ -155,23 +150,20 @@ export class RaftNode {
     if (this.#disk.isStuck) throw unavailable("the disk of this manager does not respond", true);
     const outcome = this.#raw.propose(data);
     if (outcome.kind === "dropped") throw errorOfDrop(outcome.reason, this.#leader());
-    const settled = this.#proposals.wait(
-      outcome.index,
-      outcome.term,
-      this.#deps.clock.monotonic() + answerMs,
-    );
+    const deadlineMs = this.#patience.monotonic() + answerMs;
+    const settled = this.#proposals.wait(outcome.index, outcome.term, deadlineMs);
     this.#loop.schedule();
     return await settled;
   }
 
   /**
    * Resolves once this node has applied everything that was committed before the call, with the index of that. Leader
-   * only: NOT_LEADER otherwise; UNAVAILABLE without a majority within 5 s.
+   * only: NOT_LEADER otherwise; UNAVAILABLE without a majority in time.
    */
   async readIndex(): Promise<number> {
     this.#checkRunning();
     if (!this.#leadership.isLeader) throw notLeader(this.#leader());
-    const read = this.#reads.wait(this.#deps.clock.monotonic() + answerMs);
+    const read = this.#reads.wait(this.#patience.monotonic() + answerMs);
     this.#startRead();
     this.#loop.schedule();
     return await read;
@@ -195,6 +187,8 @@ export class RaftNode {
       learners: confState.learners,
       progress: raw.progress,
       pendingProposals: this.#proposals.size,
+      patience: this.#patience.factor,
+      lostTerms: this.#patience.lostTerms.list(),
     };
   }
 
@@ -247,14 +241,13 @@ export class RaftNode {
   }
 
   async #begin(booted: Booted): Promise<void> {
-    const { raftId, tickMs, electionTicks } = this.#options;
+    const { raftId } = this.#options;
     const perform = (change: () => void): void => this.#loop.perform(change);
     const [checkRunning, applied] = [() => this.#checkRunning(), () => this.#applied];
     const { snapshots, transport, clock, random } = this.#deps;
     const failover = new LeaderFailover(this.#raw);
-    transport.start(
-      incoming({ raw: this.#raw, snapshots, perform, checkRunning, applied, failover }),
-    );
+    const parts = { raw: this.#raw, patience: this.#patience, snapshots, failover };
+    transport.start(incoming({ ...parts, perform, checkRunning, applied }));
     this.#updateTransport();
     this.#loop.run(true);
     const replayed = (): boolean => this.#applied >= booted.commit;
@@ -264,15 +257,13 @@ export class RaftNode {
     // The only member need not wait for an election timeout.
     const { voters } = this.#membership.confState;
     if (voters.length === 1 && voters[0] === raftId) this.#raw.campaign();
-    const catchUpTicksMax = Math.max(1, electionTicks - 2);
-    this.#ticker = new Ticker({ tickMs, catchUpTicksMax }, clock, random, () =>
-      this.#tick(failover),
-    );
+    this.#ticker = new Ticker(this.#options, clock, random, () => this.#tick(failover));
     this.#loop.run(true);
   }
 
   #handle(ready: Ready): void {
     if (ready.hardState !== undefined) this.#leadership.enterTerm(ready.hardState.term);
+    if (ready.softState) this.#patience.changed(ready.softState, this.#raw.status().term);
     if (ready.softState !== undefined && this.#leadership.change(ready.softState)) {
       this.#reads.fail(notLeader(this.#leader()));
     }
@@ -289,7 +280,7 @@ export class RaftNode {
 
   #send(message: Message): void {
     if (message.type === "MsgSnap") void this.#snapshotter.send(message);
-    else this.#deps.transport.send(message);
+    else this.#deps.transport.send(this.#patience.lostTerms.sending(message));
   }
 
   #onDurable(ready: Ready): void {
@@ -331,13 +322,14 @@ export class RaftNode {
 
   #tick(failover: LeaderFailover): void {
     if (this.#stopReason !== undefined) return;
-    const nowMs = this.#deps.clock.monotonic();
+    this.#patience.tick(this.#writer.pendingMs, this.#deps.storage.blockedMs ?? 0);
+    const nowMs = this.#patience.monotonic();
     this.#proposals.expire(nowMs);
     const noQuorum = "more than half of the managers did not respond in time";
     this.#reads.expire(nowMs, () => unavailable(noQuorum, true));
     // A leader whose disk hangs stops its heartbeats, so that the others elect a member that can write.
     if (!this.#disk.check()) {
-      this.#loop.perform(() => failover.tick());
+      this.#loop.perform(() => failover.tick(1 / this.#patience.factor));
       if (this.#leadership.isLeading) this.#changes.promote();
       this.#startRead();
     }
@@ -348,7 +340,7 @@ export class RaftNode {
   #startRead(): void {
     if (!this.#leadership.isLeader) return;
     const { tickMs } = this.#options;
-    const id = this.#reads.start(this.#deps.clock.monotonic(), 5 * tickMs);
+    const id = this.#reads.start(this.#patience.monotonic(), 5 * tickMs);
     if (id !== undefined && !this.#raw.readIndex(readContext(id))) this.#reads.lost(id);
   }
 

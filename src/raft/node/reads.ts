@@ -6,6 +6,8 @@ interface Read {
   readonly reject: (error: ClusterError) => void;
 }
 
+const doublingsMax = 3;
+
 /**
  * Linearizable reads of this node. Reads that arrive while the core confirms the leadership share the next
  * confirmation: the current one might miss a write that was acknowledged just before.
@@ -15,6 +17,7 @@ export class Reads {
   #round: { readonly id: number; readonly reads: Read[]; readonly startedMs: number } | undefined;
   #confirmed: { readonly index: number; readonly reads: Read[] }[] = [];
   #rounds = 0;
+  #lostInARow = 0;
 
   /** Waits for a confirmation that begins after this call, and for its index to be applied. */
   wait(deadlineMs: number): Promise<number> {
@@ -23,10 +26,15 @@ export class Reads {
     });
   }
 
-  /** Returns the id of a new round of confirmation, if one should begin now. A round counts as lost after `retryMs`. */
+  /**
+   * Returns the id of a new round of confirmation, if one should begin now. A round counts as lost after `retryMs`. Each
+   * repetition gets longer, or members that answer more slowly than that would never confirm one.
+   */
   start(nowMs: number, retryMs: number): number | undefined {
-    const lost = this.#round !== undefined && nowMs - this.#round.startedMs >= retryMs;
+    const limitMs = retryMs * 2 ** Math.min(this.#lostInARow, doublingsMax);
+    const lost = this.#round !== undefined && nowMs - this.#round.startedMs >= limitMs;
     if (lost && this.#round !== undefined) {
+      this.#lostInARow += 1;
       this.#next = [...this.#round.reads, ...this.#next];
       this.#round = undefined;
     }
@@ -40,6 +48,7 @@ export class Reads {
   /** Records that a majority has confirmed the round. Its reads are served once `index` is applied. */
   confirm(id: number, index: number, appliedIndex: number): void {
     if (this.#round?.id !== id) return;
+    this.#lostInARow = 0;
     this.#confirmed.push({ index, reads: this.#round.reads });
     this.#round = undefined;
     this.applied(appliedIndex);

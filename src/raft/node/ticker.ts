@@ -3,14 +3,12 @@ import type { Random } from "../../base/random.ts";
 
 export interface TickerOptions {
   readonly tickMs: number;
-  /** Maximum number of missed ticks to make up for after the process was blocked. */
-  readonly catchUpTicksMax: number;
 }
 
 /**
  * Raft's clock. Ticks follow a fixed schedule with a random offset, so that members do not tick at the same time and
  * delays do not add up. After the process was blocked, incoming messages are handled first, because they may contain
- * heartbeats. Then it makes up for at most `catchUpTicksMax` ticks.
+ * heartbeats. Missed ticks are dropped, so that a member does not blame others for its own pause.
  */
 export class Ticker {
   readonly #options: TickerOptions;
@@ -52,9 +50,7 @@ export class Ticker {
       return;
     }
     setImmediate(() => {
-      for (let i = 0; i < Math.min(missed, this.#options.catchUpTicksMax); i += 1) {
-        if (!this.#stopped) this.#onTick();
-      }
+      if (!this.#stopped) this.#onTick();
       this.#arm();
     });
   }

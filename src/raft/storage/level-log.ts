@@ -115,6 +115,10 @@ export class LevelLog implements RaftStorage {
     } while (rest.length > 0);
   }
 
+  get blockedMs(): number {
+    return this.#db.blockedMs;
+  }
+
   async compact(index: number): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     const count = index - this.#meta.truncatedIndex;

@@ -32,6 +32,8 @@ export interface LogWrite {
  * of the disk is unknown until the process restarts.
  */
 export interface RaftStorage {
+  /** For how long in all writes have blocked the event loop. */
+  readonly blockedMs?: number;
   /** Returns the content at startup. May be called once, so that its memory can be freed. */
   load(): LoadedLog;
   /** Rejects when the write may be lost. The node must stop then. */

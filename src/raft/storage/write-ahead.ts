@@ -54,6 +54,7 @@ export class WriteAhead {
   /** The other segment. Resolves when it is free. */
   #spare: Promise<Segment>;
   #copying: Promise<void> = Promise.resolve();
+  #blockedMs = 0;
   #isCopying = false;
   #failure: unknown;
 
@@ -83,6 +84,11 @@ export class WriteAhead {
     return new WriteAhead(db, current, spare, batchMax, files.roomAt?.bind(files, folder));
   }
 
+  /** See RaftStorage. */
+  get blockedMs(): number {
+    return this.#blockedMs;
+  }
+
   /**
    * Resolves when the write is durable. Only one call may run at a time. Writes are numbered without gaps, and the last
    * operation must store that number. After a failed write, or a failure of the database, the disk's content is unknown
@@ -96,7 +102,9 @@ export class WriteAhead {
       if (!usesReserve) await this.#switch();
     }
     const inline = this.#inlinePolicy.isInline(record.length);
-    this.#inlinePolicy.record(await this.#current.append(record, inline), inline);
+    const elapsedMs = await this.#current.append(record, inline);
+    this.#inlinePolicy.record(elapsedMs, inline);
+    if (inline) this.#blockedMs += elapsedMs;
     this.#newRecords.push(this.#memory.copy(record));
     this.#newBytes += record.length;
     if (this.#isCopying) return;

@@ -101,7 +101,14 @@ export class GrpcTransport implements RaftTransport {
       this.#respond.delete(raftId);
       const onUnreachable = (isGone: boolean): void => this.#handler?.unreachable(raftId, isGone);
       const onResponse = (message: Message): void => this.#onResponse(raftId, message);
-      const deps = { ...this.#deps, log: this.#log, onUnreachable, onResponse };
+      const deps = {
+        ...this.#deps,
+        log: this.#log,
+        onUnreachable,
+        onResponse,
+        onHostSilent: () => this.#handler?.hostSilent?.(raftId),
+        patience: () => this.#handler?.patience?.() ?? 1,
+      };
       this.#peers.set(raftId, new Peer(address, deps));
     }
   }

@@ -1,8 +1,15 @@
 import { ClusterError } from "../../base/errors.ts";
+import type { RaftDelayReport } from "../../gen/skep/RaftDelayReport.ts";
 import type { RaftMessage, RaftMessageInput } from "../../gen/skep/RaftMessage.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
 import type { Message, MessageType } from "../core/types.ts";
 import { snapshotInfoFromProto } from "../storage/snapshot-info-codec.ts";
+import {
+  type DelayReport,
+  isDelayCause,
+  lostTermsMax,
+  type ReportingMessage,
+} from "./delay-report.ts";
 
 const messageTypes: Readonly<Record<MessageType, true>> = {
   MsgApp: true,
@@ -43,9 +50,9 @@ function unknownType(type: string): ClusterError {
 }
 
 /** Converts a message to protobuf. The sender of a snapshot adds its metadata. */
-export function messageToProto(message: Message): RaftMessageInput {
+export function messageToProto(message: ReportingMessage): RaftMessageInput {
   const { type, to, from, term, logTerm, index, entries, commit, commitTerm } = message;
-  const { reject, rejectHint, context } = message;
+  const { reject, rejectHint, context, report } = message;
   const proto: RaftMessageInput = { type, to, from, term, logTerm, index, commit, commitTerm };
   if (entries.length > 0) {
     proto.entries = entries.map((entry) => ({
@@ -58,11 +65,12 @@ export function messageToProto(message: Message): RaftMessageInput {
   if (reject) proto.reject = true;
   if (rejectHint !== 0) proto.rejectHint = rejectHint;
   if (context.length > 0) proto.context = context;
+  if (report) proto.report = { ...report, lostTerms: [...report.lostTerms] };
   return proto;
 }
 
 /** Throws INVALID_ARGUMENT for a type that this version does not know. */
-export function messageFromProto(proto: RaftMessage): Message {
+export function messageFromProto(proto: RaftMessage): ReportingMessage {
   if (!isMessageType(proto.type)) {
     throw unknownType(proto.type);
   }
@@ -86,7 +94,15 @@ export function messageFromProto(proto: RaftMessage): Message {
     rejectHint: proto.rejectHint,
     context: proto.context,
     vote: 0,
+    ...(proto.report && { report: reportFromProto(proto.report) }),
   };
+}
+
+function reportFromProto({ starvedMs, diskMs, lostTerms }: RaftDelayReport): DelayReport {
+  const known = lostTerms
+    .slice(-lostTermsMax)
+    .flatMap(({ cause, ...lost }) => (isDelayCause(cause) ? { ...lost, cause } : []));
+  return { starvedMs, diskMs, lostTerms: known };
 }
 
 function isMessageType(type: string): type is MessageType {

@@ -4,6 +4,7 @@ import { type Clock, sleep, type Timer } from "../../base/clock.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
+import { isSilenceError } from "../../rpc/host-watch.ts";
 import type { Link, LinkEvents } from "../../rpc/link/link.ts";
 import type { Message } from "../core/types.ts";
 import { decodeMessage, encodeMessage } from "./message-codec.ts";
@@ -31,6 +32,9 @@ export interface PeerDeps {
    * stopped.
    */
   readonly onUnreachable: (isGone: boolean) => void;
+  /** Called when the kernel has given up the link, because the peer's host answered nothing. */
+  readonly onHostSilent?: () => void;
+  readonly patience?: () => number;
   /** Called with the peer's responses on the link that this node opened. */
   readonly onResponse: (message: Message) => void;
 }
@@ -112,6 +116,7 @@ export class Peer {
           this.#backoff.reset();
         },
         onMessage: (bytes) => this.#deps.onResponse(decodeMessage(bytes)),
+        patience: this.#deps.patience,
         onDrain: () => this.#pump(),
         onEnd: (reason) => {
           this.#link = undefined;
@@ -144,6 +149,7 @@ export class Peer {
     if (wasConnected) log.info(fields, "raft peer disconnected");
     else log.debug(fields, "raft peer not reachable");
     onUnreachable(isClusterError(reason) && reason.message.includes("ECONNREFUSED"));
+    if (isClusterError(reason) && isSilenceError(reason.cause)) this.#deps.onHostSilent?.();
     this.#waiting = true;
     try {
       await sleep(clock, this.#backoff.nextMs(), this.#abort.signal);

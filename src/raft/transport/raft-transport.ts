@@ -13,6 +13,10 @@ export interface TransportHandler {
   ): Promise<void>;
   /** Messages to this peer were lost. `isGone`: its address refuses connections, so its process has stopped. */
   unreachable(raftId: number, isGone?: boolean): void;
+  /** Not even the kernel of this peer's host answers, so the peer is more than slow. */
+  hostSilent?(raftId: number): void;
+  /** How many times longer than usual the transport should wait for peers. */
+  patience?(): number;
 }
 
 /** Transports messages between members. Messages may be lost, delayed and reordered, but not altered. */

@@ -1,7 +1,7 @@
 import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { RaftNode } from "../../../src/raft/node/raft-node.ts";
-import type { RaftNodeOptions } from "../../../src/raft/node/raft-node-options.ts";
+import type { RaftNodeDeps, RaftNodeOptions } from "../../../src/raft/node/raft-node-options.ts";
 import type { AppliedEntry, StateMachine } from "../../../src/raft/node/state-machine.ts";
 import type { RaftMember } from "../../../src/raft/storage/snapshot-store.ts";
 import { FakeClock, settle } from "../fakes/fake-clock.ts";
@@ -82,7 +82,7 @@ export class RaftGroup {
         ...memberOf(raftId),
         ...options,
       },
-      {
+      this.depsOf(raftId, {
         storage: disk.open(),
         snapshots: disk.snapshots,
         transport: this.network.transport(raftId),
@@ -90,11 +90,16 @@ export class RaftGroup {
         clock: this.clock,
         random: seededRandom(raftId * 77),
         log: silentLogger,
-      },
+      }),
     );
     const member = { raftId, disk, node: await starting, machine, up: true };
     this.members.set(raftId, member);
     return member;
+  }
+
+  /** Lets a subclass add faults. */
+  protected depsOf(_raftId: number, deps: RaftNodeDeps): RaftNodeDeps {
+    return deps;
   }
 
   /** Adds and starts a new member, which the leader promotes later. */

@@ -142,10 +142,10 @@ describe("merged writes", () => {
 });
 
 describe("ticker", () => {
-  it("ticks regularly, and makes up for a limited number of missed ticks", async () => {
+  it("ticks regularly, and drops the ticks that it has missed", async () => {
     const clock = new FakeClock();
     let ticks = 0;
-    const options = { tickMs: 100, catchUpTicksMax: 8 };
+    const options = { tickMs: 100 };
     const ticker = new Ticker(options, clock, seededRandom(1), () => {
       ticks += 1;
     });
@@ -174,7 +174,7 @@ describe("ticker", () => {
     fire();
     assert.equal(ticks, 0, "the inbox comes first");
     await settle();
-    assert.equal(ticks, 8);
+    assert.equal(ticks, 1);
     ticker.stop();
     second.stop();
   });

@@ -1,0 +1,55 @@
+import type { Election } from "../../gen/skep/Election.ts";
+import { timestampMs, toTimestamp } from "../../model/time.ts";
+import { repeatsMin } from "../../raft/node/patience/election-timeout.ts";
+import { lostTermMs } from "../../raft/node/patience/lost-terms.ts";
+import { lostTermsMax } from "../../raft/transport/delay-report.ts";
+import type { Reconciler } from "../../store/reconcile-loop.ts";
+import type { RaftControl } from "./raft-control.ts";
+
+/** What Raft knows is not in the store, and so causes no events. */
+const lookEveryMs = 2_000;
+
+/** Writes `Cluster.frequent_elections`. */
+export function electionRecorder(raft: Pick<RaftControl, "status">): Reconciler {
+  return {
+    name: "elections",
+    keysOf: () => [],
+    allKeys: () => ["cluster"],
+    reconcile(view, _key, { nowMs }) {
+      const wakeAtMs = nowMs + lookEveryMs;
+      const cluster = view.cluster();
+      if (cluster === undefined) return { changes: [], wakeAtMs };
+      const { members, lostTerms = [] } = raft.status();
+      const known = lostTerms.map(({ raftId, ageMs, ...lost }) => ({
+        ...lost,
+        nodeId: members.find((member) => member.raftId === raftId)?.nodeId ?? "",
+        at: toTimestamp(nowMs - ageMs),
+      }));
+      const { frequentElections, _frequentElections, ...rest } = cluster;
+      const stored = frequentElections?.elections ?? [];
+      const elections = nextElections(stored, known, nowMs);
+      if (termsOf(elections) === termsOf(stored)) return { changes: [], wakeAtMs };
+      const next = { ...rest, ...(elections.length > 0 && { frequentElections: { elections } }) };
+      return { changes: [(tx) => tx.update("cluster", next)], wakeAtMs };
+    },
+  };
+}
+
+/** Pure: the list begins when Raft knows of enough recent elections, and grows until they have calmed down. */
+export function nextElections(
+  stored: readonly Election[],
+  known: readonly Election[],
+  nowMs: number,
+): Election[] {
+  const kept = haveCalmed(stored, nowMs) ? [] : stored;
+  const all = [...kept, ...known.filter(({ term }) => !kept.some((one) => one.term === term))];
+  return all.length < repeatsMin ? [] : all.sort((a, b) => a.term - b.term).slice(-lostTermsMax);
+}
+
+export function haveCalmed(elections: readonly Election[], nowMs: number): boolean {
+  return elections.every(({ at }) => nowMs - timestampMs(at) >= lostTermMs);
+}
+
+function termsOf(elections: readonly Election[]): string {
+  return elections.map(({ term }) => term).join();
+}
