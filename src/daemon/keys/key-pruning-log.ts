@@ -5,7 +5,10 @@ import type { LoadedLog, LogWrite, RaftStorage } from "../../raft/storage/raft-s
 import type { KeyVault } from "./key-vault.ts";
 
 export interface KeyPruningLogDeps {
-  readonly storage: Pick<LevelLog, "load" | "write" | "compact" | "close" | "isRekeyed">;
+  readonly storage: Pick<
+    LevelLog,
+    "load" | "write" | "compact" | "close" | "isRekeyed" | "blockedMs"
+  >;
   readonly snapshots: Pick<FileSnapshotStore, "rekey">;
   readonly vault: Pick<KeyVault, "newestOfSeveralDataKeys" | "removeDataKeysBefore">;
   readonly log: Logger;
@@ -27,7 +30,7 @@ export class KeyPruningLog implements RaftStorage {
   }
 
   get blockedMs(): number {
-    return this.#deps.storage.blockedMs ?? 0;
+    return this.#deps.storage.blockedMs;
   }
 
   load(): LoadedLog {

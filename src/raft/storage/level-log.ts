@@ -20,7 +20,7 @@ import type { WriteAhead } from "./write-ahead.ts";
 
 /** The open files of a log and the content that was read from them. */
 export interface LevelLogParts {
-  readonly db: Pick<WriteAhead, "batch" | "close">;
+  readonly db: Pick<WriteAhead, "batch" | "close"> & Pick<RaftStorage, "blockedMs">;
   readonly mark: Pick<HighWaterMark, "set" | "close">;
   readonly contents: LogContents;
   /**
@@ -116,7 +116,7 @@ export class LevelLog implements RaftStorage {
   }
 
   get blockedMs(): number {
-    return this.#db.blockedMs;
+    return this.#db.blockedMs ?? 0;
   }
 
   async compact(index: number): Promise<void> {
