@@ -30,6 +30,15 @@ describe("writeAssignment", () => {
     });
   }
 
+  it("keeps the restarts that the slot has used", () => {
+    const { store, seed } = createMemoryStore();
+    seed("task", aTask({ status: { state: "PENDING" }, earlierRestarts: { count: 2 } }));
+    const tx = store.begin();
+    writeAssignment(tx, { taskId: "task1", nodeId: "n1", generic: [] }, now, false);
+    const task = tx.get("task", "task1");
+    assert.deepEqual([task?.nodeId, task?.earlierRestarts?.count], ["n1", 2]);
+  });
+
   it("writes the allocated generic resources, and ignores a task that needs no node", () => {
     const { store, seed } = createMemoryStore();
     seed("node", aNode({ id: "n1" }));
