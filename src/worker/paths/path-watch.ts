@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { pollDelayMs } from "../../base/async/poll-delay.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { DataPaths } from "../../gen/skep/DataPaths.ts";
@@ -150,7 +151,7 @@ export class PathWatch {
     this.#updateReport();
     this.#isSwitching &&= this.#deps.isApplying();
     const isUrgent = !this.#isSwitching && this.#beginRounds(isRegular);
-    if (isRegular) this.#roundAtMs = clock.monotonic() + roundMs;
+    if (isRegular) this.#roundAtMs = clock.monotonic() + pollDelayMs(clock, roundMs);
     if (this.#checks.size === 0) return;
     this.#schedule(isUrgent ? quickRoundMs : this.#roundAtMs - clock.monotonic());
   }

@@ -83,6 +83,28 @@ describe("a node whose data path to another breaks", function () {
     await untilBackends({ plain: 2, encrypted: 2 });
   });
 
+  it("goes on using a path whose lower MTU the hosts know", async () => {
+    for (const [from, to] of [
+      [near, far],
+      [far, near],
+    ] as const) {
+      await from.host.exec(`ip route add ${to.host.ip} dev eth0 mtu 1200`.split(" "));
+    }
+    await drop("meta l4proto udp ip length 1201-1500");
+    for (const [path, address] of [
+      [paths.host, `${near.host.ip}:8080`],
+      [paths.host, near.host.ip],
+      [paths.task, virtualIp],
+    ] as const) {
+      await until(
+        `large answers of both tasks at ${address}`,
+        waitMs,
+        async () => (await get(path, [`http://${address}/large?[1-2]`])).length === 40_000,
+      );
+    }
+    await untilBackends({ plain: 2, encrypted: 2 });
+  });
+
   it("needs no leader, even after a restart of its daemon", async () => {
     await far.stop("SIGKILL");
     await near.stop();

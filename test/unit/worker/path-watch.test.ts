@@ -106,7 +106,7 @@ describe("a node that watches its data paths", () => {
       assert.equal(new WatchingNode(onB).run(600, passes).changes, 0));
   }
 
-  it("sends one probe a second to a peer", () => assert.equal(new WatchingNode().run(60).sent, 60));
+  it("sends one probe a second to a peer", () => assert.equal(new WatchingNode().run(59).sent, 60));
 
   it("accuses nobody while it is starved", () => {
     const node = new WatchingNode().run(5);
