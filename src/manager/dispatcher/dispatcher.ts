@@ -233,6 +233,7 @@ export class Dispatcher {
   ): Promise<void> {
     this.#heard(nodeId, sessionId);
     if (description === null) return;
+    this.#missing.hear(nodeId, description.dataPaths?.answering);
     await this.#deps.store.update((tx) => {
       changeNode(tx, nodeId, (node) => this.#described(node, description));
     });
@@ -307,6 +308,7 @@ export class Dispatcher {
       this.#end(nodeId, removed(nodeId));
       throw removed(nodeId);
     }
+    this.#missing.hear(nodeId, description?.dataPaths?.answering);
     this.#liveness.registered(nodeId);
     this.#log.info({ nodeId, address }, "node registered");
     return session;

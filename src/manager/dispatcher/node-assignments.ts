@@ -142,10 +142,7 @@ export class NodeAssignments {
     for (const key of [proxyKey, ...index.keysOf("proxy")]) this.#dirty.add(key);
   }
 
-  #itemOf(
-    key: ItemKey,
-    { view, index, held }: AssignmentSource,
-  ): Assignment | undefined {
+  #itemOf(key: ItemKey, { view, index, held }: AssignmentSource): Assignment | undefined {
     const { kind, id } = splitKey(key);
     switch (kind) {
       case "task": {

@@ -31,8 +31,7 @@ export function withRecordedPaths(
     .concat(unprobedPathsOf(node, nowMs))
     .filter((path) => !broken.some(isLike(path)) && !canProbe(view, node.id, path))
     .slice(0, reportedPathsMax);
-  const answering = report.answering.slice(0, reportedPathsMax);
-  return { ...description, dataPaths: { ...report, broken, unprobed, answering } };
+  return { ...description, dataPaths: { ...report, broken, unprobed, answering: [] } };
 }
 
 function isLike(path: BrokenPath): (other: BrokenPath) => boolean {

@@ -3,8 +3,8 @@ import type { Node } from "../../gen/skep/Node.ts";
 
 /** The leader stores so many entries of each list in a node's report, and drops the others. */
 export const reportedPathsMax = 100;
-/** A node that returns has set up its networks by then, and the others have noticed. */
-const settleMs = 15_000;
+/** A node that returns has set up its networks by then, and the others have reported that. */
+const settleMs = 25_000;
 /** After this time, new tasks try a path again that nobody can probe without them. */
 const unprobedMs = 15 * 60_000;
 

@@ -42,8 +42,8 @@ export function isGone({ ageMs, answerMs = goneMs / 2 }: HostEvidence): boolean 
 }
 
 /** Whether other nodes shall probe the host. They are spared while the leader's own connections are answered. */
-export function needsWitnesses({ ageMs, ownAnswerMs }: HostEvidence): boolean {
-  return ownAnswerMs === undefined ? ageMs > 0 : ageMs - ownAnswerMs > 1.5 * roundMs;
+export function needsWitnesses({ ageMs, ownAnswerMs }: HostEvidence, isUrgent: boolean): boolean {
+  return ownAnswerMs === undefined ? isUrgent || ageMs > 0 : ageMs - ownAnswerMs > 1.5 * roundMs;
 }
 
 /**

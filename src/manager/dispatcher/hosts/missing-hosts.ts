@@ -64,6 +64,8 @@ export class MissingHosts {
   readonly #late = new Set<string>();
   /** Beyond `reportedPathsMax`, hosts count as not answering. */
   readonly #missing = new Map<string, Missing>();
+  /** By witness: the missing nodes that answer its probes. */
+  readonly #reports = new Map<string, readonly string[]>();
   #silent: readonly string[] = [];
   #question = { about: [] as string[], witnesses: [] as string[] };
   #timer: Timer | undefined;
@@ -116,11 +118,18 @@ export class MissingHosts {
     this.#lateTimers.set(nodeId, timer);
   }
 
+  /** Takes a node's answer. It does not go through the store, which a floating address could not wait for. */
+  hear(nodeId: string, answering: readonly string[] = []): void {
+    if (answering.length === 0) this.#reports.delete(nodeId);
+    else this.#reports.set(nodeId, answering.slice(0, reportedPathsMax));
+  }
+
   /** Must be called when the node has reported its departure. */
   forget(nodeId: string): void {
     this.#lateTimers.get(nodeId)?.cancel();
     this.#lateTimers.delete(nodeId);
     this.#late.delete(nodeId);
+    this.#reports.delete(nodeId);
     this.#sessions.set(nodeId, undefined);
   }
 
@@ -182,14 +191,11 @@ export class MissingHosts {
   }
 
   #step(): void {
-    const view = this.#deps.store.view();
     const nodes = this.#findMissing();
     for (const nodeId of this.#missing.keys()) if (!nodes.has(nodeId)) this.#drop(nodeId);
     for (const nodeId of this.#late) if (!nodes.has(nodeId)) this.#late.delete(nodeId);
     const { about, witnesses } = this.#question;
-    const probed = new Set(
-      witnesses.flatMap((id) => view.get("node", id)?.description?.dataPaths?.answering ?? []),
-    );
+    const probed = new Set(witnesses.flatMap((id) => this.#reports.get(id) ?? []));
     for (const [id, node] of nodes) this.#check(node, probed.has(id) && about.includes(id));
     this.#ask();
     const silent = this.#isUrgent ? [...nodes.keys()].filter((id) => this.#isSilent(id)) : [];
@@ -239,6 +245,7 @@ export class MissingHosts {
   // A host that has never answered may have a firewall. Then only the connection that did work can tell.
   #isSilent(nodeId: string): boolean {
     const evidence = this.#missing.get(nodeId)?.evidence;
+    if (evidence !== undefined && evidence.ageMs < roundMs) return false;
     if (evidence?.answerMs === undefined) return this.#sessions.stateOf(nodeId) === "silent";
     return !isAnswering(evidence);
   }
@@ -246,7 +253,7 @@ export class MissingHosts {
   #ask(): void {
     const { store, isConnected, wakeSession } = this.#deps;
     const about = [...this.#missing].flatMap(([id, one]) =>
-      needsWitnesses(one.evidence) ? id : [],
+      needsWitnesses(one.evidence, !this.#late.has(id)) ? id : [],
     );
     const witnesses: string[] = [];
     for (const { id, description } of about.length > 0 ? store.view().all("node") : []) {

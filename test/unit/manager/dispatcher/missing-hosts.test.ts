@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { must } from "../../../../src/base/assert.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import { addressesToTry } from "../../../../src/manager/dispatcher/hosts/host-evidence.ts";
@@ -20,11 +19,6 @@ function setUp(kernel: Kind, given: NodeInput = {}, hasAddress = false) {
   seed("node", aNode({ id: "a", status: { state: "READY_NODE", addr }, ...given }));
   seed("task", aTask({ nodeId: "a" }));
   seed("network", aNetwork({ spec: { ingress: true } }));
-  const witness = (...answering: string[]) =>
-    store.update((tx) => {
-      const { description } = aNode({ description: { dataPaths: { answering } } });
-      tx.update("node", { ...must(tx.get("node", "b"), "b"), description });
-    });
   seed("node", aNode({ id: "b", description: { dataPaths: {} } }));
   const watchOf = (part: "kernel" | "session") => ({
     state: () => ({ kind: world[part], safeForMs: 0 }),
@@ -59,7 +53,7 @@ function setUp(kernel: Kind, given: NodeInput = {}, hasAddress = false) {
         written.push(`${object.status?.state} ${object.status?.hostAnswers ?? false}`);
     }
   });
-  return { clock, world, missing, witness, written };
+  return { clock, world, missing, written };
 }
 
 describe("the host of a missing node", () => {
@@ -96,10 +90,10 @@ describe("the host of a missing node", () => {
     [60_000, ["DOWN false", "DOWN true"]],
   ] as const) {
     it(`answers if only another node reaches it, after ${afterMs} ms`, async () => {
-      const { clock, missing, witness, written } = setUp("silent");
+      const { clock, missing, written } = setUp("silent");
       await clock.run(afterMs);
       assert.deepEqual(missing.questionFor("b"), { missingNodes: ["a"] });
-      await witness("a");
+      missing.hear("b", ["a"]);
       await clock.run(30_000);
       assert.deepEqual(written, want);
     });
@@ -121,10 +115,10 @@ describe("the host of a missing node", () => {
     ["answering", [], "connected"],
   ] as const) {
     it(`is ${want} for a floating address if its kernel is ${kernel} and ${answering.length} nodes reach it`, async () => {
-      const { clock, world, missing, witness } = setUp(kernel, {}, true);
+      const { clock, world, missing } = setUp(kernel, {}, true);
       world.session = "late";
       await clock.run(600);
-      await witness(...answering);
+      missing.hear("b", answering);
       await clock.run(400);
       world.session = "silent";
       await clock.run(200);
