@@ -4,6 +4,7 @@ import { checkLinearizable } from "../../support/raft/linearizability.ts";
 import { RegisterRecorder, registerModel } from "../../support/raft/linearizability-register.ts";
 import { EditingSim } from "../editing/editing-sim.ts";
 import { ForecastSim } from "../forecast/forecast-sim.ts";
+import { PartitionSim } from "../partitions/partition-sim.ts";
 import type { SimProcess } from "../world/sim-timeline.ts";
 import { configKeys, SimClient, serviceKeys } from "./client.ts";
 import { profileOf, volumesProfileOf } from "./profile.ts";
@@ -24,6 +25,8 @@ export interface SimOptions extends WorldOptions {
   readonly edits?: boolean | undefined;
   /** Compares the forecast with the loss of hosts. `steps` does not count. */
   readonly forecast?: boolean | undefined;
+  /** Breaks hosts, daemons, control links and data paths one by one. `steps` does not count. */
+  readonly partitions?: boolean | undefined;
   /** Is called at the end of each round with the totals so far. */
   readonly onRound?: (soFar: SimRound) => void;
 }
@@ -61,6 +64,7 @@ export async function runClusterSim(options: SimOptions): Promise<SimResult> {
 }
 
 function simOf(options: SimOptions) {
+  if (options.partitions) return new PartitionSim(options);
   if (options.forecast) return new ForecastSim(options);
   return options.edits ? new EditingSim(options) : new ClusterSim(options);
 }

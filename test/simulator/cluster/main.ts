@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
 import { runSeeds } from "./runs.ts";
 
-// npm run test:sim -- --seeds N --from S [--steps K | --hours H] [--heaviest | --volumes | --edits | --forecast] [--jobs J]
+// npm run test:sim -- --seeds N --from S [--steps K | --hours H] [--heaviest | --volumes | --edits | --forecast | --partitions] [--jobs J]
 
 const { values } = parseArgs({
   options: {
@@ -13,10 +13,11 @@ const { values } = parseArgs({
     heaviest: { type: "boolean", default: false },
     edits: { type: "boolean", default: false },
     forecast: { type: "boolean", default: false },
+    partitions: { type: "boolean", default: false },
     volumes: { type: "boolean", default: false },
   },
 });
-const { heaviest, volumes, edits, forecast } = values;
+const { heaviest, volumes, edits, forecast, partitions } = values;
 const [seeds, from, steps] = [Number(values.seeds), Number(values.from), Number(values.steps)];
 const hours = values.hours === undefined ? undefined : Number(values.hours);
 const jobs = values.jobs === undefined ? undefined : Number(values.jobs);
@@ -27,7 +28,7 @@ if (![seeds, from, steps, hours ?? 1, jobs ?? 1].every((value) => value > 0)) {
 const hoursSaid = new Map<number, number>();
 const startedMs = performance.now();
 const result = await runSeeds({
-  ...{ seeds, from, steps, hours, heaviest, volumes, edits, forecast, jobs },
+  ...{ seeds, from, steps, hours, heaviest, volumes, edits, forecast, partitions, jobs },
   onProgress: ({ seed, simulatedMs, steps: events, operations, faults }) => {
     // A round takes ten simulated minutes, so one line per hour is enough.
     const hour = Math.floor(simulatedMs / 3_600_000);

@@ -12,6 +12,7 @@ import { RaftNode } from "../../../src/raft/node/raft-node.ts";
 import type { RaftNodeOptions } from "../../../src/raft/node/raft-node-options.ts";
 import type { StateMachine } from "../../../src/raft/node/state-machine.ts";
 import type { RaftMember } from "../../../src/raft/storage/snapshot-store.ts";
+import type { HostWatches } from "../../../src/rpc/host-watch.ts";
 import { Store } from "../../../src/store/store.ts";
 import { aCluster, aNode } from "../../support/fakes/builders.ts";
 import { HostClock } from "../world/sim-clock.ts";
@@ -43,6 +44,7 @@ export interface ManagerSurroundings {
   /** A deliberate bug, to check that the simulation finds it. */
   readonly mistake?: Mistake | undefined;
   readonly raftOptions: Pick<RaftNodeOptions, "snapshotEntries" | "snapshotBytes" | "keepEntries">;
+  readonly hostWatchesOf?: ((manager: string) => HostWatches) | undefined;
   /** Is called when a manager's process has exited by itself. */
   ended(manager: SimManager): void;
   count(event: string): void;
@@ -166,7 +168,7 @@ export class SimManager {
 
   #started(life: Life, raft: RaftNode, clock: Clock, log: Logger): void {
     if (this.#life !== life) return;
-    const { random } = this.#world;
+    const { random, hostWatchesOf } = this.#world;
     life.raft = raft;
     life.voters = [raft.status().voters];
     raft.onMembers(() => {
@@ -179,6 +181,7 @@ export class SimManager {
       raft,
       bootstrap: this.#peers.length > 0 ? undefined : this.#firstObjects(),
       takeOver: undefined,
+      ...(hostWatchesOf && { hosts: hostWatchesOf(this.name) }),
       peers: () => raft.status().members.map(({ nodeId, address }) => ({ nodeId, address })),
       onLeading: () => this.#world.count("leadership began"),
       clock,

@@ -9,6 +9,7 @@ export interface WorkerTask {
   readonly heaviest: boolean;
   readonly volumes?: boolean | undefined;
   readonly edits?: boolean | undefined;
+  readonly partitions?: boolean | undefined;
   readonly forecast?: boolean | undefined;
 }
 
@@ -66,19 +67,7 @@ const stuckCpuMs = 60_000;
 
 /** Runs the seeds on all cores, each in its own thread. */
 export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
-  const {
-    from,
-    seeds,
-    steps,
-    hours,
-    heaviest,
-    volumes,
-    edits,
-    forecast,
-    jobs,
-    onSeed,
-    onProgress,
-  } = options;
+  const { from, seeds, jobs, onSeed, onProgress, ...task } = options;
   const failures: string[] = [];
   const counts = new Map<string, number>();
   const total = { steps: 0, simulatedMs: 0, operations: 0 };
@@ -104,17 +93,14 @@ export async function runSeeds(options: RunsOptions): Promise<RunsResult> {
     return true;
   };
   const threads = Math.min(jobs ?? availableParallelism(), seeds);
-  await Promise.all(
-    Array.from({ length: threads }, () =>
-      runThread({ steps, hours, heaviest, volumes, edits, forecast }, nextSeed, take),
-    ),
-  );
+  await Promise.all(Array.from({ length: threads }, () => runThread(task, nextSeed, take)));
   return { failures, ...total, counts };
 }
 
 /** Returns the command that repeats a failed seed. */
 export function replayCommand(seed: number, task: WorkerTask): string {
-  const { steps, hours, heaviest, volumes, edits, forecast } = task;
+  const { steps, hours, heaviest, volumes, edits, forecast, partitions } = task;
+  if (partitions) return `npm run test:sim -- --from ${seed} --seeds 1 --partitions`;
   if (edits) return `npm run test:sim -- --from ${seed} --seeds 1 --edits`;
   if (forecast) return `npm run test:sim -- --from ${seed} --seeds 1 --forecast`;
   const kind = `${heaviest ? " --heaviest" : ""}${volumes ? " --volumes" : ""}`;

@@ -1,3 +1,4 @@
+import { must } from "../../../src/base/assert.ts";
 import type { Clock } from "../../../src/base/clock.ts";
 import { randomInteger } from "../../../src/base/random.ts";
 import type { Task } from "../../../src/gen/skep/Task.ts";
@@ -122,12 +123,27 @@ export class SimVolumeNode {
     if (objections.length > 0) return "wait";
     const container = this.containers.get(task.id);
     if (to === "RUNNING" && container !== undefined) return this.#start(container);
-    const mounts = volumes.map(({ name, isWritable }) => ({
-      copy: this.#active(name) ?? this.#create(name),
-      isWritable,
-    }));
-    this.containers.set(task.id, { task, mounts, isRunning: false, isStopping: false });
+    this.#prepare(task);
     return "done";
+  }
+
+  /** The program ends, and its container keeps its mounts. */
+  exit(taskId: string): void {
+    const container = this.containers.get(taskId);
+    if (container) this.containers.set(taskId, { ...container, isRunning: false });
+  }
+
+  /** Whether a crashed container may run again, although no leader can confirm that. */
+  mayRestart(task: Task): boolean {
+    const service = task.serviceAnnotations?.name ?? "";
+    return namedVolumesOf(task).every(
+      ({ name }) =>
+        !judgeUse({ name, service, orders: this.ordersOf(name) ?? [], copy: this.#active(name) }),
+    );
+  }
+
+  restart(task: Task): void {
+    this.#start(must(this.containers.get(task.id), "a container"));
   }
 
   /** Sends the stop signal. The program goes on writing for a while, sometimes for long. */
@@ -138,6 +154,14 @@ export class SimVolumeNode {
     container.isStopping = true;
     const maxMs = !container.isRunning ? 0 : random.float() < 0.1 ? 20_000 : 1_000;
     timeline.plan(maxMs * random.float(), undefined, "exit", () => this.containers.delete(taskId));
+  }
+
+  #prepare(task: Task): void {
+    const mounts = namedVolumesOf(task).map(({ name, isWritable }) => ({
+      copy: this.#active(name) ?? this.#create(name),
+      isWritable,
+    }));
+    this.containers.set(task.id, { task, mounts, isRunning: false, isStopping: false });
   }
 
   #start(container: SimContainer): "done" | "wait" {

@@ -59,7 +59,7 @@ export class SimVolumes {
   readonly oracle: DataOracle;
   readonly #world: VolumesSurroundings;
   readonly #nodes = new Map<string, SimVolumeNode>();
-  readonly #repository = new SimRepository();
+  readonly repository = new SimRepository();
   readonly #stepsHit = new Set<string>();
   #client: { readonly isStopping: boolean } | undefined;
   #hitsEachKind = false;
@@ -71,7 +71,7 @@ export class SimVolumes {
 
   addNode(name: string): SimVolumeNode {
     const more = {
-      repository: this.#repository,
+      repository: this.repository,
       nodes: this.#nodes,
       reached: this.#reached,
     };
@@ -85,7 +85,7 @@ export class SimVolumes {
     const client = new VolumeClient({
       ...this.#world,
       oracle,
-      repository: this.#repository,
+      repository: this.repository,
       workers: [...this.#nodes.keys()],
     });
     this.aimFaults(client, true);

@@ -10,7 +10,7 @@ import type { WorkerAnswer, WorkerTask } from "./runs.ts";
 Error.stackTraceLimit = 0;
 
 const port = must(parentPort ?? undefined, "a parent");
-const { steps, hours, heaviest, volumes, edits, forecast, events } = workerData as WorkerTask & {
+const { hours, events, ...task } = workerData as WorkerTask & {
   events: Int32Array;
 };
 
@@ -25,11 +25,7 @@ async function run(seed: number): Promise<void> {
   try {
     const { counts, ...result } = await runClusterSim({
       seed,
-      steps,
-      heaviest,
-      volumes,
-      edits,
-      forecast,
+      ...task,
       onEvent: () => Atomics.add(events, 0, 1),
       ...(hours === undefined ? {} : { hours, onRound }),
     });

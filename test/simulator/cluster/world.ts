@@ -6,14 +6,14 @@ import { Timeline } from "../world/sim-timeline.ts";
 import { SimAgent, workerNode } from "./agent.ts";
 import { whyNotConverged } from "./convergence.ts";
 import { ClusterFaults } from "./faults.ts";
-import { type Mistake, SimManager } from "./manager.ts";
+import { type ManagerSurroundings, type Mistake, SimManager } from "./manager.ts";
 import { SimMembers } from "./members.ts";
 import { ClusterOracle, fingerprint } from "./oracle.ts";
 import type { SimProfile } from "./profile.ts";
 import type { DataOracle } from "./transfers.ts";
 import { SimVolumes } from "./volumes.ts";
 
-export interface WorldOptions {
+export interface WorldOptions extends Pick<ManagerSurroundings, "hostWatchesOf"> {
   readonly seed: number;
   readonly mistake?: Mistake;
   readonly onEvent?: Timeline["onEvent"];
@@ -186,6 +186,7 @@ export class SimWorld {
       ...this.surroundings(),
       oracle: this.oracle,
       mistake: this.#options.mistake,
+      hostWatchesOf: this.#options.hostWatchesOf,
       raftOptions: { snapshotEntries: () => snapshotEntries, snapshotBytes: 1e9, keepEntries },
       ended: (manager) => this.faults.startAgain(manager),
     });

@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { runSeeds } from "../simulator/cluster/runs.ts";
+import { changes, controlFaults, otherFaults } from "../simulator/partitions/events.ts";
+
+/** Events that must have occurred, because otherwise the promise was not tested. */
+const required = [
+  ...controlFaults,
+  ...otherFaults,
+  ...changes,
+  "one manager",
+  "three managers",
+  "one of a pair stopped",
+  "restart without a leader",
+  "session through another node",
+  "node learnt of its removal",
+  "lost node named",
+  "control link named",
+  "data path named",
+];
+
+describe("partial failures in a simulated cluster", function () {
+  this.timeout(0); // The number of seeds limits a run, which may have to wait long for a processor.
+
+  it("leave healthy tasks in service, and are named", async () => {
+    const run = await runSeeds({
+      from: 1,
+      seeds: 48,
+      steps: 1,
+      heaviest: false,
+      partitions: true,
+      jobs: 1,
+    });
+    assert.deepEqual(run.failures, []);
+    assert.deepEqual(
+      required.filter((event) => !run.counts.has(event)),
+      [],
+    );
+  });
+});

@@ -1,0 +1,70 @@
+import { must } from "../../../src/base/assert.ts";
+import type { Problem } from "../../../src/gen/skep/Problem.ts";
+import { findProblems } from "../../../src/manager/problems/find-problems.ts";
+import type { SimHost } from "./host.ts";
+import type { Witness } from "./witness.ts";
+
+const nameMs = 60_000;
+const listEveryMs = 4_000;
+
+/** What `skep status` lists. */
+export function problemsOf({ leader, view }: Witness): Problem[] {
+  const { clock, process } = must(leader, "a leader");
+  return [...findProblems(view, clock.of(must(process, "its process")).now())].flat();
+}
+
+/** Checks that the problems name each broken path that is in use, and each node that is out of touch. */
+export class ProblemCheck {
+  readonly #witness: Witness;
+  #listedMs = 0;
+  #problems: readonly Problem[] = [];
+
+  constructor(witness: Witness) {
+    this.#witness = witness;
+  }
+
+  check(): void {
+    const witness = this.#witness;
+    const { ground, leader, view } = witness;
+    if (leader === undefined) return;
+    for (const host of witness.hosts) {
+      const { name } = host;
+      if (!witness.isInTouch(name, 0)) {
+        // A drained node may be switched off on purpose.
+        if (witness.activeHosts.includes(name)) this.#expect("lost node", [name]);
+        continue;
+      }
+      if (witness.isInTouch(name) && view.get("node", name)?.status?.state === "DOWN")
+        witness.tolerate(0, `${name} is down, though it has a way to the leader`);
+      if (!ground.passes("control", name, leader.name))
+        this.#expect("control link", [name, leader.name]);
+      this.#checkDataPaths(host);
+    }
+  }
+
+  #checkDataPaths({ name }: SimHost): void {
+    const witness = this.#witness;
+    const { ground } = witness;
+    for (const peer of ground.names) {
+      if (ground.passes("large data", name, peer) || !witness.isInTouch(peer, 0)) continue;
+      const isUsed = ground.runs.some(
+        ({ host, end, task }) => host === peer && !end && !task.jobIteration,
+      );
+      if (isUsed) this.#expect("data path", [name, peer]);
+    }
+  }
+
+  #expect(what: string, hosts: readonly string[]): void {
+    const witness = this.#witness;
+    const { nowMs } = witness.world.timeline;
+    if (nowMs >= this.#listedMs + listEveryMs) {
+      this.#problems = problemsOf(witness);
+      this.#listedMs = nowMs;
+    }
+    const isNamed = this.#problems.some(
+      ({ object, text }) => object !== "service" && hosts.every((host) => text.includes(host)),
+    );
+    if (isNamed) witness.world.count(`${what} named`);
+    else witness.tolerate(nameMs, `no problem names the ${what} ${hosts.join(" to ")}`);
+  }
+}

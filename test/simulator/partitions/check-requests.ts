@@ -1,0 +1,57 @@
+import type { Service } from "../../../src/gen/skep/Service.ts";
+import { type Run, runName } from "./ground.ts";
+import type { SimHost } from "./host.ts";
+import type { Witness } from "./witness.ts";
+
+const avoidMs = 5_000;
+
+/** Checks the balancing rules of every host, as if it sent a request to each backend of each service. */
+export function checkRequests(witness: Witness): void {
+  for (const service of witness.services) {
+    if (service.spec?.replicatedJob) continue;
+    const wanted = witness.ground.running(service.id).filter((run) => !witness.isUnwanted(run));
+    for (const client of witness.hosts) {
+      if (witness.ground.isOn(client.name) && witness.isMember(client.name))
+        checkClient(witness, client, service, wanted);
+    }
+  }
+}
+
+function checkClient(
+  witness: Witness,
+  client: SimHost,
+  { id, spec }: Service,
+  wanted: readonly Run[],
+): void {
+  const { ground } = witness;
+  const reaches = (run: Run) => ground.passes("large data", client.name, run.host);
+  const backends = client.backends
+    .filter(({ serviceId }) => serviceId === id)
+    .flatMap(({ taskId }) => ground.runs.findLast(({ task }) => task.id === taskId) ?? []);
+  const failing = backends.filter((run) => run.end || !reaches(run));
+  if (backends.length > 0 && failing.length === 0) return;
+  const describe = (run: Run | undefined) =>
+    run
+      ? `requests fail: ${client.name} sends them to ${runName(run)}, which ${run.end ? `has ${run.end}` : "it cannot reach"}`
+      : `requests fail: ${client.name} has no backend for ${spec?.annotations?.name}`;
+  if (witness.hasOnlyControlFaults && !witness.changed.has(id)) {
+    witness.tolerate(0, `${describe(failing[0])}, though only the control plane was hit`);
+    return;
+  }
+  // Without a daemon, nothing changes a host's rules.
+  if (ground.away.has(client.name)) return;
+  const hearsOf = (run: Run) => witness.isInTouch(client.name) && witness.isInTouch(run.host);
+  const isKnown = (run: Run) =>
+    hearsOf(run) ||
+    [...client.assignments.endpoint.values()].some(
+      (one) => one.taskId === run.task.id && (one.serving || one.servesIfReachable),
+    );
+  if (!wanted.some((run) => reaches(run) && isKnown(run))) return;
+  if (backends.length === 0) witness.tolerate(avoidMs, describe(undefined));
+  for (const run of failing) {
+    if (run.end === "stopped" && hearsOf(run)) witness.tolerate(0, describe(run));
+    // Only the leader can tell that a container has ended on another host that answers.
+    else if (!reaches(run) || run.host === client.name || hearsOf(run))
+      witness.tolerate(avoidMs, describe(run));
+  }
+}

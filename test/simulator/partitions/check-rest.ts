@@ -1,0 +1,109 @@
+import type { Service } from "../../../src/gen/skep/Service.ts";
+import {
+  hasEnded,
+  observedState,
+  shouldRun,
+} from "../../../src/manager/orchestrator/task-facts.ts";
+import { findDuplicateAllocation } from "../../support/fakes/duplicate-allocation.ts";
+import { problemsOf } from "./check-problems.ts";
+import { type Run, runName, slotName } from "./ground.ts";
+import type { Witness } from "./witness.ts";
+import { allowedHosts, roomFor, volumeName } from "./workloads.ts";
+
+/** Describes what is not as the user has asked for; undefined if all is. */
+export function whyNotAtRest(witness: Witness): string | undefined {
+  const { view, leader } = witness;
+  if (leader === undefined) return "there is no leader";
+  const node = [...view.all("node")].find(({ status }) => status?.state !== "READY_NODE");
+  if (node) return `${node.id} is ${node.status?.state}`;
+  const short = new Set<string>();
+  for (const service of witness.services) {
+    const runs = witness.ground.running(service.id);
+    const done = witness.ground.runs.filter(
+      ({ task, end }) => task.serviceId === service.id && end === "completed",
+    );
+    const slots = new Set([...runs, ...done].map(({ task }) => slotName(task)));
+    const { least, most } = expectedOf(witness, service);
+    if (slots.size < least || slots.size > most)
+      return `${service.spec?.annotations?.name} fills ${slots.size} of ${most} slots`;
+    if (least < most) short.add(service.id);
+    const why = whyUnsettled(witness, service, runs) ?? whyNotSpread(witness, service, runs);
+    if (why) return why;
+  }
+  // Frequent elections stay a problem for ten minutes.
+  const problem = problemsOf(witness).find(
+    ({ objectId, kind }) => !short.has(objectId) && kind !== "elections",
+  );
+  return problem ? `a problem is left: ${problem.text}` : findDuplicateAllocation(view);
+}
+
+function expectedOf(witness: Witness, { id, spec }: Service): { least: number; most: number } {
+  const { activeHosts, ground, view } = witness;
+  const most =
+    spec?.replicated?.replicas ?? spec?.replicatedJob?.totalCompletions ?? activeHosts.length;
+  const home = spec?.task?.container?.mounts.length && view.get("volume", volumeName)?.home?.nodeId;
+  if (home && !witness.isMember(home)) return { least: 0, most };
+  const spent = ground.runs.filter(
+    ({ task, end }) => task.serviceId === id && end && !witness.mayRestart(task),
+  );
+  const empty = new Set(spent.map(({ task }) => slotName(task))).size;
+  return { least: Math.min(most - empty, roomFor(spec?.task?.placement, activeHosts)), most };
+}
+
+function whyUnsettled(
+  witness: Witness,
+  { id, spec, updateStatus }: Service,
+  runs: readonly Run[],
+): string | undefined {
+  const { view, hosts, activeHosts } = witness;
+  // An update waits while its next task fits nowhere.
+  const mayWait = roomFor(spec?.task?.placement, activeHosts) < (spec?.replicated?.replicas ?? 0);
+  for (const run of runs) {
+    const { task } = run;
+    const stored = view.get("task", task.id);
+    if (!stored || !shouldRun(stored) || observedState(stored) !== "RUNNING")
+      return `${runName(run)} runs, but the leader does not count it`;
+    if (witness.isUnwanted(run) && !mayWait) return `${runName(run)} should have ended`;
+    if (witness.ground.runsOfSlot(task).some((other) => other !== run && !other.end))
+      return `${slotName(task)} runs twice`;
+    const client = hosts.find(
+      ({ name, backends }) =>
+        witness.isMember(name) && !backends.some(({ taskId }) => taskId === task.id),
+    );
+    if (client && !task.jobIteration) return `${client.name} does not use ${runName(run)}`;
+    const beside = runs.filter(({ host }) => host === run.host);
+    if (beside.length > roomFor(spec?.task?.placement, [run.host]))
+      return `${runName(run)} has no room there`;
+  }
+  const ghost = view
+    .tasksOfService(id)
+    .find(
+      (task) =>
+        witness.isMember(task.nodeId) &&
+        !hasEnded(task) &&
+        !runs.some((run) => run.task.id === task.id),
+    );
+  if (ghost)
+    return `${slotName(ghost)} is ${observedState(ghost)} on ${ghost.nodeId} without a container`;
+  const isUpdating = updateStatus?.state === "UPDATING" && runs.length > 0 && !mayWait;
+  return isUpdating ? `the update of ${spec?.annotations?.name} goes on` : undefined;
+}
+
+// As in Swarm, tasks that were placed while a host was missing stay where they are.
+function whyNotSpread(
+  witness: Witness,
+  { id, spec }: Service,
+  runs: readonly Run[],
+): string | undefined {
+  const hasLost = witness.ground.runs.some(
+    ({ task, end }) => task.serviceId === id && end === "lost power",
+  );
+  if (hasLost || witness.changed.has(id) || !spec?.replicated) return undefined;
+  const counts = allowedHosts(spec.task?.placement, witness.activeHosts).map(
+    (name) => runs.filter(({ host }) => host === name).length,
+  );
+  const isSpread = Math.max(...counts) - Math.min(...counts) <= 1;
+  return isSpread
+    ? undefined
+    : `the replicas of ${spec.annotations?.name} are not spread: ${counts}`;
+}

@@ -1,0 +1,103 @@
+import { type Run, runName, slotName } from "./ground.ts";
+import type { Witness } from "./witness.ts";
+import { allowedHosts } from "./workloads.ts";
+
+/** The restart delay, and the time in which a node finds that no leader answers. */
+const restartMs = 20_000;
+/** Three heartbeats, or twice as many under a new leader, and a start. */
+const failoverMs = 40_000;
+const removalMs = 20_000;
+
+/** Checks which containers start and stop. */
+export class RunCheck {
+  readonly #witness: Witness;
+  /** Runs whose host no node in touch with the leader could reach for a while, so that it might have been dead. */
+  readonly #unseen = new Set<Run>();
+  readonly #unwanted = new Set<string>();
+
+  constructor(witness: Witness) {
+    this.#witness = witness;
+    witness.ground.onRun = (run) => {
+      if (run.end === undefined) this.#started(run);
+      else if (run.end === "stopped") this.#stopped(run);
+    };
+  }
+
+  check(): void {
+    const witness = this.#witness;
+    const { ground, leader } = witness;
+    for (const run of ground.runs) {
+      if (witness.isUnwanted(run)) this.#unwanted.add(run.task.id);
+      if (run.task.jobIteration && leader && !this.#isSeen(run.host)) this.#unseen.add(run);
+      if (run.end === "crashed" || run.end === "lost power") this.#awaitSuccessor(run);
+      if (run.end || witness.isMember(run.host) || ground.away.has(run.host)) continue;
+      if (leader && ground.passes("control", run.host, leader.name))
+        witness.tolerate(removalMs, `${runName(run)} runs on, though its node was removed`);
+    }
+  }
+
+  #isSeen(host: string): boolean {
+    const witness = this.#witness;
+    const { ground } = witness;
+    if (witness.isInTouch(host)) return true;
+    return ground.names.some(
+      (other) =>
+        other !== host && witness.isInTouch(other, 0) && ground.passes("data", other, host),
+    );
+  }
+
+  #isWanted(run: Run): boolean {
+    return !this.#unwanted.has(run.task.id) && !this.#witness.isUnwanted(run);
+  }
+
+  #awaitSuccessor(run: Run): void {
+    const witness = this.#witness;
+    const { ground } = witness;
+    const { task, host } = run;
+    const runs = ground.runsOfSlot(task);
+    if (runs.at(-1) !== run || runs.some(({ end }) => !end || end === "completed")) return;
+    if (!this.#isWanted(run) || !witness.mayRestart(task)) return;
+    const placement = task.spec?.placement;
+    const others = witness.activeHosts.filter((other) => other !== host);
+    if (run.end === "crashed") {
+      // Once the leader knows of the crash, the successor depends on the leader and on the node that it chooses.
+      const isReported = witness.view.get("task", task.id)?.status?.state !== "RUNNING";
+      const canAct = isReported
+        ? witness.activeHosts.every((one) => witness.isInTouch(one))
+        : !ground.away.has(host);
+      if (canAct) witness.tolerate(restartMs, `${runName(run)} has crashed, and is not restarted`);
+    } else if (placement?.maxReplicasPerNode === 0 && allowedHosts(placement, others).length > 0) {
+      if (others.every((one) => witness.isInTouch(one, 0)))
+        witness.tolerate(failoverMs, `${runName(run)} has lost power, and is not replaced`);
+    }
+  }
+
+  #started(run: Run): void {
+    const { ground, world } = this.#witness;
+    const before = ground.runsOfSlot(run.task).filter((other) => other !== run);
+    if (before.some(({ task }) => task.id === run.task.id)) world.count("restart without a leader");
+    if (!run.task.jobIteration) return;
+    const first = before.find(
+      (other) =>
+        (!other.end || other.end === "completed") &&
+        !this.#unseen.has(other) &&
+        this.#isWanted(other),
+    );
+    if (first)
+      world.report(
+        `${slotName(run.task)} starts again, though it ran on, and ${first.host} answered`,
+      );
+  }
+
+  #stopped(run: Run): void {
+    const { ground, world } = this.#witness;
+    if (!this.#isWanted(run)) return;
+    const runs = ground.runsOfSlot(run.task);
+    const twin = runs.find(({ end }) => !end || end === "completed");
+    if (twin === undefined)
+      world.report(`${runName(run)} is stopped, though it was healthy, and alone in its slot`);
+    else if (runs[0] === run && !twin.end)
+      world.report(`${runName(run)} is stopped, though it was the healthy original`);
+    else world.count("one of a pair stopped");
+  }
+}

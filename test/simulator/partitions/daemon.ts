@@ -1,0 +1,201 @@
+import { must } from "../../../src/base/assert.ts";
+import type { Clock } from "../../../src/base/clock.ts";
+import { ClusterError } from "../../../src/base/errors.ts";
+import { silentLogger } from "../../../src/base/log.ts";
+import type { AssignmentsMessage } from "../../../src/gen/skep/AssignmentsMessage.ts";
+import type { EndpointAssignment } from "../../../src/gen/skep/EndpointAssignment.ts";
+import type { NodeDescription } from "../../../src/gen/skep/NodeDescription.ts";
+import type { SessionMessage } from "../../../src/gen/skep/SessionMessage.ts";
+import { dispatcherHandlers } from "../../../src/manager/dispatcher/dispatcher-server.ts";
+import { LeaderNews } from "../../../src/manager/dispatcher/leader-news.ts";
+import {
+  type AssignmentSet,
+  applyAssignments,
+  emptyAssignmentSet,
+} from "../../../src/worker/agent/assignment-set.ts";
+import {
+  DispatcherClient,
+  type SessionListener,
+} from "../../../src/worker/agent/dispatcher-client.ts";
+import type { Refusal } from "../../../src/worker/agent/refusal.ts";
+import { Reporter, type SendStatuses } from "../../../src/worker/agent/reporter.ts";
+import { type WatchLeaderDeps, watchLeader } from "../../../src/worker/agent/watch-leader.ts";
+import { PathWatch } from "../../../src/worker/paths/path-watch.ts";
+import { workerNode } from "../cluster/agent.ts";
+import type { SimManager } from "../cluster/manager.ts";
+import type { SimVolumeNode } from "../cluster/volume-node.ts";
+import { HostClock } from "../world/sim-clock.ts";
+import type { SimProcess } from "../world/sim-timeline.ts";
+import { type ChannelSurroundings, SimChannels } from "./channels.ts";
+import type { HostTasks, TaskSurroundings } from "./host-tasks.ts";
+import { simProbes } from "./probes.ts";
+
+export interface DaemonSurroundings extends ChannelSurroundings, TaskSurroundings {
+  readonly managers: ReadonlyMap<number, SimManager>;
+  count(event: string): void;
+}
+
+/** What a daemon finds on its host, and leaves there. */
+export interface HostState {
+  readonly name: string;
+  readonly manager: SimManager | undefined;
+  readonly volumes: SimVolumeNode | undefined;
+  readonly tasks: HostTasks;
+  assignments: AssignmentSet;
+  /** The endpoints to which the kernel's rules send requests. */
+  backends: readonly EndpointAssignment[];
+}
+
+/** One run of a node's daemon. It connects the product's agent with the simulated host, as `Worker` does with a real one. */
+export class SimDaemon implements SessionListener {
+  readonly process: SimProcess;
+  readonly clock: Clock;
+  readonly reporter: Reporter;
+  readonly channels: SimChannels;
+  readonly #paths: PathWatch;
+  readonly #host: HostState;
+  readonly #world: DaemonSurroundings;
+  readonly #deps: WatchLeaderDeps;
+  readonly #client: DispatcherClient;
+  readonly #description: NodeDescription;
+  readonly #news = new LeaderNews();
+  #leader: string | undefined;
+  #leaderWatch = new AbortController();
+  #inventory = "";
+
+  constructor(host: HostState, world: DaemonSurroundings) {
+    const { name, manager, volumes } = host;
+    this.#host = host;
+    this.#world = world;
+    this.process = manager?.process ?? { name, isAlive: true, pausedUntilMs: 0 };
+    this.clock = new HostClock(world.timeline).of(this.process);
+    this.#description = {
+      ...must(workerNode(name).description, "a description"),
+      dataPathAddress: `10.77.0.${world.ground.names.indexOf(name) + 1}`,
+    };
+    const basics = { clock: this.clock, random: world.random, log: silentLogger };
+    const managers = [...world.managers.values()].map(({ member }) => member.address);
+    this.channels = new SimChannels(this.process, world, {
+      ...basics,
+      managers: () => managers.filter((address) => address !== manager?.member.address),
+      workers: () => this.#otherWorkers(),
+    });
+    const deps = { ...basics, channels: this.channels, managers: () => managers };
+    this.#deps = deps;
+    this.#paths = new PathWatch({
+      ...basics,
+      nodeId: name,
+      probes: simProbes(host, world.ground),
+      isApplying: () => false,
+      onUsable: (usable) => this.#balance(usable),
+      onGone() {},
+      onReport: () => this.#client.describeAgain(),
+    });
+    this.reporter = new Reporter(deps);
+    this.#client = new DispatcherClient({
+      ...deps,
+      describe: () => this.#describe(),
+      listener: this,
+    });
+    if (manager) this.#serve(manager);
+    volumes?.daemonStarted(this.clock);
+    this.#paths.follow(host.assignments);
+    this.clock.setTimer(0, () => this.#client.start());
+  }
+
+  /** Does what events of the host set off in a real daemon. */
+  step(): void {
+    const { tasks, volumes } = this.#host;
+    tasks.step(this);
+    this.#paths.setDownTasks(tasks.downTasks());
+    const inventory = JSON.stringify(volumes?.inventory() ?? "");
+    if (inventory !== this.#inventory) this.#client.describeAgain();
+    this.#inventory = inventory;
+    const leader = this.#leaderAddress();
+    if (leader !== undefined && leader !== this.#leader) {
+      this.#news.announce(leader);
+      this.#client.followLeader(leader);
+    }
+    this.#leader = leader;
+  }
+
+  connected(address: string, send: SendStatuses): void {
+    if (this.channels.detours.relayTo(address)) this.#world.count("session through another node");
+    this.#paths.setLeader(true);
+    this.reporter.connected(send, this.#host.tasks.statuses());
+    this.#leaderWatch = new AbortController();
+    const follow = (next: string) => this.#client.followLeader(next);
+    void watchLeader(address, follow, this.#leaderWatch.signal, this.#deps);
+  }
+
+  disconnected(): void {
+    this.#paths.setLeader(false);
+    this.reporter.disconnected();
+    this.#leaderWatch.abort();
+  }
+
+  refused({ kind }: Refusal): void {
+    if (kind === "other") return;
+    this.#world.count("node learnt of its removal");
+    this.#take(emptyAssignmentSet);
+  }
+
+  message({ missingNodes }: SessionMessage): void {
+    this.#paths.setMissing(missingNodes);
+  }
+
+  async assignments(message: AssignmentsMessage): Promise<void> {
+    this.#take(applyAssignments(this.#host.assignments, message).set);
+  }
+
+  #take(set: AssignmentSet): void {
+    const host = this.#host;
+    host.assignments = set;
+    host.tasks.assign(set.task);
+    host.volumes?.takeOrders(true, set.volume);
+    this.#balance(this.#paths.follow(set));
+  }
+
+  #balance({ endpoint }: AssignmentSet): void {
+    this.#host.backends = [...endpoint.values()].filter(({ serving }) => serving);
+  }
+
+  #otherWorkers(): string[] {
+    const { name, assignments } = this.#host;
+    const known = new Set([...assignments.endpoint.values()].map(({ nodeId }) => nodeId));
+    return [...known].filter((other) => other !== name && !this.#world.servers.has(other));
+  }
+
+  #describe(): NodeDescription {
+    const volumes = this.#host.volumes?.inventory();
+    const dataPaths = { ...this.#paths.report(), mtu: 1_500, unprobed: [] };
+    return { ...this.#description, dataPaths, ...(volumes && { volumes }) };
+  }
+
+  #leaderAddress(): string | undefined {
+    const leader = this.#host.manager?.raft?.status().leaderId;
+    return this.#world.managers.get(leader ?? 0)?.member.address;
+  }
+
+  #serve(manager: SimManager): void {
+    const handlers = dispatcherHandlers(
+      {
+        active: () => manager.leadership?.dispatcher,
+        leaderAddress: () => this.#leaderAddress(),
+        recordedAddress: (nodeId) => nodeId,
+        readBarrier: async () => void (await manager.raft?.readIndex()),
+      },
+      this.#news,
+      async () => await manager.leadership?.started(),
+    );
+    this.#world.servers.set(manager.name, {
+      process: this.process,
+      handlersFor(nodeId) {
+        const removed = manager.store?.view().cluster()?.blacklistedCertificates;
+        if (!removed?.some((one) => one.nodeId === nodeId)) return handlers;
+        const details = { refused: "node", removed: "yes" };
+        throw new ClusterError("PERMISSION_DENIED", "the node was removed", { details });
+      },
+    });
+  }
+}

@@ -1,0 +1,214 @@
+import { must } from "../../../src/base/assert.ts";
+import { isClusterError } from "../../../src/base/errors.ts";
+import { type Random, randomInteger } from "../../../src/base/random.ts";
+import type { ServiceSpec } from "../../../src/gen/skep/ServiceSpec.ts";
+import { type Request, setAvailability } from "../cluster/volume-client.ts";
+import type { SimWorld } from "../cluster/world.ts";
+import type { Ground, Traffic } from "./ground.ts";
+import type { SimHost } from "./host.ts";
+import type { Witness } from "./witness.ts";
+import { pick, roomFor } from "./workloads.ts";
+
+export const controlFaults = [
+  "daemon stopped",
+  "daemon frozen",
+  "control link cut",
+  "control link to the leader cut",
+  "control links to the managers cut",
+  "all control links cut",
+] as const;
+
+export const otherFaults = [
+  "power lost",
+  "host unplugged",
+  "two hosts parted",
+  "data path dropped",
+  "all data paths dropped",
+  "MTU of a path lowered",
+  "MTU of all paths lowered",
+] as const;
+
+export const changes = ["crash", "update", "scaling", "drain", "node removal", "restore"] as const;
+
+export type Fault = (typeof controlFaults)[number] | (typeof otherFaults)[number];
+export type Change = (typeof changes)[number];
+
+/** Makes faults and changes happen. It chooses their victims at that moment, and leaves out what has none. */
+export class Events {
+  readonly #world: SimWorld;
+  readonly #witness: Witness;
+  readonly #ground: Ground;
+  readonly #random: Random;
+  /** The hosts that were drained or removed. */
+  readonly #retired = new Set<string>();
+  #lastVictim: SimHost | undefined;
+  #version = 1;
+
+  constructor(witness: Witness, random: Random) {
+    this.#witness = witness;
+    this.#world = witness.world;
+    this.#ground = witness.ground;
+    this.#random = random;
+  }
+
+  inject(fault: Fault, forMs: number): void {
+    const host = this.#pickVictim();
+    const hit = this.#hit(fault, host, forMs);
+    if (hit === undefined) return;
+    this.#lastVictim = host;
+    this.#witness.hasOnlyControlFaults &&= controlFaults.some((one) => one === fault);
+    this.#world.count(fault);
+    this.#ground.tell(`${fault}: ${hit.where}`);
+    this.#world.timeline.plan(forMs, undefined, "mend", () => {
+      this.#ground.tell(`end of "${fault}: ${hit.where}"`);
+      hit.mend();
+    });
+  }
+
+  change(change: Change): void {
+    if (change === "crash") this.#crash();
+    else if (change === "restore") this.#restore();
+    else if (change === "update" || change === "scaling") this.#update(change);
+    else this.#retire(change);
+  }
+
+  // Faults meet more often on one host than by chance.
+  #pickVictim(): SimHost {
+    const any = pick(this.#random, this.#witness.hosts);
+    return this.#random.float() < 0.3 ? (this.#lastVictim ?? any) : any;
+  }
+
+  #hit(fault: Fault, host: SimHost, forMs: number): { where: string; mend(): void } | undefined {
+    const all = this.#witness.hosts.filter((other) => other !== host);
+    const one = [pick(this.#random, all)];
+    switch (fault) {
+      case "control link cut":
+        return this.#cut(["control"], host, one);
+      case "control link to the leader cut":
+        return this.#cut(
+          ["control"],
+          host,
+          all.filter(({ name }) => name === this.#witness.leader?.name),
+        );
+      case "control links to the managers cut":
+        return this.#cut(
+          ["control"],
+          host,
+          all.filter(({ manager }) => manager),
+        );
+      case "all control links cut":
+        return this.#cut(["control"], host, all);
+      case "host unplugged":
+        return this.#cut(["control", "data"], host, all);
+      case "two hosts parted":
+        return this.#cut(["control", "data"], host, one);
+      case "data path dropped":
+        return this.#cut(["data"], host, one);
+      case "all data paths dropped":
+        return this.#cut(["data"], host, all);
+      case "MTU of a path lowered":
+        return this.#cut(["large data"], host, one);
+      case "MTU of all paths lowered":
+        return this.#cut(["large data"], host, all);
+      default:
+        if (this.#ground.away.has(host.name)) return undefined;
+        if (fault === "daemon frozen") host.freeze(forMs);
+        else host.stop(fault === "power lost");
+        return { where: host.name, mend: () => host.start() };
+    }
+  }
+
+  #cut(kinds: readonly Traffic[], { name }: SimHost, others: readonly SimHost[]) {
+    if (others.length === 0) return undefined;
+    const ground = this.#ground;
+    const way = pick(this.#random, ["to", "from", "to and from"]);
+    const cuts = kinds.flatMap((traffic) =>
+      others.flatMap((other) => [
+        ...(way === "from" ? [] : [{ traffic, from: name, to: other.name }]),
+        ...(way === "to" ? [] : [{ traffic, from: other.name, to: name }]),
+      ]),
+    );
+    ground.cuts = [...ground.cuts, ...cuts];
+    return {
+      where: `${name} ${way} ${others.map((other) => other.name).join(", ")}`,
+      mend() {
+        ground.cuts = ground.cuts.filter((cut) => !cuts.includes(cut));
+      },
+    };
+  }
+
+  #crash(): void {
+    const host = this.#pickVictim();
+    const runs = this.#ground.runs.filter((run) => !run.end && run.host === host.name);
+    if (runs.length === 0) return;
+    const run = pick(this.#random, runs);
+    this.#witness.changed.add(run.task.serviceId);
+    this.#world.count("crash");
+    host.tasks.end(run, "crashed");
+  }
+
+  #update(change: "update" | "scaling"): void {
+    const fits = (spec: ServiceSpec | null) =>
+      change === "update" ? !spec?.replicatedJob : spec?.task?.placement;
+    const {
+      id,
+      meta,
+      spec: before,
+    } = pick(
+      this.#random,
+      this.#witness.services.filter(({ spec }) => fits(spec)),
+    );
+    const spec = structuredClone(must(before, "a spec"));
+    const room = roomFor(spec.task?.placement, this.#ground.names);
+    const replicas = Math.min(room, randomInteger(this.#random, 1, 5));
+    const image = `ok:${++this.#version}`;
+    if (change === "scaling") spec.replicated = { replicas };
+    else must(spec.task?.container, "a container").image = image;
+    this.#witness.changed.add(id);
+    const rest = { version: meta?.version ?? null, registryAuthFrom: "spec", rollback: false };
+    this.#ask(
+      change,
+      `${spec.annotations?.name} to ${change === "update" ? image : replicas}`,
+      (control) => control.updateService({ serviceId: id, spec, ...rest }),
+    );
+  }
+
+  #retire(change: "drain" | "node removal"): void {
+    const { name, manager } =
+      this.#random.float() < 0.5 ? this.#pickVictim() : (this.#lastVictim ?? this.#pickVictim());
+    if (this.#retired.size + 1 === this.#ground.names.length) return;
+    if (change === "node removal" && manager) return;
+    this.#retired.add(name);
+    for (const { id } of this.#witness.services) this.#witness.changed.add(id);
+    if (change === "drain") this.#ask(change, name, setAvailability(name, "DRAIN"));
+    else this.#ask(change, name, (control) => control.removeNode({ ref: name, force: true }));
+  }
+
+  #restore(): void {
+    const saved = this.#world.volumes?.repository.sets[0]?.[0];
+    const run = this.#ground.runs.findLast(({ task }) => task.serviceAnnotations?.name === "db");
+    if (saved === undefined || run === undefined) return;
+    const node = pick(
+      this.#random,
+      this.#ground.names.filter((name) => name !== run.host),
+    );
+    this.#witness.changed.add(run.task.serviceId);
+    this.#ask("restore", `on ${node}`, (control) =>
+      control.restoreVolume({ ...saved, companions: [], node, alone: false }),
+    );
+  }
+
+  #ask(change: Change, what: string, request: Request): void {
+    const { control, store } = this.#witness.leader ?? {};
+    if (control === undefined || store === undefined) return;
+    this.#ground.tell(`${change}: ${what}`);
+    request(control, store).then(
+      () => this.#world.count(change),
+      (error: unknown) => {
+        this.#ground.tell(`the ${change} is refused: ${String(error)}`);
+        if (!isClusterError(error) || isClusterError(error, "INTERNAL"))
+          this.#world.report(`${change}: ${String(error)}`);
+      },
+    );
+  }
+}

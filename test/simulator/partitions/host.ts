@@ -1,0 +1,55 @@
+import { must } from "../../../src/base/assert.ts";
+import type { EndpointAssignment } from "../../../src/gen/skep/EndpointAssignment.ts";
+import { emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts";
+import type { SimManager } from "../cluster/manager.ts";
+import type { SimVolumeNode } from "../cluster/volume-node.ts";
+import { type DaemonSurroundings, type HostState, SimDaemon } from "./daemon.ts";
+import { HostTasks } from "./host-tasks.ts";
+
+/** A host whose containers and balancing rules go on without its daemon. */
+export class SimHost implements HostState {
+  readonly name: string;
+  readonly manager: SimManager | undefined;
+  readonly volumes: SimVolumeNode | undefined;
+  readonly tasks: HostTasks;
+  assignments = emptyAssignmentSet;
+  backends: readonly EndpointAssignment[] = [];
+  daemon: SimDaemon | undefined;
+  readonly #world: DaemonSurroundings;
+
+  constructor(name: string, world: DaemonSurroundings, volumes: SimVolumeNode | undefined) {
+    this.name = name;
+    this.manager = [...world.managers.values()].find((one) => one.name === name);
+    this.volumes = volumes;
+    this.tasks = new HostTasks(name, world, volumes);
+    this.#world = world;
+    world.ground.names.push(name);
+  }
+
+  /** Ends a stop, a freeze or a loss of power. */
+  start(): void {
+    this.#world.ground.away.delete(this.name);
+    this.manager?.start();
+    this.daemon ??= new SimDaemon(this, this.#world);
+  }
+
+  freeze(forMs: number): void {
+    const { ground, timeline } = this.#world;
+    ground.away.set(this.name, "frozen");
+    must(this.daemon, "a daemon").process.pausedUntilMs = timeline.nowMs + forMs;
+  }
+
+  /** Ends the daemon, and with `power` all else too. */
+  stop(power: boolean): void {
+    const { ground } = this.#world;
+    ground.away.set(this.name, power ? "off" : "stopped");
+    must(this.daemon, "a daemon").process.isAlive = false;
+    this.daemon = undefined;
+    this.manager?.crash(power);
+    this.volumes?.daemonEnded(power);
+    this.assignments = { ...this.assignments, isComplete: false };
+    if (!power) return;
+    this.backends = [];
+    for (const run of ground.runs) if (run.host === this.name) this.tasks.end(run, "lost power");
+  }
+}

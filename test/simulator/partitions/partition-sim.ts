@@ -1,0 +1,179 @@
+import { must } from "../../../src/base/assert.ts";
+import { errorMessage } from "../../../src/base/errors.ts";
+import { type Random, randomInteger } from "../../../src/base/random.ts";
+import { seededRandom } from "../../support/seeded-random.ts";
+import { workerNode } from "../cluster/agent.ts";
+import { profileOf } from "../cluster/profile.ts";
+import { backUp, type Request, setAvailability } from "../cluster/volume-client.ts";
+import { VolumeOracle } from "../cluster/volume-oracle.ts";
+import { healedMaxMs, SimWorld, type WorldOptions } from "../cluster/world.ts";
+import { ProblemCheck } from "./check-problems.ts";
+import { checkRequests } from "./check-requests.ts";
+import { whyNotAtRest } from "./check-rest.ts";
+import { RunCheck } from "./check-runs.ts";
+import { Connections } from "./connections.ts";
+import { changes, controlFaults, Events, otherFaults } from "./events.ts";
+import { Ground } from "./ground.ts";
+import { SimHost } from "./host.ts";
+import { Witness } from "./witness.ts";
+import { describeService, pick, randomServices, volumeName } from "./workloads.ts";
+
+/** How often the hosts act, and the promise is checked. */
+const tickMs = 250;
+
+/** Up to five hosts with a few services, up to four faults and three changes, and then time to heal. */
+export class PartitionSim {
+  readonly world: SimWorld;
+  operations = 0;
+  readonly #random: Random;
+  readonly #ground: Ground;
+  readonly #connections: Connections;
+  readonly #hosts: SimHost[] = [];
+  #check = (): void => {};
+
+  constructor(options: WorldOptions) {
+    const hostWatchesOf = (manager: string) => this.#connections.watchesOf(manager);
+    this.world = new SimWorld({ ...options, hostWatchesOf }, (random) => ({
+      ...profileOf(random, false),
+      managers: random.float() < 0.7 ? 1 : 3,
+      workers: 0,
+      snapshotEntries: 1_000,
+      wallSkewMs: 0,
+    }));
+    // The scenario has numbers of its own, so that it stays the same when the product draws more or fewer.
+    this.#random = seededRandom(randomInteger(this.world.surroundings().random, 1, 2 ** 30));
+    this.#ground = new Ground(this.world.timeline);
+    this.#connections = new Connections(this.#ground, this.world.timeline);
+  }
+
+  async run(): Promise<void> {
+    try {
+      const witness = await this.#setUp();
+      const checks = [new RunCheck(witness), new ProblemCheck(witness)];
+      this.#check = () => {
+        checkRequests(witness);
+        for (const one of checks) one.check();
+      };
+      await this.world.pass(this.#plan(new Events(witness, this.#random)));
+      await this.#untilAtRest(witness);
+    } catch (error) {
+      throw new Error([errorMessage(error), ...this.#ground.story].join("\n"), { cause: error });
+    }
+  }
+
+  async #setUp(): Promise<Witness> {
+    const { world } = this;
+    const ground = this.#ground;
+    await world.begin();
+    const managers = [...world.members.managers.values()].map(({ name }) => name);
+    const size = randomInteger(this.#random, Math.max(2, managers.length), 5);
+    const workers = Array.from({ length: size - managers.length }, (_, at) => `w${at + 1}`);
+    const names = [...managers, ...workers];
+    const specs = randomServices(this.#random, names);
+    if (specs.some(({ task }) => task?.container?.mounts.length))
+      world.addVolumes(new VolumeOracle(world.report, world.count));
+    world.count(managers.length === 1 ? "one manager" : "three managers");
+    ground.story.push(`hosts: ${names.join(", ")}`, ...specs.map(describeService));
+    await world.pass(1_000);
+    await this.#request(async (control, store) => {
+      for (const name of workers) await store.update((tx) => tx.create("node", workerNode(name)));
+      for (const name of managers) await setAvailability(name, "ACTIVE")(control, store);
+    });
+    const surroundings = {
+      ...world.surroundings(),
+      ground,
+      connections: this.#connections,
+      servers: new Map(),
+    };
+    for (const name of names)
+      this.#hosts.push(new SimHost(name, surroundings, world.volumes?.addNode(name)));
+    for (const host of this.#hosts) host.start();
+    const witness = new Witness(world, ground, this.#hosts);
+    this.#tick(witness);
+    await this.#untilAtRest(witness);
+    await this.#request(async (control) => {
+      for (const spec of specs) await control.createService({ spec });
+    });
+    await this.#untilAtRest(witness);
+    if (world.volumes) await this.#request(backUp(volumeName));
+    return witness;
+  }
+
+  /** Returns the time until the last fault has ended. */
+  #plan(events: Events): number {
+    const random = this.#random;
+    const times = (min: number, max: number) =>
+      Array.from({ length: randomInteger(random, min, max) });
+    const plan = (atMs: number, act: () => void) => {
+      this.operations += 1;
+      this.world.timeline.plan(atMs, undefined, "event", act);
+    };
+    const faults =
+      random.float() < 0.35
+        ? controlFaults
+        : [...controlFaults, ...otherFaults, "power lost" as const];
+    let endMs = 0;
+    for (const _ of times(2, 4)) {
+      const atMs = randomInteger(random, 2_000, endMs + 4_000);
+      // Some end around the time when a node counts as down, and some outlast the time for naming them.
+      const [minMs, maxMs] = pick(random, [
+        [500, 10_000],
+        [10_000, 20_000],
+        [20_000, 45_000],
+        [62_000, 70_000],
+      ] as const);
+      const forMs = randomInteger(random, minMs, maxMs);
+      plan(atMs, () => events.inject(pick(random, faults), forMs));
+      endMs = Math.max(endMs, atMs + forMs);
+    }
+    const likely = ["crash", this.world.volumes ? "restore" : "update"] as const;
+    for (const _ of random.float() < 0.35 ? [] : times(1, 3))
+      plan(randomInteger(random, 0, endMs), () =>
+        events.change(pick(random, [...changes, ...likely])),
+      );
+    return endMs;
+  }
+
+  #tick(witness: Witness): void {
+    this.world.timeline.plan(tickMs, undefined, "tick", () => this.#tick(witness));
+    this.#connections.check();
+    this.#cutNetwork();
+    witness.look();
+    for (const { name, daemon } of this.#hosts) if (!this.#ground.away.has(name)) daemon?.step();
+    this.#check();
+  }
+
+  // Raft and the transfers of volumes use the network of the other simulations.
+  #cutNetwork(): void {
+    const { network } = this.world.surroundings();
+    const ground = this.#ground;
+    network.mend();
+    for (const from of this.#hosts) {
+      for (const to of this.#hosts) {
+        const isRaft = from !== to && from.manager && to.manager;
+        const works = isRaft
+          ? from.daemon?.channels.keepLink(to.manager.member.address)
+          : ground.passes("control", from.name, to.name);
+        if (!works) network.cut(from.name, to.name);
+      }
+    }
+  }
+
+  async #untilAtRest(witness: Witness): Promise<void> {
+    const { timeline } = this.world;
+    const untilMs = timeline.nowMs + healedMaxMs;
+    for (let calm = 0; calm < 3; ) {
+      await this.world.pass(1_000);
+      const why = whyNotAtRest(witness);
+      calm = why === undefined ? calm + 1 : 0;
+      if (why && timeline.nowMs > untilMs) throw new Error(`long after the last fault, ${why}`);
+    }
+  }
+
+  async #request(request: Request): Promise<void> {
+    const { control, store } = must(this.world.members.leader(), "a leader");
+    const answer = request(must(control, "its methods"), must(store, "its store"));
+    await this.world.settled(answer);
+    await answer;
+  }
+}

@@ -1,0 +1,132 @@
+import { must } from "../../../src/base/assert.ts";
+import type { Service } from "../../../src/gen/skep/Service.ts";
+import type { Task } from "../../../src/gen/skep/Task.ts";
+import { shouldRun } from "../../../src/manager/orchestrator/task-facts.ts";
+import type { StoreView } from "../../../src/store/store-view.ts";
+import type { SimManager } from "../cluster/manager.ts";
+import type { SimWorld } from "../cluster/world.ts";
+import type { Ground, Run } from "./ground.ts";
+import type { SimHost } from "./host.ts";
+import { volumeName } from "./workloads.ts";
+
+/** The time in which a node must have found a way to the leader that exists. */
+const reconnectMs = 15_000;
+
+/** What all checks go by: the ground truth, who can talk to a leader, and what the user has asked for. */
+export class Witness {
+  readonly world: SimWorld;
+  readonly ground: Ground;
+  readonly hosts: readonly SimHost[];
+  /** The services that have had a crash, or a change by the user. */
+  readonly changed = new Set<string>();
+  hasOnlyControlFaults = true;
+  /** The newest state that a leader has had. */
+  view: StoreView;
+  readonly #ways = new Map<string, { readonly way: string; readonly sinceMs: number }>();
+  #wrongSinceMs = new Map<string, number>();
+  #wrongBefore = new Map<string, number>();
+  readonly #states = new Map<string, string>();
+
+  constructor(world: SimWorld, ground: Ground, hosts: readonly SimHost[]) {
+    this.world = world;
+    this.ground = ground;
+    this.hosts = hosts;
+    this.view = must(this.leader?.store, "a leader").view();
+  }
+
+  get leader(): SimManager | undefined {
+    return this.hosts.find(
+      ({ name, manager }) => manager?.leadership?.isLeading && !this.ground.away.has(name),
+    )?.manager;
+  }
+
+  get services(): Service[] {
+    return [...this.view.all("service")];
+  }
+
+  /** The hosts that are neither drained nor removed. */
+  get activeHosts(): string[] {
+    return this.ground.names.filter(
+      (name) => this.view.get("node", name)?.spec?.availability === "ACTIVE",
+    );
+  }
+
+  /** Begins a round of checks. */
+  look(): void {
+    const { leader, ground } = this;
+    const view = leader?.store?.view();
+    if (view && view.index > this.view.index) this.view = view;
+    this.#wrongBefore = this.#wrongSinceMs;
+    this.#wrongSinceMs = new Map();
+    this.#tell("the leader", leader?.name ?? "missing");
+    for (const name of ground.names) {
+      const way = leader && this.#wayBetween(name, leader.name);
+      if (!way) this.#ways.delete(name);
+      else if (this.#ways.get(name)?.way !== way)
+        this.#ways.set(name, { way, sinceMs: this.world.timeline.nowMs });
+      const { state, hostAnswers } = this.view.get("node", name)?.status ?? {};
+      if (state === "DOWN") this.#tell(name, hostAnswers ? "down, but answers" : "down");
+      else if (state === "READY_NODE" && this.#states.has(name)) this.#tell(name, "ready");
+    }
+  }
+
+  /** Reports what is wrong, once each round of checks has found it for `ms`. */
+  tolerate(ms: number, wrong: string): void {
+    const { nowMs } = this.world.timeline;
+    const sinceMs = this.#wrongBefore.get(wrong) ?? nowMs;
+    this.#wrongSinceMs.set(wrong, sinceMs);
+    if (nowMs - sinceMs >= ms) this.world.report(ms === 0 ? wrong : `${wrong}, for ${ms / 1000} s`);
+  }
+
+  isMember(host: string): boolean {
+    return this.view.get("node", host) !== undefined;
+  }
+
+  /** Whether the host's daemon has had the same way to the same leader for `ms`. */
+  isInTouch(host: string, ms = reconnectMs): boolean {
+    const sinceMs = this.#ways.get(host)?.sinceMs ?? Number.POSITIVE_INFINITY;
+    return this.world.timeline.nowMs - sinceMs >= ms && this.isMember(host);
+  }
+
+  /** Whether the user has asked for something that ends the run: an update, fewer replicas, a drain, a removal or a restore. */
+  isUnwanted({ task, host }: Run): boolean {
+    if (!this.changed.has(task.serviceId)) return false;
+    const { view } = this;
+    const spec = view.get("service", task.serviceId)?.spec;
+    if (spec?.task?.container?.image !== task.spec?.container?.image) return true;
+    if (!this.activeHosts.includes(host)) return true;
+    const volume = task.spec?.container?.mounts.length ? view.get("volume", volumeName) : undefined;
+    if (volume) return volume.transfer !== null || volume.home?.nodeId !== host;
+    const others = view
+      .tasksOfService(task.serviceId)
+      .filter((one) => one.slot !== task.slot && one.desiredState !== "REMOVE");
+    const isKept = view
+      .tasksOfService(task.serviceId)
+      .some((one) => one.slot === task.slot && shouldRun(one));
+    return (
+      !isKept &&
+      new Set(others.map(({ slot }) => slot)).size >= (spec?.replicated?.replicas ?? Infinity)
+    );
+  }
+
+  /** Whether the slot's own failures leave it a restart. */
+  mayRestart(task: Task): boolean {
+    const { condition, maxAttempts = 0 } = task.spec?.restart ?? {};
+    if (condition === "RESTART_NONE") return false;
+    const crashes = this.ground.runsOfSlot(task).filter(({ end }) => end === "crashed");
+    return maxAttempts === 0 || crashes.length <= maxAttempts;
+  }
+
+  #wayBetween(host: string, leader: string): string | undefined {
+    const { ground } = this;
+    if (ground.away.has(host)) return undefined;
+    if (ground.passes("control", host, leader)) return leader;
+    const relays = ground.relays(host, leader).filter((via) => this.isMember(via));
+    return relays.length > 0 ? `${leader} through ${relays}` : undefined;
+  }
+
+  #tell(subject: string, state: string): void {
+    if (this.#states.get(subject) !== state) this.ground.tell(`  ${subject} is ${state}`);
+    this.#states.set(subject, state);
+  }
+}
