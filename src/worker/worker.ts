@@ -24,6 +24,7 @@ import { watchLeader } from "./agent/watch-leader.ts";
 import { AttachmentTasks, type RequestAttachment } from "./executor/attachment-tasks.ts";
 import { ContainerTasks } from "./executor/container-task.ts";
 import { Controllers } from "./executor/controllers.ts";
+import { downTaskIds } from "./executor/down-tasks.ts";
 import { Executor } from "./executor/executor.ts";
 import type { HealthView } from "./executor/health-watch.ts";
 import { Restarter } from "./executor/restarter.ts";
@@ -303,6 +304,7 @@ export class Worker implements SessionListener {
   disconnected(): void {
     this.#hasSession = false;
     this.#paths.setLeader(false);
+    this.#avoidDownTasks();
     this.sharing.useLeader(undefined);
     this.attachments.connected(undefined);
     this.#reporter.disconnected();
@@ -368,11 +370,17 @@ export class Worker implements SessionListener {
       networking: this.#networking,
       executor: this.#executor,
     });
+    this.#avoidDownTasks();
+  }
+
+  #avoidDownTasks(): void {
+    this.#paths.setDownTasks(downTaskIds(this.#executor.states(), this.#set, this.#hasSession));
   }
 
   #statusChanged(taskId: string, status: TaskStatus): void {
     this.#reporter.report(taskId, status, this.#set.task.get(taskId));
     this.#traffic.prober.look();
+    this.#avoidDownTasks();
     this.#logFailure(this.#store.saveStatus(taskId, status));
   }
 

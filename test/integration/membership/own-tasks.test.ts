@@ -23,8 +23,7 @@ echo $(wc -l < /data/runs) $(cat /run/secrets/key /conf/word) $KEY > /site/index
 const compose = `services:
   db:
     image: ${image}
-    env_file: db.env
-    secrets: [key]
+    secrets: [key, { source: pair, env: KEY }]
     volumes: ["data:/data", "./conf:/conf:ro"]
     ports: ["8080:80"]
     stop_signal: SIGKILL
@@ -33,7 +32,7 @@ const compose = `services:
       placement: { constraints: [node.role==worker] }
       restart_policy: { delay: 1s }
 volumes: { data: {} }
-secrets: { key: { file: key } }
+secrets: { key: { file: key }, pair: { file: pair } }
 `;
 const waitMs = 90_000;
 
@@ -69,7 +68,7 @@ describe("a node that looks after its own tasks", function () {
       "compose.yaml": compose,
       key: "secret\n",
       "conf/word": "file\n",
-      "db.env": "KEY=a=b\n",
+      pair: "a=b",
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
     await skep(manager, "deploy", "-f", join(folder, "compose.yaml"));
