@@ -1,3 +1,4 @@
+import { serviceLabels } from "../api/syntax/service-labels.ts";
 import type {
   AssignmentsMessage,
   AssignmentsMessageInput,
@@ -9,6 +10,8 @@ import type { NodeProxy } from "./proxy/node-proxy.ts";
 
 const codec = messageCodec<AssignmentsMessageInput, AssignmentsMessage>("AssignmentsMessage");
 const servingKinds = ["network", "endpoint", "service", "proxy", "route", "certificate"] as const;
+/** Busy connections would go on writing to data that the cluster has given up. */
+const noWaits = { [serviceLabels.stopDrainPeriod]: "0s", [serviceLabels.stopDelay]: "0s" };
 
 interface ServingWorker {
   readonly proxy: Pick<NodeProxy, "follow">;
@@ -32,9 +35,12 @@ export async function stopServing(worker: ServingWorker): Promise<void> {
 
 /** Pure: tasks are stopped and not withdrawn, which would delete their logs and anonymous volumes. */
 export function planLastAssignments(set: AssignmentSet): AssignmentsMessage {
-  const stops = [...set.task.values()].map((task) => ({
-    assignment: { task: { ...task, desiredState: "SHUTDOWN" as const } },
-  }));
+  const stops = [...set.task.values()].map((task) => {
+    const labels = { ...task.serviceAnnotations?.labels, ...noWaits };
+    const serviceAnnotations = { ...task.serviceAnnotations, labels };
+    const stopped = { ...task, serviceAnnotations, desiredState: "SHUTDOWN" as const };
+    return { assignment: { task: stopped } };
+  });
   const removals = servingKinds.flatMap((kind) =>
     [...set[kind].keys()].map((id) => ({
       action: "ASSIGNMENT_REMOVE" as const,

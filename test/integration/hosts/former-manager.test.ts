@@ -10,6 +10,7 @@ import {
   httpGet,
   joinSwarm,
   skep,
+  sorted,
   swarmInfo,
 } from "../../support/cluster/test-cluster.ts";
 import { binaries } from "../../support/cluster/test-daemon.ts";
@@ -56,7 +57,7 @@ describe("two managers that lose their quorum", function () {
         names.add(
           (await httpGet(laptop, `http://${h(1).daemon.host.ip}:8080/`).catch(() => "none")).trim(),
         );
-      return [...names].sort().join() === wanted;
+      return sorted(names).join() === wanted;
     });
   }
 

@@ -36,7 +36,7 @@ describe("nextRestartStep", () => {
     ["the condition none", { policy: { condition: "RESTART_NONE" } }, "report"],
     ["within the delay", { nowMs: 102_000 }, 3_000],
     ["no delay", { nowMs: 100_000, policy: { delay: seconds(0) } }, 1_000],
-    ["during an election", { noLeaderMs: 1_000 }, 4_000],
+    ["during an election", { noLeaderMs: 1_000 }, 2_000],
     ["a failed job", { task: job }, "restart"],
     ["a completed job", { task: job, hasFailed: false }, "report"],
     ["a one-off", { task: { spec: { oneOff: {} } } }, "report"],
