@@ -42,6 +42,9 @@ export async function measure(
     if (text !== undefined) named = { afterMs: Date.now() - startMs, text };
   }
   const during = cluster.processes();
+  const outdated = before.filter(({ service }) => service === row.updated);
+  if (outdated.some((old) => during.some(({ pid }) => pid === old.pid)))
+    throw new Error("the update has not ended during the fault");
   if (afterS > 0) await Promise.all(repairs.map((repair) => repair()));
   const repairedMs = Date.now();
   await pause(afterS * 1_000);

@@ -22,6 +22,17 @@ const usual = { nodes: 3, managers: 1, webOn: [1, 2, 3], dataOn: 3, seconds: [35
 const lasting = { ...usual, dataOn: 2, seconds: [60, 0] } as const;
 
 export const rows: Readonly<Record<string, Row>> = {
+  "missed-update": {
+    ...usual,
+    title: "a node is cut off from the managers for 70 s, and misses an update",
+    webOn: [1, 2],
+    dataOn: 2,
+    faults: between("control", 3, [1, 2]),
+    // Skep holds the update up for 40 s, so a shorter cut would miss nothing.
+    seconds: [70, 10],
+    named: 3,
+    updated: "web",
+  },
   retired: {
     ...usual,
     title: "a retired host comes back",
@@ -76,15 +87,6 @@ export const rows: Readonly<Record<string, Row>> = {
     title: "the MTU of one node's paths shrinks",
     faults: between("large data", 3, [1, 2]),
     named: 3,
-  },
-  "missed-update": {
-    ...usual,
-    title: "a node misses an update",
-    webOn: [1, 2],
-    dataOn: 2,
-    faults: between("control", 3, [1, 2]),
-    named: 3,
-    updated: "web",
   },
   "manager-dead": {
     ...usual,
