@@ -113,6 +113,16 @@ describe("Raft under overload", function () {
     assert.ok((await group.settled(group.mustLead().node.readIndex())) > 0);
   });
 
+  it("has no patience across broken connections", async () => {
+    await strain({ part: "process", of: "all", upToMs: 8_000, cause: "starved" }, 2);
+    assert.ok(statuses().every(({ patience }) => patience > 5));
+    const { raftId, node } = group.mustLead();
+    group.network.setIsolated(raftId, true);
+    await group.clock.run(2_100);
+    assert.notEqual(node.status().role, "leader");
+    assert.notEqual(group.mustLead().raftId, raftId);
+  });
+
   it("takes neither crashes nor transfers for overload", async () => {
     for (let turn = 0; turn < 8; turn += 1) {
       assert.ok((await failoverMs("kill")) <= 200);

@@ -329,7 +329,8 @@ export class RaftNode {
     this.#reads.expire(nowMs, () => unavailable(noQuorum, true));
     // A leader whose disk hangs stops its heartbeats, so that the others elect a member that can write.
     if (!this.#disk.check()) {
-      this.#loop.perform(() => failover.tick(1 / this.#patience.factor));
+      const weight = this.#patience.tickWeight((raftId) => this.reachable(raftId));
+      this.#loop.perform(() => failover.tick(weight));
       if (this.#leadership.isLeading) this.#changes.promote();
       this.#startRead();
     }

@@ -14,6 +14,8 @@ export class Patience {
   readonly #clock: Clock;
   /** Waits for the next heartbeat of one leader, and for votes that did not come in time. */
   readonly #waits: RecentDelays;
+  readonly #voters: () => readonly number[];
+  #soft: SoftState = { leaderId: 0, role: "follower" };
   #factor = 1;
   #heartbeat = { term: 0, atMs: 0 };
   #candidateSinceMs: number | undefined;
@@ -26,6 +28,7 @@ export class Patience {
   ) {
     this.#baseMs = tickMs * electionTicks;
     this.#clock = deps.clock;
+    this.#voters = deps.voters;
     this.#waits = new RecentDelays(deps.clock);
     this.own = new OwnDelays(tickMs, deps.clock);
     this.lostTerms = new LostTerms(raftId, this.#baseMs, { ...deps, own: this.own });
@@ -34,6 +37,15 @@ export class Patience {
   /** How many times longer than usual the timeouts are. */
   get factor(): number {
     return this.#factor;
+  }
+
+  /** How much the next tick counts. A slow member stays connected, so there is no patience with one that does not. */
+  tickWeight(isConnected: (raftId: number) => boolean): number {
+    const { role, leaderId } = this.#soft;
+    if (role !== "leader") return leaderId === 0 || isConnected(leaderId) ? 1 / this.#factor : 1;
+    const voters = this.#voters();
+    // A leader that is cut off makes up for its patience, because its clients wait until it steps down.
+    return voters.filter(isConnected).length > voters.length / 2 ? 1 / this.#factor : this.#factor;
   }
 
   /** The time for deadlines. It runs slower by the factor, and a pause counts as one election timeout at most. */
@@ -64,6 +76,7 @@ export class Patience {
   }
 
   changed(soft: SoftState, term: number): void {
+    this.#soft = soft;
     this.lostTerms.changed(soft, term);
     const nowMs = this.#clock.monotonic();
     const waitedMs = nowMs - (this.#candidateSinceMs ?? nowMs);
