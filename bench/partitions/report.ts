@@ -24,7 +24,17 @@ export function cellsOf(row: Row, result: Result): string {
   });
   const stopped = `${result.stopped.length}${result.isJobRepeated ? ", job started again" : ""}`;
   const named = result.named ? `${Math.round(result.named.afterMs / 1_000)} s` : "not named";
-  return [...requests, stopped, row.named === undefined ? "–" : named].join(" | ");
+  const cells = [...requests, stopped, row.named === undefined ? "–" : named].join(" | ");
+  return isDisturbed(result) ? `${cells} (disturbed: run this row alone)` : cells;
+}
+
+// No fault lies between a client and the host port of a running task, so a failure there points to a starved machine.
+function isDisturbed({ failed, stopped }: Result): boolean {
+  return failed.some(
+    ({ way, service, entry }) =>
+      way === "host port" &&
+      !stopped.some((task) => task.service === service && task.node === entry),
+  );
 }
 
 /** What is behind the figures. */
