@@ -46,6 +46,8 @@ export class Clients {
     const main = fileURLToPath(new URL("./clients-main.js", import.meta.url));
     const { stdout } = host.spawn(process.execPath, [main, JSON.stringify(plan)], {
       stdio: ["pipe", "pipe", "inherit"],
+      // Linux shares the processors between sessions, and each daemon has its own.
+      detached: true,
     });
     createInterface(must(stdout ?? undefined, "the output")).on("line", (line) => {
       const reply = JSON.parse(line) as Reply;
