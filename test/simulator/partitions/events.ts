@@ -43,6 +43,7 @@ export class Events {
   readonly #retired = new Set<string>();
   #lastVictim: SimHost | undefined;
   #version = 1;
+  #updatedMs = 0;
 
   constructor(witness: Witness, random: Random) {
     this.#witness = witness;
@@ -66,7 +67,7 @@ export class Events {
   }
 
   change(change: Change): void {
-    if (change === "crash") this.#crash();
+    if (change === "crash") this.#crash(() => true);
     else if (change === "restore") this.#restore();
     else if (change === "update" || change === "scaling") this.#update(change);
     else this.#retire(change);
@@ -137,17 +138,26 @@ export class Events {
     };
   }
 
-  #crash(): void {
-    const host = this.#pickVictim();
-    const runs = this.#ground.runs.filter((run) => !run.end && run.host === host.name);
+  /** Crashes a task whose daemon runs without a leader, which chance alone would seldom do. */
+  crashAlone(): void {
+    this.#crash((host) => !this.#ground.away.has(host) && !this.#witness.isInTouch(host, 0));
+  }
+
+  #crash(isVictim: (host: string) => boolean): void {
+    const witness = this.#witness;
+    const runs = this.#ground.runs.filter(({ end, host }) => !end && isVictim(host));
     if (runs.length === 0) return;
     const run = pick(this.#random, runs);
+    const host = witness.hosts.find(({ name }) => name === run.host);
     this.#witness.changed.add(run.task.serviceId);
     this.#world.count("crash");
-    host.tasks.end(run, "crashed");
+    host?.tasks.end(run, "crashed");
   }
 
   #update(change: "update" | "scaling"): void {
+    // The checks must see each spec, to know which stops the user has asked for.
+    if (this.#world.timeline.nowMs < this.#updatedMs + 1_000) return;
+    this.#updatedMs = this.#world.timeline.nowMs;
     const fits = (spec: ServiceSpec | null) =>
       change === "update" ? !spec?.replicatedJob : spec?.task?.placement;
     const {

@@ -21,7 +21,7 @@ import { describeService, pick, randomServices, volumeName } from "./workloads.t
 /** How often the hosts act, and the promise is checked. */
 const tickMs = 250;
 
-/** Up to five hosts with a few services, up to four faults and three changes, and then time to heal. */
+/** Up to five hosts with a few services, up to four faults, a few changes, and then time to heal. */
 export class PartitionSim {
   readonly world: SimWorld;
   operations = 0;
@@ -124,6 +124,7 @@ export class PartitionSim {
       ] as const);
       const forMs = randomInteger(random, minMs, maxMs);
       plan(atMs, () => events.inject(pick(random, faults), forMs));
+      if (forMs % 4 === 0) plan(atMs + forMs / 4, () => events.crashAlone());
       endMs = Math.max(endMs, atMs + forMs);
     }
     const likely = ["crash", this.world.volumes ? "restore" : "update"] as const;
