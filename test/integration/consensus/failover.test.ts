@@ -205,10 +205,14 @@ describe("failures of daemons and hosts", function () {
     await cluster.converged("web", 8, { by: other });
   });
 
-  it("ends the replaced containers of a node that was disconnected", async () => {
+  it("gives a node that was disconnected its tasks back", async () => {
     const alone = must(cluster.workers[0], "the worker");
     const id = await nodeIdOf(alone);
     assert.ok((await cluster.containersOf("web", [alone])).length > 0, "it has containers");
+    const before = await until("one container for each slot", 30_000, async () => {
+      const pids = pidsOf(await cluster.containersOf("web"));
+      return pids.size === 8 && pids;
+    });
     await alone.host.partition();
     try {
       await until("eight tasks elsewhere", 25_000, async () => {
@@ -223,16 +227,10 @@ describe("failures of daemons and hosts", function () {
     } finally {
       await alone.host.heal();
     }
-    await until("no container of the old tasks", 20_000, async () => {
-      return (await cluster.containersOf("web", [alone])).length === 0;
+    await until("the end of the replacements", 60_000, async () => {
+      return (await cluster.containersOf("web")).length === 8;
     });
-    await until("the node is ready", 10_000, async () => {
-      return (await nodesOf(cluster.first)).find(({ ID }) => ID === id)?.Status.State === "ready";
-    });
-    // Gives the node tasks again for the next test.
-    await skep(cluster.first, "service", "scale", "-d", "web=10");
-    await cluster.converged("web", 10);
-    assert.equal((await cluster.containersOf("web", [alone])).length, 2);
+    await sameContainers(before, cluster.first);
   });
 
   it("runs the tasks of a failed host on other nodes", async () => {
@@ -242,13 +240,13 @@ describe("failures of daemons and hosts", function () {
     assert.ok(own.length > 0, "the worker has tasks");
     await victim.host.die();
     const atMs = performance.now();
-    await until("ten tasks elsewhere", 25_000, async () => {
+    await until("eight tasks elsewhere", 25_000, async () => {
       const tasks = await tasksOf(cluster.first, "web");
       const elsewhere = tasks.filter(
         ({ NodeID, Status, DesiredState }) =>
           NodeID !== id && Status.State === "running" && DesiredState === "running",
       );
-      return elsewhere.length === 10;
+      return elsewhere.length === 8;
     });
     console.log(
       `      host dead → its tasks run elsewhere: ${Math.round(performance.now() - atMs)} ms`,
