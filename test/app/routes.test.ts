@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { must } from "../../src/base/assert.ts";
 import { OutsideCa } from "../support/certificates/site-certificates.ts";
-import { serviceOf, skep, TestCluster } from "../support/cluster/test-cluster.ts";
+import { nodeIdOf, serviceOf, skep, TestCluster } from "../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 import type { TestHost } from "../support/cluster/test-hosts.ts";
 import { proxyPids, SiteClient, siteImage, siteMounts } from "../support/routes/sites.ts";
@@ -157,10 +157,12 @@ describe("a routed service under 500 requests a second with keep-alive, and 500 
     const share = (await cluster.containersOf("web", [worker(1)])).length / replicas;
     assert.ok(share > 0 && share < 1);
     const lost = await lostBy(async () => {
+      const verdict = new RegExp(`${await nodeIdOf(worker(1))}.*verdict\\W+silent`);
       await cutPower(worker(1));
-      const isOut = () =>
-        readFileSync(cluster.first.logFile, "utf8").includes("host has stopped answering");
-      await until("the leader's notice", waitMs, isOut, 200);
+      for (const { logFile, host } of [cluster.first, worker(0)]) {
+        const isOut = () => verdict.test(readFileSync(logFile, "utf8"));
+        await until(`the notice of ${host.name}`, waitMs, isOut, 200);
+      }
     });
     assert.ok(lost.length <= 3 * loads.length * perSecond * share, `${lost.length} were lost`);
     assert.deepEqual(await lostBy(async () => {}), []);

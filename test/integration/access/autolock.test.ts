@@ -118,7 +118,7 @@ describe(`autolock${hasDocker ? "" : " (without the stock docker CLI: there is n
     await untilReady();
   });
 
-  it("moves the tasks of a locked manager, and runs no task twice after it is unlocked", async () => {
+  it("replaces the tasks of a locked manager, and keeps only the originals after it is unlocked", async () => {
     await skep(
       cluster.first,
       ..."service create -d --name moved --replicas 3 skep-web:1".split(" "),
@@ -143,10 +143,10 @@ describe(`autolock${hasDocker ? "" : " (without the stock docker CLI: there is n
     // The locked manager cannot stop the container, which keeps answering.
     assert.deepEqual(pidsOf(await cluster.containersOf("moved", [second])), pidsOf(before));
     await unlocked(second, key);
-    await until("the double is gone", 30_000, async () => {
-      return (await cluster.containersOf("moved", [second])).length === 0;
+    await until("the replacement is gone", 30_000, async () => {
+      return (await cluster.containersOf("moved").catch(() => [])).length === 3;
     });
-    assert.equal((await cluster.containersOf("moved")).length, 3);
+    assert.deepEqual(pidsOf(await cluster.containersOf("moved", [second])), pidsOf(before));
     await skep(cluster.first, "service", "rm", "moved");
     await untilReady();
     await cluster.converged("web", 3);

@@ -70,13 +70,13 @@ describe("rotating the root on a real cluster", function () {
   it("completes despite a node that is down, a change of leader and a join", async () => {
     const before = trustOf(cluster.first);
     const oldToken = await tokenOf(cluster.first);
+    const pids = pidsOf(await cluster.containersOf("web", cluster.managers));
     await worker.stop("SIGKILL");
     const id = await until("the worker down", 30_000, async () => {
       const nodes = await nodesOf(cluster.first);
       return nodes.find((node) => node.Status.State === "down")?.ID;
     });
     await cluster.heartbeatEvery("20s");
-    const pids = pidsOf(await cluster.containersOf("web", cluster.managers));
     const leader = await cluster.leader();
     await skep(leader, "swarm", "ca", "--rotate", "-d");
     assert.equal((await swarmOf(leader)).RootRotationInProgress, true);
@@ -104,7 +104,10 @@ describe("rotating the root on a real cluster", function () {
       await until("the new root alone", 10_000, async () => trustOf(daemon) === after);
     }
     assert.notEqual(await tokenOf(other), oldToken);
-    const still = pidsOf(await cluster.containersOf("web", cluster.managers));
+    // The replacement of the worker's task may be removed in the middle of a listing.
+    const still = await until("the containers", 10_000, () =>
+      cluster.containersOf("web", cluster.managers).then(pidsOf, () => undefined),
+    );
     for (const [task, pid] of pids) assert.equal(still.get(task), pid, "a task was disturbed");
     const nodes = await nodesOf(other);
     assert.equal(nodes.filter((node) => node.Status.State === "ready").length, 5);

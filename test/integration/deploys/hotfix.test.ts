@@ -75,7 +75,7 @@ describe("deploys under difficulties", function () {
 
   it("do not wait for a database whose host is down, and say that it is", async () => {
     paths = ["/cgi-bin/api"];
-    await must(cluster.workers[0], "the worker").stop();
+    await must(cluster.workers[0], "the worker").host.die();
     const isDown = async () => /shop_db .*runs 0 of 1/.test((await shop.run("status")).stdout);
     await until("the loss of the database", 180_000, isDown, 3_000);
     shop.write(files(201));

@@ -149,7 +149,7 @@ describe("volumes that meet a fault", function () {
         await cause(held).finally(held.release);
         const { Error: reason } = await backupEnded(site.db.manager, held.source);
         assert.match(reason, outcome);
-        // A node that was down gets a new task.
+        // A node that was down must first be back with its task.
         if (reason.includes("down")) await site.db.settled();
         else await site.db.writesOn(held.source);
       });
