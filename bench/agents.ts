@@ -120,7 +120,9 @@ async function measure(
       const wanted = downCount(manager) + gone;
       await crowd.ask(() => ({ kind: "vanish", count: gone / crowd.size }));
       await until("the vanished are down", 2 * minuteMs, () => downCount(manager) >= wanted, 250);
-      await running(manager, tasks, "web:2");
+      // The host of a simulated agent still answers, so its tasks are listed as running until they are replaced.
+      const down = (await nodesOf(manager)).filter(({ Status }) => Status.State === "down");
+      await running(manager, tasks, "web:2", new Set(down.map(({ ID }) => ID)));
     });
   }
 
@@ -197,14 +199,20 @@ async function allReady(manager: TestDaemon, count: number): Promise<void> {
   );
 }
 
-async function running(manager: TestDaemon, count: number, image: string): Promise<void> {
+async function running(
+  manager: TestDaemon,
+  count: number,
+  image: string,
+  lostNodeIds: ReadonlySet<string> = new Set(),
+): Promise<void> {
   await until(
     `${count} tasks of ${image}`,
     5 * minuteMs,
     async () => {
       const tasks = await tasksOf(manager, "web");
       const up = tasks.filter(
-        ({ DesiredState, Status, Spec }) =>
+        ({ DesiredState, NodeID = "", Status, Spec }) =>
+          !lostNodeIds.has(NodeID) &&
           DesiredState === "running" &&
           Status.State === "running" &&
           Spec.ContainerSpec?.Image === image,
