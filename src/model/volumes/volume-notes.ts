@@ -9,7 +9,11 @@ import type { VolumeView } from "./volume-view.ts";
 
 /** For a home that is down or was removed. */
 export function unreachableNote(view: VolumeView, volume: Volume): string {
-  const isRemoved = view.get("node", volume.home?.nodeId ?? "") === undefined;
+  const node = view.get("node", volume.home?.nodeId ?? "");
+  // Another copy would lack what the task is still writing.
+  if (node?.status?.hostAnswers)
+    return `${whereIs(volume)}, which is down, although its host answers and its tasks run on: start skepd there, or repair its link to the managers`;
+  const isRemoved = node === undefined;
   const [state, remedy] = isRemoved
     ? ["was removed", "let that host join again"]
     : ["is down", "bring the node back"];
