@@ -96,6 +96,13 @@ export function isOnDownNode(task: Task, nodes: NodeLookup): boolean {
   return node === undefined || node.status?.state === "DOWN";
 }
 
+/** The number of working nodes to which the task's node has reported a broken data path; 0 for a task without networks. */
+export function brokenPathsOf(task: Task, nodes: NodeLookup): number {
+  if (task.networks.length === 0) return 0;
+  const broken = nodes.get(task.nodeId)?.description?.dataPaths?.broken ?? [];
+  return broken.filter(({ nodeId }) => nodes.get(nodeId)?.status?.state === "READY_NODE").length;
+}
+
 /** When the task was created, in milliseconds by the leader's clock. */
 export function createdAtMs(task: Task): number {
   return timestampMs(task.meta?.createdAt ?? task.status?.timestamp ?? null);

@@ -41,7 +41,7 @@ const sliceMs = 4;
 export function* findProblems(view: StoreView, nowMs: number): Generator<readonly Problem[]> {
   yield quorumProblems(view);
   yield electionProblems(view, nowMs);
-  for (const node of [...view.all("node")]) yield nodeProblems(node);
+  for (const node of [...view.all("node")]) yield nodeProblems(view, node);
   yield [...view.all("node")].flatMap((node) => strainProblems(view, node));
   yield controlPathProblems(view);
   yield clockProblems(view);

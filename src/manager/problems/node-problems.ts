@@ -3,16 +3,18 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import { defaultSwarmPort } from "../../model/defaults.ts";
 import { diskFaultIn, shortagesOf } from "../../model/pressure.ts";
+import { isUpOn } from "../../model/unreachable.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 
 /** Pure: that the node is down, has a sick disk, or is short of something. A drained node may be switched off on purpose. */
-export function nodeProblems(node: Node): Problem[] {
+export function nodeProblems(view: StoreView, node: Node): Problem[] {
   const name = hostnameOf(node);
   const subject = { object: "node", objectId: node.id, name, stack: "" };
   if (node.status?.state === "DOWN") {
-    if (node.spec?.availability === "DRAIN") return [];
+    const isInUse = view.tasksOfNode(node.id).some((task) => isUpOn(node, task));
+    if (node.spec?.availability === "DRAIN" && !isInUse) return [];
     const text = [`node ${name} is down`, node.status.message].filter(Boolean).join(": ");
     const advice = node.status.hostAnswers
       ? `; its host still answers, so its tasks run on: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp. To stop waiting for its jobs, run "skep node update --availability drain ${name}"`

@@ -1,6 +1,6 @@
 import { namedVolumesOf } from "../../../model/volumes/task-volumes.ts";
 import { isRunning, type Slot } from "../slots.ts";
-import type { NodeLookup } from "../task-facts.ts";
+import { brokenPathsOf, type NodeLookup } from "../task-facts.ts";
 
 /** The `count` lowest numbers from `first` that are not in `taken`. */
 export function lowestFree(taken: ReadonlySet<number>, count: number, first: number): number[] {
@@ -13,7 +13,8 @@ export function lowestFree(taken: ReadonlySet<number>, count: number, first: num
 
 /**
  * Chooses the `count` slots to remove when a service is scaled down. Empty slots come first, then those without a node,
- * then those on the nodes with the most tasks of the service. Among those, slots that are not running come first.
+ * then those behind the most broken data paths, then those on the nodes with the most tasks of the service. Among
+ * those, slots that are not running come first.
  * Volumes change this: a task that is on the node of the service's volume goes last, and slots that have volumes of
  * their own go from the highest down, so that each number of replicas always means the same volumes.
  */
@@ -27,6 +28,10 @@ export function scaleDownVictims(
     return slots.toSorted((a, b) => b.key.slot - a.key.slot).slice(0, count);
   const isAtHome = (slot: Slot): boolean =>
     [...slot.clean, ...slot.dirty].some((task) => nodes?.hasVolumeOf?.(task) === true);
+  const pathsOf = (slot: Slot): number => {
+    const task = slot.clean[0] ?? slot.dirty[0];
+    return task && nodes ? brokenPathsOf(task, nodes) : 0;
+  };
   const ordered = [...slots].sort(
     (a, b) => Number(isRunning(b)) - Number(isRunning(a)) || a.key.slot - b.key.slot,
   );
@@ -34,7 +39,7 @@ export function scaleDownVictims(
   const ranked = ordered.map((slot, order) => ({
     slot,
     order,
-    rank: isAtHome(slot) ? -1 : rankOf(slot, copies),
+    rank: isAtHome(slot) ? -1 : rankOf(slot, copies) + pathsOf(slot) * slots.length,
   }));
   ranked.sort((a, b) => b.rank - a.rank || b.order - a.order);
   return ranked.slice(0, count).map(({ slot }) => slot);

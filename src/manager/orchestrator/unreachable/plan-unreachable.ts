@@ -8,6 +8,7 @@ import { timestampMs } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
 import { slotKeysOf } from "../slots.ts";
 import {
+  brokenPathsOf,
   byAge,
   hasEnded,
   isOnDownNode,
@@ -77,7 +78,7 @@ function planTask(
     actions.push({ kind: "setUnreachable", taskId: task.id, isReplaced });
   if (!isBack) return actions;
   const trustedMs = isReported ? 0 : timestampMs(node.meta?.updatedAt) + reportWaitMs;
-  const atMs = isReplaced && hasBrokenPath(task, node, nodes) ? nowMs + pathPollMs : trustedMs;
+  const atMs = isReplaced && brokenPathsOf(task, nodes) > 0 ? nowMs + pathPollMs : trustedMs;
   if (atMs > nowMs) return [...actions, { kind: "wakeAt", atMs }];
   if (isReplaced && !isReported) return giveUp;
   // The successors of an update stay, and take over in the update's order.
@@ -113,11 +114,6 @@ function isWorse(
       isSoleWriter(service, task, node) ||
       (replacement.kept?.volumes.length && nodes.hasVolumeOf?.(replacement)),
   );
-}
-
-function hasBrokenPath(task: Task, node: Node, nodes: NodeLookup): boolean {
-  const broken = task.networks.length > 0 ? (node.description?.dataPaths?.broken ?? []) : [];
-  return broken.some(({ nodeId }) => nodes.get(nodeId)?.status?.state === "READY_NODE");
 }
 
 function laterInSlot(service: Service, task: Task, tasks: readonly Task[]): Task[] {

@@ -7,6 +7,24 @@ import { aNode, aService, aTask } from "../../../support/fakes/builders.ts";
 const nodes = new Map(["a", "b", "c"].map((id) => [id, aNode({ id })]));
 
 describe("scaleDownVictims", () => {
+  it("removes the replica of a node that is cut off first", () => {
+    const cuts = Object.entries({ a: ["b", "c"], b: ["a"], c: ["a"] });
+    const cut = new Map(
+      cuts.map(([id, peers]) => {
+        const dataPaths = { broken: peers.map((nodeId) => ({ nodeId })) };
+        return [id, aNode({ id, description: { dataPaths } })];
+      }),
+    );
+    const tasks = ["a", "b", "b", "c"].map((nodeId, at) =>
+      aTask({ id: `t${at}`, slot: at + 1, nodeId, networks: [{}] }),
+    );
+    const victims = scaleDownVictims(slotsOf(aService(), tasks, cut, numberedSlot), 2, cut);
+    assert.deepEqual(
+      victims.map(({ key }) => key.slot),
+      [1, 3],
+    );
+  });
+
   // Each pair is the node and state of a slot, starting at slot 1.
   const cases: { name: string; given: [string, TaskState][]; count: number; want: number[] }[] = [
     {

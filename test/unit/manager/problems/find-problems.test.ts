@@ -15,6 +15,7 @@ import {
   aNode,
   aService,
   aServiceSpec,
+  aTask,
   aTaskSpec,
 } from "../../../support/fakes/builders.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
@@ -282,6 +283,18 @@ describe("the problems of nodes and backups", () => {
 
   const rows: Record<string, [Given, ...want: RegExp[]]> = {
     "a drained node that is off": [{ nodes: [{ ...down, spec: { availability: "DRAIN" } }] }],
+    "a drained node whose task serves without its daemon": [
+      {
+        nodes: [
+          node("w2", {
+            spec: { availability: "DRAIN" },
+            status: { state: "DOWN", hostAnswers: true },
+          }),
+        ],
+        tasks: [aTask({ nodeId: "w2", desiredState: "SHUTDOWN", unreachable: {} })],
+      },
+      /^node-down: node w2 is down; its host still answers/,
+    ],
     "a node after an election": [{ nodes: [node("w2", { status: { state: "UNKNOWN" } })] }],
     "a node under pressure": [
       { nodes: [node("w2", { description: { pressure } })] },
