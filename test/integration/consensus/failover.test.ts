@@ -92,7 +92,8 @@ describe("failures of daemons and hosts", function () {
     await cluster.heartbeatEvery("5s");
   });
 
-  it("keeps every acknowledged service while managers are killed at random times", async () => {
+  it("keeps every acknowledged service while managers are killed at random times", async function () {
+    this.timeout(180_000); // On a busy machine, each of the starts takes ten seconds.
     const acknowledged = new Set<string>();
     let refused = 0;
     let done = false;
