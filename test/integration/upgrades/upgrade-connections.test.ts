@@ -29,7 +29,7 @@ const kinds = ["idle", "talks", "listens"] as const;
  */
 const slowConntrack = (notes: string) => `[ "$1" = --load-file ] || exec "$real" "$@"
 read -r first; echo "$first" | "$real" "$@"
-case $first in "-D --dst-nat"*) sleep 0.5; "$real" -L --dst-nat >>${notes};; esac
+case $first in "-D --dst-nat"*) sleep 0.5; "$real" -L -p tcp --dst-nat >>${notes};; esac
 exec "$real" "$@"`;
 
 for (const version of ["0.1.0", "0.2.0", "0.3.0", "0.5.0"] as const) {
