@@ -12,7 +12,7 @@ export function unreachableNote(view: VolumeView, volume: Volume): string {
   const node = view.get("node", volume.home?.nodeId ?? "");
   // Another copy would lack what the task is still writing.
   if (node?.status?.hostAnswers)
-    return `${whereIs(volume)}, which is down, although its host answers and its tasks run on: start skepd there, or repair its link to the managers`;
+    return `${whereIs(volume)}, which is down, but its host answers, so its tasks may still write: start skepd there, or repair its link to the managers. Only if the data is gone, ${otherCopyWays(volume)}`;
   const isRemoved = node === undefined;
   const [state, remedy] = isRemoved
     ? ["was removed", "let that host join again"]

@@ -195,10 +195,7 @@ describe("a volume stays with its task", function () {
     const home = await homeOf("waits");
     const others = cluster.members.filter((daemon) => daemon !== home);
     await home.stop("SIGKILL");
-    await explains(
-      "waits",
-      /volume waits is on node .*down, although its host answers.*start skepd/,
-    );
+    await explains("waits", /volume waits is on node .*down, but its host answers.*start skepd/);
     assert.deepEqual(await cluster.containersOf("waits", others), []);
     await home.start();
     assert.deepEqual(await read("waits"), data);
