@@ -63,7 +63,7 @@ function describe({ node, peers, pair, topic }: Fault, vxlanPort: number): Probl
   const subject = { object: "node", objectId: node.id, name, stack: "" };
   const names = peers.map(hostnameOf).sort((a, b) => a.localeCompare(b));
   const all = names.join(", ");
-  const path = `from node ${name} to ${all.length > namesLengthMax ? listed(names) : all}`;
+  const path = `between node ${name} and ${all.length > namesLengthMax ? listed(names) : all}`;
   if (pair.passesSmallPackets) {
     const text = `overlay networks lose full-size packets ${path}, because the path's MTU is too low: raise it again, or run "skep network check", which measures it and says how to lower that of the hosts`;
     return problemOf(subject, "data-path", text, topic);

@@ -64,7 +64,7 @@ describe("what the leader makes of a partial failure", function () {
 
   it("names a node without VXLAN once, and gives it neither the address nor new tasks", async () => {
     await drop("udp dport 4789");
-    await untilProblems(/^.* from node h3 to h1, h2 \(4789\/udp\).*$/);
+    await untilProblems(/^.* between node h3 and h1, h2 \(4789\/udp\).*$/);
     assert.notEqual(await soleHolder(ip, cluster.members), worker);
     await create("--name=more --replicas=3 -p8081:80");
     await cluster.converged("more", 3, { timeoutMs: 90_000 });

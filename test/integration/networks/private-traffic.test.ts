@@ -325,7 +325,7 @@ describe("the traffic between nodes", function () {
     await joinSwarm(worker, "worker", spare);
     assert.deepEqual(await encrypted(spare), ["ingress"]);
     await until("the problem", waitMs, async () =>
-      /carry nothing from node h. to h. \(51820\/udp\)/.test(await problems(spare)),
+      /carry nothing between node h. and h. \(51820\/udp\)/.test(await problems(spare)),
     );
     await worker.host.exec(["nft", "delete table ip cloud"]);
     await until("a check without problems", waitMs, async () => {

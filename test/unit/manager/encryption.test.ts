@@ -259,7 +259,7 @@ describe("the problems of traffic between nodes", () => {
     const [first, second, ...others] = [...pathProblems(view, 0), ...tunnelProblems(view)].map(
       ({ text }) => text,
     );
-    assert.match(must(first, "a problem"), /from node a to b \(51820\/udp\): open/);
+    assert.match(must(first, "a problem"), /between node a and b \(51820\/udp\): open/);
     assert.equal(second, "node c cannot use encrypted networks: wg is missing");
     assert.deepEqual(others, []);
   });
