@@ -5,7 +5,7 @@ import type { Row } from "./rows.ts";
 const columns: Readonly<Record<string, readonly Way[]>> = {
   "names, host ports": ["name", "host port"],
   "VIPs, mesh": ["VIP", "mesh"],
-  routes: ["route"],
+  routes: ["route", "web"],
 };
 
 export const heading = [

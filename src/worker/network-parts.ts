@@ -1,5 +1,7 @@
+import { AnnouncingLink } from "../overlay/probes/announcing-link.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
 import { NodeAddresses } from "./floating/node-addresses.ts";
+import { Announcer } from "./paths/announcer.ts";
 import { watchPaths } from "./paths/watch-paths.ts";
 import { NodeProxy } from "./proxy/node-proxy.ts";
 import type { WorkerDeps, WorkerOptions } from "./worker-options.ts";
@@ -35,11 +37,20 @@ export function createNetworkParts(
     proxy,
     onReport: () => worker.describeAgain(),
   });
+  const announcer = new Announcer({
+    ...deps,
+    nodeId: options.nodeId,
+    assigned: () => paths.given,
+    open(networkId) {
+      const path = deps.overlay.networkPath(networkId);
+      return path === undefined ? undefined : new AnnouncingLink(path);
+    },
+  });
   const floating = new NodeAddresses({
     ...deps,
     hostIp: deps.proxyHost.hostIp,
     hasSession: () => worker.hasSession,
     onReports: () => worker.describeAgain(),
   });
-  return { networking, proxy, paths, floating };
+  return { networking, proxy, paths, announcer, floating };
 }

@@ -35,6 +35,7 @@ import { ImageSharing } from "./images/image-sharing.ts";
 import { NodeLogs } from "./logs/node-logs.ts";
 import { NodeMeter } from "./measures/node-meter.ts";
 import { createNetworkParts } from "./network-parts.ts";
+import type { Announcer } from "./paths/announcer.ts";
 import type { PathWatch } from "./paths/path-watch.ts";
 import type { NodeProxy } from "./proxy/node-proxy.ts";
 import { createTaskStorage } from "./task-storage.ts";
@@ -60,6 +61,7 @@ export class Worker implements SessionListener {
   readonly #store: AssignmentStore;
   readonly #networking: TaskNetworking;
   readonly #paths: PathWatch;
+  readonly #announcer: Announcer;
   readonly #controller: ContainerTasks;
   readonly #executor: Executor;
   readonly #meter: NodeMeter;
@@ -97,6 +99,7 @@ export class Worker implements SessionListener {
     const network = createNetworkParts(options, deps, this);
     this.#networking = network.networking;
     this.#paths = network.paths;
+    this.#announcer = network.announcer;
     this.proxy = network.proxy;
     this.floating = network.floating;
     this.#controller = new ContainerTasks({
@@ -325,6 +328,7 @@ export class Worker implements SessionListener {
     for (const id of message.execIds) this.#execs.take(id);
     this.#volumes.hostPaths.follow(message.pathQuestion);
     this.#paths.setMissing(message.missingNodes);
+    this.#announcer.setAbsent(message.absentNodes);
     this.#orders.follow(message);
     this.#logs.follow(message);
   }
@@ -355,6 +359,7 @@ export class Worker implements SessionListener {
 
   async #stopAgents(): Promise<void> {
     this.#paths.stop();
+    this.#announcer.stop();
     this.#adoption.stop();
     await this.#volumes.stop();
     await this.sharing.stop();

@@ -195,6 +195,7 @@ export class Dispatcher {
     }
     // A broken stream does not mean that the node is down. Its heartbeats decide that.
     if (session.ended.signal.aborted) throw session.ended.signal.reason;
+    this.#missing.disconnected(nodeId);
   }
 
   /** Records a heartbeat and returns when the next one is due, in milliseconds. */
@@ -327,6 +328,7 @@ export class Dispatcher {
       sessionId: session.id,
       ...sessionFacts(this.#deps.store.view(), session.nodeId, this.#deps.peers()),
       ...this.#missing.questionFor(session.nodeId),
+      ...this.#missing.absence(),
       ...this.orders.ordersFor(session.nodeId),
       ...this.paths.question(),
       ...this.floating.ordersFor(session.nodeId),

@@ -11,6 +11,7 @@ export function withChangedRemotes(network: WantedNetwork, other: WantedNetwork)
   return {
     ...network,
     remotes: difference(network.remotes, other.remotes),
+    nodes: difference(network.nodes, other.nodes),
     neighbours6: difference(network.neighbours6, other.neighbours6),
   };
 }

@@ -12,7 +12,7 @@ import type { Underlay } from "../state/underlay.ts";
 import { stateSeenBy, underlayOf, wantedTunnel } from "../tunnel/plan-tunnel.ts";
 import type { Tunnel } from "../tunnel/tunnel.ts";
 import { NetworkNamespace } from "./network-namespace.ts";
-import { innerMtu, wantedNetwork } from "./plan-network.ts";
+import { innerMtu, wantedNetwork, wantedNodes } from "./plan-network.ts";
 
 const filePrefix = "net-";
 
@@ -97,8 +97,11 @@ export class NetworkSet {
       path: join(folder, `${filePrefix}${networkId}`),
       wanted: () => {
         const network = this.wanted(networkId);
-        const state = stateSeenBy(network, this.state);
-        return wantedNetwork(network, state, records(), underlayOf(network, this.underlay));
+        const underlay = underlayOf(network, this.underlay);
+        return {
+          ...wantedNetwork(network, stateSeenBy(network, this.state), records(), underlay),
+          nodes: wantedNodes(network, this.state, underlay),
+        };
       },
       ports: () => {
         const ingress = this.state.networks.some(({ id, ingress }) => ingress && id === networkId);

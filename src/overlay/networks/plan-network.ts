@@ -3,6 +3,7 @@ import { addressOf, canonicalIp, isHostAddress, macOf, parseSubnet } from "../..
 import type { EntryChange } from "../../network/kernel/link-entries.ts";
 import { networkBridge, networkPort, networkVxlan } from "../../network/names.ts";
 import type { NetworkState, OverlayNetwork, SandboxRecord } from "../state/network-state.ts";
+import { nodeMacOf, otherNodes } from "../state/node-macs.ts";
 import { maxInnerMtu, type Underlay } from "../state/underlay.ts";
 
 /** The wanted content of a network's namespace. */
@@ -14,6 +15,8 @@ export interface WantedNetwork {
   readonly remotes: ReadonlyMap<string, string>;
   /** The IPv6 addresses of those endpoints, each with its MAC address; absent if there are none. */
   readonly neighbours6?: ReadonlyMap<string, string>;
+  /** The MAC addresses of the other nodes themselves, and the address of each node. */
+  readonly nodes?: ReadonlyMap<string, string>;
   /** Data path addresses that this node cannot send to. The endpoints on those nodes are left out. */
   readonly unreachable: ReadonlySet<string>;
 }
@@ -107,7 +110,7 @@ export function expectedNetwork(wanted: WantedNetwork, before: ObservedNetwork):
     vxlan: wanted.vxlan,
     linked: true,
     ports: new Map([...ports].map((port) => [port, { ready: true }])),
-    forwarding: new Map([...wanted.remotes].map(([ip, via]) => [macOf(ip), via])),
+    forwarding: wantedForwarding(wanted),
     bridgeEntries: new Map(
       [...wantedBridgeEntries(wanted)].filter(
         ([, port]) => port === networkVxlan || before.ports.has(port),
@@ -165,6 +168,21 @@ export function wantedNetwork(
     ...(neighbours6.size > 0 && { neighbours6 }),
     unreachable,
   };
+}
+
+/** Pure: `WantedNetwork.nodes`. It has the nodes of all networks, since any may get a task of this one. */
+export function wantedNodes(
+  network: OverlayNetwork,
+  state: NetworkState,
+  underlay: Underlay,
+): Map<string, string> {
+  const nodes = new Map<string, string>();
+  for (const [dataPathAddress, address] of otherNodes(network, state)) {
+    const via = canonicalIp(address) ?? "";
+    if (via !== underlay.local && isReachable(via, underlay))
+      nodes.set(nodeMacOf(dataPathAddress), via);
+  }
+  return nodes;
 }
 
 /** The MTU inside the network: the configured one, but no more than the VXLAN headers leave. */
@@ -229,13 +247,19 @@ function neighbourChanges(
   return changes;
 }
 
+function wantedForwarding({ remotes, nodes }: WantedNetwork): Map<string, string> {
+  const forwarding = new Map(nodes);
+  for (const [ip, via] of remotes) forwarding.set(macOf(ip), via);
+  return forwarding;
+}
+
 function remoteChanges(
   wanted: WantedNetwork,
   observed: ReadonlyMap<string, string>,
 ): EntryChange[] {
   const changes: EntryChange[] = [];
   const [kind, link] = ["remote", networkVxlan] as const;
-  const wantedEntries = new Map([...wanted.remotes].map(([ip, via]) => [macOf(ip), via]));
+  const wantedEntries = wantedForwarding(wanted);
   for (const mac of observed.keys()) {
     if (!wantedEntries.has(mac)) changes.push({ action: "remove", kind, link, mac });
   }
@@ -269,7 +293,7 @@ function portChanges(
 
 function wantedBridgeEntries(wanted: WantedNetwork): Map<string, string> {
   const entries = new Map<string, string>();
-  for (const ip of wanted.remotes.keys()) entries.set(macOf(ip), networkVxlan);
+  for (const mac of wantedForwarding(wanted).keys()) entries.set(mac, networkVxlan);
   for (const [port, mac] of wanted.ports) entries.set(mac, port);
   return entries;
 }

@@ -97,8 +97,8 @@ function ipPacket(
   return packet;
 }
 
-// RFC 1071. The zeros after the headers add nothing.
-function checksum(packet: Buffer, start: number, end: number, initial = 0): number {
+/** RFC 1071. Zeros after `end` would add nothing. */
+export function checksum(packet: Buffer, start: number, end: number, initial = 0): number {
   let sum = initial;
   for (let at = start; at < end; at += 2) sum += packet.readUInt16BE(at);
   return 0xffff - (sum % 0xffff || 0xffff);

@@ -63,6 +63,11 @@ export class PathWatch {
     this.#deps = deps;
   }
 
+  /** The assignments as the leader has sent them. */
+  get given(): AssignmentSet {
+    return this.#set;
+  }
+
   /** The same object until it changes. */
   get usable(): UsableSet {
     return this.#usable;

@@ -87,7 +87,7 @@ describe("overlay networks on a slow node", function () {
     const third = overlay.call("apply", stateWith(3)); // The second state is being applied.
     const network = namespacePath.replace("client", `net-${networkId}`);
     const script = `until nsenter --net=${namespacePath} nft list ruleset | grep -q 10.5.0.102; do :; done
-      nsenter --net=${network} bridge fdb show | grep -c "dst 192.0.2.9"`;
+      nsenter --net=${network} bridge fdb show | grep -c "^02:42.* dst 192.0.2.9"`;
     const { stdout } = await tryCommand("sh", ["-c", script]);
     assert.equal(stdout.trim(), "3", "forwarding entries when the third endpoint is balanced to");
     await Promise.all([second, third]);

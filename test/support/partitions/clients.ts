@@ -4,7 +4,8 @@ import { must } from "../../../src/base/assert.ts";
 import type { TestHost } from "../cluster/test-hosts.ts";
 import { until } from "../until.ts";
 
-export type Way = "host port" | "name" | "VIP" | "mesh" | "route";
+/** By the way "web", a request takes the route to `web`, which asks the service's VIP. */
+export type Way = "host port" | "name" | "VIP" | "mesh" | "route" | "web";
 
 /** One way to a service, from outside the cluster. */
 export interface Request {

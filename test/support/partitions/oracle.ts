@@ -22,6 +22,8 @@ export function isOwed(
 ): boolean {
   if (has(faults, entry, hostFaults)) return false;
   if (way === "host port") return true;
+  // No load balancer can know that a task needs another, to which its path is broken.
+  if (way === "web") return hitsOnlyControl(faults);
   const backends = tasks.filter((task) => task.service === service);
   const answers = (task: Placed) =>
     !has(faults, task.node, hostFaults) &&

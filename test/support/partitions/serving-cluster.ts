@@ -101,6 +101,12 @@ export class ServingCluster {
       if (!isSkep) continue;
       requests.push({ entry, way: "mesh", service: "web", url: `${host}:${meshPort}` });
       requests.push({ entry, way: "route", service: "web", url: host });
+      requests.push({
+        entry,
+        way: "web",
+        service: "db",
+        url: `${host}/via/${await this.#vipOf("db")}`,
+      });
     }
     const clients = new Clients(this.#clientHost, { requests, timeoutMs });
     await clients.untilServed(waitMs);

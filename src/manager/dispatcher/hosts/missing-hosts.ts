@@ -31,7 +31,7 @@ const witnessesMax = 50;
 /** So many dead hosts are asked about, which leaves room for those that go missing later. */
 const lostMax = reportedPathsMax / 2;
 /** An upgrade or a short cut is over by then. Updates stand still for this long. */
-const returnMs = 30_000;
+const returnMs = 35_000;
 /** Nodes that were cut off together return within this time. */
 const followMs = 10_000;
 
@@ -67,6 +67,7 @@ export class MissingHosts {
   /** By witness: the missing nodes that answer its probes. */
   readonly #reports = new Map<string, readonly string[]>();
   #silent: readonly string[] = [];
+  #absent: string[] = [];
   #question = { about: [] as string[], witnesses: [] as string[] };
   #timer: Timer | undefined;
   #lastReturnMs = Number.NEGATIVE_INFINITY;
@@ -118,6 +119,11 @@ export class MissingHosts {
     this.#lateTimers.set(nodeId, timer);
   }
 
+  /** The node is missing unless it connects again at once. */
+  disconnected(nodeId: string): void {
+    if (this.#lateTimers.has(nodeId)) this.expect(nodeId, roundMs);
+  }
+
   /** Takes a node's answer. It does not go through the store, which a floating address could not wait for. */
   hear(nodeId: string, answering: readonly string[] = []): void {
     if (answering.length === 0) this.#reports.delete(nodeId);
@@ -161,6 +167,11 @@ export class MissingHosts {
     return { missingNodes: about.filter((id) => id !== nodeId) };
   }
 
+  /** The part of all session messages that names the nodes which do not learn of new tasks. */
+  absence(): { absentNodes?: string[] } {
+    return this.#absent.length === 0 ? {} : { absentNodes: this.#absent };
+  }
+
   apply(event: StoreEvent): void {
     if (event.table === "cluster") this.#schedule();
     if (event.table === "node" && event.kind === "remove") this.forget(event.object.id);
@@ -198,6 +209,7 @@ export class MissingHosts {
     const probed = new Set(witnesses.flatMap((id) => this.#reports.get(id) ?? []));
     for (const [id, node] of nodes) this.#check(node, probed.has(id) && about.includes(id));
     this.#ask();
+    this.#tellAbsence([...nodes.values()]);
     const silent = this.#isUrgent ? [...nodes.keys()].filter((id) => this.#isSilent(id)) : [];
     if (!isDeepStrictEqual(silent, this.#silent)) {
       this.#silent = silent;
@@ -264,6 +276,17 @@ export class MissingHosts {
     this.#question = { about, witnesses };
     if (isDeepStrictEqual(before, this.#question)) return;
     for (const nodeId of [...before.witnesses, ...witnesses]) wakeSession(nodeId);
+  }
+
+  #tellAbsence(missing: readonly Node[]): void {
+    const absent = missing
+      // Older nodes, which report no data paths, would lose the frames for an announced address.
+      .filter(({ id, description }) => description?.dataPaths && this.#late.has(id))
+      .filter(({ id, status }) => status?.hostAnswers || this.answers(id))
+      .map(({ id }) => id);
+    if (isDeepStrictEqual(absent, this.#absent)) return;
+    this.#absent = absent;
+    for (const { id } of this.#deps.store.view().all("node")) this.#deps.wakeSession(id);
   }
 
   async #record(nodeId: string, host: Missing, answers: boolean): Promise<void> {

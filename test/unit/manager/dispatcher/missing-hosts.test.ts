@@ -99,6 +99,22 @@ describe("the host of a missing node", () => {
     });
   }
 
+  for (const [name, kernel, description, want] of [
+    ["answers", "answering", { dataPaths: {} }, { absentNodes: ["a"] }],
+    ["is dead", "silent", { dataPaths: {} }, {}],
+    ["runs an older version", "answering", {}, {}],
+  ] as const) {
+    it(`is ${"absentNodes" in want ? "" : "not "}named as absent after its stream has ended if it ${name}`, async () => {
+      const { clock, missing } = setUp(kernel, { description });
+      missing.disconnected("a");
+      await clock.run(2_000);
+      assert.deepEqual(missing.absence(), want);
+      missing.expect("a", 7_500);
+      await clock.run(400);
+      assert.deepEqual(missing.absence(), {});
+    });
+  }
+
   it("is checked further by a new leader", async () => {
     const status = { state: "DOWN", addr, hostAnswers: true } as const;
     const { clock, world, written } = setUp("answering", { status });

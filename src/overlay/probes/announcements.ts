@@ -1,0 +1,75 @@
+import { ipToBigInt } from "../../base/cidr.ts";
+import { ipToNumber, macOf } from "../../base/ip.ts";
+import type { Chain } from "../../network/kernel/plan-table.ts";
+import { checksum } from "./packets.ts";
+
+// What lets a container answer a task that its node has not been told of (decision 0192). All functions are pure.
+
+/** A task's addresses on a network, without prefix lengths. */
+export interface Neighbour {
+  readonly ip: string;
+  readonly ip6?: string | undefined;
+}
+
+const etherTypes = { arp: "0806", ipv6: "86dd" };
+/** The VXLAN device would keep untagged requests to answer them itself. Receivers ignore the tag of VLAN 0. */
+const priorityTag = "81000000";
+const arpHeaders = { request: "0001080006040001", reply: "0001080006040002" };
+/** For 32 bytes of ICMPv6, with the hop limit that RFC 4861 demands. */
+const ipv6Header = "6000000000203aff";
+const solicitation = "8700000000000000";
+/** It is marked as solicited and overriding. */
+const advertisement = "8800000060000000";
+const addressOptions = { source: "0101", target: "0201" };
+
+/**
+ * The frames that tell `target` to send to `mac` for `source`. A request creates the entry in its neighbour table, and
+ * a reply confirms it for 15 s at least.
+ */
+export function announcementFrames(source: Neighbour, target: Neighbour, mac: string): Buffer[] {
+  const [own, other, announced] = [macOf(source.ip), macOf(target.ip), mac].map((text) =>
+    text.replaceAll(":", ""),
+  );
+  const frame = (type: string, body: string) =>
+    Buffer.from(`${other}${own}${priorityTag}${type}${body}`, "hex");
+  const arp = Object.values(arpHeaders).map((header) =>
+    frame(etherTypes.arp, `${header}${announced}${hex4(source.ip)}${other}${hex4(target.ip)}`),
+  );
+  if (source.ip6 === undefined || target.ip6 === undefined) return arp;
+  const [from, to] = [hex6(source.ip6), hex6(target.ip6)];
+  const discovery = [
+    `${solicitation}${to}${addressOptions.source}${announced}`,
+    `${advertisement}${from}${addressOptions.target}${announced}`,
+  ];
+  return [...arp, ...discovery.map((body) => frame(etherTypes.ipv6, icmp6Packet(from, to, body)))];
+}
+
+/** The chains of a table of the family `bridge`, which pass the frames for this node's `mac` to its tasks. */
+export function planDeliveryRules(mac: string, tasks: readonly Neighbour[]): Chain[] {
+  const deliver = ({ ip, ip6 }: Neighbour) =>
+    [`ip daddr ${ip}`, ...(ip6 ? [`ip6 daddr ${ip6}`] : [])].map(
+      (match) => `${match} ether daddr set ${macOf(ip)} accept`,
+    );
+  return [
+    {
+      name: "deliver",
+      hook: "type filter hook prerouting priority -290",
+      rules: [`ether daddr != ${mac} accept`, ...tasks.flatMap(deliver), "drop"],
+    },
+  ];
+}
+
+function icmp6Packet(from: string, to: string, body: string): string {
+  const packet = Buffer.from(`${ipv6Header}${from}${to}${body}`, "hex");
+  const lengthAndProtocol = packet.readUInt16BE(4) + packet.readUInt8(6);
+  packet.writeUInt16BE(checksum(packet, 8, packet.length, lengthAndProtocol), 42);
+  return packet.toString("hex");
+}
+
+function hex4(ip: string): string {
+  return ipToNumber(ip).toString(16).padStart(8, "0");
+}
+
+function hex6(ip: string): string {
+  return ipToBigInt(ip).toString(16).padStart(32, "0");
+}
