@@ -96,7 +96,7 @@ export function trackLongConnections(namespace: Namespace): void {
  * All entries of a namespace; undefined if they are many or keep changing, or if the kernel does not list them.
  * This takes a thirtieth of the time of `conntrack`, for which the kernel locks each bucket of the host's table.
  */
-async function listFewFlows(namespace: Namespace): Promise<readonly string[] | undefined> {
+export async function listFewFlows(namespace: Namespace): Promise<readonly string[] | undefined> {
   // The first reading may change the count itself, because it removes expired entries.
   for (let attempt = 0; attempt < 2; attempt += 1) {
     const count = countFlows(namespace);

@@ -1,9 +1,9 @@
 import { forEachLimited, throwCombined } from "../../base/async/for-each-limited.ts";
-import { addressOf, formatHostPort } from "../../base/ip.ts";
+import { addressOf, canonicalIp, formatHostPort } from "../../base/ip.ts";
 import type { TcpEnd } from "../../base/kernel/conntrack-socket.ts";
 import { PacketSocket } from "../../base/kernel/packet-socket.ts";
 import { tryIn } from "../../network/kernel/commands.ts";
-import { deleteFlows, hasFlows } from "../../network/kernel/conntrack.ts";
+import { deleteFlows, listFewFlows } from "../../network/kernel/conntrack.ts";
 import { ingressUplink } from "../../network/names.ts";
 import { frameOf, tcpFlags, writeSegment } from "../probes/packets.ts";
 import type { Sandbox } from "../sandboxes/sandbox.ts";
@@ -50,7 +50,7 @@ export async function endConnections(
       .filter(({ networkId }) => networkIds.includes(networkId))
       .flatMap(({ address, address6 }) => (address6 ? [address, address6] : [address]))
       .map(addressOf);
-    if (addresses.length === 0 || !hasFlows(path)) return;
+    if (addresses.length === 0) return;
     const found = await findConnections(path, addresses);
     await closeSockets(path, found);
     const backends = new Set(found.map(({ backend }) => backend));
@@ -78,8 +78,12 @@ export function waitingConnections(listing: string): Connection[] {
 
 // A listing of all connections could be longer than the output that is kept of a command.
 async function findConnections(path: string, addresses: readonly string[]): Promise<Connection[]> {
+  // Most containers wait on none of these tasks, and each call of conntrack(8) walks the host's whole table.
+  const few = await listFewFlows(path);
+  const used = few && waitingConnections(few.join("\n")).map(({ backend }) => canonicalIp(backend));
   let listing = "";
   for (const ip of addresses) {
+    if (used?.includes(canonicalIp(ip)) === false) continue;
     listing += (await tryIn(path, "conntrack", ["-L", "-p", "tcp", "--reply-src", ip])).stdout;
   }
   return waitingConnections(listing);
