@@ -13,6 +13,8 @@ export interface Clock {
   setTimer(delayMs: number, fn: () => void): Timer;
   /** For how many milliseconds in all this process has waited for a processor. */
   starvedMs?(): number;
+  /** A whole number, which is above 1 while this process waits for a processor nearly all the time. */
+  slowdown?(): number;
 }
 
 /** The clock of the system. */

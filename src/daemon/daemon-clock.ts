@@ -1,3 +1,4 @@
+import { slowdownMeter } from "../base/async/slowdown.ts";
 import { type Clock, systemClock } from "../base/clock.ts";
 import { cpuWaitMs } from "../base/kernel/cpu-wait.ts";
 
@@ -7,7 +8,7 @@ const freshMs = 100;
 /** The clock of the system, which also knows how long this process has waited for a processor. */
 export function daemonClock(): Clock {
   let last = { atMs: Number.NEGATIVE_INFINITY, starvedMs: 0 };
-  return {
+  const clock = {
     ...systemClock,
     starvedMs() {
       const atMs = systemClock.monotonic();
@@ -15,4 +16,5 @@ export function daemonClock(): Clock {
       return last.starvedMs;
     },
   };
+  return { ...clock, slowdown: slowdownMeter(clock) };
 }

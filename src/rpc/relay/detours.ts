@@ -1,3 +1,4 @@
+import { slowdownOf } from "../../base/async/slowdown.ts";
 import { sleep, type Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import { type Random, randomInteger } from "../../base/random.ts";
@@ -63,7 +64,7 @@ export class Detours {
   }
 
   #scheduleRound(): void {
-    this.#timer = this.#deps.clock.setTimer(roundMs, () => {
+    this.#timer = this.#deps.clock.setTimer(roundMs * slowdownOf(this.#deps.clock), () => {
       const managers = this.#deps.managers();
       if (managers.length > 1) for (const manager of managers) this.doubt(manager);
       this.#scheduleRound();

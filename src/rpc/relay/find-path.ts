@@ -1,4 +1,5 @@
 import { anySignal } from "../../base/async/any-signal.ts";
+import { slowdownOf } from "../../base/async/slowdown.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import type { ControlPath } from "./tunnel.ts";
 
@@ -28,7 +29,7 @@ export async function findPath(
   const { manager } = current;
   const done = new AbortController();
   const signal = anySignal(stopped, done.signal);
-  const pause = (ms: number) => sleep(clock, ms, signal).catch(() => {});
+  const pause = (ms: number) => sleep(clock, ms * slowdownOf(clock), signal).catch(() => {});
   const answers: { readonly relay: string | undefined; readonly tookMs: number }[] = [];
   let onAnswer = (): void => {};
   const answered = new Promise<void>((resolve) => {
@@ -53,7 +54,7 @@ export async function findPath(
     if (first === undefined) return current;
     // The manager may have started, or caught up with its work, just after the direct probe.
     if (first.relay !== undefined && current.relay === undefined)
-      await Promise.race([ask(), pause(headStartMs + first.tookMs)]);
+      await Promise.race([ask(), pause(headStartMs + first.tookMs / slowdownOf(clock))]);
     return { manager, relay: answers.every(({ relay }) => relay) ? first.relay : undefined };
   } finally {
     done.abort();

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { anySignal } from "../../base/async/any-signal.ts";
 import { Backoff } from "../../base/async/backoff.ts";
 import { setPatientTimer } from "../../base/async/patient-timer.ts";
+import { slowdownOf } from "../../base/async/slowdown.ts";
 import { type Clock, sleep, type Timer } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -316,7 +317,11 @@ export class DispatcherClient {
     }
     const requested = new AbortController();
     this.#requestCheck = () => requested.abort();
-    await sleep(clock, descriptionCheckMs, anySignal(signal, requested.signal)).catch(() => {});
+    await sleep(
+      clock,
+      descriptionCheckMs * slowdownOf(clock),
+      anySignal(signal, requested.signal),
+    ).catch(() => {});
     requested.abort(); // removes the listener from the session's signal
     signal.throwIfAborted();
     this.#isCheckRequested = false;

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { pollDelayMs } from "../../base/async/poll-delay.ts";
+import { slowdownOf } from "../../base/async/slowdown.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { DataPaths } from "../../gen/skep/DataPaths.ts";
@@ -8,7 +9,7 @@ import type { PathProbes } from "../../overlay/probes/path-probes.ts";
 import { type AssignmentSet, emptyAssignmentSet } from "../agent/assignment-set.ts";
 import { Check } from "./check.ts";
 import { endsConnections, type Verdict } from "./health.ts";
-import { isBackend, planChecks, switchesEncryption } from "./plan-checks.ts";
+import { type CheckPlan, isBackend, planChecks, switchesEncryption } from "./plan-checks.ts";
 import { type UsableSet, usableSet } from "./usable-set.ts";
 
 const roundMs = 1_000;
@@ -19,6 +20,8 @@ const lateMs = 500;
 const roundsToBeAlone = 4;
 /** With more tasks to probe than this, they take turns. */
 const tasksPerRoundMax = 25;
+/** With more paths than this, a healthy one is probed in every second round. */
+const pathsPerRoundMax = 20;
 /** The lists are limited because every manager stores them. */
 const reportedMax = 100;
 
@@ -158,7 +161,9 @@ export class PathWatch {
     const isUrgent = !this.#isSwitching && this.#beginRounds(isRegular);
     if (isRegular) this.#roundAtMs = clock.monotonic() + pollDelayMs(clock, roundMs);
     if (this.#checks.size === 0) return;
-    this.#schedule(isUrgent ? quickRoundMs : this.#roundAtMs - clock.monotonic());
+    this.#schedule(
+      isUrgent ? quickRoundMs * slowdownOf(clock) : this.#roundAtMs - clock.monotonic(),
+    );
   }
 
   /** Returns whether the round has counted, and the check has a fault. */
@@ -176,13 +181,18 @@ export class PathWatch {
   /** Returns whether one of the rounds is a quick one. */
   #beginRounds(isRegular: boolean): boolean {
     const checks = [...this.#checks.values()];
-    const tasks = checks.filter(({ plan }) => plan.kind === "task");
-    const turns = Math.ceil(tasks.length / tasksPerRoundMax);
+    const countOf = (kind: CheckPlan["kind"]) =>
+      checks.filter(({ plan }) => plan.kind === kind).length;
+    const turns = {
+      task: Math.ceil(countOf("task") / tasksPerRoundMax),
+      path: countOf("path") > pathsPerRoundMax ? 2 : 1,
+      host: 1,
+    };
     let isUrgent = false;
     for (const check of checks) {
       const { plan, health, token } = check;
-      const isReturning = health.verdict !== "open" && health.streak > 0;
-      const hasTurn = plan.kind !== "task" || isReturning || (token + this.#round) % turns === 0;
+      const isWatched = health.verdict !== "open" && (plan.kind === "path" || health.streak > 0);
+      const hasTurn = isWatched || (token + this.#round) % turns[plan.kind] === 0;
       if (!check.isUrgent && !(isRegular && hasTurn)) continue;
       if (check.begin((probe) => this.#deps.probes.send(probe))) isUrgent ||= check.isUrgent;
     }

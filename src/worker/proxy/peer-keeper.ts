@@ -1,3 +1,4 @@
+import { slowdownOf } from "../../base/async/slowdown.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { UsableSet } from "../paths/usable-set.ts";
 import { confirmCommand, peerCommands, planPeers } from "./plans/peers.ts";
@@ -5,6 +6,8 @@ import type { RunningProxy } from "./proxy-deps.ts";
 
 /** Less than the time between two checks of the proxy. */
 const confirmMs = 800;
+/** A starved daemon confirms less often. For each second by which it stretches the pause, it confirms this far ahead. */
+const aheadMs = 2_000;
 
 export interface PeerKeeperDeps {
   readonly nodeId: string;
@@ -31,7 +34,7 @@ export class PeerKeeper {
   ): Promise<void> {
     const { nodeId, isCurrent, clock } = this.#deps;
     const nowMs = clock.monotonic();
-    if (isCurrent()) this.#currentAtMs = nowMs;
+    if (isCurrent()) this.#currentAtMs = nowMs + (slowdownOf(clock) - 1) * aheadMs;
     if (this.#planned?.set !== set)
       this.#planned = { set, commands: peerCommands(planPeers(set, nodeId)).join(";") };
     const { commands } = this.#planned;

@@ -55,8 +55,8 @@ class WatchingNode {
     return [...this.watch.usable.endpoint.values()].flatMap((one) => (one.serving ? one.id : []));
   }
 
-  assign(onB: Partial<EndpointAssignment>, driverOptions = {}): this {
-    const endpoints = all.map((id) => {
+  assign(onB: Partial<EndpointAssignment>, driverOptions = {}, ids = all): this {
+    const endpoints = ids.map((id) => {
       const [serviceId, nodeId] = id.split("-");
       const common = {
         networkId: "n",
@@ -191,5 +191,22 @@ describe("a node that watches its data paths", () => {
       assert.deepEqual(node.run(0.2, passes).watch.report().answering, want);
       assert.deepEqual(node.run(3, never).watch.report().answering, []);
     }
+  });
+});
+
+describe("a node with many data paths", () => {
+  const ids = ["web-a", ...Array.from({ length: 40 }, (_, at) => `web-${at}`)];
+
+  it("probes half of them in each second, and still avoids the broken ones within 4 s", () => {
+    const node = new WatchingNode().assign({}, {}, ids).run(10);
+    const before = node.sent;
+    assert.equal(node.run(10).sent - before, 200);
+    const broken = ["web-1", "web-2"];
+    node.run(4, ({ target }) => !broken.includes(target));
+    assert.deepEqual(
+      ids.filter((id) => !node.used.includes(id)),
+      broken,
+    );
+    assert.deepEqual(node.run(5).used, ids);
   });
 });
