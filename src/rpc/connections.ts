@@ -24,7 +24,9 @@ export interface ConnectionsDeps {
   /** For calls that must not wait for a suspended server, because a service is stopped meanwhile. */
   readonly pingsOften?: boolean;
   /** Without it, all connections are direct. */
-  readonly detours?: Pick<Detours, "relayTo" | "managers" | "doubt" | "onChange"> | undefined;
+  readonly detours?:
+    | Pick<Detours, "relayTo" | "managers" | "doubt" | "review" | "onChange">
+    | undefined;
 }
 
 /** A connection and the number of its active calls. */
@@ -103,13 +105,17 @@ export class Connections {
   /** Counts a call as active until it ends. */
   track<C extends CallEnd>(pooled: PooledClient, call: C): C {
     const doubt = (): void => {
-      if (!isOpen(pooled)) this.#deps.detours?.doubt(pooled.address);
+      // A kernel accepts connections however slow its daemon is.
+      if (pooled.socket?.readyState === "open") this.#deps.detours?.review(pooled.address);
+      else this.#deps.detours?.doubt(pooled.address);
     };
-    const timer = isOpen(pooled) ? undefined : this.#clock.setTimer(slowOpenMs, doubt);
+    const timer = isOpen(pooled)
+      ? undefined
+      : this.#clock.setTimer(slowOpenMs, () => isOpen(pooled) || doubt());
     pooled.calls += 1;
     call.once("status", ({ code }) => {
       timer?.cancel();
-      if (code === status.UNAVAILABLE) this.#deps.detours?.doubt(pooled.address);
+      if (code === status.UNAVAILABLE) doubt();
       pooled.calls -= 1;
       if (pooled.calls === 0 && this.#retired.delete(pooled)) pooled.client.close();
       // The kernel repeats an unanswered SYN ever more rarely, and would notice a repaired link up to a minute late.

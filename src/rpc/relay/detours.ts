@@ -1,3 +1,4 @@
+import { backoffMs } from "../../base/async/backoff.ts";
 import { slowdownOf } from "../../base/async/slowdown.ts";
 import { sleep, type Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
@@ -8,6 +9,10 @@ import { type FindPathDeps, findPath } from "./find-path.ts";
 const recheckMs = 2_000;
 /** Paths that carry nothing are checked too, so that a fault is named before an election makes it matter. */
 const roundMs = 45_000;
+/** A check that takes longer has asked relays too, and each of them has cost the manager a handshake. */
+const slowCheckMs = 400;
+/** After each such check that has found no better path, the manager is spared for longer. */
+const sparing = { initialMs: 40_000, maxMs: 320_000 };
 /** One check tries so many of the managers, and as many of the workers. */
 const relaysMax = 2;
 
@@ -26,6 +31,7 @@ export class Detours {
   readonly #relays = new Map<string, string>();
   readonly #doubted = new Set<string>();
   readonly #checking = new Set<string>();
+  readonly #spared = new Map<string, { readonly times: number; readonly untilMs: number }>();
   readonly #listeners = new Set<(manager: string) => void>();
   readonly #stop = new AbortController();
   #timer: Timer | undefined;
@@ -51,11 +57,21 @@ export class Detours {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Has the path checked, because a connection has failed or is slow to open. */
+  /** Has the path checked, because a connection has failed or gets no answer. */
   doubt(address: string): void {
     if (this.#stop.signal.aborted || !this.#deps.managers().includes(address)) return;
     this.#doubted.add(address);
     if (!this.#checking.has(address)) void this.#keepChecking(address);
+  }
+
+  /** Like `doubt`, for a path whose manager may only be slow. Checks by all nodes would keep it from catching up. */
+  review(address: string): void {
+    const { clock, managers } = this.#deps;
+    const { times = 0, untilMs = 0 } = this.#spared.get(address) ?? {};
+    if (clock.monotonic() < untilMs || !managers().includes(address)) return;
+    const pauseMs = backoffMs(sparing, times + 1);
+    this.#spared.set(address, { times: times + 1, untilMs: clock.monotonic() + pauseMs });
+    this.doubt(address);
   }
 
   stop(): void {
@@ -66,18 +82,21 @@ export class Detours {
   #scheduleRound(): void {
     this.#timer = this.#deps.clock.setTimer(roundMs * slowdownOf(this.#deps.clock), () => {
       const managers = this.#deps.managers();
-      if (managers.length > 1) for (const manager of managers) this.doubt(manager);
+      if (managers.length > 1) for (const manager of managers) this.review(manager);
       this.#scheduleRound();
     });
   }
 
   async #keepChecking(manager: string): Promise<void> {
     const { signal } = this.#stop;
+    const { clock } = this.#deps;
     this.#checking.add(manager);
     while (!signal.aborted && (this.#doubted.delete(manager) || this.#relays.has(manager))) {
+      const slowAtMs = clock.monotonic() + slowCheckMs;
       const relay = await this.#findRelay(manager);
+      if (relay !== undefined || clock.monotonic() < slowAtMs) this.#spared.delete(manager);
       if (!signal.aborted && relay !== this.relayTo(manager)) this.#change(manager, relay);
-      await sleep(this.#deps.clock, recheckMs, signal).catch(() => {});
+      await sleep(clock, recheckMs * slowdownOf(clock), signal).catch(() => {});
     }
     this.#checking.delete(manager);
   }

@@ -51,6 +51,7 @@ describe("the relay", function () {
       relayTo: () => relay,
       managers: () => [],
       doubt() {},
+      review() {},
       onChange: () => () => {},
     };
     pool = new ChannelPool({ identity: fixedIdentity(caller), log, detours });

@@ -59,3 +59,36 @@ describe("detours", () => {
     });
   }
 });
+
+describe("the checks of a manager that accepts connections", () => {
+  for (const [name, answerMs, want] of [
+    ["become rare while it is slow", 1e6, [0, 40, 120, 280]],
+    ["are all made while it is quick", 1, Array.from({ length: 15 }, (_, at) => 20 * at)],
+  ] as const) {
+    it(name, async () => {
+      const clock = new FakeClock();
+      const startMs = clock.monotonic();
+      const seconds: number[] = [];
+      const detours = new Detours({
+        managers: () => ["leader"],
+        workers: () => ["worker"],
+        probe({ relay }, signal) {
+          if (relay === undefined) seconds.push((clock.monotonic() - startMs) / 1000);
+          return sleep(clock, answerMs, signal).then(
+            () => true,
+            () => false,
+          );
+        },
+        clock,
+        random: seededRandom(1),
+        log: silentLogger,
+      });
+      for (let round = 0; round < 15; round += 1) {
+        detours.review("leader");
+        await clock.run(20_000);
+      }
+      detours.stop();
+      assert.deepEqual(seconds, want);
+    });
+  }
+});
