@@ -7,8 +7,10 @@ import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { type Announcements, type Pair, planAnnouncements } from "./plan-announcements.ts";
 
 const roundMs = 500;
-/** A pair is announced in so many first rounds, in which its network may still be set up, and then once in as many. */
-const repeatRounds = 6;
+/** A pair is announced in so many first rounds, in which its network may still be set up. */
+const firstRounds = 6;
+/** After that, it is announced once in so many rounds. An entry outlasts the loss of one announcement. */
+const repeatRounds = 20;
 /** A node that has returned has applied its assignments after so many rounds. */
 const returnRounds = 30;
 
@@ -94,7 +96,7 @@ export class Announcer {
     for (const [key, pair] of plan.pairs) {
       const rounds = (announced.get(key)?.rounds ?? 0) + 1;
       announced.set(key, { ...pair, rounds });
-      if (rounds < repeatRounds || rounds % repeatRounds === 0)
+      if (rounds < firstRounds || rounds % repeatRounds === 0)
         link.announce(pair.source, pair.target, plan.mac);
     }
   }

@@ -85,7 +85,7 @@ describe("the announcements of a node", () => {
     await sentIn(60_000);
     announcer.setAbsent([]);
     assert.deepEqual(await sentIn(10_000), [nodeMac]);
-    assert.deepEqual(await sentIn(10_000), [nodeMac, taskMac]);
+    assert.equal((await sentIn(10_000)).at(-1), taskMac);
     assert.deepEqual([await sentIn(10_000), world.openLinks], [[], 0]);
   });
 

@@ -1,4 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
+import { setPatientTimer } from "../../../base/async/patient-timer.ts";
+import { slowdownOf } from "../../../base/async/slowdown.ts";
 import type { Clock, Timer } from "../../../base/clock.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
@@ -111,7 +113,7 @@ export class MissingHosts {
     const host = this.#missing.get(nodeId);
     if (host !== undefined) host.isOutdated = false;
     this.#lateTimers.get(nodeId)?.cancel();
-    const timer = this.#deps.clock.setTimer(withinMs, () => {
+    const timer = setPatientTimer(this.#deps.clock, withinMs, 1, () => {
       this.#lateTimers.delete(nodeId);
       this.#late.add(nodeId);
       this.#schedule();
@@ -195,7 +197,7 @@ export class MissingHosts {
 
   #schedule(): void {
     if (this.#isStopped || (this.#late.size + this.#missing.size === 0 && !this.#isUrgent)) return;
-    this.#timer ??= this.#deps.clock.setTimer(stepMs, () => {
+    this.#timer ??= this.#deps.clock.setTimer(stepMs * slowdownOf(this.#deps.clock), () => {
       this.#timer = undefined;
       this.#step();
     });

@@ -26,6 +26,8 @@ const mayPass = "{ nbsrv(peers) gt 0 } !{ so_name -m str peer }";
 const gate = "abns@skep-gate";
 /** Checks tell something only once their gate has been open for a few rounds. */
 const isAlone = "{ nbsrv(answering) eq 0 } !{ date,sub(proc.gate_closed) -m int lt 6 }";
+/** Without a leader all proxies search in vain, which adds to an overload. So a long search rests for 3 s out of 4. */
+const isResting = `{ ${age} -m int ge 10 } { nbsrv(peers) eq 0 } !${hasUnreached} { date,mod(4) -m int gt 0 }`;
 const passes = "{ var(txn.pass) -m found }";
 const isGrpc = "{ req.fhdr(content-type) -m reg -i '^application/grpc($|[+;])' }";
 
@@ -54,11 +56,12 @@ export const peerSections = [
   // Each check asks here first, and fails without a packet on the network while this proxy needs no other.
   "frontend check_gate",
   `  bind ${gate}`,
+  `  http-request return status 404 if { path /peers } ${isResting}`,
   `  http-request return status 200 if { ${age} -m int ge ${staleSeconds - 1} } || ${hasUnreached}`,
   "  http-request set-var(proc.gate_closed) date",
   "  http-request return status 404",
-  ...checkedBackend("peers", "200", "1s"),
-  ...checkedBackend("answering", "200,404", "2s"),
+  ...checkedBackend("peers", "200", "inter 2s downinter 1s"),
+  ...checkedBackend("answering", "200,404", "inter 5s downinter 2s"),
   ...passingBackends.flatMap(({ name, port, words }) => [
     `backend ${name}`,
     // Each node counts a client's rate for itself.
@@ -109,13 +112,13 @@ export function passingChoices(scheme: Scheme): string[] {
   ];
 }
 
-function checkedBackend(name: string, statuses: string, interval: string): string[] {
-  const check = `check inter ${interval} fastinter 200ms rise 1 fall 2`;
+function checkedBackend(name: string, statuses: string, intervals: string): string[] {
+  const check = `check ${intervals} fastinter 200ms rise 1 fall 2`;
   return [
     `backend ${name}`,
     "  option httpchk",
     `  http-check connect addr ${gate}`,
-    "  http-check send meth GET",
+    `  http-check send meth GET uri /${name}`,
     "  http-check expect status 200",
     "  http-check connect",
     `  http-check send meth GET uri /${padding} hdr Age %[${age}]`,
