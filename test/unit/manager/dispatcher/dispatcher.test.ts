@@ -458,7 +458,7 @@ describe("the dispatcher", () => {
         const [one] = await twoNodes();
         await stopsWithin(one, awaySeconds);
         await shutDown("task1");
-        assert.equal(await stopsWithin(one, 37 - awaySeconds), false);
+        assert.equal(await stopsWithin(one, 42 - awaySeconds), false);
         assert.equal(await stopsWithin(one, 6), true);
       });
     }

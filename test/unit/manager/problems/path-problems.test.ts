@@ -36,10 +36,10 @@ function clusterOf({ cuts, path, d }: Given) {
 describe("broken data paths", () => {
   const all = "ad bd cd da db dc";
   const problems: [string, Given, RegExp][] = [
-    ["a pair", { cuts: "ab ba" }, /^data-path .* node a to b \(4789\/udp\): open.*$/],
-    ["a node that is cut off", { cuts: all }, /^.* node d to a, b, c \(.*$/],
-    ["that node and a pair", { cuts: `${all} ba` }, /^.* a to b \(.*\n.* d to a, b, c \(.*$/],
-    ["the MTU", { cuts: "ba", path: { passesSmallPackets: true } }, /^data-path .* a to b.*MTU/],
+    ["a pair", { cuts: "ab ba" }, /^data-path .* node a and b \(4789\/udp\): open.*$/],
+    ["a node that is cut off", { cuts: all }, /^.* node d and a, b, c \(.*$/],
+    ["that node and a pair", { cuts: `${all} ba` }, /^.* a and b \(.*\n.* d and a, b, c \(.*$/],
+    ["the MTU", { cuts: "ba", path: { passesSmallPackets: true } }, /^data-path .* a and b.*MTU/],
     ["WireGuard", { cuts: "ba", path: { isEncrypted: true } }, /^encryption .*51820\/udp/],
     ["nothing of a dead node", { cuts: all, d: { status: { state: "DOWN" } } }, /^$/],
     ["nothing of one that may be dead", { cuts: all, path: { sinceMs: nowMs - 9_000 } }, /^$/],
