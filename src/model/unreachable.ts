@@ -2,6 +2,10 @@ import type { Node } from "../gen/skep/Node.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { isTerminal } from "./task-state.ts";
 
+interface NodeView {
+  get(table: "node", id: string): Node | undefined;
+}
+
 /**
  * Whether the task was told to stop only because the leader has lost its node. That stop is never sent to the node,
  * and can be undone (decision 0190).
@@ -28,14 +32,14 @@ export function isUpOn(node: Node | undefined, task: Task): boolean {
   return isInUse && node.status.hostAnswers === true;
 }
 
+/** Whether the task is unreachable, and yet in service as far as the managers can tell. */
+export function servesUnreachable(view: NodeView, task: Task): boolean {
+  return servesIfReachable(task) && isUpOn(view.get("node", task.nodeId), task);
+}
+
 /** The task as clients see it. Proxies that read the API go by the desired state, and must not drop a task that serves. */
-export function shownTask(
-  view: { get(table: "node", id: string): Node | undefined },
-  task: Task,
-): Task {
-  return servesIfReachable(task) && isUpOn(view.get("node", task.nodeId), task)
-    ? adopted(task)
-    : task;
+export function shownTask(view: NodeView, task: Task): Task {
+  return servesUnreachable(view, task) ? adopted(task) : task;
 }
 
 /** The task with its stop undone. */

@@ -63,7 +63,12 @@ export class ExecRelay {
       const text = `${commandsMax} commands run in tasks already; end one of them first`;
       throw new ClusterError("RESOURCE_EXHAUSTED", text);
     }
-    const nodeName = store.view().get("node", nodeId)?.description?.hostname ?? nodeId;
+    const node = store.view().get("node", nodeId);
+    const nodeName = node?.description?.hostname ?? nodeId;
+    if (node?.status?.state === "DOWN") {
+      const text = `node ${nodeName} is down, so nothing can be run there; see "skep status"`;
+      throw new ClusterError("FAILED_PRECONDITION", text);
+    }
     const relayed: Relayed = { command, nodeId, nodeName, toCaller, ended: new AbortController() };
     const id = newId(random);
     this.#commands.set(id, relayed);

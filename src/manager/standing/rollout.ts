@@ -6,8 +6,10 @@ import { patientStartMs, slowStartMs } from "../../model/health-time.ts";
 import { isNodeFault } from "../../model/pressure.ts";
 import { waitOf } from "../../model/reasons.ts";
 import { isJob } from "../../model/service-mode.ts";
+import { servesUnreachable } from "../../model/unreachable.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { hasFailed } from "../failures/task-failure.ts";
+import { nodesOf } from "../orchestrator/service-reconciler.ts";
 import { isCompleted, isRunning, type Slot } from "../orchestrator/slots.ts";
 import {
   createdAtMs,
@@ -18,6 +20,7 @@ import {
   runningAtMs,
   specVersionOf,
 } from "../orchestrator/task-facts.ts";
+import { dirtyTest } from "../orchestrator/updates/dirty.ts";
 import { withVolumeNote } from "../volumes/task-notes.ts";
 
 /**
@@ -56,7 +59,11 @@ export function rolloutOf(
 ): Rollout {
   const isDone = (slot: Slot) => (isJob(service) ? isCompleted(slot) : hasCompleted(service, slot));
   const open = slots.filter((slot) => !isDone(slot));
-  const up = open.filter((slot) => isRunning(slot) && !slot.outdated);
+  const servesOn = (task: Task) =>
+    servesUnreachable(view, task) && !dirtyTest(service, nodesOf(view))(task);
+  const up = open.filter(
+    (slot) => (isRunning(slot) || slot.tasks.some(servesOn)) && !slot.outdated,
+  );
   const completed = slots.length - open.length;
   const behind = isJob(service) ? open : open.filter((slot) => !up.includes(slot));
   const calm = slots.filter((slot) => isDone(slot) || failuresOf(service, slot).length === 0);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { setMaxListeners } from "node:events";
 import type { ExecCommand, ExecCommandInput } from "../../../src/gen/skep/ExecCommand.ts";
 import type { ExecOutput } from "../../../src/gen/skep/ExecOutput.ts";
+import type { Node } from "../../../src/gen/skep/Node.ts";
 import { ExecRelay } from "../../../src/manager/exec/exec-relay.ts";
 import { Handoff } from "../../../src/manager/logs/handoff.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
@@ -12,9 +13,10 @@ import { seededRandom } from "../../support/seeded-random.ts";
 
 const codec = messageCodec<ExecCommandInput, ExecCommand>("ExecCommand");
 
-function started(task = aTask({ status: { state: "RUNNING" } })) {
+function started(task = aTask({ status: { state: "RUNNING" } }), host?: Node) {
   const memory = createMemoryStore();
   memory.seed("task", task);
+  if (host) memory.seed("node", host);
   const relay = new ExecRelay({ ...memory, random: seededRandom(1) }, () => {});
   const [caller, node] = [new AbortController(), new AbortController()];
   const sink = { write: async () => {} };
@@ -82,6 +84,11 @@ describe("the relay of commands in tasks", () => {
     const { relay, clock, ran } = started();
     await Promise.all([assert.rejects(ran, /node1 does not answer/), clock.advance(15_000)]);
     assert.deepEqual(relay.offersFor("node1"), {});
+  });
+
+  it("refuses a command for a node that is down at once", async () => {
+    const { ran } = started(undefined, aNode({ status: { state: "DOWN", hostAnswers: true } }));
+    await assert.rejects(ran, /is down, so nothing can be run/);
   });
 
   it("refuses more than 256 commands at a time", async () => {

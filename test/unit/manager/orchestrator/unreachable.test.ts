@@ -8,6 +8,7 @@ import { changesOf } from "../../../../src/manager/orchestrator/apply-action.ts"
 import { reconcileService } from "../../../../src/manager/orchestrator/reconcile-service.ts";
 import { nodesOf } from "../../../../src/manager/orchestrator/service-reconciler.ts";
 import { isolationPatienceMs } from "../../../../src/manager/orchestrator/unreachable/replacement-wait.ts";
+import { judgeService } from "../../../../src/manager/standing/judge-service.ts";
 import {
   isUnreachable,
   isUpOn,
@@ -183,6 +184,19 @@ describe("a task whose node the leader has lost", () => {
     assert.equal(
       taskItem(aTask({ ...marked, desiredState: "REMOVE" }), false).task?.desiredState,
       "REMOVE",
+    );
+  });
+
+  it("lets a deploy go on only while its host answers and its spec is current", () => {
+    const readyWith = (node: NodeInput, service: ServiceInput = {}) => {
+      const { seed, store } = createMemoryStore();
+      seed("node", aNode(node));
+      seed("task", aTask(marked));
+      return judgeService(store.view(), aService(service), startMs).ready;
+    };
+    assert.deepEqual(
+      [readyWith(unattended), readyWith(down), readyWith(unattended, updated)],
+      [1, 0, 0],
     );
   });
 
