@@ -9,6 +9,7 @@ import { isNodeFault } from "../model/pressure.ts";
 import { type ResourceAmounts, reservationsOf } from "../model/resources.ts";
 import { atLeast, isTerminal } from "../model/task-state.ts";
 import { timestampMs } from "../model/time.ts";
+import { isUnreachable } from "../model/unreachable.ts";
 import type { ServiceTallies } from "./service-tallies.ts";
 
 /** The resources and tasks of a node, as far as they matter for scheduling. */
@@ -58,6 +59,11 @@ export function usageOf(task: Task): TaskUsage {
   return { reserved: reservationsOf(task), ports: hostPortsOf(task) };
 }
 
+/** Whether the task counts among its node's replicas. An unreachable one may be adopted a moment after the node's return. */
+export function keepsPlace(task: Task): boolean {
+  return !atLeast(task.desiredState, "SHUTDOWN") || isUnreachable(task);
+}
+
 /** Calculates the NodeInfo of a node. `tasks` are all of its tasks, including those that have ended. */
 export function nodeInfoOf(node: Node, tasks: Iterable<Task>): NodeInfo {
   const holders: Task[] = [];
@@ -77,7 +83,7 @@ export function nodeInfoOf(node: Node, tasks: Iterable<Task>): NodeInfo {
     if ((atLeast(state, "ASSIGNED") && !isTerminal(state)) || hasClaim(task)) {
       holders.push(task);
       sum.reserve(usageOf(task), task.assignedGenericResources);
-      if (!atLeast(task.desiredState, "SHUTDOWN")) sum.count(task.serviceId);
+      if (keepsPlace(task)) sum.count(task.serviceId);
     }
   }
   if (failureTimes.size > 0) sum.failureTimes = failureTimes;

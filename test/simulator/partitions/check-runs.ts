@@ -75,8 +75,10 @@ export class RunCheck {
   #started(run: Run): void {
     const { ground, world } = this.#witness;
     const before = ground.runsOfSlot(run.task).filter((other) => other !== run);
-    if (before.some(({ task }) => task.id === run.task.id)) world.count("restart without a leader");
-    if (!run.task.jobIteration) return;
+    const own = before.filter(({ task }) => task.id === run.task.id);
+    if (own.length > 0) world.count("restart without a leader");
+    // A host that was taken for dead cannot know of the replacement.
+    if (!run.task.jobIteration || own.some((one) => this.#unseen.has(one))) return;
     const first = before.find(
       (other) =>
         (!other.end || other.end === "completed") &&
