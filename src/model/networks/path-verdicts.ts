@@ -23,11 +23,16 @@ export function judgeDataPaths(
   reportOf = (node: Node): readonly BrokenPath[] => node.description?.dataPaths?.broken ?? [],
 ): BrokenPair[] {
   const up = new Map<string, Node>();
-  for (const node of nodes) if (isJudged(node, nowMs)) up.set(node.id, node);
+  const answering = new Map<string, Node>();
+  for (const node of nodes) {
+    if (isJudged(node, nowMs)) up.set(node.id, node);
+    else if (node.status?.hostAnswers) answering.set(node.id, node);
+  }
   const found = new Map<string, Omit<BrokenPair, "culprit">>();
   for (const node of up.values()) {
     for (const { nodeId, isEncrypted, passesSmallPackets } of reportOf(node)) {
-      const peer = up.get(nodeId);
+      // No absent daemon can explain a low MTU, which may well be why the node is down.
+      const peer = up.get(nodeId) ?? (passesSmallPackets ? answering.get(nodeId) : undefined);
       if (peer === undefined || peer === node) continue;
       const nodes = node.id < peer.id ? ([node, peer] as const) : ([peer, node] as const);
       const key = `${nodes[0].id}/${nodes[1].id}/${isEncrypted}`;

@@ -40,6 +40,15 @@ describe("broken data paths", () => {
     ["a node that is cut off", { cuts: all }, /^.* node d and a, b, c \(.*$/],
     ["that node and a pair", { cuts: `${all} ba` }, /^.* a and b \(.*\n.* d and a, b, c \(.*$/],
     ["the MTU", { cuts: "ba", path: { passesSmallPackets: true } }, /^data-path .* a and b.*MTU/],
+    [
+      "the MTU that has cost a node its session",
+      {
+        cuts: "ad",
+        path: { passesSmallPackets: true },
+        d: { status: { state: "DOWN", hostAnswers: true } },
+      },
+      /a and d.*MTU/,
+    ],
     ["WireGuard", { cuts: "ba", path: { isEncrypted: true } }, /^encryption .*51820\/udp/],
     ["nothing of a dead node", { cuts: all, d: { status: { state: "DOWN" } } }, /^$/],
     ["nothing of one that may be dead", { cuts: all, path: { sinceMs: nowMs - 9_000 } }, /^$/],
