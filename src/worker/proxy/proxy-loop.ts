@@ -164,7 +164,8 @@ export class ProxyLoop {
     else if (this.#isCheckDue) await this.#check();
     this.#hasTakenOver = true;
     const isMoved = await this.#enclosure.show(namespacePath, set.endpoint);
-    const isKnown = !isMoved && this.#driver.loaded !== undefined;
+    // An HAProxy that was taken over has sockets, which only `#launch` finds.
+    const isKnown = !isMoved && this.#driver.loaded !== undefined && this.#sockets.length > 0;
     const free = isKnown ? await this.#ports.free(this.#lackingPorts(), set) : [];
     if (!isKnown || free.length > 0) {
       const problem = await this.#launch(set, settings, namespacePath);

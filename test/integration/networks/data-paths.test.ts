@@ -115,6 +115,15 @@ describe("a node whose data path to another breaks", function () {
     await untilBackends({ plain: 2, encrypted: 2 });
   });
 
+  it("keeps the ports of its proxy when the leader is back", async () => {
+    await far.start();
+    await skep(far, "service", "update", "-d", "--route-add=new.test:80,http=serve", "web");
+    const curl = `-sf -m 3 --noproxy * -H Host:new.test http://${near.host.ip}/`.split(" ");
+    await until("the new route", waitMs, () => runIn(paths.host, "curl", curl).catch(() => false));
+    await untilBackends({ plain: 2, encrypted: 2 });
+    assert.doesNotMatch((await near.skep("system", "doctor")).stdout, /keeps port/);
+  });
+
   function changesOfTunnel(): number {
     return readFileSync(near.logFile, "utf8").match(/isEncrypted\W+true/g)?.length ?? 0;
   }
