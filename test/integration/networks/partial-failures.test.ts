@@ -22,6 +22,8 @@ const answerMs = 30_000;
 const heartbeat = "3s";
 /** Faults last at least until the leader has given a silent node up, and has replaced its tasks. */
 const faultMinMs = 18_000;
+/** A daemon that returns meets the other faults for so long, in which it may have to do without a leader. */
+const aloneMs = 6_000;
 
 // The four default seeds have each kind of fault but a lost link, which is like dropping all packets.
 const firstSeed = wholeNumber("SKEP_TEST_SEED", 18);
@@ -77,7 +79,10 @@ async function checkEpisode(
     assert.ok(running("db").length <= 1, "the volume has two writers");
     if (hitsOnlyControl(faults)) assert.equal(running("job").length, 1, "the job runs once");
   } finally {
-    for (const repair of repairs) await repair();
+    for (const [at, repair] of repairs.entries()) {
+      if (faults[at - 1]?.kind.startsWith("daemon")) await pause(aloneMs);
+      await repair();
+    }
   }
   await eventually(() => checkConverged(cluster));
   await clients.untilServed(waitMs);
