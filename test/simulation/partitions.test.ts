@@ -36,4 +36,14 @@ describe("partial failures in a simulated cluster", function () {
       [],
     );
   });
+
+  for (const [from, name] of [
+    [509, "keep the place of a task that may be adopted"],
+    [773, "keep a replacement that an absent node still uses"],
+  ] as const) {
+    it(name, async () => {
+      const options = { from, seeds: 1, steps: 1, heaviest: false, partitions: true, jobs: 1 };
+      assert.deepEqual((await runSeeds(options)).failures, []);
+    });
+  }
 });

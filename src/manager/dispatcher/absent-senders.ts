@@ -24,3 +24,18 @@ export function isWorthWaiting(view: StoreView, node: Node, task: Task): boolean
     view.tasksOfService(task.serviceId).some((one) => isServing(one) || servesIfReachable(one))
   );
 }
+
+/**
+ * Pure: whether the stop can wait for as long as the node's host answers. That holds for a replacement whose original has
+ * taken its slot back, because no user has asked for its end.
+ */
+export function mayWaitForReturn(view: StoreView, node: Node, task: Task): boolean {
+  if (!node.status?.hostAnswers || task.desiredState !== "REMOVE" || task.jobIteration)
+    return false;
+  if (view.get("node", task.nodeId)?.spec?.availability === "DRAIN") return false;
+  const isOriginal = (one: Task) =>
+    one.slot === task.slot &&
+    isServing(one) &&
+    timestampMs(one.meta?.createdAt) < timestampMs(task.meta?.createdAt);
+  return task.slot > 0 && view.tasksOfService(task.serviceId).some(isOriginal);
+}

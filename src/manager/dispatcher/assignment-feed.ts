@@ -7,7 +7,7 @@ import type {
 import type { Task } from "../../gen/skep/Task.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
-import { isWorthWaiting } from "./absent-senders.ts";
+import { isWorthWaiting, mayWaitForReturn } from "./absent-senders.ts";
 import { AssignmentIndex, type DirtyItem } from "./assignment-index.ts";
 import { isOnlyProgress } from "./assignment-items.ts";
 import { FeedPace } from "./feed-pace.ts";
@@ -41,7 +41,7 @@ export class AssignmentFeed {
     this.#store = deps.store;
     this.#pace = new FeedPace(deps.clock, deps.store);
     const onRelease = (task: Task) => this.#markTaskDirty(task.nodeId, `task/${task.id}`);
-    const isAwaited = (nodeId: string, task: Task) => this.#isAwaited(nodeId, task);
+    const isAwaited = this.#isAwaited.bind(this);
     this.#holds = new StopHolds({ clock: deps.clock, log: deps.log, onRelease, isAwaited });
     this.#proxyHolds = new ProxyHolds(deps.clock, onRelease);
   }
@@ -167,10 +167,12 @@ export class AssignmentFeed {
     for (const { wakeup } of this.#subscribers.values()) wakeup.wake();
   }
 
-  #isAwaited(nodeId: string, task: Task): boolean {
+  #isAwaited(nodeId: string, task: Task, isLate = false): boolean {
     const view = this.#store.view();
     const node = view.get("node", nodeId);
-    return node !== undefined && this.#isExpectedBack(nodeId) && isWorthWaiting(view, node, task);
+    if (node === undefined) return false;
+    const hasTime = (!isLate && this.#isExpectedBack(nodeId)) || mayWaitForReturn(view, node, task);
+    return hasTime && isWorthWaiting(view, node, task);
   }
 
   #markDirty({ scope, key }: DirtyItem): void {

@@ -11,7 +11,7 @@ import type { StoreEvent } from "../../store/objects.ts";
 /** Maximum time that a stop is held back. On an overloaded machine, a node needed 3.2 s to update its rules. */
 const holdMaxMs = 10_000;
 const holdSteps = 5;
-/** A node that is expected back prolongs a hold at most so often. */
+/** After so many extensions a stop is late. */
 const extensionsMax = 7;
 const extensionMs = 5_000;
 
@@ -48,13 +48,13 @@ export function isStopping(task: Task): boolean {
 /**
  * Implements the stop order. A task that goes out of service is stopped only after every node that may send it requests
  * has removed it from its load balancers and DNS, or after 10 s. That includes nodes that cannot be reached, because
- * their rules work without the daemon. One that is expected back gets up to 35 s more.
+ * their rules work without the daemon. One that is expected back gets more time.
  */
 export class StopHolds {
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #onRelease: (task: Task) => void;
-  readonly #isAwaited: (nodeId: string, task: Task) => boolean;
+  readonly #isAwaited: (nodeId: string, task: Task, isLate: boolean) => boolean;
   readonly #holds = new Set<Hold>();
   readonly #taskIds = new Set<string>();
 
@@ -63,7 +63,7 @@ export class StopHolds {
     readonly log: Logger;
     readonly onRelease: (task: Task) => void;
     /** Whether the task's stop shall go on waiting for a node that is overdue. */
-    readonly isAwaited: (nodeId: string, task: Task) => boolean;
+    readonly isAwaited: (nodeId: string, task: Task, isLate: boolean) => boolean;
   }) {
     this.#isAwaited = deps.isAwaited;
     this.#clock = deps.clock;
@@ -130,7 +130,7 @@ export class StopHolds {
   #expire(hold: Hold, extensions: number): void {
     const nodeIds = [...hold.waitingFor.keys()];
     const isKept = (task: Task) =>
-      extensions < extensionsMax && nodeIds.some((nodeId) => this.#isAwaited(nodeId, task));
+      nodeIds.some((nodeId) => this.#isAwaited(nodeId, task, extensions >= extensionsMax));
     const due = new Set(hold.tasks.filter((task) => !isKept(task)));
     hold.tasks = hold.tasks.filter((task) => !due.has(task));
     if (hold.tasks.length === 0) this.#holds.delete(hold);
