@@ -13,11 +13,16 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
   const name = hostnameOf(node);
   const subject = { object: "node", objectId: node.id, name, stack: "" };
   if (node.status?.state === "DOWN") {
-    const isInUse = view.tasksOfNode(node.id).some((task) => isUpOn(node, task));
-    if (node.spec?.availability === "DRAIN" && !isInUse) return [];
+    const inUse = view.tasksOfNode(node.id).filter((task) => isUpOn(node, task));
+    const isDrained = node.spec?.availability === "DRAIN";
+    if (isDrained && inUse.length === 0) return [];
+    const ofJobs =
+      !isDrained && inUse.some(({ jobIteration }) => jobIteration)
+        ? `. To stop waiting for its jobs, run "skep node update --availability drain ${name}"`
+        : "";
     const text = [`node ${name} is down`, node.status.message].filter(Boolean).join(": ");
     const advice = node.status.hostAnswers
-      ? `; its host still answers, so its tasks run on: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp. To stop waiting for its jobs, run "skep node update --availability drain ${name}"`
+      ? `; its host still answers, so its tasks run on: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp${ofJobs}`
       : "";
     return [problemOf(subject, "node-down", text + advice)];
   }
