@@ -28,7 +28,6 @@ export const rows: Readonly<Record<string, Row>> = {
     webOn: [1, 2],
     dataOn: 2,
     faults: between("control", 3, [1, 2]),
-    // Skep holds the update up for 40 s, so a shorter cut would miss nothing.
     seconds: [70, 10],
     named: 3,
     updated: "web",

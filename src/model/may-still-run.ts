@@ -14,3 +14,8 @@ export function mayStillRun({ status }: Pick<Task, "status">): boolean {
   if (status === null || !isTerminal(status.state)) return true;
   return status.state === "REJECTED" && reasonOf({ status })?.kind === "evicted";
 }
+
+/** Whether the task's addresses are in use. After its end, they may lead to other tasks for a while (decision 0193). */
+export function keepsAddresses(task: Pick<Task, "status" | "forwarding">): boolean {
+  return mayStillRun(task) || Boolean(task.forwarding);
+}

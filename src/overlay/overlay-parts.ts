@@ -14,7 +14,7 @@ import type { Sandbox } from "./sandboxes/sandbox.ts";
 import { SandboxSet } from "./sandboxes/sandbox-set.ts";
 import type { SegmentRules } from "./sandboxes/segment-rules.ts";
 import { egressPorts, type Sender } from "./state/bridge-ports.ts";
-import type { AttachedContainer, SandboxRecord } from "./state/network-state.ts";
+import type { AttachedContainer, OverlayEndpoint, SandboxRecord } from "./state/network-state.ts";
 import { Tunnel } from "./tunnel/tunnel.ts";
 
 /** The parts of `Overlay`, each of which owns some of the kernel's state. */
@@ -35,6 +35,7 @@ export interface OverlayParts {
 export interface OverlayHooks {
   readonly virtualIps: () => VirtualIps;
   readonly segmentRules: SegmentRules;
+  readonly forwarders: () => readonly OverlayEndpoint[];
   readonly ingressPorts: () => IngressPorts | undefined;
   readonly reconcile: () => Promise<void>;
   readonly isPublished: (protocol: PortProtocol, port: number) => boolean;
@@ -90,6 +91,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     egressSources,
     virtualIps: hooks.virtualIps,
     segmentRules,
+    forwarders: hooks.forwarders,
     ingressPorts: hooks.ingressPorts,
     reconcile: hooks.reconcile,
     isPortHeld: options.isPortHeld ?? (() => false),

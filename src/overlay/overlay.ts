@@ -42,6 +42,7 @@ export class Overlay {
     this.#parts = createParts(options, {
       virtualIps: () => this.#reconciler.virtualIps,
       segmentRules: (...place) => planSegmentRules(this.#reconciler.behindLowMtu, ...place),
+      forwarders: () => this.#reconciler.forwarders,
       ingressPorts: () => this.#reconciler.ingressPorts,
       reconcile: () => this.#reconciler.run(),
       isPublished: (protocol, port) => this.isPublished(protocol, port),
@@ -153,6 +154,15 @@ export class Overlay {
   /** Does nothing if there is no such sandbox. */
   removeSandbox(containerId: string): Promise<void> {
     return this.#parts.sandboxes.remove(containerId);
+  }
+
+  /** Keeps the sandbox of a container that has ended, without its host ports, so that it can forward connections. */
+  vacateSandbox(containerId: string): Promise<void> {
+    return this.#parts.sandboxes.vacate(containerId);
+  }
+
+  removeVacantSandboxes(isDone: (containerId: string) => boolean): Promise<void> {
+    return this.#parts.sandboxes.removeVacant(({ containerId }) => isDone(containerId));
   }
 
   /**

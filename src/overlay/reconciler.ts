@@ -35,6 +35,7 @@ export class Reconciler {
   /** The state that the load balancers follow in the current run. */
   #balanced: NetworkState = emptyNetworkState;
   #behindLowMtu: readonly OverlayEndpoint[] = [];
+  #forwarders: readonly OverlayEndpoint[] = [];
   #virtualIps: VirtualIps = new Map();
   #ingressPorts: IngressPorts | undefined;
   /** Whether any state was applied; until then the kernel's networks are left unchanged. */
@@ -60,6 +61,10 @@ export class Reconciler {
 
   get behindLowMtu(): readonly OverlayEndpoint[] {
     return this.#behindLowMtu;
+  }
+
+  get forwarders(): readonly OverlayEndpoint[] {
+    return this.#forwarders;
   }
 
   clients(): Clients {
@@ -196,6 +201,7 @@ export class Reconciler {
     this.#virtualIps = virtualIpsByNetwork(state, this.#virtualIps);
     this.#ingressPorts = ingressPorts(state, this.#options.defaultHostIp);
     this.#behindLowMtu = state.endpoints.filter(({ isBehindLowMtu }) => isBehindLowMtu);
+    this.#forwarders = state.endpoints.filter(({ local, forwarding }) => local && forwarding);
   }
 
   /** Resolves with the failures. */

@@ -3,6 +3,7 @@ import type { AppliedVolumes, AppliedVolumesInput } from "../gen/skep/AppliedVol
 import type { ContainerStatus } from "../gen/skep/ContainerStatus.ts";
 import type { Driver, DriverInput } from "../gen/skep/Driver.ts";
 import type { Endpoint, EndpointInput } from "../gen/skep/Endpoint.ts";
+import type { Forwarding, ForwardingInput } from "../gen/skep/Forwarding.ts";
 import type { GenericResource, GenericResourceInput } from "../gen/skep/GenericResource.ts";
 import type { Kept, KeptInput } from "../gen/skep/Kept.ts";
 import type { LocalRestarts, LocalRestartsInput } from "../gen/skep/LocalRestarts.ts";
@@ -39,6 +40,7 @@ const appliedCodec = messageCodec<AppliedVolumesInput, AppliedVolumes>("AppliedV
 const keptCodec = messageCodec<KeptInput, Kept>("Kept");
 const failureCodec = messageCodec<TrafficFailureInput, TrafficFailure>("TrafficFailure");
 const unreachableCodec = messageCodec<UnreachableInput, Unreachable>("Unreachable");
+const forwardingCodec = messageCodec<ForwardingInput, Forwarding>("Forwarding");
 const reasonCodec = messageCodec<TaskReasonInput, TaskReason>("TaskReason");
 const portsCodec = messageCodec<PortStatusInput, PortStatus>("PortStatus");
 
@@ -73,6 +75,7 @@ export function writeTask(writer: FieldWriter, task: Task, spec: Uint8Array | un
   writer.number(129, task.startPeriodMs ?? 0);
   if (task.unreachable) writer.bytes(190, unreachableCodec.encode(task.unreachable));
   if (task.earlierRestarts) writer.bytes(198, restartsCodec.encode(task.earlierRestarts));
+  if (task.forwarding) writer.bytes(199, forwardingCodec.encode(task.forwarding));
 }
 
 function writeMeta(writer: FieldWriter, field: number, meta: Meta): void {
@@ -151,6 +154,7 @@ export function readTask(
   let startPeriodMs = 0;
   let earlierRestarts: LocalRestarts | undefined;
   let unreachable: Unreachable | undefined;
+  let forwarding: Forwarding | undefined;
   let trafficFailure: TrafficFailure | undefined;
   const networks: NetworkAttachment[] = [];
   const assignedGenericResources: GenericResource[] = [];
@@ -181,6 +185,7 @@ export function readTask(
     else if (field === 129) startPeriodMs = reader.value;
     else if (field === 190) unreachable = unreachableCodec.decode(reader.content());
     else if (field === 198) earlierRestarts = restartsCodec.decode(reader.content());
+    else if (field === 199) forwarding = forwardingCodec.decode(reader.content());
   }
   // This must be one object literal. An object that grows field by field takes twice the memory, and four times when it
   // is frozen.
@@ -212,6 +217,7 @@ export function readTask(
   if (startPeriodMs) whole = { ...whole, startPeriodMs, _startPeriodMs: "startPeriodMs" };
   if (unreachable) whole = { ...whole, unreachable, _unreachable: "unreachable" };
   if (earlierRestarts) whole = { ...whole, earlierRestarts, _earlierRestarts: "earlierRestarts" };
+  if (forwarding) whole = { ...whole, forwarding, _forwarding: "forwarding" };
   return whole;
 }
 

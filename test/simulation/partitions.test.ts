@@ -11,6 +11,7 @@ const required = [
   "three managers",
   "one of a pair stopped",
   "restart without a leader",
+  "request forwarded by a stopped task",
   "session through another node",
   "node learnt of its removal",
   "lost node named",
@@ -39,7 +40,7 @@ describe("partial failures in a simulated cluster", function () {
 
   for (const [from, name] of [
     [509, "keep the place of a task that may be adopted"],
-    [773, "keep a replacement that an absent node still uses"],
+    [773, "forward the requests of an absent node to a replacement that has stopped"],
   ] as const) {
     it(name, async () => {
       const options = { from, seeds: 1, steps: 1, heaviest: false, partitions: true, jobs: 1 };

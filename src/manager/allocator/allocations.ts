@@ -3,7 +3,7 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { PortProtocol } from "../../gen/skep/PortProtocol.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { mayStillRun } from "../../model/may-still-run.ts";
+import { keepsAddresses } from "../../model/may-still-run.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { type AddressValue, addressValue } from "./network-pools.ts";
 
@@ -31,9 +31,9 @@ export function allocationsOfService(service: Service): Allocation[] {
   return allocations;
 }
 
-/** The addresses of a task; none once it cannot run any more. */
+/** The addresses of a task, for as long as it keeps them. */
 export function allocationsOfTask(task: Task): Allocation[] {
-  return mayStillRun(task) ? allocationsOfAttachments(task.networks) : [];
+  return keepsAddresses(task) ? allocationsOfAttachments(task.networks) : [];
 }
 
 /** The addresses of a node. */

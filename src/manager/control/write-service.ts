@@ -20,7 +20,6 @@ import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
 import { checkRouteClaims } from "../routes/claims.ts";
 import { appliedVolumesOf, checkChangedDrivers } from "../volumes/changed-drivers.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
-import { absentNodeWarnings } from "./absent-node-warnings.ts";
 import { limitWarnings } from "./limit-warnings.ts";
 import { boundPortWarnings, checkPublishedPorts, hostModeWarnings } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
@@ -95,11 +94,7 @@ export function imageAndPortWarnings(
   ];
   const spec = service?.spec ?? null;
   const portWarnings = [...boundPortWarnings(context.view, spec), ...hostModeWarnings(spec)];
-  return [
-    ...imageWarnings,
-    ...portWarnings,
-    ...absentNodeWarnings(context.view.all("node"), service),
-  ];
+  return [...imageWarnings, ...portWarnings];
 }
 
 function checkName(tx: Transaction, spec: ServiceSpec): void {

@@ -7,12 +7,14 @@ import type {
 import type { Task } from "../../gen/skep/Task.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
-import { isWorthWaiting, mayWaitForReturn } from "./absent-senders.ts";
+import { Acknowledgements, type Awaited } from "./acknowledgements.ts";
 import { AssignmentIndex, type DirtyItem } from "./assignment-index.ts";
 import { isOnlyProgress } from "./assignment-items.ts";
 import { FeedPace } from "./feed-pace.ts";
+import { Forwardings } from "./forwardings.ts";
 import { partsOf } from "./message-parts.ts";
 import { NodeAssignments } from "./node-assignments.ts";
+import { lacksAddress, maySendTo } from "./plan-forwarding.ts";
 import { ProxyHolds } from "./proxy-holds.ts";
 import { goesOutOfService, isStopping, StopHolds } from "./stop-holds.ts";
 import { Wakeup } from "./wakeup.ts";
@@ -25,39 +27,51 @@ interface Subscriber {
 /** Sends each node with a session its assignments: first all of them, then changes. */
 export class AssignmentFeed {
   readonly #store: Store;
-  readonly #isExpectedBack: (nodeId: string) => boolean;
+  readonly #mayBeAlive: (nodeId: string) => boolean;
   readonly #index = new AssignmentIndex();
   readonly #pace: FeedPace;
+  readonly #acks = new Acknowledgements();
   readonly #holds: StopHolds;
+  readonly #forwardings: Forwardings;
   readonly #proxyHolds: ProxyHolds;
   readonly #subscribers = new Map<string, Subscriber>();
   #unsubscribe: (() => void)[] = [];
 
+  /** `mayBeAlive` is asked about the hosts of nodes that are down. */
   constructor(
     deps: { readonly store: Store; readonly clock: Clock; readonly log: Logger },
-    isExpectedBack: (nodeId: string) => boolean = () => false,
+    mayBeAlive: (nodeId: string) => boolean = () => false,
   ) {
-    this.#isExpectedBack = isExpectedBack;
+    this.#mayBeAlive = mayBeAlive;
     this.#store = deps.store;
     this.#pace = new FeedPace(deps.clock, deps.store);
     const onRelease = (task: Task) => this.#markTaskDirty(task.nodeId, `task/${task.id}`);
-    const isAwaited = this.#isAwaited.bind(this);
-    this.#holds = new StopHolds({ clock: deps.clock, log: deps.log, onRelease, isAwaited });
+    const acks = this.#acks;
+    this.#forwardings = new Forwardings({ ...deps, acks, maySend: (id) => this.#maySend(id) });
+    this.#holds = new StopHolds({
+      clock: deps.clock,
+      acks,
+      isDown: (id) => this.#store.view().get("node", id)?.status?.state === "DOWN",
+      onOverdue: (tasks, awaited) => this.#forwardings.begin(tasks, awaited),
+      onRelease,
+    });
     this.#proxyHolds = new ProxyHolds(deps.clock, onRelease);
   }
 
-  start(): void {
+  async start(): Promise<void> {
     const view = this.#store.view();
     this.#index.reset(view);
     this.#proxyHolds.managerReturned();
     // The previous leader may have held these tasks, and not every node may have received the changes yet.
-    this.#hold([...view.all("task")].filter(isStopping));
+    this.#hold([...view.all("task")].filter((task) => isStopping(task) && !task.forwarding));
     this.#unsubscribe = [this.#store.subscribe((events) => this.#apply(events))];
+    await this.#forwardings.start();
   }
 
   stop(): void {
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
     this.#holds.stop();
+    this.#forwardings.stop();
     this.#proxyHolds.stop();
   }
 
@@ -72,7 +86,7 @@ export class AssignmentFeed {
     signal: AbortSignal,
   ): Promise<void> {
     const subscriber = { assignments: new NodeAssignments(nodeId), wakeup: new Wakeup() };
-    this.#holds.resubscribed(nodeId);
+    this.#acks.resubscribed(nodeId);
     if (this.#store.view().get("node", nodeId)?.role === "MANAGER")
       this.#proxyHolds.managerReturned();
     this.#subscribers.set(nodeId, subscriber);
@@ -95,7 +109,7 @@ export class AssignmentFeed {
     const sequence = Number(resultsIn);
     const subscriber = this.#subscribers.get(nodeId);
     if (subscriber === undefined || !Number.isSafeInteger(sequence)) return;
-    this.#holds.acknowledged(nodeId, Math.min(sequence, subscriber.assignments.sequence));
+    this.#acks.acknowledged(nodeId, Math.min(sequence, subscriber.assignments.sequence));
   }
 
   #nextMessage(assignments: NodeAssignments, isFirst: boolean): AssignmentsMessage | undefined {
@@ -107,7 +121,7 @@ export class AssignmentFeed {
     };
     const changes = assignments.collect(source);
     if (assignments.sequence === appliesTo) {
-      this.#holds.hadNoChanges(assignments.nodeId, appliesTo + 1);
+      this.#acks.hadNoChanges(assignments.nodeId, appliesTo + 1);
       return undefined;
     }
     return {
@@ -116,7 +130,7 @@ export class AssignmentFeed {
       resultsIn: String(assignments.sequence),
       changes,
       more: false,
-      needsNoAck: !this.#holds.waitsFor(assignments.nodeId),
+      needsNoAck: !this.#acks.waitsFor(assignments.nodeId),
     };
   }
 
@@ -138,10 +152,11 @@ export class AssignmentFeed {
       } else if (event.table === "node") {
         const { id, status } = event.object;
         const isDead = status?.state === "DOWN" && !status.hostAnswers;
-        if (isDead || event.kind === "remove") this.#holds.nodeDown(id);
+        if (isDead || event.kind === "remove") this.#acks.nodeGone(id);
       }
       const task = goesOutOfService(event);
       if (task !== undefined) stopping.push(task);
+      if (event.table === "task" && lacksAddress(event.object)) this.#forwardings.giveWay();
     }
     this.#hold(stopping);
   }
@@ -151,28 +166,29 @@ export class AssignmentFeed {
     const networkIds = [
       ...new Set(tasks.flatMap((task) => task.networks.map(({ networkId }) => networkId))),
     ];
-    const waitingFor = new Map<string, number>();
-    for (const { id, status } of this.#store.view().all("node")) {
-      if (status?.state === "DOWN" && !tasks.some((task) => this.#isAwaited(id, task))) continue;
+    const view = this.#store.view();
+    const awaited: Awaited = new Map();
+    for (const node of view.all("node")) {
+      const { id, status } = node;
+      const isUser = () => this.#maySend(id) && tasks.some((task) => maySendTo(view, node, task));
+      if (status?.state === "DOWN" && !isUser()) continue;
       const assignments = this.#subscribers.get(id)?.assignments;
       // If this leader has not sent the node anything yet, nobody knows which tasks the node balances.
       const isConcerned =
         assignments?.isComplete !== true ||
         networkIds.some((networkId) => assignments.interests.networks.has(networkId));
-      if (isConcerned) waitingFor.set(id, (assignments?.sequence ?? 0) + 1);
+      if (isConcerned) awaited.set(id, (assignments?.sequence ?? 0) + 1);
     }
-    this.#holds.hold(tasks, waitingFor);
-    this.#proxyHolds.hold(tasks, this.#store.view());
+    this.#holds.hold(tasks, awaited);
+    this.#proxyHolds.hold(tasks, view);
     // Every node must either get a message, or find that it has no changes.
     for (const { wakeup } of this.#subscribers.values()) wakeup.wake();
   }
 
-  #isAwaited(nodeId: string, task: Task, isLate = false): boolean {
-    const view = this.#store.view();
-    const node = view.get("node", nodeId);
-    if (node === undefined) return false;
-    const hasTime = (!isLate && this.#isExpectedBack(nodeId)) || mayWaitForReturn(view, node, task);
-    return hasTime && isWorthWaiting(view, node, task);
+  #maySend(nodeId: string): boolean {
+    const status = this.#store.view().get("node", nodeId)?.status;
+    if (status === undefined) return false;
+    return status?.state !== "DOWN" || status.hostAnswers === true || this.#mayBeAlive(nodeId);
   }
 
   #markDirty({ scope, key }: DirtyItem): void {

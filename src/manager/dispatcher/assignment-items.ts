@@ -12,7 +12,7 @@ import type { ServiceAssignment } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { defaultVxlanPort } from "../../model/defaults.ts";
 import { needsOfNetwork } from "../../model/features/uses.ts";
-import { mayStillRun } from "../../model/may-still-run.ts";
+import { keepsAddresses, mayStillRun } from "../../model/may-still-run.ts";
 import {
   drainPeriodMs,
   keepSourcePorts,
@@ -62,7 +62,7 @@ export function isAssigned(task: Task): boolean {
   return task.nodeId !== "" && atLeast(task.status?.state ?? "NEW", "ASSIGNED");
 }
 
-/** Whether the task still needs its secrets, configs and networks. */
+/** Whether the task still needs its secrets and configs. */
 export function isLive(task: Task): boolean {
   return isAssigned(task) && mayStillRun(task);
 }
@@ -116,14 +116,16 @@ export function networkItem(
   };
 }
 
-/** The task's endpoint on each of its networks. They exist from ASSIGNED until the task has ended. */
+/** The task's endpoint on each of its networks. They exist from ASSIGNED on, for as long as it keeps its addresses. */
 export function endpointsOfTask(
   task: Task,
   node: Node | undefined,
   ingressNetworks: ReadonlySet<string>,
 ): EndpointAssignment[] {
-  if (!isLive(task) || task.networks.length === 0) return [];
-  const hostname = taskHostname(task, node);
+  if (!isAssigned(task) || !keepsAddresses(task) || task.networks.length === 0) return [];
+  // The successor of a task that has ended may have the same names.
+  const hasNames = mayStillRun(task);
+  const hostname = hasNames ? taskHostname(task, node) : "";
   return task.networks.flatMap((attachment) => {
     const [address, address6] = attachment.addresses;
     if (address === undefined) return [];
@@ -141,10 +143,11 @@ export function endpointsOfTask(
       address,
       ...(address6 !== undefined && { address6 }),
       dataPathAddress: node?.description?.dataPathAddress ?? "",
-      aliases: attachment.aliases,
+      aliases: hasNames ? attachment.aliases : [],
       hostname,
       serving: isServing(task),
       ...(servesIfReachable(task) && { servesIfReachable: true }),
+      ...(task.forwarding && { forwarding: task.forwarding }),
       ports: isIngress ? ingressPorts(task.endpoint) : [],
       ...(routed.length > 0 && { routed: { ports: routed } }),
       ...taskSources(node),

@@ -1,6 +1,7 @@
 import type { Assignment } from "../../gen/skep/Assignment.ts";
 import type { AssignmentChange } from "../../gen/skep/AssignmentChange.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { keepsAddresses } from "../../model/may-still-run.ts";
 import { adopted, isUnreachable } from "../../model/unreachable.ts";
 import {
   type ItemKey,
@@ -17,7 +18,7 @@ export interface NodeInterests {
   readonly tasks: ReadonlySet<string>;
   readonly secrets: ReadonlySet<string>;
   readonly configs: ReadonlySet<string>;
-  /** Networks of the node's live tasks, and the ingress networks. */
+  /** Networks on which the node's tasks have addresses, and the ingress networks. */
   readonly networks: ReadonlySet<string>;
 }
 
@@ -42,8 +43,9 @@ export function interestsOf(
   for (const task of tasks) {
     if (!isAssigned(task)) continue;
     interests.tasks.add(task.id);
-    if (!isLive(task)) continue;
+    if (!keepsAddresses(task)) continue;
     for (const { networkId } of task.networks) interests.networks.add(networkId);
+    if (!isLive(task)) continue;
     for (const { secretId } of task.spec?.container?.secrets ?? []) interests.secrets.add(secretId);
     for (const { configId } of task.spec?.container?.configs ?? []) interests.configs.add(configId);
   }

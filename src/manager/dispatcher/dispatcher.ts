@@ -94,7 +94,7 @@ export class Dispatcher {
   constructor(deps: DispatcherDeps) {
     this.#deps = deps;
     this.#log = deps.log.child({ module: "dispatcher" });
-    this.#feed = new AssignmentFeed(deps, (nodeId) => this.#missing.isExpectedBack(nodeId));
+    this.#feed = new AssignmentFeed(deps, (nodeId) => this.#missing.mayBeAlive(nodeId));
     this.#intake = new StatusIntake(deps);
     this.#attacher = new NetworkAttacher(deps);
     const wakeSession = (nodeId: string): void => this.#sessions.get(nodeId)?.wakeup.wake();
@@ -135,7 +135,7 @@ export class Dispatcher {
   /** Starts the dispatcher. Nodes that were up count as unknown until they open a session. */
   async start(): Promise<void> {
     const { store } = this.#deps;
-    this.#feed.start();
+    const fed = this.#feed.start();
     this.#missing.start();
     this.oneOffs.start();
     this.#unsubscribe = store.subscribe((events) => this.#apply(events));
@@ -146,6 +146,7 @@ export class Dispatcher {
         if (!this.#sessions.has(id)) changeNode(tx, id, afterLeaderChange);
       }),
     );
+    await fed;
   }
 
   /** Ends all sessions, so that agents connect to the new leader. */

@@ -1,27 +1,16 @@
 import { setPatientTimer } from "../../base/async/patient-timer.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
-import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { isUnreachable } from "../../model/unreachable.ts";
 import type { StoreEvent } from "../../store/objects.ts";
+import type { Acknowledgements, Awaited } from "./acknowledgements.ts";
 
 /** Maximum time that a stop is held back. On an overloaded machine, a node needed 3.2 s to update its rules. */
 const holdMaxMs = 10_000;
 const holdSteps = 5;
-/** After so many extensions a stop is late. */
-const extensionsMax = 7;
-const extensionMs = 5_000;
-
-/** Tasks that went out of service at the same time. */
-interface Hold {
-  tasks: readonly Task[];
-  /** By node: the number of the message that the node must have applied. */
-  readonly waitingFor: Map<string, number>;
-  timer: Timer;
-}
 
 /**
  * Returns the task if this change takes it out of service while it still runs, so that other nodes may still send it
@@ -45,112 +34,66 @@ export function isStopping(task: Task): boolean {
   );
 }
 
+export interface StopHoldsDeps {
+  readonly clock: Clock;
+  readonly acks: Acknowledgements;
+  readonly isDown: (nodeId: string) => boolean;
+  /** Takes over the wait for the nodes that have not answered. The tasks stop when it has resolved. It must not reject. */
+  readonly onOverdue: (tasks: readonly Task[], awaited: Awaited) => Promise<void>;
+  readonly onRelease: (task: Task) => void;
+}
+
 /**
  * Implements the stop order. A task that goes out of service is stopped only after every node that may send it requests
- * has removed it from its load balancers and DNS, or after 10 s. That includes nodes that cannot be reached, because
- * their rules work without the daemon. One that is expected back gets more time.
+ * has removed it from its load balancers and DNS. After 10 s, or if only nodes that are down are left, it is overdue.
  */
 export class StopHolds {
-  readonly #clock: Clock;
-  readonly #log: Logger;
-  readonly #onRelease: (task: Task) => void;
-  readonly #isAwaited: (nodeId: string, task: Task, isLate: boolean) => boolean;
-  readonly #holds = new Set<Hold>();
+  readonly #deps: StopHoldsDeps;
+  readonly #timers = new Map<Awaited, Timer>();
   readonly #taskIds = new Set<string>();
 
-  constructor(deps: {
-    readonly clock: Clock;
-    readonly log: Logger;
-    readonly onRelease: (task: Task) => void;
-    /** Whether the task's stop shall go on waiting for a node that is overdue. */
-    readonly isAwaited: (nodeId: string, task: Task, isLate: boolean) => boolean;
-  }) {
-    this.#isAwaited = deps.isAwaited;
-    this.#clock = deps.clock;
-    this.#log = deps.log;
-    this.#onRelease = deps.onRelease;
+  constructor(deps: StopHoldsDeps) {
+    this.#deps = deps;
   }
 
   has(taskId: string): boolean {
     return this.#taskIds.has(taskId);
   }
 
-  /** Whether a stop waits for an acknowledgement of this node. */
-  waitsFor(nodeId: string): boolean {
-    for (const { waitingFor } of this.#holds) if (waitingFor.has(nodeId)) return true;
-    return false;
-  }
-
-  /** Holds back the stop of `tasks`. `waitingFor` contains the number of the next message for each node. */
-  hold(tasks: readonly Task[], waitingFor: Map<string, number>): void {
-    if (waitingFor.size === 0) return;
-    const timer = setPatientTimer(this.#clock, holdMaxMs, holdSteps, () => this.#expire(hold, 0));
-    const hold: Hold = { tasks, waitingFor, timer };
-    this.#holds.add(hold);
+  /** Holds back the stop of `tasks`. `awaited` contains the number of the next message for each node. */
+  hold(tasks: readonly Task[], awaited: Awaited): void {
+    if (awaited.size === 0) return;
+    const { clock, acks, isDown } = this.#deps;
+    const end = () => this.#end(tasks, awaited);
+    const review = () => {
+      for (const nodeId of awaited.keys()) if (!isDown(nodeId)) return;
+      end();
+    };
     for (const { id } of tasks) this.#taskIds.add(id);
-  }
-
-  /** Must be called when a node gets all assignments again: its next message has number 1. */
-  resubscribed(nodeId: string): void {
-    for (const { waitingFor } of this.#holds) {
-      if (waitingFor.has(nodeId)) waitingFor.set(nodeId, 1);
-    }
-  }
-
-  /** Records that the node has applied all messages up to `sequence`. */
-  acknowledged(nodeId: string, sequence: number): void {
-    this.#stopWaiting(nodeId, (wanted) => wanted <= sequence);
-  }
-
-  /** Records that message `sequence` was not needed, because the node did not know the tasks. */
-  hadNoChanges(nodeId: string, sequence: number): void {
-    this.#stopWaiting(nodeId, (wanted) => wanted === sequence);
-  }
-
-  /** Must be called when the node's host is dead, or the node was removed. */
-  nodeDown(nodeId: string): void {
-    this.#stopWaiting(nodeId, () => true);
+    this.#timers.set(awaited, setPatientTimer(clock, holdMaxMs, holdSteps, end));
+    acks.watch(awaited, review);
+    review();
   }
 
   stop(): void {
-    for (const { timer } of this.#holds) timer.cancel();
-    this.#holds.clear();
+    for (const awaited of this.#timers.keys()) this.#forget(awaited);
     this.#taskIds.clear();
   }
 
-  #stopWaiting(nodeId: string, isDone: (wanted: number) => boolean): void {
-    for (const hold of this.#holds) {
-      const wanted = hold.waitingFor.get(nodeId);
-      if (wanted === undefined || !isDone(wanted)) continue;
-      hold.waitingFor.delete(nodeId);
-      if (hold.waitingFor.size === 0) this.#release(hold);
-    }
+  #end(tasks: readonly Task[], awaited: Awaited): void {
+    this.#forget(awaited);
+    if (awaited.size === 0) this.#release(tasks);
+    else void this.#deps.onOverdue(tasks, awaited).then(() => this.#release(tasks));
   }
 
-  #expire(hold: Hold, extensions: number): void {
-    const nodeIds = [...hold.waitingFor.keys()];
-    const isKept = (task: Task) =>
-      nodeIds.some((nodeId) => this.#isAwaited(nodeId, task, extensions >= extensionsMax));
-    const due = new Set(hold.tasks.filter((task) => !isKept(task)));
-    hold.tasks = hold.tasks.filter((task) => !due.has(task));
-    if (hold.tasks.length === 0) this.#holds.delete(hold);
-    else hold.timer = this.#clock.setTimer(extensionMs, () => this.#expire(hold, extensions + 1));
-    if (due.size === 0) return;
-    this.#log.warn(
-      { tasks: due.size, nodeIds },
-      "stopping tasks that these nodes may still send requests to, because they did not update their rules in time",
-    );
-    this.#letStop([...due]);
+  #forget(awaited: Awaited): void {
+    this.#timers.get(awaited)?.cancel();
+    this.#timers.delete(awaited);
+    this.#deps.acks.forget(awaited);
   }
 
-  #release(hold: Hold): void {
-    hold.timer.cancel();
-    this.#holds.delete(hold);
-    this.#letStop(hold.tasks);
-  }
-
-  #letStop(tasks: readonly Task[]): void {
+  #release(tasks: readonly Task[]): void {
     for (const { id } of tasks) this.#taskIds.delete(id);
-    for (const task of tasks) this.#onRelease(task);
+    for (const task of tasks) this.#deps.onRelease(task);
   }
 }

@@ -27,7 +27,7 @@ export interface RetentionRules {
 
 /**
  * Decides which tasks to remove from the store: those that should be removed and cannot run any more, and history
- * beyond the limit.
+ * beyond the limit. A task stays while its addresses lead to the other tasks of its service.
  */
 export function planReap(
   service: Service | undefined,
@@ -46,7 +46,10 @@ export function planReap(
       removed.push(...surplusHistory(service, slot, nodes, rules.limit));
     }
   }
-  return removed.map((task) => ({ kind: "removeTask", taskId: task.id }));
+  const hasOthers = service?.pendingDelete === false;
+  return removed
+    .filter((task) => !(hasOthers && task.forwarding))
+    .map((task) => ({ kind: "removeTask", taskId: task.id }));
 }
 
 // Saves describing the slots. A numbered slot keeps `limit` ended tasks, or at least two if it counts restart attempts.

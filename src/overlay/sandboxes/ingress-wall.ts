@@ -12,6 +12,8 @@ export interface IngressPorts {
   readonly byAddress: ReadonlyMap<string, readonly TaskPort[]>;
   /** The routed ports of the tasks that have any, by their addresses. */
   readonly routed?: ReadonlyMap<string, readonly number[]>;
+  /** By a task's address: those of its service's stopped tasks that forward connections of the mesh and the proxies. */
+  readonly forwarders?: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Pure: undefined if the node is on no ingress network. Ports without an address get `defaultIp`. */
@@ -25,11 +27,19 @@ export function ingressPorts(
   const nodes: string[] = [];
   const byAddress = new Map<string, readonly TaskPort[]>();
   const routed = new Map<string, readonly number[]>();
+  const stopped = endpoints.filter((one) => one.forwarding && one.networkId === networkId);
+  const forwarders = new Map<string, readonly string[]>();
   for (const endpoint of endpoints) {
     const { address, taskId, serviceId, local, networkId: id, ports = [], routedPorts } = endpoint;
     if (id === networkId && taskId === "") nodes.push(addressOf(address));
     if (id !== networkId || !local) continue;
     if (routedPorts !== undefined) routed.set(addressOf(address), routedPorts);
+    const own = stopped.filter((one) => one.serviceId === serviceId);
+    if (own.length > 0)
+      forwarders.set(
+        addressOf(address),
+        own.map((one) => addressOf(one.address)),
+      );
     const current = ofServices.get(serviceId)?.filter(({ mode }) => mode === "ingress") ?? [];
     const served: readonly TaskPort[] = ports.length > 0 ? ports : current;
     byAddress.set(
@@ -38,7 +48,13 @@ export function ingressPorts(
     );
   }
   nodes.sort((a, b) => (a < b ? -1 : Number(a > b)));
-  return { networkId, nodes, byAddress, ...(routed.size > 0 && { routed }) };
+  return {
+    networkId,
+    nodes,
+    byAddress,
+    ...(routed.size > 0 && { routed }),
+    ...(forwarders.size > 0 && { forwarders }),
+  };
 }
 
 /**
@@ -62,6 +78,9 @@ export function planIngressWall(
   // other tasks could forge X-Forwarded-For.
   const bound =
     family === 4 && ingress.nodes.length > 0 ? [...ports.filter(isBound), ...routed] : [];
+  const senders = ingress.nodes.concat(
+    ingress.forwarders?.get(addressOf(attachment.address)) ?? [],
+  );
   return [
     {
       name: "arrivals",
@@ -76,9 +95,7 @@ export function planIngressWall(
         ...(family === 6 ? ["icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept"] : []),
         `${family === 4 ? "ip" : "ip6"} daddr != ${addressOf(address)} drop`,
         ...matchesOf(ports.filter((port) => !isBound(port))).map((match) => `${match} accept`),
-        ...matchesOf(bound).map(
-          (match) => `${match} ip saddr { ${ingress.nodes.join(", ")} } accept`,
-        ),
+        ...matchesOf(bound).map((match) => `${match} ip saddr { ${senders.join(", ")} } accept`),
         // `skep network check` relies on these two answers.
         `${family === 4 ? "icmp" : "icmpv6"} type echo-request accept`,
         "meta l4proto tcp ct state new reject with tcp reset",

@@ -25,8 +25,14 @@ import type { NetworkSet } from "../networks/network-set.ts";
 import { withPrefix } from "../networks/plan-network.ts";
 import { backendOffset } from "../state/backends.ts";
 import { bridgeGateway, lastBridgeAddress, nextBridgeAddress } from "../state/bridge-addresses.ts";
-import type { Attachment, SandboxOptions, SandboxRecord } from "../state/network-state.ts";
+import type {
+  Attachment,
+  OverlayEndpoint,
+  SandboxOptions,
+  SandboxRecord,
+} from "../state/network-state.ts";
 import { planBalancer, type VirtualIps } from "./balancer-rules.ts";
+import { planForwardingRules } from "./forwarding-rules.ts";
 import { type IngressPorts, planIngressWall } from "./ingress-wall.ts";
 import { addIpv6Egress } from "./ipv6-egress.ts";
 import { addOverlayExtras } from "./overlay-extras.ts";
@@ -49,6 +55,8 @@ export interface SandboxSetOptions {
   readonly egressSources: SourceGuard;
   readonly virtualIps: () => VirtualIps;
   readonly segmentRules: SegmentRules;
+  /** This node's endpoints that forward connections. */
+  readonly forwarders: () => readonly OverlayEndpoint[];
   readonly ingressPorts: () => IngressPorts | undefined;
   /** Requests a run over all networks of the node, for a change of host ports or of unused networks. */
   readonly reconcile: () => Promise<void>;
@@ -122,6 +130,7 @@ export class SandboxSet {
         throw new ClusterError("ALREADY_EXISTS", `sandbox ${containerId} exists already`);
       }
       await this.#check(attachments, options);
+      await this.removeVacant((record) => sharesAddress(record.attachments, attachments));
       const { hostPorts, external } = options;
       // There must be no `await` from here to #add, or another sandbox could get the same address or host port.
       this.#checkOwnPorts(options);
@@ -148,6 +157,23 @@ export class SandboxSet {
       const sandbox = this.#sandboxes.get(containerId);
       if (sandbox !== undefined) await this.#remove(sandbox);
     });
+  }
+
+  /** Frees the sandbox's host ports, and keeps the rest. Does nothing if there is no such sandbox. */
+  vacate(containerId: string): Promise<void> {
+    return this.#mutex.run(containerId, async () => {
+      const sandbox = this.#sandboxes.get(containerId);
+      if (sandbox === undefined || sandbox.record.isVacant) return;
+      const { hostPorts } = sandbox.record;
+      sandbox.record = { ...sandbox.record, hostPorts: [], isVacant: true };
+      await this.#store.save(sandbox.record);
+      if (hostPorts.length > 0) await this.#options.reconcile();
+    });
+  }
+
+  async removeVacant(isDone: (record: SandboxRecord) => boolean): Promise<void> {
+    const done = this.all().filter(({ record }) => record.isVacant && isDone(record));
+    for (const { record } of done) await this.remove(record.containerId);
   }
 
   #bridgeAddresses(): string[] {
@@ -270,11 +296,18 @@ export class SandboxSet {
     const sandbox = new Sandbox(record, path, (family) => [
       ...planBalancer(record.attachments, this.#options.virtualIps(), offset, family),
       ...this.#options.segmentRules(family, record.attachments),
+      ...planForwardingRules(record.attachments, this.#options.forwarders(), family),
       ...planIngressWall(record.attachments, this.#options.ingressPorts(), family),
     ]);
     this.#sandboxes.set(record.containerId, sandbox);
     return sandbox;
   }
+}
+
+function sharesAddress(a: readonly Attachment[], b: readonly Attachment[]): boolean {
+  return a.some((one) =>
+    b.some(({ networkId, address }) => networkId === one.networkId && address === one.address),
+  );
 }
 
 function portTaken(port: PortUse, program = ""): ClusterError {

@@ -1,10 +1,14 @@
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import type { IpFamily } from "../../base/cidr.ts";
+import { setSysctls } from "../../network/kernel/commands.ts";
 import { namespaceExists } from "../../network/kernel/namespace-file.ts";
 import type { Chain } from "../../network/kernel/plan-table.ts";
 import { RuleTable } from "../../network/kernel/rule-table.ts";
 import { sandboxTable } from "../../network/names.ts";
 import type { SandboxRecord } from "../state/network-state.ts";
+import { forwardingChain } from "./forwarding-rules.ts";
+
+const forwardingSysctls = { 4: { "ipv4/ip_forward": "1" }, 6: { "ipv6/conf/all/forwarding": "1" } };
 
 /** A container's network namespace and the load balancer in it. */
 export class Sandbox {
@@ -42,6 +46,8 @@ export class Sandbox {
       for (const family of [4, 6] as const) {
         if (verify) await this.#tables[family].check();
         const chains = this.#plan(family);
+        if (chains.some(({ name }) => name === forwardingChain))
+          setSysctls(this.path, forwardingSysctls[family]);
         if (chains.length > 0) await this.#tables[family].show(chains);
       }
     } catch (error) {

@@ -52,6 +52,14 @@ export interface OverlayEndpoint {
   readonly ports?: readonly TaskPort[];
   /** On the ingress network: the TCP ports to which the nodes' proxies connect. */
   readonly routedPorts?: readonly number[];
+  /** Set for a task that has left the load balancers, while some nodes have not heard of that. */
+  readonly forwarding?: Forwarding;
+}
+
+/** New connections `from` these addresses go on `to` those. Both lists have both families, and no prefixes. */
+export interface Forwarding {
+  readonly from: readonly string[];
+  readonly to: readonly string[];
 }
 
 /** A port published on every node, and the task's port behind it. */
@@ -131,4 +139,6 @@ export interface SandboxRecord extends SandboxOptions {
   readonly attachments: readonly Attachment[];
   /** The sandbox's address on the egress bridge, "" if it has none. */
   readonly bridgeAddress: string;
+  /** Its container has ended, and it stays only to forward connections. */
+  readonly isVacant?: boolean;
 }

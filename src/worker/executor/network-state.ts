@@ -3,6 +3,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { asksForEncryption } from "../../model/networks/encrypted-network.ts";
 import type { HostPort, NetworkState, TaskPort } from "../../overlay/state/network-state.ts";
 import type { UsableSet } from "../paths/usable-set.ts";
+import { forwardingOf } from "./forwarding.ts";
 
 /** Pure: converts the assignments of this node to the networks, endpoints and services that the overlay must set up. */
 export function planNetworkState(set: UsableSet, nodeId: string): NetworkState {
@@ -38,6 +39,7 @@ export function planNetworkState(set: UsableSet, nodeId: string): NetworkState {
       ...(endpoint.peer ? { peer: endpoint.peer } : {}),
       ports: endpoint.ports.map(portOf),
       ...(endpoint.routed && { routedPorts: endpoint.routed.ports }),
+      ...(endpoint.forwarding && { forwarding: forwardingOf(endpoint, set.endpoint.values()) }),
     })),
     services: [...set.service.values()].map((service) => ({
       id: service.id,

@@ -11,7 +11,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskLinks } from "../../local-networks/task-links.ts";
 import { drainPeriodMs } from "../../model/networks/balancer-labels.ts";
 import { routedPorts } from "../../model/routes/service-routes.ts";
-import { taskName } from "../../model/task-name.ts";
+import { containerIdOf, taskName } from "../../model/task-name.ts";
 import { nameServersOf } from "../../model/task-options.ts";
 import { durationMs } from "../../model/time.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
@@ -64,7 +64,10 @@ export class TaskNetworking {
   /** Applies new assignments. Resolves when DNS and load balancers of this node are up to date. */
   apply(set: UsableSet): Promise<void> {
     this.#set = set;
-    const applied = this.#deps.overlay.apply(planNetworkState(set, this.#deps.nodeId));
+    const { overlay, nodeId } = this.#deps;
+    const applied = overlay
+      .apply(planNetworkState(set, nodeId))
+      .then(() => overlay.removeVacantSandboxes((id) => !this.#forwards(id)));
     this.#applied = applied;
     const isStillThere = (id: string) => this.#set.network.has(id);
     this.#setUp = new Set([...this.#setUp].filter(isStillThere));
@@ -139,6 +142,7 @@ export class TaskNetworking {
     if (task.networks.length === 0) return;
     const sandbox = this.#deps.overlay.sandboxes().find(({ id }) => id === containerId);
     if (sandbox === undefined) return;
+    if (task.forwarding) await this.#applied;
     // The task has its service's labels only as they were at its creation.
     const period = this.#set.service.get(task.serviceId)?.drainPeriod;
     const periodMs = durationMs(period, drainPeriodMs(task.serviceAnnotations?.labels));
@@ -154,7 +158,15 @@ export class TaskNetworking {
     await this.#deps.dns.removeSandbox(containerId);
     await this.#deps.taskLinks.disconnect(containerId);
     this.#zones.clear();
-    await this.#deps.overlay.removeSandbox(containerId);
+    if (this.#forwards(containerId)) await this.#deps.overlay.vacateSandbox(containerId);
+    // The forwarding may have ended meanwhile.
+    if (!this.#forwards(containerId)) await this.#deps.overlay.removeSandbox(containerId);
+  }
+
+  #forwards(containerId: string): boolean {
+    for (const { forwarding, taskId } of this.#set.endpoint.values())
+      if (forwarding && containerIdOf(taskId) === containerId) return true;
+    return false;
   }
 
   async #serveNames(task: Task, containerId: string, namespacePath: string): Promise<void> {

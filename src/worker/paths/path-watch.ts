@@ -83,6 +83,12 @@ export class PathWatch {
   /** Takes new assignments, and returns `usable`. */
   follow(set: AssignmentSet): UsableSet {
     this.#isSwitching ||= switchesEncryption(this.#set, set);
+    // Neither end of a forwarded connection learns otherwise that the way between them is gone.
+    const closed = [...this.#set.endpoint.values()].filter(
+      ({ id, forwarding }) =>
+        forwarding?.nodeIds.includes(this.#deps.nodeId) && !set.endpoint.has(id),
+    );
+    if (closed.length > 0) this.#deps.onGone(closed);
     this.#set = set;
     this.#planSoon();
     // A new task behind a broken path must get no traffic. Otherwise one plan serves all messages of a round.

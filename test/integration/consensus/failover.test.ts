@@ -160,7 +160,6 @@ describe("failures of daemons and hosts", function () {
       );
     });
     await leader.stop("SIGKILL");
-    // Its host still answers, so the stops first wait about 40 s for its daemon.
     await until("the end of the update", 80_000, async () => {
       const { status, body } = await other.api("GET", "/services/web");
       return status === 200 && (body as ServiceJson).UpdateStatus?.State === "completed";

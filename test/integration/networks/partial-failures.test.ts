@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
-import { getJson, keepLogs, skep, sorted } from "../../support/cluster/test-cluster.ts";
+import { getJson, keepLogs, serviceOf, skep, sorted } from "../../support/cluster/test-cluster.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { type Clients, describeOutcomes } from "../../support/partitions/clients.ts";
 import { describeFaults, type Fault, inject } from "../../support/partitions/faults.ts";
@@ -11,7 +13,7 @@ import {
   needlesslyStopped,
   pathsToName,
 } from "../../support/partitions/oracle.ts";
-import { scenarioNodes, scenarioOf } from "../../support/partitions/scenario.ts";
+import { type Episode, scenarioNodes, scenarioOf } from "../../support/partitions/scenario.ts";
 import { ServingCluster } from "../../support/partitions/serving-cluster.ts";
 import { until } from "../../support/until.ts";
 import { wholeNumber } from "../../support/whole-number.ts";
@@ -54,9 +56,10 @@ for (const seed of seeds) {
       await network?.destroy();
     });
 
-    for (const faults of episodes) {
-      it(`keeps serving with ${describeFaults(faults)}`, () =>
-        checkEpisode(cluster, clients, faults));
+    for (const episode of episodes) {
+      const update = episode.update ? `, during a ${episode.update} update` : "";
+      it(`keeps serving with ${describeFaults(episode.faults)}${update}`, () =>
+        checkEpisode(cluster, clients, episode));
     }
   });
 }
@@ -64,7 +67,7 @@ for (const seed of seeds) {
 async function checkEpisode(
   cluster: ServingCluster,
   clients: Clients,
-  faults: readonly Fault[],
+  { faults, update }: Episode,
 ): Promise<void> {
   await eventually(() => checkConverged(cluster));
   const before = cluster.processes();
@@ -73,6 +76,7 @@ async function checkEpisode(
   try {
     for (const fault of faults) repairs.push(await inject(cluster, fault));
     await pause(faultMinMs);
+    if (update) await updateWeb(cluster, update);
     await clients.untilServed(waitMs, (request) => isOwed(request, faults, before));
     await eventually(() => checkNamed(cluster, faults));
     const running = (name: string) => cluster.processes().filter(({ service }) => service === name);
@@ -87,7 +91,8 @@ async function checkEpisode(
   await eventually(() => checkConverged(cluster));
   await clients.untilServed(waitMs);
 
-  assert.deepEqual(needlesslyStopped(before, cluster.processes(), faults), [], "stopped tasks");
+  const kept = before.filter(({ service }) => !update || service !== "web");
+  assert.deepEqual(needlesslyStopped(kept, cluster.processes(), faults), [], "stopped tasks");
   // A second copy of the volume would give out the same numbers again.
   const written = clients.outcomes.filter(({ service, isOk }) => service === "db" && isOk);
   const rows = new Set(written.map(({ text }) => text.split(" ")[1]));
@@ -97,6 +102,14 @@ async function checkEpisode(
     (one) => !one.isOk && isOwed(one, faults, before),
   );
   assert.deepEqual(describeOutcomes(failed, startMs), [], "failed requests");
+}
+
+async function updateWeb(cluster: ServingCluster, order: string): Promise<void> {
+  const flags = ["--detach", "--force", "--no-resolve-image", `--update-order=${order}`];
+  await skep(cluster.daemon(1), "service", "update", ...flags, "--update-monitor=1s", "web");
+  await eventually(async () => {
+    assert.equal((await serviceOf(cluster.daemon(1), "web")).UpdateStatus?.State, "completed");
+  });
 }
 
 async function checkNamed(cluster: ServingCluster, faults: readonly Fault[]): Promise<void> {
@@ -127,6 +140,10 @@ async function checkConverged(cluster: ServingCluster): Promise<void> {
     sorted(processes.map(({ taskId }) => taskId)),
     sorted(wanted.map(({ ID }) => ID)),
   );
+  const sandboxes = cluster.daemons.flatMap(({ host }) =>
+    readdirSync(join(host.stateDir, "x/sandboxes")),
+  );
+  assert.equal(sandboxes.length, processes.length, "stopped tasks have given up their addresses");
 }
 
 /** Repeats a check until it passes. After the deadline, it fails with the check's own error. */

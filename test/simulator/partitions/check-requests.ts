@@ -28,7 +28,8 @@ function checkClient(
   const backends = client.backends
     .filter(({ serviceId }) => serviceId === id)
     .flatMap(({ taskId }) => ground.runs.findLast(({ task }) => task.id === taskId) ?? []);
-  const failing = backends.filter((run) => run.end || !reaches(run));
+  const isForwarded = (run: Run) => forwards(witness, run, client);
+  const failing = backends.filter((run) => (run.end && !isForwarded(run)) || !reaches(run));
   if (backends.length > 0 && failing.length === 0) return;
   const describe = (run: Run | undefined) =>
     run
@@ -38,6 +39,9 @@ function checkClient(
     witness.tolerate(0, `${describe(failing[0])}, though only the control plane was hit`);
     return;
   }
+  const stopped = failing.find((run) => run.end === "stopped" && witness.isMember(run.host));
+  if (witness.hasOnlyControlFaults && stopped)
+    witness.tolerate(0, `${describe(stopped)}, though only the control plane was hit`);
   // Without a daemon, nothing changes a host's rules.
   if (ground.away.has(client.name)) return;
   const hearsOf = (run: Run) => witness.isInTouch(client.name) && witness.isInTouch(run.host);
@@ -54,4 +58,20 @@ function checkClient(
     else if (!reaches(run) || run.host === client.name || hearsOf(run))
       witness.tolerate(avoidMs, describe(run));
   }
+}
+
+/** Whether the kernel of the run's host passes the client's requests on to the backends of that host. */
+function forwards(
+  { ground, hosts, world }: Witness,
+  { task, host }: Run,
+  client: SimHost,
+): boolean {
+  const endpoints = hosts.find(({ name }) => name === host)?.assignments.endpoint.values() ?? [];
+  const isForwarded =
+    ground.sandboxes.has(task.id) &&
+    [...endpoints].some(
+      ({ taskId, forwarding }) => taskId === task.id && forwarding?.nodeIds.includes(client.name),
+    );
+  if (isForwarded) world.count("request forwarded by a stopped task");
+  return isForwarded;
 }

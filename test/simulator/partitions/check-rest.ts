@@ -16,6 +16,8 @@ export function whyNotAtRest(witness: Witness): string | undefined {
   if (leader === undefined) return "there is no leader";
   const node = [...view.all("node")].find(({ status }) => status?.state !== "READY_NODE");
   if (node) return `${node.id} is ${node.status?.state}`;
+  const forwarder = [...view.all("task")].find(({ forwarding }) => forwarding);
+  if (forwarder) return `${slotName(forwarder)} still forwards requests`;
   const short = new Set<string>();
   for (const service of witness.services) {
     const runs = witness.ground.running(service.id);

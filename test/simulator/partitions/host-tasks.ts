@@ -83,6 +83,7 @@ export class HostTasks {
   step(daemon: TaskDaemon): void {
     for (const [id, local] of this.#tasks) {
       if (isTerminal(local.status.state)) {
+        if (!local.isAssigned || !local.task.forwarding) this.#world.ground.sandboxes.delete(id);
         if (!local.isAssigned) this.#tasks.delete(id);
         continue;
       }
@@ -95,7 +96,7 @@ export class HostTasks {
     const { task, status, run } = local;
     if (isTerminal(state)) {
       this.#volumes?.containers.delete(task.id);
-      this.#world.ground.sandboxes.delete(task.id);
+      if (!task.forwarding) this.#world.ground.sandboxes.delete(task.id);
     }
     const timestamp = toTimestamp(clock.now());
     const runningAt = status.runningAt ?? (state === "RUNNING" ? timestamp : null);

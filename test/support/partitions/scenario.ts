@@ -1,14 +1,21 @@
 import { must } from "../../../src/base/assert.ts";
 import { seededRandom } from "../seeded-random.ts";
-import type { Fault, NodeFault, PathFault } from "./faults.ts";
+import { between, type Fault, type NodeFault, type PathFault } from "./faults.ts";
 import type { Layout } from "./serving-cluster.ts";
 
 export const scenarioNodes = [1, 2, 3, 4];
 
+export interface Episode {
+  /** They last at the same time. */
+  readonly faults: readonly Fault[];
+  /** The order in which the user replaces all tasks of `web` meanwhile. */
+  readonly update?: "start-first" | "stop-first";
+}
+
 export interface Scenario {
   readonly layout: Layout;
-  /** Sets of faults that last at the same time. The first hits only the control plane. */
-  readonly episodes: readonly (readonly Fault[])[];
+  /** The first hits only the control plane. In half of the seeds, a node misses an update in a third one. */
+  readonly episodes: readonly Episode[];
 }
 
 /** Any four seeds in a row have one and three managers, each plain and encrypted. */
@@ -47,9 +54,20 @@ export function scenarioOf(seed: number): Scenario {
     ],
     [[ofData, ofData, ofHost], any, any],
   ];
+  const episodes = choices.map((draws) => ({
+    faults: distinct(draws.flatMap((kinds) => pick(kinds)())),
+  }));
+  const node = pick(otherThan(1));
+  const missedUpdate: Episode = {
+    faults: pick<Fault[]>([
+      [{ kind: pick(["daemon stopped", "daemon killed", "daemon frozen"] as const), node }],
+      between("control", node, otherThan(node)),
+    ]),
+    update: pick(["start-first", "stop-first"] as const),
+  };
   return {
     layout: { kind: "skepd", managers, isEncrypted: seed % 4 >= 2, webOn, dataOn },
-    episodes: choices.map((draws) => distinct(draws.flatMap((kinds) => pick(kinds)()))),
+    episodes: [0, 3].includes(seed % 4) ? [...episodes, missedUpdate] : episodes,
   };
 }
 

@@ -73,6 +73,7 @@ const taskFields = {
   hostname: text,
   earlierRestarts: statusFields.localRestarts,
   unreachable: fc.record({ isReplaced: fc.boolean(), isReported: fc.boolean() }),
+  forwarding: fc.record({ nodeIds: fc.array(text) }),
   trafficFailure: fc.record({ reason: text }),
   startPeriodMs: fc.integer({ min: 1, max: 86_400_000 }),
 } satisfies Record<Exclude<keyof TaskInput, `_${string}`>, fc.Arbitrary<unknown>>;

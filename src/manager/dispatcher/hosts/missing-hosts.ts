@@ -32,8 +32,6 @@ const stepMs = 200;
 const witnessesMax = 50;
 /** So many dead hosts are asked about, which leaves room for those that go missing later. */
 const lostMax = reportedPathsMax / 2;
-/** An upgrade or a short cut is over by then. Updates stand still for this long. */
-const returnMs = 35_000;
 /** Nodes that were cut off together return within this time. */
 const followMs = 10_000;
 
@@ -147,13 +145,9 @@ export class MissingHosts {
     return host !== undefined && isAnswering(host.evidence);
   }
 
-  /**
-   * Whether the node will probably take its assignments soon. Its host answers, and it has not been missing for long.
-   * Or a node has just returned: then the leader's own link may have been cut, and the others follow.
-   */
-  isExpectedBack(nodeId: string): boolean {
-    if (this.#deps.clock.monotonic() - this.#lastReturnMs < followMs) return true;
-    return this.answers(nodeId) && (this.#missing.get(nodeId)?.evidence.ageMs ?? 0) < returnMs;
+  /** Whether the host answers, or a node has just returned. Then the leader's own link may have been cut, and the others follow. */
+  mayBeAlive(nodeId: string): boolean {
+    return this.answers(nodeId) || this.#deps.clock.monotonic() - this.#lastReturnMs < followMs;
   }
 
   contactOf(nodeId: string): Contact {

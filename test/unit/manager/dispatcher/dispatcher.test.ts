@@ -9,7 +9,7 @@ import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { Dispatcher } from "../../../../src/manager/dispatcher/dispatcher.ts";
 import { recordRemoved } from "../../../../src/manager/membership/removed-members.ts";
 import { noLongerFits } from "../../../../src/model/may-still-run.ts";
-import { aNetwork, aNode, aTask } from "../../../support/fakes/builders.ts";
+import { aNetwork, aNode, aService, aTask } from "../../../support/fakes/builders.ts";
 import { settle } from "../../../support/fakes/fake-clock.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
@@ -452,34 +452,80 @@ describe("the dispatcher", () => {
       return one.messages.flatMap(brief).includes("task task1 SHUTDOWN");
     }
 
-    for (const awaySeconds of [1, 20]) {
-      it(`waits about 40 s for a host that answers, whose daemon has been away for ${awaySeconds} s`, async () => {
-        kind = "answering";
-        const [one] = await twoNodes();
-        await stopsWithin(one, awaySeconds);
-        await shutDown("task1");
-        assert.equal(await stopsWithin(one, 42 - awaySeconds), false);
-        assert.equal(await stopsWithin(one, 6), true);
+    const forwardedNodes = () => memory.store.view().get("task", "task1")?.forwarding?.nodeIds;
+
+    /** Stops the first node's task while the second node's daemon has been away for so long. */
+    async function stopUnheard(awaySeconds: number): Promise<Agent> {
+      kind = "answering";
+      memory.seed("service", aService());
+      const [one] = await twoNodes();
+      await stopsWithin(one, awaySeconds);
+      await shutDown("task1");
+      return one;
+    }
+
+    for (const [awaySeconds, waitSeconds] of [
+      [1, 11],
+      [20, 1],
+    ] as const) {
+      it(`forwards for a host whose daemon has been away for ${awaySeconds} s, until 10 s after its return`, async () => {
+        const one = await stopUnheard(awaySeconds);
+        assert.equal(await stopsWithin(one, waitSeconds), true);
+        await stopsWithin(one, 100);
+        assert.deepEqual(forwardedNodes(), ["node2"]);
+        dispatcher.acknowledge("node2", (await connect("node2")).sessionId, "1");
+        await stopsWithin(one, 9);
+        assert.deepEqual(forwardedNodes(), ["node2"]);
+        await stopsWithin(one, 2);
+        assert.equal(forwardedNodes(), undefined);
       });
     }
 
-    it("does not wait for that host with the last task of a service", async () => {
-      kind = "answering";
-      const [one] = await twoNodes();
-      await stopsWithin(one, 20);
-      await shutDown("task2");
-      await shutDown("task1");
-      assert.equal(await stopsWithin(one, 1), true);
-    });
+    const endings: Record<string, () => unknown> = {
+      "the host has died": () => {
+        kind = "silent";
+      },
+      "the node is removed": () => memory.store.update((tx) => tx.remove("node", "node2")),
+      "a task gets no address": () =>
+        memory.store.update((tx) =>
+          tx.create("task", aTask({ id: "new", status: { state: "NEW", err: "no address" } })),
+        ),
+    };
+    for (const [name, end] of Object.entries(endings)) {
+      it(`forwards no longer when ${name}`, async () => {
+        const one = await stopUnheard(20);
+        await stopsWithin(one, 1);
+        assert.deepEqual(forwardedNodes(), ["node2"]);
+        await end();
+        await stopsWithin(one, 20);
+        assert.equal(forwardedNodes(), undefined);
+      });
+    }
 
-    it("waits for the other nodes when the first returns after the leader was cut off", async () => {
+    for (const [address, want] of [
+      ["10.0.1.5/24", ["node2"]],
+      ["10.0.1.6/24", undefined],
+    ] as const) {
+      it(`${want ? "goes on forwarding" : "gives up an address that an older leader gave away"} after a change of leader`, async () => {
+        const ended = { status: { state: "SHUTDOWN" }, desiredState: "SHUTDOWN" } as const;
+        memory.seed(
+          "task",
+          { ...onNetwork("task1", "node1", address), ...ended, forwarding: { nodeIds: ["node2"] } },
+          onNetwork("task2", "node2", "10.0.1.6/24"),
+        );
+        await start();
+        assert.deepEqual(forwardedNodes(), want);
+      });
+    }
+
+    it("forwards for the other nodes when the first returns after the leader was cut off", async () => {
+      memory.seed("service", aService());
       await twoNodes();
       await memory.clock.run(30_000);
       const one = await connect("node1");
       await shutDown("task1");
-      assert.equal(await stopsWithin(one, 5), false);
-      dispatcher.acknowledge("node2", (await connect("node2")).sessionId, "1");
       assert.equal(await stopsWithin(one, 1), true);
+      assert.deepEqual(forwardedNodes(), ["node2"]);
     });
 
     it("continues after a change of leader", async () => {

@@ -75,9 +75,7 @@ describe("the host of a missing node", () => {
   it("stops answering when it dies, and a reboot without the daemon does not undo that", async () => {
     const { clock, world, missing, written } = setUp("answering");
     await clock.run(35_000);
-    assert.deepEqual([missing.isExpectedBack("a"), missing.questionFor("b")], [true, {}]);
-    await clock.run(10_000);
-    assert.equal(missing.isExpectedBack("a"), false);
+    assert.deepEqual([missing.mayBeAlive("a"), missing.questionFor("b")], [true, {}]);
     world.kernel = "silent";
     await clock.run(5_200);
     world.kernel = "answering";

@@ -190,6 +190,20 @@ describe("enforceConstraints", () => {
   });
 });
 
+describe("a removed task that forwards connections", () => {
+  const ended = { status: { state: "SHUTDOWN" }, desiredState: "REMOVE" } as const;
+  const task = aTask({ ...ended, forwarding: { nodeIds: ["node2"] } });
+  for (const [name, service, want] of [
+    ["stays in the store", aService(), []],
+    ["holds up no removal of its service", aService({ pendingDelete: true }), ["task1"]],
+    ["goes with its service", undefined, ["task1"]],
+  ] as const) {
+    it(name, () => {
+      assert.deepEqual(idsOf(planReap(service, [task], nodes, { limit: 5 }), "removeTask"), want);
+    });
+  }
+});
+
 describe("planOrphans", () => {
   const downAtMs = 1_700_000_000_000;
   const down = aNode({

@@ -1,0 +1,48 @@
+import { familyOf, type IpFamily } from "../../base/cidr.ts";
+import { addressOf } from "../../base/ip.ts";
+import { balancerChain, type Chain } from "../../network/kernel/plan-table.ts";
+import type { Attachment, OverlayEndpoint } from "../state/network-state.ts";
+
+/** A namespace that has this chain must forward packets. */
+export const forwardingChain = "forwarding";
+
+/**
+ * Pure: the chains that pass new connections to a stopped task on to others (decision 0193). The source becomes the
+ * stopped task's address, so that the answers come back this way. Probes are still answered here.
+ */
+export function planForwardingRules(
+  attachments: readonly Attachment[],
+  endpoints: readonly OverlayEndpoint[],
+  family: IpFamily,
+): Chain[] {
+  const header = family === 4 ? "ip" : "ip6";
+  const ofFamily = (ips: readonly string[] = []) => ips.filter((ip) => familyOf(ip) === family);
+  const ways = attachments.flatMap(({ networkId, address, address6 }, index) => {
+    const own = family === 4 ? address : address6;
+    const { forwarding } =
+      endpoints.find((one) => one.networkId === networkId && one.address === address) ?? {};
+    const [from, targets] = [ofFamily(forwarding?.from), ofFamily(forwarding?.to)];
+    if (own === undefined || from.length === 0 || targets.length === 0) return [];
+    const source = `${header} saddr { ${from.join(", ")} }`;
+    return { link: `eth${index}`, ip: addressOf(own), source, targets };
+  });
+  if (ways.length === 0) return [];
+  return [
+    ...ways.map(({ link, targets }) => balancerChain(`forward_${link}`, { targets })),
+    {
+      name: forwardingChain,
+      hook: "type nat hook prerouting priority -110",
+      rules: ways.map(
+        ({ link, ip, source }) =>
+          `iifname "${link}" ${source} ${header} daddr ${ip} meta l4proto { tcp, udp, sctp } goto forward_${link}`,
+      ),
+    },
+    {
+      name: "forwarded",
+      hook: "type nat hook postrouting priority 90",
+      rules: ways.map(
+        ({ link, ip, source }) => `oifname "${link}" ${source} ct status dnat snat to ${ip}`,
+      ),
+    },
+  ];
+}
