@@ -12,7 +12,7 @@ import { cellsOf, detailsOf, heading } from "./report.ts";
 import { type Row, rows } from "./rows.ts";
 
 // Counts failed requests and stopped tasks under partial failures, with a new cluster for each row and product.
-// Usage: main [--rows mtu,frozen] [--products today,0.5.0,swarm] [--at-once 10] [--encrypted] [--details]
+// Usage: main [--rows mtu,frozen] [--products today,0.5.0,swarm] [--at-once 4] [--encrypted] [--details]
 
 type Product = Pick<Layout, "kind" | "build" | "isEncrypted">;
 
@@ -32,7 +32,7 @@ const { values: options } = parseArgs({
   options: {
     rows: { type: "string", default: Object.keys(rows).join() },
     products: { type: "string", default: Object.keys(products).join() },
-    "at-once": { type: "string", default: "10" },
+    "at-once": { type: "string", default: String(2 * cpus().length) },
     encrypted: { type: "boolean", default: false },
     details: { type: "boolean", default: false },
   },
