@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Random } from "../../base/random.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
+import type { Node } from "../../gen/skep/Node.ts";
 import type { TunnelKeys } from "../../gen/skep/TunnelKeys.ts";
 import { isEncrypted } from "../../model/networks/encrypted-network.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
@@ -19,7 +20,8 @@ export function tunnelKeysReconciler(random: Random): Reconciler {
       if (event.table === "network")
         return isEncrypted(event.object) || isEncrypted(event.previous) ? ["keys"] : [];
       const matters =
-        event.table === "cluster" || (event.table === "node" && event.kind !== "update");
+        event.table === "cluster" ||
+        (event.table === "node" && (event.kind !== "update" || postponesRenewal(event.previous)));
       return matters && view.cluster()?.tunnelKeys ? ["keys"] : [];
     },
     allKeys: (view) =>
@@ -31,13 +33,15 @@ export function tunnelKeysReconciler(random: Random): Reconciler {
         const { tunnelKeys, ...withoutKeys } = cluster;
         return { changes: tunnelKeys ? [(tx) => tx.update("cluster", withoutKeys)] : [] };
       }
-      const nodeIds = [...view.all("node")].map(({ id }) => id);
-      const tunnelKeys = nextTunnelKeys(cluster, nodeIds, nowMs, newSeed);
+      const nodes = [...view.all("node")];
+      const tunnelKeys = nextTunnelKeys(cluster, nodes, nowMs, newSeed);
       return {
         changes: isDeepStrictEqual(tunnelKeys, cluster.tunnelKeys)
           ? []
           : [(tx) => tx.update("cluster", { ...cluster, tunnelKeys })],
-        wakeAtMs: timestampMs(tunnelKeys.renewedAt) + renewalMs,
+        ...(!nodes.some(postponesRenewal) && {
+          wakeAtMs: timestampMs(tunnelKeys.renewedAt) + renewalMs,
+        }),
       };
     },
   };
@@ -48,16 +52,21 @@ export function tunnelKeysReconciler(random: Random): Reconciler {
  * a manager has left, because it knew them all.
  */
 export function nextTunnelKeys(
-  { tunnelKeys: keys, rootCa, removedRaftIds }: Cluster,
-  nodeIds: readonly string[],
+  cluster: Cluster,
+  nodes: readonly Node[],
   nowMs: number,
   newSeed: () => Buffer,
 ): TunnelKeys {
-  const trust = `${rootCa?.caCertDigest ?? ""}/${removedRaftIds.at(-1)?.raftId ?? 0}`;
-  const nodeNumbers = numberNodes(nodeIds, keys?.nodeNumbers ?? {});
+  const { tunnelKeys: keys } = cluster;
+  const trust = trustOf(cluster);
+  const nodeNumbers = numberNodes(
+    nodes.map(({ id }) => id),
+    keys?.nodeNumbers ?? {},
+  );
   // A leader whose clock was far ahead must not postpone the next renewal.
   const ageMs = Math.abs(nowMs - timestampMs(keys?.renewedAt));
-  if (keys?.trust === trust && ageMs < renewalMs) return { ...keys, nodeNumbers };
+  const isDue = keys?.trust !== trust || ageMs >= renewalMs;
+  if (keys && (!isDue || nodes.some(postponesRenewal))) return { ...keys, nodeNumbers };
   return {
     identitySeed: keys?.identitySeed ?? newSeed(),
     pairSeed: newSeed(),
@@ -65,6 +74,16 @@ export function nextTunnelKeys(
     trust,
     nodeNumbers,
   };
+}
+
+/** Whether the node's host serves without its daemon, and would lose its encrypted paths if the others got new keys. */
+export function postponesRenewal(node: Node | undefined): boolean {
+  return node?.status?.hostAnswers === true && node.spec?.availability !== "DRAIN";
+}
+
+/** Changes when somebody may know the keys who is no longer trusted. */
+export function trustOf({ rootCa, removedRaftIds }: Cluster): string {
+  return `${rootCa?.caCertDigest ?? ""}/${removedRaftIds.at(-1)?.raftId ?? 0}`;
 }
 
 /** Nodes keep their numbers, and new nodes get the lowest free ones. */

@@ -14,18 +14,26 @@ import { encryptsAll } from "../../model/networks/network-settings.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { usesIngress } from "../allocator/allocate-service.ts";
+import { postponesRenewal, trustOf } from "../encryption/tunnel-keys.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 
-/** Pure: the nodes on which encrypted networks do not work. */
+/** Pure: the nodes on which encrypted networks do not work, or for which distrusted keys stay in use. */
 export function tunnelProblems(view: StoreView): Problem[] {
-  if (!view.cluster()?.tunnelKeys) return [];
-  const ready = [...view.all("node")].filter(({ status }) => status?.state === "READY_NODE");
-  return ready.flatMap((node) => {
+  const cluster = view.cluster();
+  if (!cluster?.tunnelKeys) return [];
+  const isDistrusted = cluster.tunnelKeys.trust !== trustOf(cluster);
+  return [...view.all("node")].flatMap((node) => {
     const name = hostnameOf(node);
     const problem = (text: string) =>
       problemOf({ object: "node", objectId: node.id, name, stack: "" }, "encryption", text);
+    if (isDistrusted && postponesRenewal(node)) {
+      return problem(
+        `a manager has left or the root CA has changed, but the keys of encrypted networks are not renewed, because that would cut node ${name} off: bring its daemon back, or give up its tasks with "skep node update --availability drain ${name}"`,
+      );
+    }
+    if (node.status?.state !== "READY_NODE") return [];
     const { obstacle = "" } = node.description?.tunnelFaults ?? {};
-    if (encryptsAll(view.cluster()?.spec) && !hasFeature(node.description, "encryption"))
+    if (encryptsAll(cluster.spec) && !hasFeature(node.description, "encryption"))
       return problem(`node ${name} cannot use encrypted networks: upgrade Skep there`);
     if (obstacle !== "") return problem(`node ${name} cannot use encrypted networks: ${obstacle}`);
     return [];

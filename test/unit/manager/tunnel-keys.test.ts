@@ -6,15 +6,19 @@ import {
   renewalMs,
   tunnelKeysReconciler,
 } from "../../../src/manager/encryption/tunnel-keys.ts";
-import { aCluster } from "../../support/fakes/builders.ts";
+import { tunnelProblems } from "../../../src/manager/problems/traffic-problems.ts";
+import { aCluster, aNetwork, aNode } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 describe("the keys of encrypted networks", () => {
   const startMs = 1_700_000_000_000;
-  const tunnelKeys = nextTunnelKeys(aCluster(), ["b", "a", "c"], startMs, () => Buffer.from("old"));
+  const nodesOf = (ids: string[]) => ids.map((id) => aNode({ id }));
+  const tunnelKeys = nextTunnelKeys(aCluster(), nodesOf(["b", "a", "c"]), startMs, () =>
+    Buffer.from("old"),
+  );
   const next = (given: ClusterInput, afterMs: number, nodeIds = ["a", "b", "c"]) =>
-    nextTunnelKeys(aCluster({ tunnelKeys, ...given }), nodeIds, startMs + afterMs, () =>
+    nextTunnelKeys(aCluster({ tunnelKeys, ...given }), nodesOf(nodeIds), startMs + afterMs, () =>
       Buffer.from("new"),
     );
 
@@ -45,6 +49,42 @@ describe("the keys of encrypted networks", () => {
       const renewed = next(given, afterMs);
       assert.deepEqual([renewed.identitySeed, renewed.pairSeed].map(String), ["old", "new"]);
       assert.deepEqual(next({ ...given, tunnelKeys: renewed }, afterMs + 1), renewed);
+    });
+  }
+
+  for (const [name, node, isPostponed] of [
+    ["wait for a host that serves without its daemon", {}, true],
+    ["do not wait for a dead host", { status: { state: "DOWN" } }, false],
+    ["do not wait for a drained node", { spec: { availability: "DRAIN" } }, false],
+  ] as const) {
+    it(name, () => {
+      const memory = createMemoryStore();
+      memory.seed(
+        "cluster",
+        aCluster({
+          tunnelKeys: { ...tunnelKeys, nodeNumbers: { a: 1 } },
+          removedRaftIds: [{ raftId: 7 }],
+        }),
+      );
+      memory.seed(
+        "network",
+        aNetwork({ spec: { driver: { name: "overlay", options: { encrypted: "" } } } }),
+      );
+      memory.seed(
+        "node",
+        aNode({ id: "a", status: { state: "DOWN", hostAnswers: true }, ...node }),
+      );
+      const view = memory.store.view();
+      const context = { nowMs: startMs + renewalMs, newId: () => "" };
+      const { changes, wakeAtMs } = tunnelKeysReconciler(seededRandom(1)).reconcile(
+        view,
+        "keys",
+        context,
+      );
+      assert.deepEqual(
+        [changes.length, wakeAtMs, tunnelProblems(view).length],
+        isPostponed ? [0, undefined, 1] : [1, startMs + 2 * renewalMs, 0],
+      );
     });
   }
 
