@@ -66,7 +66,7 @@ async function secondOfStop(given: Given): Promise<number | undefined> {
     };
     void feed.run(nodeId, true, receive, ended.signal);
   };
-  feed.start();
+  await feed.start();
   for (const nodeId of ["node1", "node2"]) connect(nodeId);
   for (const second of connectsS) clock.setTimer(second * 1000, () => connect("node2"));
   await clock.run(stopS * 1000);
