@@ -170,8 +170,8 @@ export class AssignmentFeed {
     const awaited: Awaited = new Map();
     for (const node of view.all("node")) {
       const { id, status } = node;
-      const isUser = () => this.#maySend(id) && tasks.some((task) => maySendTo(view, node, task));
-      if (status?.state === "DOWN" && !isUser()) continue;
+      const maySend = () => this.#maySend(id) && tasks.some((task) => maySendTo(view, node, task));
+      if (status?.state === "DOWN" && !maySend()) continue;
       const assignments = this.#subscribers.get(id)?.assignments;
       // If this leader has not sent the node anything yet, nobody knows which tasks the node balances.
       const isConcerned =

@@ -63,7 +63,7 @@ export class Forwardings {
     const nodeIds = [...awaited.keys()];
     log.info(
       { tasks: tasks.length, nodeIds },
-      "stopping tasks that these nodes may still send requests to; their addresses lead to other tasks meanwhile",
+      "stopping tasks that these nodes may still send requests to, because they have not confirmed their new rules",
     );
     const begun = this.#change(tasks, (task) => withForwarding(store.view(), task, nodeIds));
     this.#add({ tasks, awaited, begun });

@@ -7,7 +7,7 @@ import type { StoreView } from "../../store/store-view.ts";
 
 type View = Pick<StoreView, "get" | "tasksOfNode">;
 
-/** Pure: the task as it is stopped although these nodes have not heard of that. It stays the same if none of them uses it. */
+/** Pure: marks the task to forward for those `unaware` nodes that may use it. A service that is being removed forwards nothing. */
 export function withForwarding(view: View, task: Task, unaware: Iterable<string>): Task {
   if (!mayStillRun(task) || view.get("service", task.serviceId)?.pendingDelete !== false)
     return task;

@@ -49,7 +49,7 @@ export function tunnelKeysReconciler(random: Random): Reconciler {
 
 /**
  * The keys that the cluster must have now. They are renewed when they are old, when the root CA was replaced, and when
- * a manager has left, because it knew them all.
+ * a manager has left, because it knew them all. A node that would miss the renewal postpones it.
  */
 export function nextTunnelKeys(
   cluster: Cluster,

@@ -46,9 +46,9 @@ export function planReap(
       removed.push(...surplusHistory(service, slot, nodes, rules.limit));
     }
   }
-  const hasOthers = service?.pendingDelete === false;
+  const serviceStays = service?.pendingDelete === false;
   return removed
-    .filter((task) => !(hasOthers && task.forwarding))
+    .filter((task) => !(serviceStays && task.forwarding))
     .map((task) => ({ kind: "removeTask", taskId: task.id }));
 }
 
