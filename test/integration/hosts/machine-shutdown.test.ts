@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { ContainerSummaryJson } from "../../../src/api/wire/container.ts";
 import { must } from "../../../src/base/assert.ts";
+import { favourContainers } from "../../support/cluster/favour-containers.ts";
 import {
   getJson,
   nodeIdOf,
@@ -28,7 +29,12 @@ describe("a node whose machine shuts down", function () {
   let staying: TestDaemon;
 
   before(async () => {
-    cluster = await TestCluster.create({ managers: 1, workers: 2, images: [webImage("1")] });
+    cluster = await TestCluster.create({
+      managers: 1,
+      workers: 2,
+      images: [webImage("1")],
+      prepare: favourContainers,
+    });
     [leaving, staying] = [0, 1].map((index) => must(cluster.workers[index], "a worker")) as [
       TestDaemon,
       TestDaemon,

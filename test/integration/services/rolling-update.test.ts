@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { must } from "../../../src/base/assert.ts";
+import { favourContainers } from "../../support/cluster/favour-containers.ts";
 import {
   nodeIdOf,
   serviceOf,
@@ -39,7 +40,12 @@ describe("rolling updates", function () {
 
   before(async () => {
     const images = [webImage("1"), webImage("2"), webImage("moved", 8000), brokenImage];
-    cluster = await TestCluster.create({ managers: 1, workers: 2, images });
+    cluster = await TestCluster.create({
+      managers: 1,
+      workers: 2,
+      images,
+      prepare: favourContainers,
+    });
     const { first } = cluster;
     await skep(first, "network", "create", "-d", "overlay", "back");
     const client = "service create -d --name client --network back --no-healthcheck skep-web:1";

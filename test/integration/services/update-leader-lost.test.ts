@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
+import { favourContainers } from "../../support/cluster/favour-containers.ts";
 import { serviceOf, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { webImage } from "../../support/images/web-image.ts";
 import { pause } from "../../support/raft/consensus-scenario.ts";
@@ -16,7 +17,12 @@ describe("a rolling update whose leader is killed", function () {
 
   before(async () => {
     const images = [webImage("1"), webImage("2")];
-    cluster = await TestCluster.create({ managers: 3, workers: 1, images });
+    cluster = await TestCluster.create({
+      managers: 3,
+      workers: 1,
+      images,
+      prepare: favourContainers,
+    });
     const create = "service create -d --name web --replicas 6 -p 8080:80";
     const update = "--update-parallelism 1 --update-monitor 500ms";
     await skep(cluster.first, ...`${create} ${update} skep-web:1`.split(" "));
