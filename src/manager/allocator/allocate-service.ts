@@ -116,7 +116,9 @@ function allocatePorts(service: Service, ledger: Ledger): Outcome<PortConfig[]> 
   for (const port of wanted) {
     if (port.publishMode !== "INGRESS" || port.publishedPort === 0) continue;
     if (!ledger.holdPort(port, service.id)) {
-      return { refused: `port ${portName(portUseOf(port))} is in use by another service` };
+      return {
+        refused: `port ${portName(portUseOf(port))} is in use by another service, or by a removed one whose tasks have not stopped yet`,
+      };
     }
   }
   const allocated: PortConfig[] = [];

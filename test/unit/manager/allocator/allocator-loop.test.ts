@@ -265,7 +265,7 @@ describe("the allocator", () => {
     await world.service("two", endpoint);
     await world.tasks("two", ["t2"]);
     assert.equal(world.store.view().get("service", "two")?.endpoint, null);
-    assert.equal(world.task("t2").status?.err, "port 80/tcp is in use by another service");
+    assert.match(world.task("t2").status?.err ?? "", /^port 80\/tcp is in use by another service/);
     await world.remove("service", "one");
     assert.equal(world.task("t2").status?.state, "PENDING");
     assert.equal(world.task("t2").status?.err, "");
