@@ -46,6 +46,8 @@ export interface LeaderLoopDeps {
   readonly answers: TaskAnswers;
   readonly slowVerdicts: SlowVerdicts;
   readonly runHook: RunHook;
+  /** Whether the node has an open session. */
+  readonly isConnected: (nodeId: string) => boolean;
 }
 
 /** Starts the loops that only the leader runs. `stop` resolves when none of them will propose any more changes. */
@@ -57,7 +59,7 @@ export function startLeaderLoops(deps: LeaderLoopDeps): { stop(): Promise<void> 
   const versions = new ReconcileLoop(versionCollector, { ...deps, debounceMs: 500 });
   const orchestration = startOrchestration(deps);
   const rotation = new ReconcileLoop(rotationReconciler(deps.random), { ...deps, debounceMs: 100 });
-  const tunnelKeys = new ReconcileLoop(tunnelKeysReconciler(deps.random), deps);
+  const tunnelKeys = new ReconcileLoop(tunnelKeysReconciler(deps.random, deps.isConnected), deps);
   // Browsers and authorities go by the true time, and the cluster's time stays ahead for long after a wrong clock.
   const byHostClock = { ...deps, clock: deps.hostClock ?? deps.clock };
   const certificates = new ReconcileLoop(new CertificateReconciler(), byHostClock);

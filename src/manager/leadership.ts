@@ -194,6 +194,7 @@ export class Leadership {
         slowVerdicts: dispatcher.metrics.traffic.routes,
         answers: dispatcher.metrics.traffic,
         runHook: hookRunner(this.#deps, dispatcher.oneOffs),
+        isConnected: (nodeId) => dispatcher.rollCalls.isConnected(nodeId),
       }),
     };
     this.#deps.onLeading();

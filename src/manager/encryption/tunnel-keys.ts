@@ -10,9 +10,13 @@ import type { Reconciler } from "../../store/reconcile-loop.ts";
 /** How often the preshared keys are renewed. Docker renews the keys of its networks as often. */
 export const renewalMs = 12 * 3_600_000;
 const seedBytes = 32;
+const pollMs = 1_000;
 
 /** Creates and renews the keys of encrypted networks. They are deleted with the last such network. */
-export function tunnelKeysReconciler(random: Random): Reconciler {
+export function tunnelKeysReconciler(
+  random: Random,
+  isConnected: (nodeId: string) => boolean,
+): Reconciler {
   const newSeed = (): Buffer => Buffer.from(random.bytes(seedBytes));
   return {
     name: "tunnel-keys",
@@ -34,13 +38,18 @@ export function tunnelKeysReconciler(random: Random): Reconciler {
         return { changes: tunnelKeys ? [(tx) => tx.update("cluster", withoutKeys)] : [] };
       }
       const nodes = [...view.all("node")];
-      const tunnelKeys = nextTunnelKeys(cluster, nodes, nowMs, newSeed);
+      // Such a node soon connects or is down, and only then is it known whether its host serves.
+      const isInDoubt = nodes.some(
+        ({ id, status, description }) =>
+          description && status?.state !== "DOWN" && !isConnected(id),
+      );
+      const tunnelKeys = nextTunnelKeys(cluster, nodes, { nowMs, isInDoubt }, newSeed);
       return {
         changes: isDeepStrictEqual(tunnelKeys, cluster.tunnelKeys)
           ? []
           : [(tx) => tx.update("cluster", { ...cluster, tunnelKeys })],
         ...(!nodes.some(postponesRenewal) && {
-          wakeAtMs: timestampMs(tunnelKeys.renewedAt) + renewalMs,
+          wakeAtMs: isInDoubt ? nowMs + pollMs : timestampMs(tunnelKeys.renewedAt) + renewalMs,
         }),
       };
     },
@@ -49,12 +58,13 @@ export function tunnelKeysReconciler(random: Random): Reconciler {
 
 /**
  * The keys that the cluster must have now. They are renewed when they are old, when the root CA was replaced, and when
- * a manager has left, because it knew them all. A node that would miss the renewal postpones it.
+ * a manager has left, because it knew them all. A node that would miss the renewal postpones it, and so does
+ * one whose state is in doubt.
  */
 export function nextTunnelKeys(
   cluster: Cluster,
   nodes: readonly Node[],
-  nowMs: number,
+  { nowMs, isInDoubt }: { readonly nowMs: number; readonly isInDoubt?: boolean },
   newSeed: () => Buffer,
 ): TunnelKeys {
   const { tunnelKeys: keys } = cluster;
@@ -66,7 +76,8 @@ export function nextTunnelKeys(
   // A leader whose clock was far ahead must not postpone the next renewal.
   const ageMs = Math.abs(nowMs - timestampMs(keys?.renewedAt));
   const isDue = keys?.trust !== trust || ageMs >= renewalMs;
-  if (keys && (!isDue || nodes.some(postponesRenewal))) return { ...keys, nodeNumbers };
+  if (keys && (!isDue || isInDoubt || nodes.some(postponesRenewal)))
+    return { ...keys, nodeNumbers };
   return {
     identitySeed: keys?.identitySeed ?? newSeed(),
     pairSeed: newSeed(),

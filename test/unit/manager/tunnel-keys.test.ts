@@ -14,12 +14,15 @@ import { seededRandom } from "../../support/seeded-random.ts";
 describe("the keys of encrypted networks", () => {
   const startMs = 1_700_000_000_000;
   const nodesOf = (ids: string[]) => ids.map((id) => aNode({ id }));
-  const tunnelKeys = nextTunnelKeys(aCluster(), nodesOf(["b", "a", "c"]), startMs, () =>
+  const tunnelKeys = nextTunnelKeys(aCluster(), nodesOf(["b", "a", "c"]), { nowMs: startMs }, () =>
     Buffer.from("old"),
   );
   const next = (given: ClusterInput, afterMs: number, nodeIds = ["a", "b", "c"]) =>
-    nextTunnelKeys(aCluster({ tunnelKeys, ...given }), nodesOf(nodeIds), startMs + afterMs, () =>
-      Buffer.from("new"),
+    nextTunnelKeys(
+      aCluster({ tunnelKeys, ...given }),
+      nodesOf(nodeIds),
+      { nowMs: startMs + afterMs },
+      () => Buffer.from("new"),
     );
 
   it("stay as they are until a renewal is due", () => {
@@ -29,7 +32,7 @@ describe("the keys of encrypted networks", () => {
   it("are deleted when no encrypted network is left", async () => {
     const memory = createMemoryStore();
     memory.seed("cluster", aCluster({ tunnelKeys }));
-    const { changes } = tunnelKeysReconciler(seededRandom(1)).reconcile(
+    const { changes } = tunnelKeysReconciler(seededRandom(1), () => true).reconcile(
       memory.store.view(),
       "keys",
       { nowMs: startMs, newId: () => "" },
@@ -76,7 +79,7 @@ describe("the keys of encrypted networks", () => {
       );
       const view = memory.store.view();
       const context = { nowMs: startMs + renewalMs, newId: () => "" };
-      const { changes, wakeAtMs } = tunnelKeysReconciler(seededRandom(1)).reconcile(
+      const { changes, wakeAtMs } = tunnelKeysReconciler(seededRandom(1), () => true).reconcile(
         view,
         "keys",
         context,
@@ -87,6 +90,27 @@ describe("the keys of encrypted networks", () => {
       );
     });
   }
+
+  it("wait for a node that has lost its session, and is not down yet", () => {
+    const { seed, store } = createMemoryStore();
+    seed("cluster", aCluster({ tunnelKeys, removedRaftIds: [{ raftId: 7 }] }));
+    seed(
+      "network",
+      aNetwork({ spec: { driver: { name: "overlay", options: { encrypted: "" } } } }),
+    );
+    for (const node of nodesOf(["a", "b", "c"])) seed("node", node);
+    const decide = (absentId: string) =>
+      tunnelKeysReconciler(seededRandom(1), (id) => id !== absentId).reconcile(
+        store.view(),
+        "keys",
+        {
+          nowMs: startMs,
+          newId: () => "",
+        },
+      );
+    assert.deepEqual(decide("b"), { changes: [], wakeAtMs: startMs + 1_000 });
+    assert.equal(decide("").changes.length, 1);
+  });
 
   it("keep the numbers of nodes, and give free ones to new nodes", () => {
     assert.deepEqual(next({}, 0, ["e", "c", "d", "a"]).nodeNumbers, { a: 1, c: 3, d: 2, e: 4 });
