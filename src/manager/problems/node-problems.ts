@@ -5,6 +5,7 @@ import { defaultSwarmPort } from "../../model/defaults.ts";
 import { diskFaultIn, shortagesOf } from "../../model/pressure.ts";
 import { isUpOn } from "../../model/unreachable.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
+import { listOf } from "../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { problemOf, theSwarm } from "./problem.ts";
 
@@ -22,7 +23,7 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
         : "";
     const text = [`node ${name} is down`, node.status.message].filter(Boolean).join(": ");
     const advice = node.status.hostAnswers
-      ? `; its host still answers, so its tasks run on: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp${ofJobs}`
+      ? `; its host still answers, ${reachOf(view, node)}: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp${ofJobs}`
       : "";
     return [problemOf(subject, "node-down", text + advice)];
   }
@@ -66,7 +67,7 @@ export function noLeaderProblem(view: StoreView): Problem {
     voters.length > 1
       ? `${majorityOf(voters)} of the managers ${namesOf(voters)} must run and reach each other`
       : "its manager cannot write or is still starting";
-  const text = `the swarm has no leader, so nothing is changed or repaired: ${need}`;
+  const text = `the swarm has no leader, so nothing is changed or rescheduled: ${need}`;
   return problemOf(theSwarm, "no-leader", text);
 }
 
@@ -89,4 +90,15 @@ function namesOf(nodes: readonly Node[]): string {
     .map(hostnameOf)
     .sort((a, b) => a.localeCompare(b))
     .join(", ");
+}
+
+// A path to a node that is down is no problem of its own, because the daemon's return may repair it.
+function reachOf(view: StoreView, { id }: Node): string {
+  const cutOff = [...view.all("node")].filter(
+    ({ status, description }) =>
+      status?.state !== "DOWN" &&
+      description?.dataPaths?.broken.some((path) => path.nodeId === id && !path.passesSmallPackets),
+  );
+  if (cutOff.length === 0) return "so its tasks run on";
+  return `but the data path from ${listOf(cutOff)} to its tasks is broken`;
 }

@@ -28,7 +28,7 @@ export function tunnelProblems(view: StoreView): Problem[] {
       problemOf({ object: "node", objectId: node.id, name, stack: "" }, "encryption", text);
     if (isDistrusted && postponesRenewal(node)) {
       return problem(
-        `a manager has left or the root CA has changed, but the keys of encrypted networks are not renewed, because that would cut node ${name} off: bring its daemon back, or give up its tasks with "skep node update --availability drain ${name}"`,
+        `a manager has left or the root CA has changed, but the keys of encrypted networks are not renewed, because that would cut node ${name} off: bring its daemon back, or let its tasks become unreachable with "skep node update --availability drain ${name}"`,
       );
     }
     if (node.status?.state !== "READY_NODE") return [];

@@ -75,7 +75,11 @@ describe("what the leader makes of a partial failure", function () {
 
   it("tells a dead daemon from a dead host", async () => {
     await worker.stop("SIGKILL");
-    await untilProblems(/its host still answers/);
+    await untilProblems(/its host still answers, so its tasks run on/);
+    await drop("udp dport 4789");
+    await untilProblems(
+      /its host still answers, but the data path from h\d, h\d to its tasks is broken/,
+    );
     await worker.host.die();
     await untilProblems(/^node h3 is down: heartbeat failure$/);
   });

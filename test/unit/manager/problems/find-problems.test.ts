@@ -295,6 +295,20 @@ describe("the problems of nodes and backups", () => {
       },
       /^node-down: node w2 is down; its host still answers/,
     ],
+    "a host without its daemon that has lost a data path": [
+      {
+        nodes: [
+          node("w2", { status: { state: "DOWN", hostAnswers: true } }),
+          node("w3", {
+            description: {
+              hostname: "w3",
+              dataPaths: { broken: [{ nodeId: "w2", isEncrypted: true }] },
+            },
+          }),
+        ],
+      },
+      /^node-down: node w2 is down; .*, but the data path from w3 to its tasks is broken: run/,
+    ],
     "a node after an election": [{ nodes: [node("w2", { status: { state: "UNKNOWN" } })] }],
     "a node under pressure": [
       { nodes: [node("w2", { description: { pressure } })] },
