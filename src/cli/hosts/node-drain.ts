@@ -3,7 +3,9 @@ import { drainLabel, stopsBlocked } from "../../api/syntax/drain-label.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import { taskReason } from "../../api/wire/reasons.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
 import { daemonHas } from "../../client/connection/daemon-features.ts";
+import { ignoring } from "../../client/routes/api-error.ts";
 import { parseDuration } from "../../project/values/values.ts";
 import { Progress } from "../output/progress.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
@@ -108,18 +110,20 @@ export async function waitUntilEmpty(
   let startMs = session.now();
   let unstuckMs = startMs;
   for (;;) {
-    const { running, moving, stuck, staying, idle, gone } = await patiently(session, () =>
-      observe(session, nodeId),
+    const { running, unconfirmed, isDown, moving, stuck, staying, idle, gone } = await patiently(
+      session,
+      () => observe(session, nodeId),
     );
-    for (const { ServiceID } of running) services.add(ServiceID ?? "");
+    for (const { ServiceID } of [...running, ...unconfirmed]) services.add(ServiceID ?? "");
     for (const { ID } of moving) seen.add(ID);
     const arrived = gone.filter(({ ID }) => seen.has(ID));
     progress.show([
-      `${running.length} tasks on ${name}`,
+      `${running.length} tasks on ${name}${isDown ? ", which is down" : ""}`,
       ...[...arrived, ...moving].map(progressLine),
     ]);
     const isSwitching = arrived.some(({ State }) => State === "switching");
     if (running.length + moving.length + stuck.length === 0 && !isSwitching) {
+      if (unconfirmed.length > 0) session.warn(unconfirmedText(name));
       tellOfStaying(session, name, staying);
       if (blockedWay === undefined) warnOfIdle(session, name, idle);
       await awaitAddressesGone(session, nodeId);
@@ -155,7 +159,14 @@ export async function waitUntilEmpty(
 async function observe(session: Session, nodeId: string) {
   const filters = filterQuery([], { node: [nodeId] });
   const tasks = await session.client.tasks.list({ filters });
-  const running = tasks.filter((task) => !hasEnded(task));
+  // The node may be removed while this command waits.
+  const node = await session.client.nodes.inspect(nodeId).catch(ignoring(404));
+  const isDown = node?.Status.State === "down";
+  // A node that is down reports no stops, so the wait ends when its tasks are out of service.
+  const isUnconfirmed = ({ DesiredState }: TaskJson) =>
+    isDown && (DesiredState === "shutdown" || DesiredState === "remove");
+  const live = tasks.filter((task) => !hasEnded(task));
+  const running = live.filter((task) => !isUnconfirmed(task));
   const volumes = await readLeavingVolumes(session, nodeId);
   const held = new Set(
     running
@@ -163,14 +174,19 @@ async function observe(session: Session, nodeId: string) {
       .map(({ Status }) => Status.Err ?? ""),
   );
   const stuck = [...volumes.stuck, ...[...held].map((Note) => ({ Note, State: "blocked" }))];
-  const node = stuck.some(isBlocked) ? await session.client.nodes.inspect(nodeId) : undefined;
   const stays = (one: { State: string }) => isBlocked(one) && stopsBlocked(node?.Spec.Labels ?? {});
   return {
     running,
+    isDown,
+    unconfirmed: live.filter(isUnconfirmed),
     ...volumes,
     stuck: stuck.filter((one) => !stays(one)),
     staying: volumes.stuck.filter(stays),
   };
+}
+
+function unconfirmedText(name: string): string {
+  return `${name} is down, so it cannot stop its tasks; if its host is still up, their containers run until its daemon reaches the managers`;
 }
 
 function isBlocked({ State }: { readonly State: string }): boolean {

@@ -90,6 +90,8 @@ function mustStop(service: Service, task: Task, nodes: NodeLookup): boolean {
   return Boolean(
     service.stopped ||
       service.jobStatus?.exceededLimitMs ||
+      // It gets no replacement that could end it, and its host may be switched off next.
+      (isGlobal(service) && nodes.get(task.nodeId)?.spec?.availability === "DRAIN") ||
       isBarred(service, task) ||
       nodes.hasLostVolume?.(task),
   );
