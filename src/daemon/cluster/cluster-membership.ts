@@ -17,6 +17,7 @@ import { isTemporary, MemberStarter } from "./member-starter.ts";
 import {
   alreadyMemberError,
   erasingLeaveError,
+  lateMemberText,
   lockedError,
   lockedLeaveError,
   managerLeaveError,
@@ -79,8 +80,10 @@ export class ClusterMembership {
   state(): SwarmStateData {
     const attempt = this.#attempt;
     if (this.#member !== undefined) return stateOfMember(this.#member, attempt !== undefined);
+    const { stateDir } = this.#deps;
+    const isLate = !this.#busy && attempt === undefined && stateDir.hasMember();
     return stateWithoutMember({
-      error: this.#error,
+      error: this.#error || (isLate ? lateMemberText(stateDir.swarm) : ""),
       joinWaitsFor: attempt?.reason,
       isRetried: this.#starting.isPlanned,
     });
@@ -188,6 +191,8 @@ export class ClusterMembership {
         (work) => this.#join(options, addresses, work),
         this.#deps,
         (error) => {
+          // Leaving would delete a membership that this join has not made.
+          if (this.#member === undefined && this.#deps.stateDir.hasMember()) return;
           this.#error = `could not join: ${errorMessage(error)}; leave the swarm, and join it again`;
         },
       );
@@ -216,6 +221,7 @@ export class ClusterMembership {
       }
       const member = this.#member;
       if (member === undefined && this.#error === "") {
+        this.#checkNoLateMember();
         throw new ClusterError("UNAVAILABLE", "This node is not part of a swarm");
       }
       this.#deps.stateDir.checkOwnSwarm();
@@ -269,6 +275,8 @@ export class ClusterMembership {
   /** Writes the new membership to disk and starts the node with it. If that fails, it deletes the membership again. */
   async #begin({ state, identity, bootstrap, save }: FirstStart): Promise<NodeRunner> {
     const { stateDir } = this.#deps;
+    // A join may have waited for long since its first check.
+    this.#checkNoLateMember();
     try {
       await stateDir.writeMember({ ...state, isBeginning: true });
       await save();
@@ -323,6 +331,13 @@ export class ClusterMembership {
     if (this.#member !== undefined || this.#error !== "" || this.#attempt !== undefined) {
       throw alreadyMemberError();
     }
+    this.#checkNoLateMember();
+  }
+
+  #checkNoLateMember(): void {
+    const { stateDir } = this.#deps;
+    if (stateDir.hasMember())
+      throw new ClusterError("FAILED_PRECONDITION", lateMemberText(stateDir.swarm));
   }
 
   // Runs a user's request. The retried start of a node runs in the background: the request waits until it has ended.

@@ -16,6 +16,11 @@ export function alreadyMemberError(): ClusterError {
   );
 }
 
+/** For a membership that has appeared in this folder while the daemon was running. */
+export function lateMemberText(folder: string): string {
+  return `${folder} has the state of a swarm, which was not there when skepd started, as after a late mount of its disk; run "systemctl restart skepd" to use it`;
+}
+
 /** The FAILED_PRECONDITION error, in Docker's words, for a manager that leaves without force. */
 export function managerLeaveError(managers: number): ClusterError {
   const text =

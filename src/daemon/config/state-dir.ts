@@ -88,12 +88,17 @@ export class StateDir {
     }
   }
 
+  /** Whether the disk has a membership, or a part of one. */
+  hasMember(): boolean {
+    return existsSync(this.#member) || existsSync(join(this.certificates, "swarm-node.crt"));
+  }
+
   /**
    * Undefined when this node is in no cluster. Throws DATA_LOSS when the file is damaged or missing;
    * FAILED_PRECONDITION when a later version wrote it.
    */
   async readMember(): Promise<MemberState | undefined> {
-    const path = join(this.swarm, "member.json");
+    const path = this.#member;
     let text: string;
     try {
       text = await readFile(path, "utf8");
@@ -101,15 +106,14 @@ export class StateDir {
       if (errnoCode(error) !== "ENOENT") throw damagedMember(path, error);
       this.checkOwnSwarm();
       // Without this check, joining a swarm would overwrite the rest of the old membership.
-      if (existsSync(join(this.certificates, "swarm-node.crt"))) throw missingMember(path);
+      if (this.hasMember()) throw missingMember(path);
       return undefined;
     }
     return decodeMember(text, path);
   }
 
   async writeMember(state: MemberState): Promise<void> {
-    const path = join(this.swarm, "member.json");
-    await this.#mutex.run("", () => writeFileAtomic(path, encodeMember(state), 0o600));
+    await this.#mutex.run("", () => writeFileAtomic(this.#member, encodeMember(state), 0o600));
   }
 
   /**
@@ -143,6 +147,10 @@ export class StateDir {
   checkOwnSwarm(): void {
     const refusal = foreignSwarm(this.root);
     if (refusal !== undefined) throw new ClusterError("FAILED_PRECONDITION", refusal);
+  }
+
+  get #member(): string {
+    return join(this.swarm, "member.json");
   }
 
   get #leaving(): string {

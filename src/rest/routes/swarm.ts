@@ -27,9 +27,13 @@ export const swarmRoutes: readonly Route[] = [
   { method: "POST", pattern: "/swarm/unlock", handler: unlock },
 ];
 
-const alreadyMember =
-  'This node is already part of a swarm. Use "docker swarm leave" to leave this swarm ' +
-  "and join another one.";
+// Leaving deletes the swarm's state, so a node that could not start names its own way out first.
+function alreadyMember(backend: RestContext["backend"]): HttpError {
+  const { state, error } = backend.node.swarmState();
+  const fault = state === "error" ? ` It is in state "error": ${error}.` : "";
+  const way = 'Use "docker swarm leave" to leave this swarm and join another one.';
+  return new HttpError(503, `This node is already part of a swarm.${fault} ${way}`);
+}
 
 async function inspect(_: RestRequest, context: RestContext): Promise<Reply> {
   const { cluster, wantedTlsInfo } = await context.backend.cluster.getCluster({});
@@ -56,7 +60,7 @@ async function init(request: RestRequest, { backend }: RestContext): Promise<Rep
     },
   };
   if (backend.node.swarmState().state !== "inactive" && !forceNewCluster) {
-    throw new HttpError(503, alreadyMember);
+    throw alreadyMember(backend);
   }
   const nodeId = await swarmCall(backend.node.initSwarm(options));
   return {
@@ -89,7 +93,7 @@ async function join(request: RestRequest, { backend }: RestContext): Promise<Rep
   const { state, manager } = backend.node.swarmState();
   // A worker may join again, to learn new addresses of its managers.
   if (state !== "inactive" && (manager || state !== "active")) {
-    throw new HttpError(503, alreadyMember);
+    throw alreadyMember(backend);
   }
   if (options.remoteAddresses.length === 0) {
     throw new HttpError(400, "at least 1 RemoteAddr is required to join");
