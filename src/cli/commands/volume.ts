@@ -2,8 +2,9 @@ import { type Command, Option } from "commander";
 import type { VolumeJson } from "../../api/wire/volume.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
-import { hasStatus } from "../../client/routes/api-error.ts";
+import { hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
+import { checkAllExist } from "../input/check-all-exist.ts";
 import { addInspect } from "../output/inspect.ts";
 import { takeShortNames } from "../project/short-names.ts";
 import { addVolumeCopy } from "../relay/copy.ts";
@@ -163,8 +164,14 @@ function addRemovals(volume: Command, open: OpenSession): void {
     .action(async (names: string[], options: RemoveOptions) => {
       const session = open();
       const { cluster, copy, force = false } = options;
+      if (copy !== undefined && !cluster)
+        throw invalid("--copy", copy, "given together with --cluster");
+      const { volumes, clusterVolumes } = session.client;
+      const exists = async (name: string) =>
+        (await (cluster ? clusterVolumes : volumes).inspect(name).catch(ignoring(404))) !==
+        undefined;
+      if (!force) await checkAllExist(cluster ? "volume" : "volume on this node", names, exists);
       if (cluster === true) return await removeClusterVolumes(session, names, options);
-      if (copy !== undefined) throw invalid("--copy", copy, "given together with --cluster");
       await forEachName(session, names, (name) => removeLocal(session, name, force));
     });
   volume

@@ -2,6 +2,8 @@ import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
 import { hasReason, ignoring } from "../../client/routes/api-error.ts";
 import { stackLabel } from "../../project/names.ts";
+import { checkAllExist } from "../input/check-all-exist.ts";
+import { confirm } from "../input/confirm.ts";
 import { pause } from "../pause.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { hasEnded } from "../rollout/judge.ts";
@@ -16,6 +18,13 @@ import { volumesIfKnown } from "../volumes/volume-calls.ts";
 const pollMs = 300;
 const networkGoneMs = 30_000;
 
+interface RemovalFlags extends ProjectFlags {
+  readonly detach: boolean;
+  readonly force?: boolean;
+  readonly volumes?: boolean;
+  readonly yes?: boolean;
+}
+
 /** Adds `skep stack rm` */
 export function addStackRemoval(stack: Command, open: OpenSession): void {
   withProjectFlags(stack.command("rm"), { hasFileLetter: false })
@@ -27,30 +36,20 @@ export function addStackRemoval(stack: Command, open: OpenSession): void {
     .argument("[stack...]")
     .option("--force", "without a name, remove the stack of the compose file in this folder")
     .option("--volumes", "also delete the stack's own volumes and its variables, and wait for that")
+    .option("-y, --yes", "with --volumes: do not ask in a terminal")
     .option("-d, --detach", "do not wait until the tasks have ended", true)
     .option("--no-detach", "wait for the result; the same as --detach=false")
-    .action(
-      async (
-        names: string[],
-        options: { detach: boolean; force?: boolean; volumes?: boolean } & ProjectFlags,
-      ) => {
-        const session = open();
-        const problems: string[] = [];
-        for (const given of names.length > 0 ? names : [undefined]) {
-          const name = await chosenStack(given, options);
-          // An unset variable in a script must not take production down.
-          if (!given && !options.projectName && !options.force) {
-            throw new ClusterError(
-              "INVALID_ARGUMENT",
-              `nothing was removed; to remove this project's stack, run \`skep stack rm ${name}\`, or add --force`,
-            );
-          }
-          if (options.volumes) await removeWithVolumes(session, name);
-          else problems.push(...(await removeStack(session, name, options.detach)));
-        }
-        if (problems.length > 0) throw new Error(problems.join("\n"));
-      },
-    );
+    .action(async (given: string[], flags: RemovalFlags) => {
+      const session = open();
+      const names = await chosenStacks(given, flags);
+      if (flags.volumes) await checkDeletion(session, names, flags);
+      const problems: string[] = [];
+      for (const name of names) {
+        if (flags.volumes) await removeWithVolumes(session, name);
+        else problems.push(...(await removeStack(session, name, flags.detach)));
+      }
+      if (problems.length > 0) throw new Error(problems.join("\n"));
+    });
 }
 
 /** Resolves with what has failed. Networks are removed last, with retries while stopping tasks still use them. */
@@ -95,13 +94,40 @@ export async function removeStack(
   return problems;
 }
 
+async function chosenStacks(given: readonly string[], flags: RemovalFlags): Promise<string[]> {
+  const names: string[] = [];
+  for (const one of given.length > 0 ? given : [undefined]) {
+    const name = await chosenStack(one, flags);
+    // An unset variable in a script must not take production down.
+    if (!one && !flags.projectName && !flags.force) {
+      throw new ClusterError(
+        "INVALID_ARGUMENT",
+        `nothing was removed; to remove this project's stack, run \`skep stack rm ${name}\`, or add --force`,
+      );
+    }
+    names.push(name);
+  }
+  return names;
+}
+
+async function checkDeletion(
+  session: Session,
+  names: readonly string[],
+  flags: RemovalFlags,
+): Promise<void> {
+  const found: string[] = [];
+  for (const name of names) if ((await partsOf(session, name, [])).size > 0) found.push(name);
+  await checkAllExist("stack", names, async (name) => found.includes(name));
+  if (found.length === 0) return;
+  const stacks = found.map((name) => `stack ${name}`).join(" and ");
+  await confirm(`Remove ${stacks}, and delete the volumes and variables for good?`, flags);
+}
+
 // The leader does the work, so that it also ends if this command does not.
 async function removeWithVolumes(session: Session, name: string): Promise<void> {
   const users = (await servicesOf(session, name)).map(({ Spec }) => Spec.Name);
   const mounted = users.length === 0 ? [] : await volumesIfKnown(session, { service: users });
   const before = await partsOf(session, name, mounted);
-  const variables = await session.client.variables.list(name).catch(() => []);
-  if (variables.length > 0) before.add("the stored variables");
   await endStack(session, name);
   const after = await partsOf(session, name, mounted);
   if (before.size === 0) session.print(`Nothing found in stack: ${name}`);
@@ -123,12 +149,14 @@ async function partsOf(
     ({ ID, Labels, State }) =>
       State !== "removing" && (Labels[stackLabel] === name || mounted.some((one) => one.ID === ID)),
   );
+  const variables = await session.client.variables.list(name).catch(() => []);
   return new Set([
     ...services.map(({ Spec }) => `service ${Spec.Name}`),
     ...secrets.map(({ Spec }) => `secret ${Spec.Name}`),
     ...configs.map(({ Spec }) => `config ${Spec.Name}`),
     ...networks.map(({ Name }) => `network ${Name}`),
     ...volumes.map(({ ID }) => `volume ${ID}`),
+    ...(variables.length > 0 ? ["the stored variables"] : []),
   ]);
 }
 

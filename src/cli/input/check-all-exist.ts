@@ -1,0 +1,20 @@
+import { ClusterError } from "../../base/errors.ts";
+
+/**
+ * For a command that deletes data: throws NOT_FOUND if only some of its arguments exist, because they may be the parts of
+ * one mistyped name. If none exists, nothing can be lost, and the command answers as it does for one.
+ */
+export async function checkAllExist(
+  noun: string,
+  names: readonly string[],
+  exists: (name: string) => Promise<boolean>,
+): Promise<void> {
+  if (names.length < 2) return;
+  const missing: string[] = [];
+  for (const name of names) if (!(await exists(name))) missing.push(name);
+  if (missing.length === 0 || missing.length === names.length) return;
+  throw new ClusterError(
+    "NOT_FOUND",
+    `no such ${noun}: ${missing.join(", ")}; nothing was removed, so correct the names and try again`,
+  );
+}
