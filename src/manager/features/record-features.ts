@@ -4,7 +4,7 @@ import {
   featuresOfCluster,
   featuresOfFile,
   featuresOfNetwork,
-  featuresOfService,
+  featuresOfStoredService,
   featuresOfTable,
 } from "../../model/features/uses.ts";
 import { type StoreEvent, tableNames } from "../../store/objects.ts";
@@ -57,7 +57,7 @@ function mayConcern(event: StoreEvent): readonly Feature[] {
     case "network":
       return featuresOfNetwork(event.object.spec);
     case "service":
-      return featuresOfService(event.object.spec);
+      return featuresOfStoredService(event.object);
     case "secret":
     case "config":
       return featuresOfFile(event.object);
@@ -69,7 +69,7 @@ function mayConcern(event: StoreEvent): readonly Feature[] {
 function* usedIn(view: StoreView): Generator<Feature> {
   for (const cluster of view.all("cluster")) yield* featuresOfCluster(cluster);
   for (const { spec } of view.all("network")) yield* featuresOfNetwork(spec);
-  for (const { spec } of view.all("service")) yield* featuresOfService(spec);
+  for (const service of view.all("service")) yield* featuresOfStoredService(service);
   for (const file of [...view.all("secret"), ...view.all("config")]) yield* featuresOfFile(file);
   for (const table of tableNames) if (view.count(table) > 0) yield* featuresOfTable(table);
 }

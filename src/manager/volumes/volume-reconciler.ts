@@ -8,7 +8,6 @@ import type { StoreEvent } from "../../store/objects.ts";
 import type { Decision, Reconciler } from "../../store/reconcile-loop.ts";
 import { batchActionsMax } from "../../store/store.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
-import { recordFeature } from "../features/record-features.ts";
 import { planKept } from "../kept/plan-kept.ts";
 import { planRecords } from "../kept/plan-records.ts";
 import { advanceTransfer } from "./advance-transfer.ts";
@@ -60,11 +59,8 @@ function reconcileService(view: StoreView, name: string): Decision["changes"] {
   const changes = volumes.map((volume) => (tx: Transaction) => write(tx, [volume], []));
   if (!service?.kept || volumes.length + planRecords(view, service).length === 0) return changes;
   // A new volume is marked as an heir together with its creation, for which its first task waits.
-  const remember = (tx: Transaction): void => {
-    const records = planRecords(tx, service).slice(0, batchActionsMax);
-    if (records.some(({ kept }) => kept?.volumes.length)) recordFeature(tx, "kept-state");
-    write(tx, records, []);
-  };
+  const remember = (tx: Transaction): void =>
+    write(tx, planRecords(tx, service).slice(0, batchActionsMax), []);
   return [...changes, remember];
 }
 

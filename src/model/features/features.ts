@@ -8,6 +8,7 @@ import type { EndpointSpec } from "../../gen/skep/EndpointSpec.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
+import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { policyTextOf, prometheusUrlOf } from "../autoscale.ts";
@@ -41,6 +42,8 @@ export interface FeatureRow {
   /** The nodes of such a service's tasks need the feature too. */
   readonly endpoint?: (spec: EndpointSpec | null | undefined) => boolean;
   readonly service?: (spec: ServiceSpec) => boolean;
+  /** For what the cluster has recorded about a service, outside its spec. */
+  readonly serviceState?: (service: Service) => boolean;
   readonly cluster?: (cluster: Cluster) => boolean;
   /** For secrets and configs. */
   readonly file?: (file: Secret | Config) => boolean;
@@ -162,7 +165,11 @@ const rows = {
     since: "0.4.0",
     service: (spec) => jobTimeoutMs(spec) !== undefined,
   },
-  "kept-state": { title: "kept VOLUMEs, files and hostnames", since: "0.5.0" },
+  "kept-state": {
+    title: "kept VOLUMEs, files and hostnames",
+    since: "0.5.0",
+    serviceState: ({ kept }) => Boolean(kept?.volumes.length),
+  },
   variables: { title: "variables of stacks", since: "0.5.0", table: "variables" },
   "log-search": { title: "searches of logs", since: "0.5.0" },
   debug: { title: "service debug", since: "0.5.0" },

@@ -3,6 +3,7 @@ import type { Config } from "../../gen/skep/Config.ts";
 import type { FeatureList } from "../../gen/skep/FeatureList.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
+import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { type Feature, type FeatureRow, featureNames, features } from "./features.ts";
@@ -18,6 +19,11 @@ export function featuresOfService(spec: ServiceSpec | null | undefined): Feature
   return where(
     (row) => row.service?.(spec) || row.task?.(spec.task, labels) || row.endpoint?.(spec.endpoint),
   );
+}
+
+/** Those of its spec, and of what the cluster has recorded about it. */
+export function featuresOfStoredService(service: Service): Feature[] {
+  return [...featuresOfService(service.spec), ...where((row) => row.serviceState?.(service))];
 }
 
 export function featuresOfCluster(cluster: Cluster): Feature[] {

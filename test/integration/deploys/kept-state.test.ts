@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { keptVolumeName } from "../../../src/api/syntax/kept-volume.ts";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import { must } from "../../../src/base/assert.ts";
-import { getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
+import { getJson, skep, swarmInfo, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
@@ -88,6 +88,13 @@ describe("a database of 0.4.0 whose volume is mounted above its image's VOLUME",
     assert.match(await shop.skep(deploy), /No changes/);
     assert.equal((await container()).pid, pid);
     await writeAndCheck("upgraded");
+  });
+
+  it("cannot be led by 0.4.0 again, which would forget those volumes", async () => {
+    await cluster.first.restartAs(await releasedBuild("0.4.0"));
+    const { Error: refusal } = await swarmInfo(cluster.first);
+    await cluster.first.restartAs(projectRoot);
+    assert.match(refusal, /kept-state/);
   });
 
   it("hands its data, its file and its hostname to the next task", async () => {

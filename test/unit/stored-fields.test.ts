@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { schema } from "../../src/gen/schema.ts";
+import { type Feature, versionHas } from "../../src/model/features/features.ts";
+import { releasedFolder } from "../support/testdata.ts";
+
+/**
+ * An older manager drops the fields that it does not know, and may lead without them. So either a feature keeps such
+ * managers out once the field is in use, or its loss must cost no data.
+ */
+type Rule = { readonly feature: Feature } | { readonly ifLost: string };
+
+/** The fields and enum values that were added after 0.5.0. The rule of a field covers the new messages below it. */
+const rules: Record<string, Rule> = {
+  "Cluster.frequentElections": { ifLost: "the problem is shown again after further elections" },
+  "NodeDescription.dataPaths": { ifLost: "the node reports it to the next leader" },
+  "NodeDescription.detours": { ifLost: "the node reports it to the next leader" },
+  "NodeStatus.hostAnswers": { ifLost: "the host counts as dead, and its volumes wait for it" },
+  "NodeStatus.returnedAtMs": { ifLost: "reports about the node's paths count a little earlier" },
+  "ProxyStatus.takesPassed": { ifLost: "no proxy passes requests to the node, as with 0.5.0" },
+  "Task.earlierRestarts": { ifLost: "a node without a leader may restart the task more often" },
+  "Task.forwarding": { ifLost: "absent nodes lose their requests to the task, as with 0.5.0" },
+  "Task.unreachable": { ifLost: "the task is stopped when its node returns, as with 0.5.0" },
+  "TaskStatus.localRestarts": { ifLost: "these restarts do not count as attempts" },
+};
+
+interface ProtoType {
+  readonly fields?: Record<string, unknown>;
+  readonly values?: Record<string, number>;
+}
+
+describe("the stored fields", () => {
+  const types: Record<string, ProtoType> = JSON.parse(schema).nested.skep.nested;
+  // Each message and enum that the Raft log and the snapshots of 0.5.0 can contain, with its names.
+  const released: Record<string, string[]> = JSON.parse(
+    readFileSync(join(releasedFolder, "cf816ad1/stored-fields.json"), "utf8"),
+  );
+  const before = Object.entries(released).flatMap(([type, names]) =>
+    names.map((name) => `${type}.${name}`),
+  );
+  const now = Object.keys(released).flatMap((type) =>
+    Object.keys({ ...types[type]?.fields, ...types[type]?.values }).map(
+      (name) => `${type}.${name}`,
+    ),
+  );
+
+  it("are those of 0.5.0, and those with a rule for older managers", () => {
+    const known = [...before, ...Object.keys(rules)];
+    const withoutRule = now.filter((name) => !known.includes(name));
+    const gone = known.filter((name) => !now.includes(name));
+    assert.deepEqual({ withoutRule, gone }, { withoutRule: [], gone: [] });
+    for (const [name, rule] of Object.entries(rules)) {
+      if ("feature" in rule)
+        assert.ok(!versionHas("0.5.0", rule.feature), `${name} needs a feature that 0.5.0 lacks`);
+    }
+  });
+});
