@@ -1,4 +1,5 @@
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
+import { untilAborted } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -142,7 +143,10 @@ export class TaskNetworking {
     if (task.networks.length === 0) return;
     const sandbox = this.#deps.overlay.sandboxes().find(({ id }) => id === containerId);
     if (sandbox === undefined) return;
-    if (task.forwarding) await this.#applied;
+    // The stop may come together with this node's new rules, as when its daemon returns. `apply` reports their failure.
+    // A removed node has no services left, and must stop its tasks at once.
+    if (this.#set.service.has(task.serviceId))
+      await untilAborted(Promise.allSettled([this.#applied]), signal);
     // The task has its service's labels only as they were at its creation.
     const period = this.#set.service.get(task.serviceId)?.drainPeriod;
     const periodMs = durationMs(period, drainPeriodMs(task.serviceAnnotations?.labels));
