@@ -16,9 +16,10 @@ const pathVariables = /^(PATH|HOME|TMPDIR|ENV|SHELL|SSL_CERT_\w+|LD_\w+)=/;
 const bestShell = ["/bin/sh", "-c", "command -v bash >/dev/null && exec bash; exec /bin/sh"];
 
 // It tells the supervisor on file 3 of the start and of the exit code, and then waits to be killed. So the init program
-// is still there to reap what the command has left running.
+// is still there to reap what the command has left running. That program may pass a signal on late, which must not end the wait.
 const script = `trap : HUP INT QUIT PIPE TERM; unset TINI_SUBREAPER; echo >&3
-(cd "$1" || exit 126; shift; exec "$@") 3>&-; echo $? >&3; read _ <&3`;
+(cd "$1" || exit 126; shift; exec "$@") 3>&-; code=$?
+trap "" HUP INT QUIT PIPE TERM; echo $code >&3; read _ <&3`;
 
 /** A command, or a shell if `args` is empty, with the image that it comes from. */
 export interface DebugSpec extends Omit<ExecSpec, "privileged" | "isProbe"> {
