@@ -178,7 +178,8 @@ function testHost(
 ): TestHost {
   const enter = `--net=/run/netns/${name}`;
   const exec = async (args: readonly string[], input?: string): Promise<string> => {
-    const options = input === undefined ? {} : { input };
+    // A program may be a whole deploy with its builds, on a busy machine.
+    const options = { timeoutMs: 240_000, ...(input !== undefined && { input }) };
     return (await runCommand("nsenter", [enter, ...args], options)).stdout;
   };
   return {
