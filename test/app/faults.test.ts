@@ -23,7 +23,7 @@ describe("the shop, when hosts fail under load", function () {
 
   /** Asserts that the database waits for its node, that the user is told why, and that it starts nowhere else. */
   async function assertWaiting(): Promise<void> {
-    const why = new RegExp(`volume shop_data .*node ${hostnameOf(home)}.*skep volume restore`);
+    const why = new RegExp(`volume shop_data .*node ${hostnameOf(home)}.*skep volume use`);
     assert.match(await untilDatabaseShows(must(others[0], "a node"), why), /Pending/);
     assert.deepEqual(await shop.cluster.containersOf("shop_db", others), []);
   }

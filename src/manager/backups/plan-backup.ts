@@ -18,6 +18,8 @@ import { isResting, markIfUnused } from "./resting.ts";
 
 /** The wait before a scheduled backup is tried again doubles with each failure. */
 const retries = { initialMs: 30_000, maxMs: 3_600_000 };
+/** A new volume's first backup does not wait for its schedule, but gives a database this time to set itself up. */
+const firstAfterMs = 5 * 60_000;
 const errorLengthMax = 1_000;
 
 /** The state of a volume that has never had a backup. */
@@ -69,7 +71,7 @@ export function dueMsOf(volume: Volume, nowMs = Infinity): number | undefined {
   if (failures === 0 ? missing : failedAt === null) return Math.min(sinceMs, nowMs);
   // A schedule that cannot be read is due, so that its failure is shown.
   const scheduledMs = nextBackupMs(labels, sinceMs) ?? (failures === 0 ? sinceMs : Infinity);
-  if (failures === 0) return scheduledMs;
+  if (failures === 0) return triedAt ? scheduledMs : Math.min(scheduledMs, sinceMs + firstAfterMs);
   return Math.min(scheduledMs, timestampMs(failedAt) + backoffMs(retries, failures));
 }
 

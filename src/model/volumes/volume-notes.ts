@@ -27,8 +27,9 @@ export function lostNote(volume: Volume): string {
 }
 
 /** For a home that has gone back in time. */
-export function outdatedNote({ id, home }: Volume): string {
-  return `${noteOn(id)} on node ${home?.hostname} is older than what the cluster has seen of it, as after a restore of the host from a snapshot: bring the newer disk back, restore a backup with "skep volume restore ${id}", or go on with the older data with "skep volume use ${id} ${home?.hostname}"`;
+export function outdatedNote(volume: Volume): string {
+  const { id, home } = volume;
+  return `${noteOn(id)} on node ${home?.hostname} is older than what the cluster has seen of it, as after a restore of the host from a snapshot: bring the newer disk back, ${backupWay(volume)}, or go on with the older data with "skep volume use ${id} ${home?.hostname}"`;
 }
 
 /** For a copy that `skep adopt` has not finished. */
@@ -72,6 +73,13 @@ export function whereIs({ id, home }: Volume): string {
   return `${noteOn(id)} is on node ${home?.hostname}`;
 }
 
-function otherCopyWays({ id }: Volume): string {
-  return `restore a backup with "skep volume restore ${id}", or take an older or empty copy with "skep volume use ${id} NODE [--empty]"`;
+function otherCopyWays(volume: Volume): string {
+  return `${backupWay(volume)}, or take an older or empty copy with "skep volume use ${volume.id} NODE [--empty]"`;
+}
+
+// The repository may have backups that are newer than a restored swarm, or those of a removed volume with this name.
+function backupWay({ id, backups }: Volume): string {
+  return backups?.lastAt
+    ? `restore a backup with "skep volume restore ${id}"`
+    : `look for a backup with "skep volume backups ${id}" (the swarm knows of none)`;
 }

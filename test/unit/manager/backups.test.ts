@@ -4,7 +4,7 @@ import { errorMessage } from "../../../src/base/errors.ts";
 import type { NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { VolumeInput } from "../../../src/gen/skep/Volume.ts";
 import type { VolumeInventoryInput } from "../../../src/gen/skep/VolumeInventory.ts";
-import { planBackup } from "../../../src/manager/backups/plan-backup.ts";
+import { dueMsOf, planBackup } from "../../../src/manager/backups/plan-backup.ts";
 import { restoreTarget } from "../../../src/manager/backups/restore-target.ts";
 import { backupOrderFor } from "../../../src/manager/volumes/backup-order.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
@@ -128,6 +128,19 @@ describe("the plan of a volume's backups", () => {
         planBackup(view, { ...volume, backups: next ?? volume.backups }, context),
         undefined,
       );
+    });
+  }
+});
+
+describe("the first backup of a volume", () => {
+  for (const [schedule, minutes] of Object.entries({
+    "@daily": 5,
+    "@yearly": 5,
+    "*/2 * * * *": 2,
+  })) {
+    it(`is due after ${minutes} minutes with ${schedule}`, () => {
+      const given = { labels: { "skep.backup": schedule }, meta: { createdAt: ago(0) } };
+      assert.equal(dueMsOf(completeObject("volume", given)), nowMs + minutes * 60_000);
     });
   }
 });

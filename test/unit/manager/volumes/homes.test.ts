@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
+import { noBackups } from "../../../../src/manager/backups/plan-backup.ts";
 import { inventoryOf } from "../../../../src/model/volumes/copies.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import {
@@ -67,8 +68,14 @@ describe("a volume stays with its task", () => {
     assert.deepEqual(cluster.running("db"), []);
     assert.match(
       await cluster.errors("db"),
-      /volume data is on node n1, which is down.*volume restore data.*volume use data/,
+      /volume data is on node n1, which is down.*volume backups data.*knows of none.*volume use data/,
     );
+    await cluster.memory.store.update((tx) => {
+      const backups = { ...noBackups, lastAt: { seconds: 1, nanos: 0 } };
+      tx.update("volume", { ...must(tx.get("volume", "data"), "the volume"), backups });
+    });
+    await cluster.settle();
+    assert.match(await cluster.errors("db"), /volume restore data/);
     await setState("n1", "READY_NODE");
     assert.deepEqual(cluster.running("db"), ["n1:1"]);
   });
