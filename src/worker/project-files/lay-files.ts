@@ -1,6 +1,7 @@
 import { lchown, opendir, rename, rm, rmdir, stat, unlink } from "node:fs/promises";
 import { posix } from "node:path";
-import type { Owner, ReadEntry } from "../../api/syntax/project-files/archive.ts";
+import type { Entry, Owner, ReadEntry } from "../../api/syntax/project-files/archive.ts";
+import { type Draft, withDrafts } from "./drafts.ts";
 import { createEntry, inRoot, look, readFlags, statOf, withOpen } from "./entry-files.ts";
 import { type Ledger, ledgerName, readLedger, writeLedger } from "./ledger.ts";
 import { hasChanged, type LayStep, nextLayStep } from "./next-lay-step.ts";
@@ -65,23 +66,26 @@ export async function layFiles(at: VolumePlace, files: Files): Promise<string[]>
   const ledger = await readLedger(root);
   if (ledger.versions.get(subpath) === files.version) return [];
   const onlyAdds = at.isAdopted === true && !ledger.versions.has(subpath);
-  // If this is interrupted, the former version must not count as complete either.
-  if (ledger.versions.delete(subpath)) await writeLedger(root, ledger, await stat(root));
-  await makeParents(root, subpath);
   const gone = new Set([...ledger.laid.keys()].filter((path) => isBelow(path, subpath)));
   const conflicts: string[] = [];
-  try {
-    for await (const read of files.read()) {
-      const path = pathOf(subpath, read);
-      gone.delete(path);
-      const step = await layEntry(at, ledger, read, files, onlyAdds);
-      if (step === "yield" || step === "set-aside") conflicts.push(path);
+  const isNeeded = (entry: Entry) => hasChanged(entry, ledger.laid.get(pathOf(subpath, entry)));
+  await withDrafts({ root, entries: files.read(), time: files.time, isNeeded }, async (drafts) => {
+    // If this is interrupted, the former version must not count as complete either.
+    if (ledger.versions.delete(subpath)) await writeLedger(root, ledger, await stat(root));
+    await makeParents(root, subpath);
+    try {
+      for (const draft of drafts) {
+        const path = pathOf(subpath, draft.entry);
+        gone.delete(path);
+        const step = isNeeded(draft.entry) ? await layEntry(at, ledger, draft, onlyAdds) : "none";
+        if (step === "yield" || step === "set-aside") conflicts.push(path);
+      }
+      await removeGone(root, ledger, gone);
+      ledger.versions.set(subpath, files.version);
+    } finally {
+      await writeLedger(root, ledger, await stat(root));
     }
-    await removeGone(root, ledger, gone);
-    ledger.versions.set(subpath, files.version);
-  } finally {
-    await writeLedger(root, ledger, await stat(root));
-  }
+  });
   return conflicts;
 }
 
@@ -97,12 +101,15 @@ export async function importFiles(
     await writeLedger(root, ledger, user);
   }
   await makeParents(root, subpath);
-  for await (const read of files.read()) {
-    await inRoot(root, pathOf(subpath, read), async (place) => {
-      const step = (await statOf(place))?.isDirectory() ? "chmod" : "write";
-      await carryOut(step, place, read, user, files);
-    });
-  }
+  const request = { root, entries: files.read(), time: files.time, isNeeded: () => true };
+  await withDrafts(request, async (drafts) => {
+    for (const draft of drafts) {
+      await inRoot(root, pathOf(subpath, draft.entry), async (place) => {
+        const step = (await statOf(place))?.isDirectory() ? "chmod" : "write";
+        await carryOut(step, place, draft, user);
+      });
+    }
+  });
   ledger.versions.set(subpath, files.version);
   await writeLedger(root, ledger, await stat(root));
 }
@@ -110,19 +117,17 @@ export async function importFiles(
 async function layEntry(
   { root, subpath, user }: VolumePlace,
   ledger: Ledger,
-  read: ReadEntry,
-  files: Files,
+  draft: Draft,
   onlyAdds: boolean,
 ): Promise<LayStep | undefined> {
-  const { type, mode, content, isLocal } = read.entry;
-  const path = pathOf(subpath, read);
+  const { type, mode, content, isLocal } = draft.entry;
+  const path = pathOf(subpath, draft.entry);
   const laid = ledger.laid.get(path);
-  if (!hasChanged(read.entry, laid)) return "none";
   await makeParents(root, path, user);
   return await inRoot(root, path, async (place) => {
     const found = await look(place);
-    const step = onlyAdds && found && !laid ? "none" : nextLayStep(read.entry, laid, found);
-    await carryOut(step, place, read, user, files);
+    const step = onlyAdds && found && !laid ? "none" : nextLayStep(draft.entry, laid, found);
+    await carryOut(step, place, draft, user);
     // The project has got a copy of what a task wrote, which does not make that the project's to remove.
     const isOfTask = step === "chmod" && (laid?.content !== content || laid.isLocal);
     ledger.laid.set(path, { type, mode, content, ...((isLocal || isOfTask) && { isLocal: true }) });
@@ -133,9 +138,8 @@ async function layEntry(
 async function carryOut(
   step: LayStep,
   place: string,
-  { entry, chunks }: ReadEntry,
+  { entry, moveTo }: Draft,
   user: Owner,
-  { time }: Files,
 ): Promise<void> {
   if (step === "chmod") {
     await withOpen(place, readFlags, async (file) => {
@@ -148,16 +152,11 @@ async function carryOut(
   const before = await statOf(place);
   // Many images start as root, and give their folders to the user that the program then runs as.
   const owner = entry.owner ?? [before, await stat(folder)].find((one) => one?.uid) ?? user;
-  const fresh = `${folder}/${ledgerName}.part`;
-  if (entry.type !== "folder") {
-    await rm(fresh, { force: true });
-    await createEntry(fresh, entry, chunks, owner, time);
-  }
   if (step === "set-aside") {
     const name = posix.basename(place).slice(0, 50);
     await rename(place, `${folder}/.${name}.skep-kept-${before?.ino}`);
   }
-  if (entry.type !== "folder") return await rename(fresh, place);
+  if (entry.type !== "folder") return await moveTo(place, owner);
   await rm(place, { force: true });
   await createEntry(place, entry, [], owner);
 }
@@ -202,7 +201,7 @@ async function hasContent(root: string, subpath: string): Promise<boolean | unde
   });
 }
 
-function pathOf(subpath: string, { entry }: ReadEntry): string {
+function pathOf(subpath: string, entry: Entry): string {
   return [subpath, entry.path].filter(Boolean).join("/");
 }
 
