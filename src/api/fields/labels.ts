@@ -55,6 +55,7 @@ export const labelRows: readonly LabelRow[] = [
   ["skep.schedule", ["service"], "the schedule of a job"],
   ["skep.schedule.overlap", ["service"], "what happens if the last run has not ended"],
   ["skep.schedule.timezone", ["service"], "the time zone of the schedule"],
+  ["skep.second-writer", ["service"], "true lets it write the files of another stack's database"],
   ["skep.ssh", ["node"], "set by node add: where contexts and the commands for hosts log in"],
   ["skep.stop-delay", ["service"], "the same as --stop-delay"],
   ["skep.stop-drain-period", ["service"], "the same as --stop-drain-period"],

@@ -179,6 +179,8 @@ export interface ReleaseCreatedJson {
   /** Nothing would change, so no release was made, and `Release` is the present one. */
   readonly Unchanged: boolean;
   readonly Warnings: readonly string[];
+  /** The warnings which say that a service no longer finds its data. */
+  readonly DataChanges?: readonly string[];
 }
 
 export function isUnderWay({ State }: ReleaseJson): boolean {

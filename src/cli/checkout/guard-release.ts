@@ -35,7 +35,10 @@ export function withDropFlag(command: Command): Command {
   );
 }
 
-/** Makes the release with `create`, and names what it undoes of others. Throws if that is refused, with nothing changed. */
+/**
+ * Makes the release with `create`, and names what it undoes of others. In a terminal it first asks about that, and about
+ * data that services would no longer find. Throws if that is refused, with nothing changed.
+ */
 export async function guardRelease(
   session: Session,
   { checkout, releases, findings, unusedDrops }: Turn,
@@ -47,11 +50,11 @@ export async function guardRelease(
     session.warn(`--drop-file ${path}: no mounted folder or build keeps such a file`);
   const { onUndo = model.onUndo ?? "ask", dryRun = false } = flags;
   const [changes, files] = [openChanges(releases), othersFiles(checkout, model, releases)];
-  const asks = onUndo === "ask" && !flags.yes && process.stdin.isTTY && process.stderr.isTTY;
+  const asks = !flags.yes && process.stdin.isTTY && process.stderr.isTTY;
   const mayStop =
-    (asks || onUndo === "refuse") && findings.length + changes.length + files.length > 0;
+    asks || (onUndo === "refuse" && findings.length + changes.length + files.length > 0);
   const first = await create(dryRun || mayStop);
-  const { Release: planned, Unchanged } = first;
+  const { Release: planned, Unchanged, DataChanges: ofData = [] } = first;
   const replaced = files.filter(({ list, name }) =>
     planned[list].some(({ Name, Outcome }) => Name === name && Outcome === "changed"),
   );
@@ -65,6 +68,9 @@ export async function guardRelease(
     );
   for (const line of lines) session.warn(line);
   if (dryRun || !mayStop) return first;
-  if (lines.length > 0) await confirm("Deploy anyway?", flags);
-  return await create(false);
+  for (const text of ofData) session.warn(text);
+  if (ofData.length > 0 || (lines.length > 0 && onUndo === "ask"))
+    await confirm("Deploy anyway?", flags);
+  const created = await create(false);
+  return { ...created, Warnings: created.Warnings.filter((text) => !ofData.includes(text)) };
 }

@@ -1,12 +1,20 @@
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { keptChanges } from "../kept/warnings.ts";
 import { type Edit, nameOf } from "./edit.ts";
 import { leftBehindWarnings } from "./left-behind.ts";
 import { checkOtherStacks, checkStrays } from "./other-writers.ts";
 
+/** What an edit does to data. */
+export interface DataCheck {
+  readonly warnings: string[];
+  /** Each says that a service no longer finds its data. */
+  readonly changes: string[];
+}
+
 /**
- * Pure: the warnings for what a release would do to data. Throws FAILED_PRECONDITION if it would plainly damage some.
+ * Pure: what a release would do to data. Throws FAILED_PRECONDITION if it would plainly damage some.
  * `removed` has the names of the services that it removes.
  */
 export function checkStackEdit(
@@ -14,21 +22,21 @@ export function checkStackEdit(
   stack: string,
   requested: readonly ServiceSpec[],
   removed: readonly string[],
-): string[] {
+): DataCheck {
   return check(view, { stack, requested, isWhole: true }, removed);
 }
 
-/** Pure: the same for a request that creates or updates one service. `view` does not have the spec yet. */
+/** Pure: the warnings for a request that creates or updates one service. `view` does not have the spec yet. */
 export function checkServiceEdit(view: StoreView, spec: ServiceSpec): string[] {
   if (!spec.task?.container?.mounts.length) return [];
-  return check(view, { stack: stackOfSpec(spec), requested: [spec], isWhole: false }, []);
+  return check(view, { stack: stackOfSpec(spec), requested: [spec], isWhole: false }, []).warnings;
 }
 
 function check(
   view: StoreView,
   request: Omit<Edit, "before" | "after">,
   removed: readonly string[],
-): string[] {
+): DataCheck {
   const { stack, requested } = request;
   const replaced = new Set([...requested.map(nameOf), ...removed]);
   const isOwn = (spec: ServiceSpec) =>
@@ -40,11 +48,18 @@ function check(
   const after = [...requested, ...before.filter((spec) => !replaced.has(nameOf(spec)))];
   const edit = { ...request, before, after };
   const foreign = all.filter((spec) => !isOwn(spec) && stackOfSpec(spec) !== stack);
-  return [
-    ...new Set([
-      ...checkOtherStacks(view, edit, foreign),
-      ...checkStrays(edit),
-      ...leftBehindWarnings(view, edit),
-    ]),
-  ];
+  const ofMounts = leftBehindWarnings(view, edit);
+  const ofWriters = [...checkOtherStacks(view, edit, foreign), ...checkStrays(edit)];
+  // The write of each service warns of these.
+  const ofKept = requested.flatMap((spec) => {
+    const service = view.byName("service", nameOf(spec));
+    const changes = service
+      ? keptChanges(view.all("node"), { ...service, spec }, service.spec)
+      : [];
+    return changes.flatMap(({ text, isLeft }) => (isLeft ? text : []));
+  });
+  return {
+    warnings: [...new Set([...ofWriters, ...ofMounts])],
+    changes: [...new Set([...ofMounts, ...ofKept])],
+  };
 }

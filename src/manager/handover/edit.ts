@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { programOf } from "../../api/syntax/image-program.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -40,6 +41,17 @@ export function areAlike(a: Use, b: Use): boolean {
   const program = ({ spec }: Use) =>
     programOf(spec.task?.container?.image ?? "", stackOfSpec(spec));
   return targetOf(a.mount) === targetOf(b.mount) && program(a) === program(b);
+}
+
+/** Whether they also have the same command. */
+export function areTwins(a: Use, b: Use): boolean {
+  const command = ({ spec }: Use) => [spec.task?.container?.command, spec.task?.container?.args];
+  return areAlike(a, b) && isDeepStrictEqual(command(a), command(b));
+}
+
+/** The name without the stack's. */
+export function shortNameOf(spec: ServiceSpec): string {
+  return nameOf(spec).slice(stackOfSpec(spec).length + 1);
 }
 
 export function targetOf({ target }: Mount): string {

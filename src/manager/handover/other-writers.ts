@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { describeStorage, overlapsAny } from "../../api/syntax/storage-path.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -6,11 +5,13 @@ import { stackOfSpec } from "../../model/releases.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { declaredOwnerOf } from "../../model/volumes/owner.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { areAlike, type Edit, nameOf, type Use, usesOf } from "./edit.ts";
+import { checkSecondServer } from "./databases.ts";
+import { areAlike, areTwins, type Edit, nameOf, shortNameOf, type Use, usesOf } from "./edit.ts";
 
 /**
- * Pure: warns of each service that begins to write the data of another stack. Throws FAILED_PRECONDITION if the stacks are
- * copies of one project, and both define the volume as their own. `foreign` has the services outside the stack.
+ * Pure: warns of each service that begins to write the data of another stack. Throws FAILED_PRECONDITION for a second
+ * database server, and if the stacks are copies of one project that both define the volume as their own.
+ * `foreign` has the services outside the stack.
  */
 export function checkOtherStacks(
   view: StoreView,
@@ -22,6 +23,7 @@ export function checkOtherStacks(
   const [had, theirs] = [usesOf(edit.before).map(({ path }) => path), usesOf(foreign)];
   return gained.flatMap((use) => {
     const others = theirs.filter(({ path }) => overlapsAny(use.path, [path]));
+    if (!overlapsAny(use.path, had)) checkSecondServer(view, use, others);
     const volumes = view.volumesNamed(use.path.split("/")[0] ?? "");
     const hasRun =
       overlapsAny(use.path, had) ||
@@ -103,15 +105,6 @@ function isCopy(
 // The mount of an external volume has no label of a stack.
 function isDefined({ mount, spec }: Use): boolean {
   return mount.volume?.labels[stackLabel] === stackOfSpec(spec);
-}
-
-function areTwins(a: Use, b: Use): boolean {
-  const command = ({ spec }: Use) => [spec.task?.container?.command, spec.task?.container?.args];
-  return areAlike(a, b) && isDeepStrictEqual(command(a), command(b));
-}
-
-function shortNameOf(spec: ServiceSpec): string {
-  return nameOf(spec).slice(stackOfSpec(spec).length + 1);
 }
 
 function secondCopy({ spec, path }: Use, original: Use): ClusterError {

@@ -109,13 +109,10 @@ export function acceptRelease(
     ({ action, spec, serviceId }) =>
       (action === "STEP_KEEP" ? tx.get("service", serviceId)?.spec : spec) ?? [],
   );
+  const removed = removals.map(({ name }) => name);
+  const ofData = checkStackEdit(tx, stack, specs, removed);
   warnings.push(
-    ...checkStackEdit(
-      tx,
-      stack,
-      specs,
-      removals.map(({ name }) => name),
-    ),
+    ...ofData.warnings,
     ...admitExpiry(tx, given, specs),
     ...strays.map(
       (name) => `service ${name} is not part of this release and stays; --prune removes it`,
@@ -145,7 +142,7 @@ export function acceptRelease(
   tx.create("release", stored);
   allowPatches(tx, stored);
   dropSurplus(tx, stack);
-  return { release, isUnchanged: false, warnings, basis };
+  return { release, isUnchanged: false, warnings, basis, dataChanges: { texts: ofData.changes } };
 }
 
 function allowPatches(tx: Transaction, { steps }: Release): void {

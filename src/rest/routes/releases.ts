@@ -167,6 +167,7 @@ async function create(
     Release: releaseJson(release),
     Unchanged: answer.isUnchanged,
     Warnings: [...new Set([...warnings, ...answer.warnings, ...held])],
+    ...(answer.dataChanges?.texts.length ? { DataChanges: answer.dataChanges.texts } : {}),
   };
   return isDryRun || answer.isUnchanged ? ok(json) : created(json);
 }

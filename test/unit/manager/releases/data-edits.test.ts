@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
 import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
+import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { named, ReleaseCluster, step } from "./release-cluster.ts";
 import { share, writer } from "./writers.ts";
 
 const own = (stack: string, more: MountInput = {}) =>
   share("v", { ...more, volume: { labels: { [stackLabel]: stack } } });
-const db = writer("db", "postgres:16", own("shop"));
+const db = writer("db", "store:16", own("shop"));
 const web = step("web", "shop-web");
 const staged = (name: string, image: string, mount: MountInput) =>
   writer(name, image, mount, named(name, "staging"));
@@ -26,32 +27,34 @@ describe("an edit that concerns data", () => {
   for (const [name, services, want] of [
     [
       "another volume",
-      [writer("db", "postgres:16", "w")],
+      [writer("db", "store:16", "w")],
       /^service shop_db gets volume w at \/data instead of volume v: .*`name: v`/,
     ],
     [
       "a subpath",
-      [writer("db", "postgres:16", share("v", { volume: { subpath: "a" } }))],
+      [writer("db", "store:16", share("v", { volume: { subpath: "a" } }))],
       /gets volume v\/a .* instead of volume v:/,
     ],
     [
       "a folder",
-      [writer("db", "postgres:16", { type: "BIND", source: "/srv", target: "/data/" })],
+      [writer("db", "store:16", { type: "BIND", source: "/srv", target: "/data/" })],
       /gets folder \/srv .* instead of volume v:/,
     ],
     [
       "new names for service and volume",
-      [writer("pg", "postgres:16", "w")],
+      [writer("pg", "store:16", "w")],
       /^service shop_pg gets volume w .* instead of volume v:/,
     ],
-    ["a lost mount", [step("db", "postgres:16")], /no longer has volume v at \/data/],
-    ["a renamed service", [writer("pg", "postgres:16", own("shop"))], nothing],
-    ["a handover", [step("db", "postgres:16"), writer("pg", "postgres:16", own("shop"))], nothing],
-    ["another path", [writer("db", "postgres:16", own("shop", { target: "/db" }))], nothing],
+    ["a lost mount", [step("db", "store:16")], /no longer has volume v at \/data/],
+    ["a renamed service", [writer("pg", "store:16", own("shop"))], nothing],
+    ["a handover", [step("db", "store:16"), writer("pg", "store:16", own("shop"))], nothing],
+    ["another path", [writer("db", "store:16", own("shop", { target: "/db" }))], nothing],
     ["a removed service", [web], nothing],
   ] as const) {
     it(`gets ${want === nothing ? "no" : "a"} warning for ${name}`, async () => {
       assert.match(await answerTo(services), want);
+      const { dataChanges } = await cluster.request({ services: [...services], isDryRun: true });
+      assert.match(dataChanges?.texts.join("\n") ?? "", want);
     });
   }
 
@@ -73,19 +76,15 @@ describe("an edit that concerns data", () => {
   const warned =
     /^service staging_\w+ will write volume v, which service shop_db of stack shop writes too/;
   for (const [name, services, want] of [
-    ["a second copy", [staged("db", "postgres:17", own("staging")), stagedWeb], refused],
+    ["a second copy", [staged("db", "store:17", own("staging")), stagedWeb], refused],
     [
       "a copy that is a rename ahead",
-      [staged("pg", "postgres:16", own("staging")), stagedWeb],
+      [staged("pg", "store:16", own("staging")), stagedWeb],
       refused,
     ],
-    [
-      "a copy with an external volume",
-      [staged("db", "postgres:16", share("v")), stagedWeb],
-      warned,
-    ],
-    ["another project", [staged("dump", "postgres:16", own("staging"))], warned],
-    ["a reader", [staged("db", "postgres:16", own("staging", { readOnly: true }))], nothing],
+    ["a copy with an external volume", [staged("db", "store:16", share("v")), stagedWeb], warned],
+    ["another project", [staged("dump", "store:16", own("staging"))], warned],
+    ["a reader", [staged("db", "store:16", own("staging", { readOnly: true }))], nothing],
   ] as const) {
     it(`is judged in another stack for ${name}`, async () => {
       assert.match(await answerTo(services, { stack: "staging" }), want);
@@ -93,7 +92,7 @@ describe("an edit that concerns data", () => {
   }
 
   it("is refused if a renamed service would stay", async () => {
-    const answer = await answerTo([writer("pg", "postgres:16", "v")], { prune: "none" });
+    const answer = await answerTo([writer("pg", "store:16", "v")], { prune: "none" });
     assert.match(
       answer,
       /^refused: service shop_pg would write volume v beside service shop_db.*--prune/,
@@ -102,7 +101,7 @@ describe("an edit that concerns data", () => {
 
   it("does not take a service without tasks for a renamed one", async () => {
     const create = async (name: string, replicas: number) => {
-      const spec = { ...writer(name, "postgres:16", "v").spec, replicated: { replicas } };
+      const spec = { ...writer(name, "store:16", "v").spec, replicated: { replicas } };
       return (await cluster.control.createService({ spec })).warnings.join();
     };
     assert.doesNotMatch(await create("tool", 0), /same program/);
@@ -110,11 +109,52 @@ describe("an edit that concerns data", () => {
   });
 
   it("leaves a second copy alone that has the volume already", async () => {
-    const copy = staged("db", "postgres:17", own("staging"));
+    const copy = staged("db", "store:17", own("staging"));
     await assert.rejects(cluster.control.createService({ spec: copy.spec ?? {} }), /second copy/);
     await cluster.control.createService({
-      spec: staged("db", "postgres:16", share("v")).spec ?? {},
+      spec: staged("db", "store:16", share("v")).spec ?? {},
     });
     assert.match(await answerTo([copy], { stack: "staging" }), nothing);
   });
+});
+
+describe("a preview that mounts the data of production", () => {
+  const folder = (target: string) => ({ type: "BIND", source: "/srv/db", target }) as const;
+  const ofPostgres = folder("/var/lib/postgresql/data");
+  const on = (node: string) => ({ task: { placement: { constraints: [`node.id==${node}`] } } });
+  const forced = { [stackLabel]: "staging", "skep.second-writer": "true" };
+  const rows: [string, image: string, MountInput, ServiceSpecInput, isRefused: boolean][] = [
+    ["PostgreSQL in a folder", "postgres:16", ofPostgres, {}, true],
+    [
+      "MariaDB in an external volume",
+      "mariadb",
+      { type: "VOLUME", source: "v", target: "/var/lib/mysql/" },
+      {},
+      true,
+    ],
+    ["a database in its own image", "team/db", ofPostgres, {}, true],
+    ["Redis on a share, from another node", "redis:7", share("v"), on("node2"), true],
+    ["the same path of another node", "postgres:16", ofPostgres, on("node2"), false],
+    ["a folder for dumps", "postgres:16", folder("/backups"), {}, false],
+    ["uploads", "nginx", folder("/data"), {}, false],
+    [
+      "a server with the label",
+      "postgres:16",
+      ofPostgres,
+      { annotations: { name: "staging_db", labels: forced } },
+      false,
+    ],
+  ];
+  for (const [name, image, mount, more, isRefused] of rows) {
+    it(`is ${isRefused ? "refused" : "warned"} for ${name}`, async () => {
+      const cluster = new ReleaseCluster();
+      const { spec } = writer("db", image, mount, on("node1"));
+      await cluster.control.createService({ spec: spec ?? {} });
+      const services = [writer("db", image, mount, { ...named("db", "staging"), ...more })];
+      const answer = cluster.request({ stack: "staging", services, isDryRun: true });
+      if (isRefused)
+        await assert.rejects(answer, /second database server.*skep.second-writer=true/);
+      else assert.match((await answer).warnings.join(), /of stack shop writes too/);
+    });
+  }
 });
