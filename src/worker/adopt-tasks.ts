@@ -6,6 +6,7 @@ import type { Executor } from "./executor/executor.ts";
 import { planResumption } from "./executor/resume-task.ts";
 import type { TaskNetworking } from "./executor/task-networking.ts";
 import { adoptKeptFolders } from "./kept/kept-folders.ts";
+import { hasStandIn } from "./volumes/bind-source.ts";
 import type { WorkerDeps } from "./worker-options.ts";
 
 export interface AdoptionDeps extends Pick<WorkerDeps, "runtime" | "overlay" | "volumes" | "log"> {
@@ -21,6 +22,7 @@ export async function adoptTasks(
 ): Promise<void> {
   const { runtime, overlay, networking, executor } = deps;
   await adoptKeptFolders(set.task.values(), deps);
+  void recordDisks(set, deps); // A file server that is gone must not delay the start.
   networking.restore(set);
   const sandboxes = new Map(overlay.sandboxes().map(({ id, path }) => [id, path]));
   for (const task of set.task.values()) {
@@ -43,6 +45,17 @@ export async function adoptTasks(
     if (stored !== null) executor.assign(task, planResumption(stored, container));
   }
   await removeUnknown(new Set([...set.task.keys()].map(containerIdOf)), statuses, deps);
+}
+
+// Versions before 0.6.0 did not record on which disks their tasks write.
+async function recordDisks(set: AssignmentSet, { runtime, volumes }: AdoptionDeps): Promise<void> {
+  const paths = [...set.task.values()]
+    .filter(({ id }) => runtime.find(containerIdOf(id))?.state === "running")
+    .flatMap(({ spec }) => spec?.container?.mounts ?? [])
+    .filter(({ readOnly }) => !readOnly)
+    .map(({ source, volume }) => volume?.driverOptions["device"] ?? source)
+    .filter((path) => /^\/(?!\/)/.test(path) && !path.includes("{{") && !hasStandIn(path));
+  for (const path of new Set(paths)) await volumes.disks.record(path);
 }
 
 // Removes the containers and sandboxes of tasks that were withdrawn just before the daemon died.

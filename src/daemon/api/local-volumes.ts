@@ -18,6 +18,10 @@ export class NodeVolumes implements LocalVolumes {
     return (await this.#volumes.list()).map((volume) => this.#dataOf(volume));
   }
 
+  homeElsewhere(name: string): string | undefined {
+    return this.#volumes.homes.elsewhere(name);
+  }
+
   async measure(name: string): Promise<number> {
     const volume = await this.#volumes.find(name);
     return volume === undefined ? -1 : await this.#volumes.sizeOf(volume);

@@ -5,7 +5,7 @@ import { hasFeature } from "../../model/features/features.ts";
 import { featuresOfNetwork } from "../../model/features/uses.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { certificateItem, getsRoutes, proxyItem } from "../routes/route-items.ts";
-import { orderFor } from "../volumes/orders.ts";
+import { assignmentFor } from "../volumes/orders.ts";
 import { type AssignmentIndex, proxyKey, type Scope } from "./assignment-index.ts";
 import {
   type ItemKey,
@@ -160,7 +160,7 @@ export class NodeAssignments {
         return config === undefined ? undefined : { config, item: "config" };
       }
       case "volume": {
-        const volume = orderFor(view, id, this.nodeId);
+        const volume = assignmentFor(view, id, this.nodeId);
         return volume && { volume, item: "volume" };
       }
       case "proxy":

@@ -4,7 +4,9 @@ import type { ReceiveOrder } from "../../gen/skep/ReceiveOrder.ts";
 import type { SendOrder } from "../../gen/skep/SendOrder.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeOrder } from "../../gen/skep/VolumeOrder.ts";
+import { hasFeature } from "../../model/features/features.ts";
 import { copiesOn, inventoryOf } from "../../model/volumes/copies.ts";
+import { idleOrder, isIdle } from "../../model/volumes/idle-order.ts";
 import { currentUsersOf, servicesNeeding } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -42,8 +44,20 @@ export function orderFor(
     ...(evicted.length > 0 && { eviction: { taskIds: evicted.map((task) => task.id) } }),
     ...backupOrderFor(view, volume, nodeId),
   };
-  const concerned = order.setAsideCopyIds.length + order.discardCopyIds.length + evicted.length > 0;
-  return isHome || order.receive !== null || order.backup !== null || concerned ? order : undefined;
+  return isIdle(order) ? undefined : order;
+}
+
+/** Pure: like `orderFor`, but also tells a node which other one has the data. */
+export function assignmentFor(
+  view: StoreView,
+  volumeId: string,
+  nodeId: string,
+): VolumeOrder | undefined {
+  const order = orderFor(view, volumeId, nodeId);
+  const { name = "", home } = view.get("volume", volumeId) ?? {};
+  const description = view.get("node", nodeId)?.description ?? null;
+  if (!home || home.nodeId === nodeId || !hasFeature(description, "homes-elsewhere")) return order;
+  return { ...(order ?? idleOrder(volumeId, name)), homeElsewhere: home.hostname };
 }
 
 /** The ids of the volumes whose orders an event may have changed. */

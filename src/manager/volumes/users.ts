@@ -22,6 +22,7 @@ import {
 import { completeObject } from "../../store/object-codecs.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { hasEnded, isUnassigned, shouldRun } from "../orchestrator/task-facts.ts";
+import { originalOf } from "./empty-twin.ts";
 
 /** A volume remembers so many services that no longer name it. The oldest is forgotten first. */
 const formerUsersMax = 16;
@@ -54,6 +55,14 @@ export function planUsers(view: StoreView, serviceName: string): Volume[] {
     if (service === undefined) break;
     const before = volumeOfUser(view, serviceName, name);
     const [runningOn = ""] = need.nodeIds.size === 1 ? need.nodeIds : [];
+    const original = before && originalOf(view, service, before);
+    if (before !== undefined && original !== undefined) {
+      changed.set(before.id, { ...before, users: [], home: null, hadHome: false });
+      // As one that has used the volume, the service loses its tasks on other nodes.
+      const user = { service: serviceName, slot: need.slot, isCurrent: true, hasUsed: true };
+      changed.set(original.id, withUser(original, user));
+      continue;
+    }
     const volume = volumeFor(view, service, name, runningOn);
     if (before !== undefined && before.id !== volume.id) {
       changed.set(before.id, without(before, serviceName));

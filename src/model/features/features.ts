@@ -170,6 +170,7 @@ const rows = {
     since: "0.5.0",
     serviceState: ({ kept }) => Boolean(kept?.volumes.length),
   },
+  "homes-elsewhere": { title: "warnings of volumes on other nodes", since: "0.6.0" },
   variables: { title: "variables of stacks", since: "0.5.0", table: "variables" },
   "log-search": { title: "searches of logs", since: "0.5.0" },
   debug: { title: "service debug", since: "0.5.0" },

@@ -28,6 +28,8 @@ export interface NewVolumeData {
 /** The volumes of this node. */
 export interface LocalVolumes {
   list(): Promise<readonly VolumeData[]>;
+  /** The hostname of another node, if the swarm's services have their data of this name there. */
+  homeElsewhere?(name: string): string | undefined;
   /** Adds up the sizes of the volume's files, which can take long. Resolves with -1 when the volume does not exist. */
   measure(name: string): Promise<number>;
   /** Returns the existing volume when there is one of that name. */

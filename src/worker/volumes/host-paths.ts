@@ -4,11 +4,11 @@ import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import type { Clock } from "../../base/clock.ts";
 import { tryCommand } from "../../base/command.ts";
 import { type MountEntry, mountOf, readMountTable } from "../../base/kernel/mount-table.ts";
-import { isRemote } from "../../base/user-paths/remote-mounts.ts";
 import type { PathAnswers } from "../../gen/skep/PathAnswers.ts";
 import type { PathKind } from "../../gen/skep/PathKind.ts";
 import type { PathQuestion } from "../../gen/skep/PathQuestion.ts";
 import { hasStandIn } from "./bind-source.ts";
+import { isShare, type PathDisks } from "./path-disks.ts";
 
 const lookEveryMs = 30_000;
 const looksMax = 8;
@@ -21,13 +21,15 @@ const script =
 /** Answers the leader's question for the sources of bind mounts. */
 export class HostPaths {
   readonly #clock: Clock;
+  readonly #disks: PathDisks;
   readonly #onAnswer: () => void;
   readonly #looks = new CoalescedRun(() => this.#look());
   #question: PathQuestion = { paths: [], round: "" };
   #answers: PathAnswers = { answers: [], round: "" };
   #dueAtMs = Number.POSITIVE_INFINITY;
 
-  constructor(clock: Clock, onAnswer: () => void) {
+  constructor(clock: Clock, disks: PathDisks, onAnswer: () => void) {
+    this.#disks = disks;
     this.#clock = clock;
     this.#onAnswer = onAnswer;
   }
@@ -56,7 +58,10 @@ export class HostPaths {
     const mounts = paths.length === 0 ? [] : await readMountTable();
     const kinds = new Map(this.#answers.answers.map(({ path, kind }) => [path, kind]));
     await forEachLimited(paths, looksMax, async (path) => {
-      const kind = await kindOf(path, mounts);
+      // A task waits here for a disk of this node, but finds a share on another node too.
+      const missing = await this.#disks.missingFor(path);
+      const ofMissing = missing?.isShared ? "PATH_MISSING" : "PATH_LOCAL";
+      const kind = missing ? ofMissing : await kindOf(path, mounts);
       if (kind !== undefined) kinds.set(path, kind);
     });
     const answers = [...kinds].flatMap(([path, kind]) =>
@@ -78,9 +83,7 @@ export async function kindOf(
   if (result?.exitCode === 11) return "PATH_SYSTEM";
   const real = result?.exitCode === 0 ? result.stdout.slice(0, -1) : undefined;
   const mount = mountOf(mounts, real ?? path);
-  // These two programs serve the node's own disks.
-  if (mount && isRemote(mount) && !["fuseblk", "fuse.mergerfs"].includes(mount.fileSystem))
-    return "PATH_SHARED";
+  if (mount && isShare(mount)) return "PATH_SHARED";
   if (real === undefined) return undefined;
   const isSystem =
     /^\/(dev|proc|sys|run(?!\/media\/)|usr\/share\/zoneinfo|etc\/(localtime|timezone))(\/|$)/.test(

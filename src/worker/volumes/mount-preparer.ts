@@ -14,6 +14,7 @@ import type { Copies } from "./copies/copies.ts";
 import { giveFiles, noteMountPoints } from "./copies/untouched.ts";
 import { isMountPoint } from "./driver-mount.ts";
 import { checkStandaloneUse } from "./guards.ts";
+import type { PathDisks } from "./path-disks.ts";
 import type { PlannedMount, PlannedVolume } from "./plan-mounts.ts";
 import { useVolume, type VolumeUse } from "./use-volume.ts";
 import { changedOptions, checkVolumeName, driverOf, needsMount, type Volume } from "./volume.ts";
@@ -59,6 +60,7 @@ export interface PrepareMounts {
 export interface MountPreparerDeps {
   readonly copies: Copies;
   readonly users: VolumeUsers;
+  readonly disks: PathDisks;
   readonly records: VolumeRecords;
   readonly drivers: VolumeDrivers;
   /** Returns a volume, and creates it if it does not exist. */
@@ -84,7 +86,9 @@ export class MountPreparer {
       case "bind": {
         const { apiSocket, copies } = this.#deps;
         const source = await bindSourceOf(mount.source, { apiSocket, volumesFolder: copies.root });
-        await checkBindSource({ ...mount, source }, request.waiter);
+        await this.#onItsDisk(source, mount, request, () =>
+          checkBindSource({ ...mount, source }, request.waiter),
+        );
         const { options, submounts } = mount;
         return { type: "bind", source, target, readOnly, options, ...defined({ submounts }) };
       }
@@ -120,6 +124,18 @@ export class MountPreparer {
     }
   }
 
+  // Only tasks wait for a disk. Other containers get what lies at the path, as in Docker.
+  async #onItsDisk(
+    path: string,
+    { readOnly }: PlannedMount,
+    { waiter }: PrepareMounts,
+    check: () => Promise<unknown>,
+  ): Promise<void> {
+    if (waiter) await this.#deps.disks.untilMounted(path, waiter);
+    await check();
+    if (waiter && !readOnly) await this.#deps.disks.record(path);
+  }
+
   // Waits without the volume's lock, which the containers that are stopping need. Returns whether it has a device.
   async #untilStorageAnswers(mount: PlannedVolume, request: PrepareMounts): Promise<boolean> {
     const present = await this.#deps.records.find(mount.name);
@@ -130,7 +146,10 @@ export class MountPreparer {
     const isMounted = volume && needsMount(volume) && (await isMountPoint(volume.mountpoint));
     // "//host/share" is no path of this host.
     const path = isMounted ? volume.mountpoint : device?.match(/^\/(?!\/).*/s)?.[0];
-    if (path !== undefined) await pathAnswers(path, request.waiter);
+    if (path !== undefined) {
+      const answers = () => pathAnswers(path, request.waiter);
+      await (isMounted ? answers() : this.#onItsDisk(path, mount, request, answers));
+    }
     return path !== undefined || device !== undefined;
   }
 

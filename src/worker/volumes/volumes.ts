@@ -14,6 +14,7 @@ import { checkNewPolicy, checkRemoval } from "./guards.ts";
 import { MountPreparer, type OnVolume, type PrepareMounts } from "./mount-preparer.ts";
 import { KnownHomes } from "./orders/known-homes.ts";
 import { OrderFollower } from "./orders/order-follower.ts";
+import { PathDisks } from "./path-disks.ts";
 import { type PlannedVolume, planMounts } from "./plan-mounts.ts";
 import { VolumePlugins } from "./plugins/volume-plugins.ts";
 import { unbindSubpaths } from "./subpath.ts";
@@ -53,6 +54,7 @@ export interface VolumesDeps {
 export class Volumes {
   readonly copies: Copies;
   readonly homes: KnownHomes;
+  readonly disks: PathDisks;
   readonly users = new VolumeUsers();
   /** The volumes that are marked for removal although a full disk did not take the mark. */
   readonly #unmarked = new Set<string>();
@@ -74,11 +76,13 @@ export class Volumes {
       users: this.users,
     });
     this.homes = new KnownHomes(options.root, deps.log);
+    this.disks = new PathDisks(options.root, deps);
     const plugins = new VolumePlugins(options.pluginFolders ?? [], deps);
     this.#drivers = new VolumeDrivers(this.#records, plugins, deps.clock);
     this.#mounts = new MountPreparer({
       copies: this.copies,
       users: this.users,
+      disks: this.disks,
       records: this.#records,
       drivers: this.#drivers,
       ensure: (name, request) => this.#ensure(name, request),

@@ -34,7 +34,7 @@ import { findReferenced, removeLink, withContainerIds } from "./container-refere
 import { containerSizes } from "./container-sizes.ts";
 import { attach, logs, resize, stats, wait } from "./container-streams.ts";
 import { findContainer } from "./find-container.ts";
-import { volumeOptionWarnings } from "./volume-options.ts";
+import { otherNodeWarnings, volumeOptionWarnings } from "./volume-warnings.ts";
 
 /** /containers and the paths below it: all containers of this node */
 export const containerRoutes: readonly Route[] = [
@@ -106,6 +106,7 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
   const platform = request.query.get("platform") ?? "";
   const mismatches = await checkImagePlatform(context.backend.node, settings.image, platform);
   ignored.push(...(await volumeOptionWarnings(context.backend.node, settings.mounts)));
+  ignored.push(...otherNodeWarnings(context.backend.node, settings.mounts));
   const { id, warnings } = await containers.create(name.replace(/^\//, ""), options);
   return created({ Id: id, Warnings: [...ignored, ...mismatches, ...warnings] });
 }

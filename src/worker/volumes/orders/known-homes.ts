@@ -20,6 +20,7 @@ export class KnownHomes {
   readonly #saves = new CoalescedRun(() => this.#save());
   #homes: readonly KnownHome[] = [];
   #saved = "[]";
+  #orders: readonly VolumeOrder[] = [];
 
   constructor(root: string, log: Logger) {
     this.#root = root;
@@ -46,8 +47,15 @@ export class KnownHomes {
       .flatMap(({ neededBy }) => neededBy);
   }
 
+  /** The hostname of the node with the volume's data, unless this node has a valid copy of that name. */
+  elsewhere(name: string): string | undefined {
+    if (this.names().includes(name)) return undefined;
+    return this.#orders.find((order) => order.name === name)?.homeElsewhere;
+  }
+
   /** Takes effect at once, and resolves when the file is written or that has failed. */
   async follow(orders: readonly VolumeOrder[]): Promise<void> {
+    this.#orders = orders;
     this.#homes = orders.flatMap(({ name, home }) =>
       home === null ? [] : { name, copyId: home.copyId, neededBy: home.neededBy },
     );

@@ -9,6 +9,7 @@ import type { Logger } from "../../../base/log.ts";
 import type { VolumeCopy } from "../../../gen/skep/VolumeCopy.ts";
 import type { VolumeInventory } from "../../../gen/skep/VolumeInventory.ts";
 import type { VolumeOrder } from "../../../gen/skep/VolumeOrder.ts";
+import { isIdle } from "../../../model/volumes/idle-order.ts";
 import type { Copies } from "../copies/copies.ts";
 import { isUnderName } from "../copies/copy.ts";
 import { CopySizes } from "../copies/copy-sizes.ts";
@@ -25,7 +26,7 @@ const lookEveryMs = 2_000;
 const namesPerLook = 50;
 
 export interface VolumeAgentDeps {
-  readonly volumes: Pick<Volumes, "copies" | "homes" | "users">;
+  readonly volumes: Pick<Volumes, "copies" | "disks" | "homes" | "users">;
   /** Called when `inventory` has changed. */
   readonly describeAgain: () => void;
   readonly clock: Clock;
@@ -55,7 +56,7 @@ export class VolumeAgent {
   constructor(deps: VolumeAgentDeps) {
     this.#deps = deps;
     this.copies = deps.volumes.copies;
-    this.hostPaths = new HostPaths(deps.clock, () => this.reportNow());
+    this.hostPaths = new HostPaths(deps.clock, deps.volumes.disks, () => this.reportNow());
     const ordersOf = (name: string) => this.ordersOf(name);
     this.#follower = new OrderFollower({ ...deps, copies: this.copies, ordersOf });
     this.sizes = new CopySizes(deps.clock);
@@ -98,14 +99,15 @@ export class VolumeAgent {
   }
 
   /** Takes the orders of complete assignments. */
-  follow(orders: readonly VolumeOrder[]): void {
+  follow(all: readonly VolumeOrder[]): void {
     if (this.#stop.signal.aborted) return;
+    const orders = all.filter((order) => !(order.homeElsewhere && isIdle(order)));
     this.#orders = orders;
     this.#ordersByName = new Map();
     for (const order of orders) {
       this.#ordersByName.set(order.name, [...(this.ordersOf(order.name) ?? []), order]);
     }
-    void this.#deps.volumes.homes.follow(orders);
+    void this.#deps.volumes.homes.follow(all);
     // A backup may have been ordered before the leader learnt that the copy is outdated.
     const valid = orders.map((order) =>
       isOutdatedBy(order, this.copies.underName(order.name)) ? { ...order, backup: null } : order,

@@ -16,3 +16,12 @@ export async function volumeOptionWarnings(
     return `the options for volume ${source} are ignored, because it exists with others: remove it first, or choose another name`;
   });
 }
+
+/** Warns of the volumes of a new container whose data the swarm has on another node. */
+export function otherNodeWarnings(node: LocalNode, mounts: readonly Mount[]): string[] {
+  return mounts.flatMap(({ source }) => {
+    const host = node.volumes.homeElsewhere?.(source);
+    if (host === undefined) return [];
+    return `the data of volume ${source} is on node ${host}, and this container gets another volume of that name: run it on ${host}, or copy the files with \`skep volume cp\` on a manager`;
+  });
+}
