@@ -19,6 +19,8 @@ export interface MountSpec {
   readonly volumeDriver?: string;
   /** Whether the source is a folder of the daemon's own. Only there does a remapped root own the files of root. */
   readonly isManaged?: boolean;
+  /** For a file: its path in a folder that the container may have as a whole. See `rootfs/linked-files.ts`. */
+  readonly linkTo?: string;
 }
 
 /** A secret or config, which is stored on a tmpfs of the host and mounted read-only into the container. */

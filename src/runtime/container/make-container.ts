@@ -16,6 +16,7 @@ import { ociJson } from "../oci/limits.ts";
 import { buildOciSpec } from "../oci/oci-spec.ts";
 import type { OciSpec } from "../oci/oci-types.ts";
 import { withReadOnlyBinds } from "../oci/read-only-binds.ts";
+import { linkFiles, pinLinks } from "../rootfs/linked-files.ts";
 import { checkRootfs, mountRootfs } from "../rootfs/mount-rootfs.ts";
 import { addStandardFiles } from "../rootfs/standard-files.ts";
 import { lookupUser, type ProcessUser } from "../rootfs/user-lookup.ts";
@@ -68,8 +69,10 @@ export async function makeContainer(
     writeSecretFiles(folders.secrets, spec),
     writeSpec(folders, spec),
   ]);
+  const linked = await linkFiles(folders.rootfs, spec.mounts);
+  const actual = { ...spec, mounts: linked.mounts };
   const built = buildOciSpec({
-    spec: withDefaults(spec, deps.defaults),
+    spec: withDefaults(actual, deps.defaults),
     rootfsPath: folders.rootfs,
     cgroupsPath: `${deps.cgroupParent}/${spec.id}`,
     user,
@@ -82,8 +85,11 @@ export async function makeContainer(
   });
   const config = await deps.apparmor.confine(spec, applyCdiEdits(built, edits));
   const remap = spec.hostOptions?.hostUsers ? undefined : deps.remap;
-  const launch = (final: OciSpec) => launchProcess(spec, folders, final, deps);
-  const pid = await (remap?.launch(spec, folders, config, launch) ?? launch(config));
+  const launch = (final: OciSpec) => {
+    pinLinks(folders.rootfs, linked); // A remapped container has got another mount of its root by now.
+    return launchProcess(actual, folders, final, deps);
+  };
+  const pid = await (remap?.launch(actual, folders, config, launch) ?? launch(config));
   const record = {
     ...(await newRecord(folders, pid, deps.clock.now())),
     ...(remap && { idMaps: remap.maps }),

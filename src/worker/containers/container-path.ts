@@ -45,6 +45,11 @@ export async function rootedPath(
     .filter(({ target }) => path === target || path.startsWith(`${target}/`))
     .sort((a, b) => b.target.length - a.target.length)[0];
   const isReadOnly = above?.readOnly ?? readOnly;
+  // The user has mounted a file, and does not mean the link that stands for it.
+  if (above?.linkTo && above.target === path) {
+    const { dir, base } = posix.parse(above.linkTo);
+    return { root: dir, path: `/${base}`, isReadOnly };
+  }
   const root = await runtime.reusable.rootfs(id);
   const isRunning = runtime.info(id).state === "running";
   if (!isRunning && above === undefined && posix.dirname(path) === "/etc") {

@@ -10,6 +10,7 @@ import {
 import { must } from "../../base/assert.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
+import { defined } from "../../base/defined.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { SecretReference } from "../../gen/skep/SecretReference.ts";
@@ -35,6 +36,7 @@ import { ensurePlace, type Files, importFiles, layFiles, type VolumePlace } from
 import { readLedger } from "./ledger.ts";
 import { namedOwner } from "./named-owner.ts";
 import { type OpenFilesDeps, openFiles } from "./open-files.ts";
+import { openUpForSqlite } from "./sqlite-file.ts";
 
 const rootUser: Owner = { uid: 0, gid: 0 };
 /** How long the end of a task may wait for the files of the tasks that stay. */
@@ -93,17 +95,27 @@ export class TaskFiles {
     const withFiles = this.#filesOf(task, signal);
     const kept = await this.#kept.mountsOf(task, withFiles);
     const keptPaths = kept.map(({ target }) => target);
-    const mounts = await prepare({
+    const databases = new Map<string, string | undefined>();
+    const prepared = await prepare({
       ...request,
       mounts: [...request.mounts, ...kept],
       imageVolumes: request.imageVolumes.filter(
         (path) => !covered.includes(posix.resolve("/", path)),
       ),
-      furnish: (mount, root) =>
-        keptPaths.includes(mount.target)
-          ? withFiles(mount.target, (files) => this.#kept.furnish(mount, root, user, files))
-          : this.#furnish(task, user, mount, root, signal),
+      furnish: async (mount, root) => {
+        const { target, subpath, readOnly } = mount;
+        const isKept = keptPaths.includes(target);
+        await (isKept
+          ? withFiles(target, (files) => this.#kept.furnish(mount, root, user, files))
+          : this.#furnish(task, user, mount, root, signal));
+        if (!readOnly && (isKept || isOnlyFile(mount)))
+          databases.set(target, await openUpForSqlite(root, subpath, target));
+      },
     });
+    const mounts = prepared.map((one) => ({
+      ...one,
+      ...defined({ linkTo: databases.get(one.target) }),
+    }));
     return [...mounts, ...(await this.#mounts(task, user, keptPaths, signal))];
   }
 
@@ -284,6 +296,12 @@ function referencesOf({ spec }: Task): Reference[] {
     const target = filesTargetOf(reference.file?.name);
     return target === undefined ? [] : { ...reference, ...target };
   });
+}
+
+// Whether the volume stands for the mounted file, and not for a folder above it.
+function isOnlyFile({ labels }: PlannedVolume): boolean {
+  const { isFile, folder, source } = marksIn(labels);
+  return isFile && folder === source;
 }
 
 function isForVolume({ use }: Reference): boolean {

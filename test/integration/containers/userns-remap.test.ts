@@ -160,7 +160,8 @@ describe("a daemon with --userns-remap", function () {
 
   it("gives the files and folders of a project to a task's remapped user", async () => {
     const site = new DeployProject(daemon, "site", {
-      "compose.yaml": `services: { a: { image: skep-test, user: web, command: [sleep, "600"], volumes: [./key:/key:ro, ./conf:/conf] } }`,
+      "compose.yaml": `services: { a: { image: skep-test, user: web, command: [sleep, "600"], volumes: [./key:/key:ro, ./conf:/conf, ./a.db:/conf.db] } }`,
+      "a.db": "",
       key: "k",
       "conf/a": "a",
     });
@@ -171,6 +172,9 @@ describe("a daemon with --userns-remap", function () {
     );
     const debug = "service debug --image skep-test --no-interactive site_a";
     assert.equal(await site.skep(`${debug} stat -c %U key conf/a /bin`), "web\nweb\nroot\n");
+    assert.equal(await site.skep(`${debug} stat -L -c %U conf.db`), "web\n");
+    await site.skep("service exec site_a touch /.conf.db.skep/a.db-wal");
+    assert.match(await site.skep("service exec -u root site_a rm /conf.db", 1), /busy/);
   });
 
   it("lets no task leave the user namespace without the node's consent", async () => {
