@@ -32,7 +32,7 @@ export const backupReconciler: Reconciler = {
     const changed = planGroup(view, volume, { ...context, nowMs });
     if (changed.length > 0) return { changes: [(tx) => write(tx, changed)] };
     // A backup that is due and waits begins after the event that clears its way.
-    const dueMs = dueMsOf(volume, nowMs) ?? 0;
+    const dueMs = dueMsOf(view, volume, nowMs) ?? 0;
     if (dueMs <= nowMs) return { changes: [] };
     return { changes: [], wakeAtMs: context.nowMs + Math.min(dueMs - nowMs, longestWaitMs) };
   },

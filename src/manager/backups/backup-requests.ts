@@ -44,7 +44,7 @@ export function backupStatus(view: StoreView, ref: string): GetBackupStatusRespo
   const volume = trackedVolume(view, ref);
   const backups = volume.backups ?? noBackups;
   const node = view.get("node", backups.run?.nodeId ?? "");
-  const dueMs = dueMsOf(volume);
+  const dueMs = dueMsOf(view, volume);
   return {
     backups,
     report: (backups.run && reportOf(view, backups.run)) ?? null,

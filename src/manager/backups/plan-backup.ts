@@ -42,7 +42,8 @@ export function planBackup(
 ): VolumeBackups | undefined {
   const backups = volume.backups ?? noBackups;
   if (backups.run !== null) return follow(view, volume, backups.run, nowMs);
-  if (backups.requestedId === "" && (dueMsOf(volume, nowMs) ?? Infinity) > nowMs) return undefined;
+  if (backups.requestedId === "" && (dueMsOf(view, volume, nowMs) ?? Infinity) > nowMs)
+    return undefined;
   const obstacle = backupObstacle(view, volume);
   if (obstacle?.passes && (backups.requestedId === "" || volume.home !== null)) return undefined;
   const tried = { ...backups, requestedId: "", triedAt: toTimestamp(nowMs) };
@@ -60,7 +61,11 @@ export function runOf({ home }: Volume, id: string): BackupRun {
 }
 
 /** Pure: when the next backup is due. Several missed times lead to one backup. */
-export function dueMsOf(volume: Volume, nowMs = Infinity): number | undefined {
+export function dueMsOf(
+  view: Pick<StoreView, "cluster">,
+  volume: Volume,
+  nowMs = Infinity,
+): number | undefined {
   if (isResting(volume)) return undefined;
   const { labels, backups, meta } = volume;
   const { triedAt, failedAt, failures, missing } = backups ?? noBackups;
@@ -71,8 +76,16 @@ export function dueMsOf(volume: Volume, nowMs = Infinity): number | undefined {
   if (failures === 0 ? missing : failedAt === null) return Math.min(sinceMs, nowMs);
   // A schedule that cannot be read is due, so that its failure is shown.
   const scheduledMs = nextBackupMs(labels, sinceMs) ?? (failures === 0 ? sinceMs : Infinity);
-  if (failures === 0) return triedAt ? scheduledMs : Math.min(scheduledMs, sinceMs + firstAfterMs);
+  if (failures === 0)
+    return triedAt ? scheduledMs : Math.min(scheduledMs, firstDueMs(view, sinceMs));
   return Math.min(scheduledMs, timestampMs(failedAt) + backoffMs(retries, failures));
+}
+
+// Without a repository it would only fail. A new repository counts as just pruned.
+function firstDueMs(view: Pick<StoreView, "cluster">, createdMs: number): number {
+  const repository = view.cluster()?.repository;
+  if (!repository) return Infinity;
+  return Math.max(createdMs, timestampMs(repository.status?.prunedAt)) + firstAfterMs;
 }
 
 /** What the node has reported about a running backup. */

@@ -83,7 +83,7 @@ function backupFault(view: StoreView, volume: Volume, nowMs: number): string | u
     return nowMs - beganMs > runMsMax ? `has not ended after ${since(beganMs)}` : undefined;
   }
   // A volume without data has nothing to save.
-  const dueMs = home?.copyId ? dueMsOf(volume) : undefined;
+  const dueMs = home?.copyId ? dueMsOf(view, volume) : undefined;
   return dueMs !== undefined && nowMs - dueMs > lateMs
     ? `is overdue by ${since(dueMs)}`
     : undefined;

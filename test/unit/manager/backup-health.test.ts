@@ -59,7 +59,7 @@ describe("the schedule of checks", () => {
       labels: { "skep.backup": "@daily" },
       backups: { triedAt: future },
     });
-    assert.equal(dueMsOf(volume, nowMs), nowMs);
+    assert.equal(dueMsOf({ cluster: () => aCluster() }, volume, nowMs), nowMs);
   });
 });
 
@@ -136,7 +136,9 @@ async function afterThreeSurveys({
   ];
   return [
     `shows ${timestampMs(volume.backups?.lastAt)} of ${all.length / 2}`,
-    ...((dueMsOf(volume, nowMs) ?? Infinity) <= nowMs ? ["due"] : []),
+    ...((dueMsOf({ cluster: () => aCluster() }, volume, nowMs) ?? Infinity) <= nowMs
+      ? ["due"]
+      : []),
     ...problems.map(({ id }) => id.split("/").at(-1)),
   ].join(", ");
 }

@@ -133,14 +133,17 @@ describe("the plan of a volume's backups", () => {
 });
 
 describe("the first backup of a volume", () => {
-  for (const [schedule, minutes] of Object.entries({
-    "@daily": 5,
-    "@yearly": 5,
-    "*/2 * * * *": 2,
-  })) {
-    it(`is due after ${minutes} minutes with ${schedule}`, () => {
+  const setAt = (minutes: number) => ({ repository: { status: { prunedAt: ago(-60 * minutes) } } });
+  for (const [name, schedule, cluster, minutes] of [
+    ["soon after its creation", "@daily", setAt(-60), 5],
+    ["soon after the swarm has got a repository", "@daily", setAt(20), 25],
+    ["by a schedule that comes earlier", "*/2 * * * *", setAt(-60), 2],
+    ["by its schedule without a repository", "@hourly", {}, 30],
+  ] as const) {
+    it(`is due ${name}`, () => {
       const given = { labels: { "skep.backup": schedule }, meta: { createdAt: ago(0) } };
-      assert.equal(dueMsOf(completeObject("volume", given)), nowMs + minutes * 60_000);
+      const view = { cluster: () => aCluster(cluster) };
+      assert.equal(dueMsOf(view, completeObject("volume", given)), nowMs + minutes * 60_000);
     });
   }
 });

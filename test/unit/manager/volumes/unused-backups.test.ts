@@ -31,7 +31,7 @@ describe("the backups of a removed stack's volume", () => {
       const mark = markIfUnused(view, volumeWith(atLastBackup));
       const volume = volumeWith({ ...now, backups: { ...now.backups, ...mark } });
       assert.equal(
-        dueMsOf({ ...volume, backups: woken(view, volume) ?? volume.backups }) !== undefined,
+        dueMsOf(view, { ...volume, backups: woken(view, volume) ?? volume.backups }) !== undefined,
         isDue,
       );
     });
