@@ -36,6 +36,10 @@ export class PlainStore implements PlacementStore {
   }
 
   // The benchmark's tasks have no volumes, so the scheduler never calls these three methods.
+  byName(): undefined {
+    return undefined;
+  }
+
   cluster(): undefined {
     return undefined;
   }
@@ -74,6 +78,7 @@ export class PlainStore implements PlacementStore {
       get: this.get.bind(this),
       all: this.all.bind(this),
       cluster: this.cluster,
+      byName: this.byName,
       tasksOfNode: this.tasksOfNode.bind(this),
       tasksOfService: this.tasksOfService,
       tasksOfSlot: this.tasksOfSlot,

@@ -328,6 +328,7 @@ function partsOf<T>(all: readonly T[]): (readonly T[])[] {
 function makesRoom(event: StoreEvent): boolean {
   if (event.table === "node") return event.kind !== "remove";
   if (event.table === "volume") return true;
+  if (event.table === "release") return event.object.state !== event.previous?.state;
   if (event.table === "service" && event.previous?.handover) return true;
   if (event.table === "service") {
     const spec = event.previous?.spec?.task;

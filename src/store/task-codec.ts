@@ -117,6 +117,7 @@ function writeStatus(writer: FieldWriter, field: number, status: TaskStatus): vo
     writer.text(1, container.containerId);
     writer.number(2, container.pid);
     writer.number(3, container.exitCode);
+    if (container.conflicts) writer.text(4, container.conflicts);
     writer.end(inner);
   }
   if (status.portStatus !== null) writer.bytes(6, portsCodec.encode(status.portStatus));
@@ -296,12 +297,15 @@ function readContainer(reader: FieldReader): ContainerStatus {
   let containerId = "";
   let pid = 0;
   let exitCode = 0;
+  let conflicts = "";
   while (reader.next()) {
     if (reader.field === 1) containerId = reader.text();
     else if (reader.field === 2) pid = reader.signed();
     else if (reader.field === 3) exitCode = reader.signed();
+    else if (reader.field === 4) conflicts = reader.text();
   }
-  return { containerId, pid, exitCode };
+  const status = { containerId, pid, exitCode };
+  return conflicts ? { ...status, conflicts, _conflicts: "conflicts" } : status;
 }
 
 // A task with an unknown state cannot be read, because no code could handle it.

@@ -24,7 +24,7 @@ const exceptions: Readonly<Record<string, string>> = {
     builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/relay/local-files
     cli/volumes/fetch-path image/arrivals/partial-blob image/content-store image/layers/blocking-files
     image/layers/entry-files image/layers/layer-store image/layers/outline-file image/layers/outlines
-    worker/containers/archive-write worker/project-files/entry-files worker/project-files/lay-files
+    worker/containers/archive-write worker/project-files/entry-files
     worker/project-files/drafts worker/kept/hand-on worker/kept/kept-files worker/volumes/fill-volume`,
   "logs may lose their last lines": `
     daemon/access/audit-log runtime/logs/forward/log-cursor runtime/logs/log-rotator worker/logs/kept-logs

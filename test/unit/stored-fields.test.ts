@@ -14,10 +14,18 @@ type Rule = { readonly feature: Feature } | { readonly ifLost: string };
 /** The fields and enum values that were added after 0.5.0. The rule of a field covers the new messages below it. */
 const rules: Record<string, Rule> = {
   "Cluster.frequentElections": { ifLost: "the problem is shown again after further elections" },
+  "Cluster.removedServices": {
+    ifLost: "a service that returns is not compared with the removed one, as with 0.5.0",
+  },
+  "ContainerStatus.conflicts": { ifLost: "deploys name these files again after the next start" },
+  "Kept.superseded": { ifLost: "it is inferred again from the tasks that run" },
+  "KeptVolume.isRetry": { ifLost: "an earlier copy stays in the new mount, as with 0.5.0" },
+  "KeptVolume.isSource": { ifLost: "only the path's own service makes the copy, as with 0.5.0" },
   "NodeDescription.dataPaths": { ifLost: "the node reports it to the next leader" },
   "NodeDescription.detours": { ifLost: "the node reports it to the next leader" },
   "NodeStatus.hostAnswers": { ifLost: "the host counts as dead, and its volumes wait for it" },
   "NodeStatus.returnedAtMs": { ifLost: "reports about the node's paths count a little earlier" },
+  "PathAnswer.isEmpty": { ifLost: "the node reports it to the next leader" },
   "ProxyStatus.takesPassed": { ifLost: "no proxy passes requests to the node, as with 0.5.0" },
   "Task.earlierRestarts": { ifLost: "a node without a leader may restart the task more often" },
   "Task.forwarding": { ifLost: "absent nodes lose their requests to the task, as with 0.5.0" },

@@ -5,16 +5,25 @@ import { posix } from "node:path";
  * What follows the stack's prefix in the name of the volume that keeps a path for which the compose file names none:
  * `- /data`, or a VOLUME of the image. `service` is the key in that file. Data lies under these names, so they never change.
  */
-export function keptVolumeKey(service: string, target: string): string {
+export function keptVolumeKey(service: string, target: string, renewal = ""): string {
   const path = posix.resolve("/", target);
-  const hash = createHash("sha256").update(path).digest("hex").slice(0, 6);
+  const hash = createHash("sha256")
+    .update(path + renewal)
+    .digest("hex")
+    .slice(0, 6);
   const word = posix.basename(path).replace(/[^\w.-]/g, "");
   return `${service}-${word.slice(0, 40)}-${hash}`;
 }
 
 /** The whole name of that volume for one replica. The first has no number, and neither has a global service. */
-export function keptVolumeName(stack: string, service: string, target: string, slot = 1): string {
-  return `${stack}_${keptVolumeKey(service, target)}${slot > 1 ? `-${slot}` : ""}`;
+export function keptVolumeName(
+  stack: string,
+  service: string,
+  target: string,
+  slot = 1,
+  renewal = "",
+): string {
+  return `${stack}_${keptVolumeKey(service, target, renewal)}${slot > 1 ? `-${slot}` : ""}`;
 }
 
 /** On such a volume, unless the compose file has `- /data` for it: the path in the container. */
@@ -26,4 +35,18 @@ export const keptBackupLabel = "skep.kept.backup";
 /** The path that a volume with these labels keeps. */
 export function keptPathIn(labels: Readonly<Record<string, string>>): string | undefined {
   return labels[keptLabel];
+}
+
+/** On a container: a text that each `deploy -V` changes, and with it the names of these volumes. */
+export const renewalLabel = "skep.kept.renewal";
+
+export function renewalIn(labels: Readonly<Record<string, string>> = {}): string {
+  return labels[renewalLabel] ?? "";
+}
+
+/** On a volume with files that Skep has replaced: the volume, or the path of the host, in which they were. */
+export const asideLabel = "skep.aside";
+
+export function asideOriginIn(labels: Readonly<Record<string, string>>): string | undefined {
+  return labels[asideLabel];
 }

@@ -38,3 +38,7 @@ function isOfSomeSlot(name: string, pattern: string): boolean {
   const slot = at < 0 ? undefined : /^\d+/.exec(name.slice(at))?.[0];
   return slot !== undefined && pattern.replaceAll(anySlot, slot) === name;
 }
+
+export function isNamedLikeSqlite(path: string): boolean {
+  return /\.(sqlite3?|s?3?db|db3)$/i.test(path);
+}

@@ -38,6 +38,8 @@ export interface ReleaseRequestJson extends ReleaseOptionsJson {
   readonly Untouched?: readonly string[];
   /** The services are not judged by their answers to requests. */
   readonly IgnoreTraffic?: boolean;
+  /** `Services` get new anonymous volumes. */
+  readonly RenewVolumes?: boolean;
   /** As for --expires: "3d", "12h" or "never". */
   readonly Expires?: string;
   readonly Networks?: readonly object[];

@@ -28,6 +28,8 @@ export interface TaskStatusJson {
   Reason?: TaskReasonKind;
   /** Not part of Docker's API: how often its node has restarted it without a leader, and after which exit code last. */
   LocalRestarts?: { Count: number; ExitCode: number };
+  /** Skep's own: the first paths at which a file that a task has changed stays in place of the project's new one. */
+  ConflictingFiles?: string[];
   ContainerStatus?: { ContainerID: string; PID: number; ExitCode: number };
   PortStatus: { Ports?: PortJson[] };
 }

@@ -1,5 +1,6 @@
 import { relative } from "node:path";
 import type { Command } from "commander";
+import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { pruneOf } from "../../project/load/locate-project.ts";
 import { checkSameProject } from "../../project/plan/check-project.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
@@ -41,6 +42,7 @@ interface DeployFlags extends GuardFlags, ReleaseFlags, BuildFlags, ProjectFlags
   readonly expires?: string;
   readonly resolveImage: string;
   readonly ignoreTraffic?: boolean;
+  readonly renewAnonVolumes?: boolean;
   readonly withRegistryAuth?: boolean;
 }
 
@@ -59,6 +61,10 @@ export function addDeployCommand(program: Command, open: OpenSession): void {
       .option(
         "--ignore-traffic",
         "keep this release even if it answers requests with errors, and skip canaries",
+      )
+      .option(
+        "-V, --renew-anon-volumes",
+        "begin with new anonymous volumes; a rollback returns to the former ones",
       )
       .option("-c, --compose-file <file>", "the same as --file", collect),
   ).action((named: string[], flags: DeployFlags) =>
@@ -115,6 +121,12 @@ async function deployProject(
   rights.begin(project);
   const { stack, folder, sources, unreadOverride } = project;
   if (flags.expires) await checkExpiry(session, stack, flags.expires);
+  if (flags.renewAnonVolumes)
+    await requireFeature(
+      session.client,
+      "renewed-volumes",
+      "-V needs Skep 0.6.0 or later: upgrade the swarm",
+    );
   readAhead(session, stack); // Not earlier: that check may wait for the stack to be removed.
   const read = await readUp(session, project, flags, named);
   const { model, warnings, lines, untouched } = read;
@@ -179,6 +191,7 @@ async function deployProject(
     Timeout,
     ...(flags.expires && { Expires: flags.expires }),
     ...(flags.ignoreTraffic && { IgnoreTraffic: true }),
+    ...(flags.renewAnonVolumes && { RenewVolumes: true }),
   };
   if (session.interrupted.aborted) throw new Interrupted("interrupted: nothing was deployed");
   if (!flags.dryRun)

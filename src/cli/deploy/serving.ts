@@ -8,6 +8,7 @@ import { pause } from "../pause.ts";
 import { type Lapse, lapsesOf } from "../rollout/lapses.ts";
 import { filterQuery, type Session } from "../session.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
+import { warnOfConflicts } from "./file-conflicts.ts";
 
 const pollMs = 300;
 /** A service that is between two tasks gets so long to come back, and must then stay up for `steadyMs`. */
@@ -33,6 +34,7 @@ export async function reportServing(
   const { isUnchanged, timeoutMs } = outcome;
   const title = `${release.Number} of stack ${release.Stack}`;
   const services = await settledServices(session, release, outcome);
+  await warnOfConflicts(session, services);
   const lapses = lapsesOf(release, services);
   const broken = isUnchanged
     ? []

@@ -29,7 +29,7 @@ type Ask = (action: string, path: string, input?: Readable) => AsyncIterable<Buf
 export function addVolumeCopy(volume: Command, open: OpenSession): void {
   const command = volume
     .command("cp")
-    .description("Copy files between this machine and a volume on any node")
+    .description("Copy files between this machine and a volume on any node, or between two volumes")
     .argument("<source>", "VOLUME:PATH, a local path, or - for a tar archive on standard input")
     .argument("<target>", "a local path, VOLUME:PATH, or - for a tar archive on standard output")
     .option("--node <node>", "which node's volume, if several have their own of that name")
@@ -53,34 +53,41 @@ export function goesInside(source: Side, target: Side): boolean {
 
 async function copy(open: OpenSession, from: string, to: string, flags: CopyFlags): Promise<void> {
   const [out, into] = [from, to].map((text) => /^(\w[\w.@-]*):\/*(.*)$/s.exec(text) ?? undefined);
-  const [, name, below] = (out && into ? undefined : (out ?? into)) ?? [];
-  if (name === undefined) {
-    const message =
-      "one side must be VOLUME:PATH, and the other a local path; begin a local path that has a colon with ./";
+  const session = open();
+  const progress = new CopyProgress(flags.quiet ?? false);
+  const remoteOf = async ([, name = "", below]: string[]): Promise<Remote> => {
+    const [volume = name] = await fullVolumeNames(open, [name], flags);
+    const [ask, inVolume] = [asking(session, volume, flags.node), posix.resolve(`/${below}`)];
+    const found = (await json(ask("stat", inVolume))) as { IsFolder: boolean; Size: number } | null;
+    if (found?.IsFolder === false && !into) progress.totalBytes = found.Size;
+    return { ...sideOf(`${volume}:/${below}`, found?.IsFolder), inVolume, ask };
+  };
+  const [source, target] = [out && (await remoteOf(out)), into && (await remoteOf(into))];
+  if (source && target) await copyAcross(source, target, progress);
+  else if (source) await copyOut(source, to, progress);
+  else if (target) await copyIn(from, target, progress);
+  else {
+    const message = "one side must be VOLUME:PATH; begin a local path that has a colon with ./";
     throw new ClusterError("INVALID_ARGUMENT", message);
   }
-  const session = open();
-  const [volume = name] = await fullVolumeNames(open, [name], flags);
-  const ask = asking(session, volume, flags.node);
-  const path = posix.resolve(`/${below}`);
-  const found = (await json(ask("stat", path))) as { IsFolder: boolean; Size: number } | null;
-  const remote = sideOf(`${volume}:/${below}`, found?.IsFolder);
-  const progress = new CopyProgress(flags.quiet ?? false);
-  if (found?.IsFolder === false && out) progress.totalBytes = found.Size;
-  if (out) await copyOut(ask, { ...remote, inVolume: path }, to, progress);
-  else await copyIn(ask, from, { ...remote, inVolume: path }, progress);
-  progress.end(out ? to : remote.path);
+  progress.end(target?.path ?? to);
 }
 
-type Remote = Side & { readonly inVolume: string };
+type Remote = Side & { readonly inVolume: string; readonly ask: Ask };
 
-async function copyOut(
-  ask: Ask,
-  source: Remote,
-  to: string,
-  progress: CopyProgress,
-): Promise<void> {
-  const { inVolume, kind } = source;
+async function copyAcross(source: Remote, target: Remote, progress: CopyProgress): Promise<void> {
+  if (target.kind !== "folder")
+    throw new Error(`there is no folder ${target.path}, which a copy from a volume needs`);
+  const archive = source.ask(
+    "read",
+    goesInside(source, target) ? source.inVolume : `${source.inVolume}/.`,
+  );
+  const input = Readable.from(progress.counted(archive), { objectMode: false });
+  for await (const _ of target.ask("unpack", target.inVolume, input));
+}
+
+async function copyOut(source: Remote, to: string, progress: CopyProgress): Promise<void> {
+  const { inVolume, kind, ask } = source;
   if (to === "-") {
     const isNamed = goesInside(source, sideOf(to, true));
     const archive = ask("read", isNamed ? inVolume : `${inVolume}/.`);
@@ -93,14 +100,9 @@ async function copyOut(
   await unpackTo(target, ask("read", kind === "folder" ? `${inVolume}/.` : inVolume), progress);
 }
 
-async function copyIn(
-  ask: Ask,
-  from: string,
-  target: Remote,
-  progress: CopyProgress,
-): Promise<void> {
+async function copyIn(from: string, target: Remote, progress: CopyProgress): Promise<void> {
   const write = async (folder: string, archive: AsyncIterable<Buffer>) => {
-    for await (const _ of ask(
+    for await (const _ of target.ask(
       from === "-" ? "unpack" : "write",
       folder,
       Readable.from(archive, { objectMode: false }),

@@ -8,7 +8,7 @@ import { validateServiceSpec } from "../../model/validate/service.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { checkVersion, isPendingDelete, required, resolve } from "../common/resolve.ts";
 import { admitRemoval, admitService } from "../expiry/admit.ts";
-import { checkServiceEdit } from "../handover/check-edit.ts";
+import { checkRollback, checkServiceEdit } from "../handover/check-edit.ts";
 import { endHolds, holdBack } from "../handover/hold-back.ts";
 import { Holdings } from "../images/holdings.ts";
 import { noteByHand } from "../releases/by-hand.ts";
@@ -77,7 +77,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
         const service = resolve(tx, "service", request.serviceId);
         checkVersion(service, request.version);
         const change = { spec: wanted, registryAuthFrom: request.registryAuthFrom };
-        const ofData = wanted === null ? [] : checkServiceEdit(tx, wanted);
+        const ofData = wanted === null ? checkRollback(tx, service) : checkServiceEdit(tx, wanted);
         const ofSpec = writeUpdate(
           tx,
           withStopped(service, false, clock.now()),

@@ -17,6 +17,7 @@ import { takeOverAlone } from "../handover/take-over.ts";
 import type { TagContext } from "../images/tag-claims.ts";
 import { tagWarnings } from "../images/tag-warnings.ts";
 import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
+import { inheritedState, rememberRemoval } from "../kept/removed-services.ts";
 import { checkRouteClaims } from "../routes/claims.ts";
 import { appliedVolumesOf, checkChangedDrivers } from "../volumes/changed-drivers.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
@@ -54,6 +55,7 @@ export function writeNewService(
     ...applied,
     ...taken,
     ...origin,
+    ...inheritedState(tx, resolved.annotations?.name ?? ""),
   });
   return [...warnings, ...ofVolumes, ...limitWarnings(tx, resolved), ...trafficWarnings(resolved)];
 }
@@ -78,6 +80,7 @@ export function writeUpdate(
 
 /** The orchestrator removes the tasks and then the service. The name can be used again immediately. */
 export function writeRemoval(tx: Transaction, service: Service): void {
+  rememberRemoval(tx, service);
   tx.update("service", { ...service, pendingDelete: true, spec: withFreedName(service) });
 }
 

@@ -1,9 +1,11 @@
+import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { dataOwnerNamed } from "../../model/kept/records.ts";
 import { stackOfSpec } from "../../model/releases.ts";
+import { hasNamedVolumes } from "../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { keptChanges } from "../kept/warnings.ts";
 import { type Edit, nameOf } from "./edit.ts";
-import { leftBehindWarnings } from "./left-behind.ts";
+import { dataChangesOf } from "./left-behind.ts";
 import { checkOtherStacks, checkStrays } from "./other-writers.ts";
 
 /** What an edit does to data. */
@@ -28,8 +30,23 @@ export function checkStackEdit(
 
 /** Pure: the warnings for a request that creates or updates one service. `view` does not have the spec yet. */
 export function checkServiceEdit(view: StoreView, spec: ServiceSpec): string[] {
-  if (!spec.task?.container?.mounts.length) return [];
+  const writes = (one: ServiceSpec | null | undefined) =>
+    hasNamedVolumes(one?.task) || one?.task?.container?.mounts.length;
+  if (!writes(spec) && !writes(dataOwnerNamed(view, nameOf(spec))?.spec)) return [];
   return check(view, { stack: stackOfSpec(spec), requested: [spec], isWhole: false }, []).warnings;
+}
+
+/** Pure: the warnings for `service rollback`, which is never refused. */
+export function checkRollback(view: StoreView, { previousSpec }: Service): string[] {
+  const requested = previousSpec ? [previousSpec] : [];
+  const edit = {
+    stack: stackOfSpec(previousSpec),
+    requested,
+    before: [],
+    after: requested,
+    isWhole: false,
+  };
+  return dataChangesOf(view, edit).map(({ text }) => text);
 }
 
 function check(
@@ -48,18 +65,10 @@ function check(
   const after = [...requested, ...before.filter((spec) => !replaced.has(nameOf(spec)))];
   const edit = { ...request, before, after };
   const foreign = all.filter((spec) => !isOwn(spec) && stackOfSpec(spec) !== stack);
-  const ofMounts = leftBehindWarnings(view, edit);
+  const changes = dataChangesOf(view, edit);
   const ofWriters = [...checkOtherStacks(view, edit, foreign), ...checkStrays(edit)];
-  // The write of each service warns of these.
-  const ofKept = requested.flatMap((spec) => {
-    const service = view.byName("service", nameOf(spec));
-    const changes = service
-      ? keptChanges(view.all("node"), { ...service, spec }, service.spec)
-      : [];
-    return changes.flatMap(({ text, isLeft }) => (isLeft ? text : []));
-  });
   return {
-    warnings: [...new Set([...ofWriters, ...ofMounts])],
-    changes: [...new Set([...ofMounts, ...ofKept])],
+    warnings: [...new Set([...ofWriters, ...changes.map(({ text }) => text)])],
+    changes: [...new Set(changes.flatMap(({ text, isLeft }) => (isLeft ? text : [])))],
   };
 }

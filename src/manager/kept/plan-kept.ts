@@ -11,8 +11,10 @@ import {
   isInService,
   keptPathsOn,
   keptVolumesOf,
+  takerOf,
 } from "../../model/kept/kept-volumes.ts";
 import { isOfCompose, keeperOf } from "../../model/kept/paths.ts";
+import { wantedKeptOf, writesCopiedVolume } from "../../model/kept/shared-copies.ts";
 import { desiredReplicas, isGlobal } from "../../model/service-mode.ts";
 import { activeCopyOn } from "../../model/volumes/copies.ts";
 import { taskOfSlot } from "../../model/volumes/task-volumes.ts";
@@ -22,7 +24,7 @@ import { hasEnded, isUnassigned, shouldRun } from "../orchestrator/task-facts.ts
 /** A service stores so many. Further slots keep their hostnames for as long as they have a task in the history. */
 export const hostnamesMax = 256;
 
-export const nothingKept: Kept = { volumes: [], hostnames: [] };
+export const nothingKept: Kept = { volumes: [], hostnames: [], superseded: [] };
 
 /** The objects that change. */
 export interface KeptPlan {
@@ -36,18 +38,35 @@ export function planKept(view: StoreView, service: Service | undefined): KeptPla
     return { services: [], tasks: [] };
   const found = findData(view, service);
   const live = view.tasksOfService(service.id).filter((one) => shouldRun(one) && !hasEnded(one));
+  const superseded = found.flatMap((data) => (isSuperseded(service, live, data) ? data.name : []));
+  const next = { ...service, kept: { ...nothingKept, superseded } };
   const kept = {
     volumes: slotsOf(view, service, found).flatMap((slot) =>
-      keptVolumesOf(view, service, taskOfSlot(service, slot), found),
+      keptVolumesOf(view, next, taskOfSlot(service, slot), found),
     ),
     hostnames: hostnamesOf(service, live),
+    superseded,
   };
   return {
     services: isDeepStrictEqual(kept, service.kept ?? nothingKept) ? [] : [{ ...service, kept }],
-    tasks: live.flatMap(
-      (task) => changedTask(view, task, keptVolumesOf(view, service, task, found)) ?? [],
+    tasks: live.flatMap((task) =>
+      !isUnassigned(task) && writesCopiedVolume(view, next, task)
+        ? replaced(task)
+        : (changedTask(view, task, wantedKeptOf(view, next, task, found)) ?? []),
     ),
   };
+}
+
+// Once the slot is served from a new mount, its former volume is outdated until the spec returns to it.
+function isSuperseded(service: Service, live: readonly Task[], { name, slot }: FoundData): boolean {
+  if (!takerOf(taskOfSlot(service, slot), name)) return false;
+  if (service.kept?.superseded.includes(name)) return true;
+  const tasks = live.filter((task) => (task.slot || 1) === slot);
+  return tasks.length > 0 && tasks.every((task) => isInService(task) && takerOf(task, name));
+}
+
+function replaced(task: Task): Task {
+  return { ...task, desiredState: "SHUTDOWN", moving: true };
 }
 
 function slotsOf(view: StoreView, service: Service, found: readonly FoundData[]): number[] {
@@ -69,8 +88,7 @@ function changedTask(view: StoreView, task: Task, wanted: KeptVolume[]): Task | 
     return home ? home.nodeId === task.nodeId : activeCopyOn(node, name)?.isEmpty === false;
   };
   const paths = task.slot > 0 && canKeep(node) ? keptPathsOn(node, task) : [];
-  if (wanted.some((one) => !isHere(one) && paths.includes(one.path)))
-    return { ...task, desiredState: "SHUTDOWN", moving: true };
+  if (wanted.some((one) => !isHere(one) && paths.includes(one.path))) return replaced(task);
   const volumes = wanted.filter(isHere);
   return isDeepStrictEqual(had, volumes)
     ? undefined

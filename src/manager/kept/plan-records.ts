@@ -4,21 +4,32 @@ import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { isFeatureAvailable } from "../../model/features/availability.ts";
-import { takerAt } from "../../model/kept/paths.ts";
+import type { DataOwner } from "../../model/kept/kept-volumes.ts";
+import { keptVolumesOf, takerOf } from "../../model/kept/kept-volumes.ts";
+import { allNodesCopy, partnersOf } from "../../model/kept/shared-copies.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
+import { mountsVolume } from "../../model/volumes/giving-up.ts";
 import { namedVolumesOf, taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { hostnamesMax, nothingKept } from "./plan-kept.ts";
 
 /** Pure: the volumes that change so that they remember the hostnames of a service, and whose heirs they are. */
 export function planRecords(view: StoreView, service: Service | undefined): Volume[] {
-  if (!service?.kept || service.pendingDelete) return [];
-  const { kept } = service;
+  if (!service || service.pendingDelete) return [];
+  const [kept, partners] = [service.kept ?? nothingKept, partnersOf(view, service.spec)];
+  if (!service.kept && partners.length === 0) return [];
   const name = service.spec?.annotations?.name;
   // An older manager would forget where the data has gone.
   const leaving = isFeatureAvailable(view, "kept-state")
-    ? kept.volumes.flatMap((one) => withHeir(service, one) ?? [])
+    ? [
+        ...kept.volumes.flatMap((one) => withHeir(view, service, one) ?? []),
+        ...partners.flatMap((partner) =>
+          keptVolumesOf(view, partner, taskOfSlot(partner, 1)).flatMap(
+            (one) => withHeir(view, partner, one) ?? [],
+          ),
+        ),
+      ]
     : [];
   return [...view.all("volume")].flatMap((volume) => {
     const before = volume.kept ?? nothingKept;
@@ -27,8 +38,9 @@ export function planRecords(view: StoreView, service: Service | undefined): Volu
       ({ slot }) => user && (user.slot === 0 || slot === `${name}.${user.slot}`),
     );
     const isHeir = ({ heir }: KeptVolume) => user !== undefined && heir?.name === volume.name;
-    const others = leaving.filter((one) => !isHeir(one)).map((one) => one.name);
+    const others = leaving.filter(({ heir }) => heir?.name !== volume.name).map((one) => one.name);
     const after: Kept = {
+      superseded: [],
       volumes: lastOfEach([...before.volumes, ...leaving.filter(isHeir)], (one) => one.name).filter(
         (one) => !others.includes(one.name),
       ),
@@ -42,16 +54,26 @@ export function planRecords(view: StoreView, service: Service | undefined): Volu
 }
 
 // Tasks keep an heir when its mount is taken away, so it must be one for which a deployer needs no further right.
-function withHeir(service: Service, kept: KeptVolume): KeptVolume | undefined {
+function withHeir(view: StoreView, service: DataOwner, kept: KeptVolume): KeptVolume | undefined {
   const task = taskOfSlot({ id: service.id, spec: service.spec }, kept.slot);
-  const mount = takerAt(task.spec, kept.path);
+  const mount = takerOf(task, kept.name);
   if (mount === undefined || !task.spec?.container) return undefined;
   const spec = { ...task.spec, container: { ...task.spec.container, mounts: [mount] } };
   const [named] = namedVolumesOf({ ...task, spec });
   const stack = stackOfSpec(service.spec);
-  if (named?.labels[stackLabel] !== stack) return undefined;
+  if (named?.labels[stackLabel] !== stack || isNeededByName(view, service, kept)) return undefined;
   const heir = { name: named.name, subpath: mount.volume?.subpath ?? "" };
-  return { ...kept, labels: { [stackLabel]: stack }, heir };
+  return { ...kept, labels: { [stackLabel]: stack }, heir, isRetry: false };
+}
+
+// Only the service itself is led from a `- /data` to its heir, and not on nodes before 0.6.0.
+function isNeededByName(view: StoreView, own: DataOwner, { name }: KeptVolume): boolean {
+  const isLed = allNodesCopy(view);
+  return [...view.all("service")]
+    .filter(({ id }) => id !== own.id || !isLed)
+    .some(({ id, spec, previousSpec }) =>
+      [spec, previousSpec].some((one) => mountsVolume({ id, spec: one }, name)),
+    );
 }
 
 // An item keeps its place when it is replaced, so that two services with one volume do not take turns for ever.

@@ -14,6 +14,7 @@ import { admitExpiry } from "../expiry/admit.ts";
 import { recordFeature } from "../features/record-features.ts";
 import { type FileTable, filesOf, fileTables } from "../file-versions/references.ts";
 import { checkStackEdit } from "../handover/check-edit.ts";
+import { withRenewals } from "../kept/renewals.ts";
 import { withPresentContent } from "../variables/based-request.ts";
 import { admitInputs, storeChanged, withInputsOf } from "../variables/release-inputs.ts";
 import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
@@ -47,7 +48,8 @@ export function acceptRelease(
   requireFeature(tx, "releases", `stack ${stack}`);
   const releases = releasesOf(tx, stack);
   const serving = releases.find(hasSucceeded);
-  const request = withUntouched(tx, withPresentContent(tx, given, serving), serving);
+  const renewed = withRenewals(tx, given, () => context.newId());
+  const request = withUntouched(tx, withPresentContent(tx, renewed, serving), serving);
   const requestId = request.origin?.requestId;
   const repeated = releases.find(({ origin }) => requestId && origin?.requestId === requestId);
   if (repeated)

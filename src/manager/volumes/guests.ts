@@ -1,3 +1,4 @@
+import { mergeLabels } from "../../api/syntax/project-files/marks.ts";
 import { backupLabels } from "../../api/syntax/volume-labels.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -60,7 +61,7 @@ export function labelsOf(view: StoreView, volume: Volume): Labels {
   if (stack !== "") all.push({ [stackLabel]: stack });
   return usersOf(view, volume)
     .map((one) => mountLabels(one, volume))
-    .reduce(withGuestSchedule, Object.fromEntries(all.flatMap((one) => Object.entries(one))));
+    .reduce(withGuestSchedule, all.reduce(mergeLabels, {}));
 }
 
 /** Pure: a guest's mount can only give a schedule to a volume whose owner says nothing of backups. Then none expires. */

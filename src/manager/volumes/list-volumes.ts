@@ -1,5 +1,7 @@
+import { asideOriginIn } from "../../api/syntax/kept-volume.ts";
 import type { OtherCopy } from "../../gen/skep/OtherCopy.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
+import type { VolumeCopy } from "../../gen/skep/VolumeCopy.ts";
 import type { VolumeInfo } from "../../gen/skep/VolumeInfo.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
@@ -179,7 +181,7 @@ function localInfo(held: HeldCopy, services: ReadonlySet<string>): VolumeInfo {
       ? { state: "unreachable", note: `volume ${copy.name} is on node ${hostname}, which is down` }
       : copy.unfinishedAdoption
         ? { state: "unfinished", note: unfinishedNote(copy.name, held) }
-        : { state: "ready", note: "" };
+        : { state: "ready", note: asideNote(copy) };
   return {
     id: copy.name,
     name: copy.name,
@@ -195,4 +197,11 @@ function localInfo(held: HeldCopy, services: ReadonlySet<string>): VolumeInfo {
     otherCopies: isAside ? [otherCopyOf(held)] : [],
     backups: null,
   };
+}
+
+function asideNote({ name, labels }: VolumeCopy): string {
+  const origin = asideOriginIn(labels);
+  if (origin === undefined) return "";
+  const target = origin.startsWith("/") ? "FOLDER" : origin.replace(/\/|$/, ":/");
+  return `volume ${name} has files that were replaced in ${origin}: get them back with "skep volume cp ${name}:/ ${target}"`;
 }

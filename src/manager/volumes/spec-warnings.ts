@@ -7,7 +7,6 @@ import { trackedVolumesOf, volumeOfUser } from "../../model/volumes/tracking.ts"
 import { listOf } from "../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { dockerWarnings } from "../adoption/docker-warnings.ts";
-import { keptChanges } from "../kept/warnings.ts";
 import { backupWarnings } from "./backup-warnings.ts";
 import { optionWarnings } from "./option-warnings.ts";
 import { replicaWarnings } from "./replica-warnings.ts";
@@ -26,7 +25,6 @@ export function volumeWarnings(
   return [
     ...replicaWarnings(view, service, before),
     ...(isSame ? [] : twoWriters(view, service)),
-    ...keptChanges(view.all("node"), service, before).map(({ text }) => text),
     ...separateVolumes(view, service),
     ...optionWarnings(view, service),
     ...backupWarnings(view, service),

@@ -57,7 +57,8 @@ function reconcileService(view: StoreView, name: string): Decision["changes"] {
   }
   const volumes = planUsers(view, name).map((volume) => withOwner(view, volume));
   const changes = volumes.map((volume) => (tx: Transaction) => write(tx, [volume], []));
-  if (!service?.kept || volumes.length + planRecords(view, service).length === 0) return changes;
+  if (!isOfCompose(service?.spec?.task) || volumes.length + planRecords(view, service).length === 0)
+    return changes;
   // A new volume is marked as an heir together with its creation, for which its first task waits.
   const remember = (tx: Transaction): void =>
     write(tx, planRecords(tx, service).slice(0, batchActionsMax), []);
@@ -133,6 +134,10 @@ function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
       }
       return;
     }
+    case "release":
+      if (event.object.state !== event.previous?.state)
+        yield* keepersOf(view, `${event.object.stack}_`);
+      return;
     case "task":
       if (isOfCompose(event.object.spec)) yield `service/${event.object.serviceAnnotations?.name}`;
       for (const { name } of namedVolumesOf(event.object)) {

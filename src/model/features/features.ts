@@ -1,3 +1,4 @@
+import { renewalIn } from "../../api/syntax/kept-volume.ts";
 import { variableOf } from "../../api/syntax/secret-variable.ts";
 import type { Labels } from "../../api/syntax/service-labels.ts";
 import { backupLabels, policyLabel } from "../../api/syntax/volume-labels.ts";
@@ -170,6 +171,12 @@ const rows = {
     since: "0.5.0",
     serviceState: ({ kept }) => Boolean(kept?.volumes.length),
   },
+  "renewed-volumes": {
+    title: "deploy -V",
+    since: "0.6.0",
+    task: (spec) => renewalIn(spec?.container?.labels) !== "",
+  },
+  "shared-copies": { title: "copies of kept data by other services", since: "0.6.0" },
   "homes-elsewhere": { title: "warnings of volumes on other nodes", since: "0.6.0" },
   variables: { title: "variables of stacks", since: "0.5.0", table: "variables" },
   "log-search": { title: "searches of logs", since: "0.5.0" },

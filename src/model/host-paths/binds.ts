@@ -65,6 +65,12 @@ export function hasPath(node: Node | undefined, path: string): boolean {
   return (pathKindOn(node, path) ?? "PATH_MISSING") !== "PATH_MISSING";
 }
 
+/** Whether the node has more than an empty folder at the path. */
+export function hasFilesAt(node: Node | undefined, path: string): boolean {
+  const answer = inventoryOf(node)?.hostPaths?.answers.find((one) => one.path === path);
+  return hasPath(node, path) && !answer?.isEmpty;
+}
+
 /** Whether an answer can be expected of the node. Versions before 0.4.0 give none. */
 export function answersPaths(node: Node): boolean {
   return node.status?.state !== "DOWN" && Boolean(inventoryOf(node)?.hostPaths);

@@ -1,10 +1,12 @@
+import { overlapsAny } from "../../api/syntax/storage-path.ts";
 import { noteOnPath } from "../../api/syntax/volume-note.ts";
 import type { MadeFolder } from "../../gen/skep/MadeFolder.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { wantedPathsOf } from "../handover/storages.ts";
 import { allows } from "../volumes/allowed-nodes.ts";
-import { isKeptApart } from "../volumes/sharing.ts";
+import { isKeptApart, isSingle } from "../volumes/sharing.ts";
 import { listOf } from "../volumes/volume-notes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import {
@@ -13,6 +15,7 @@ import {
   bindsOf,
   followsPaths,
   hasBinds,
+  hasFilesAt,
   hasPath,
   pathKindOn,
   watchedPaths,
@@ -79,17 +82,24 @@ function limitOf(
     made,
   });
   const holders = allowed.filter((node) => hasPath(node, path));
-  const folder = isApart
-    ? undefined
-    : madeFolderOf(view, service, path, allowed, holders.length > 0);
+  const filled = holders.filter((node) => hasFilesAt(node, path));
+  const folder =
+    isApart || (!bind.isWritable && filled.length > 1 && !isWrittenByAny(view, path))
+      ? undefined
+      : madeFolderOf(view, service, path, allowed, holders.length > 0);
   if (folder !== undefined) {
     const node = allowed.find(({ id }) => id === folder.nodeId);
-    const text = `was made on node ${folder.hostname}`;
+    const text = `has its data on node ${folder.hostname}`;
     const isOwnDisk = (pathKindOn(node, path) ?? "PATH_LOCAL") === "PATH_LOCAL";
     if (node !== undefined && (isOwnDisk || holders.length === 0))
       return only([node], text, [path]);
     // The user has taken the folder or the service away from that node.
-    return only(holders, `${text}: copy it to a node on which the service may run`, [path]);
+    const targets = hasFilesAt(view.get("node", folder.nodeId), path) ? filled : holders;
+    return only(targets, `${text}: copy it to a node on which the service may run`, [path]);
+  }
+  if (holders.length > 0 && isOfOneNode(view, service, bind)) {
+    const nodes = filled.length > 0 ? filled : holders;
+    return only(nodes, `is only on ${listOf(nodes)}`, [path]);
   }
   const silent = allowed.filter((node) => pathKindOn(node, path) === undefined);
   // A daemon that has just started has not answered yet.
@@ -116,6 +126,16 @@ function limitOf(
     : { ...noLimit, made: [path] };
 }
 
+// A folder that has files on several nodes, such as /var/log, is not the data of one service.
+function isOfOneNode(view: VolumeView, service: Service, { path, isWritable }: Bind): boolean {
+  const nodes = [...view.all("node")].filter((node) => hasPath(node, path) || answersPaths(node));
+  const isLocal = nodes.every((node) =>
+    ["PATH_LOCAL", "PATH_MISSING"].includes(pathKindOn(node, path) ?? ""),
+  );
+  const filled = nodes.filter((node) => hasFilesAt(node, path));
+  return isWritable && isSingle(service) && isLocal && filled.length < Math.min(2, nodes.length);
+}
+
 // Services that name one folder, or one below the other, see the same files, unless constraints keep them apart.
 function madeFolderOf(
   view: VolumeView,
@@ -130,6 +150,10 @@ function madeFolderOf(
     .flatMap(({ madeFolders }) => madeFolders?.folders ?? [])
     .filter(({ nodeId }) => !view.get("node", nodeId) || allowed.some(({ id }) => id === nodeId))
     .find((folder) => isWithin(path, folder.path) || (!exists && isWithin(folder.path, path)));
+}
+
+function isWrittenByAny(view: VolumeView, path: string): boolean {
+  return [...view.all("service")].some(({ spec }) => overlapsAny(path, wantedPathsOf(spec)));
 }
 
 function isWithin(path: string, folder: string): boolean {

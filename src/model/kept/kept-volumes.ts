@@ -1,8 +1,8 @@
-import { isDeepStrictEqual } from "node:util";
 import { keptPathIn } from "../../api/syntax/kept-volume.ts";
 import { overlapsAny } from "../../api/syntax/storage-path.ts";
 import type { Heir } from "../../gen/skep/Heir.ts";
 import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
+import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -10,17 +10,28 @@ import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hasFeature } from "../features/features.ts";
 import { imageKey } from "../images/image-key.ts";
+import { hasSucceeded, releasesOf } from "../releases.ts";
 import { isJob } from "../service-mode.ts";
-import { timestampMs } from "../time.ts";
 import { stackLabel } from "../validate/annotations.ts";
 import { inventoryOf } from "../volumes/copies.ts";
 import { namedVolumesOf, type TaskOfSlot, taskOfSlot } from "../volumes/task-volumes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import { keptLabelsOf } from "./labels.ts";
-import { keeperOf, keptFilesOf, keptFoldersOf, keptNameOf, takerAt } from "./paths.ts";
+import {
+  keeperOf,
+  keptFilesOf,
+  keptFoldersOf,
+  keptNameOf,
+  namesKept,
+  takersOf,
+  targetOf,
+} from "./paths.ts";
 
 /** A node reports no more VOLUME paths of one image. So an image with that many may have others. */
 export const imageVolumesMax = 8;
+
+/** A service as it is, as it would be, or as it was before its removal. */
+export type DataOwner = Pick<Service, "id" | "spec" | "kept" | "handover" | "madeFolders">;
 
 /** Data in the cluster whose name is like that of a volume which a service keeps. */
 export interface FoundData {
@@ -36,7 +47,7 @@ export interface FoundData {
 }
 
 /** Pure: all such data of a service, by name. */
-export function findData(view: VolumeView, service: Service): FoundData[] {
+export function findData(view: VolumeView, service: DataOwner): FoundData[] {
   const keeper = keeperOf(taskOfSlot(service, 1));
   if (keeper === undefined || isJob(service)) return [];
   const start = `${keeper.stack}_${keeper.key}-`;
@@ -71,7 +82,7 @@ export function findData(view: VolumeView, service: Service): FoundData[] {
 /** Pure: the volumes with data that a task needs beside those of its spec. */
 export function keptVolumesOf(
   view: VolumeView,
-  service: Service,
+  service: DataOwner,
   task: TaskOfSlot,
   found: readonly FoundData[] = findData(view, service),
 ): KeptVolume[] {
@@ -82,34 +93,44 @@ export function keptVolumesOf(
   const ofImage = imageVolumesOf(view.all("node"), spec);
   const isUnsure = ofImage === undefined || ofImage.length >= imageVolumesMax;
   const guessed = isUnsure ? ofSlot.flatMap(({ path }) => path ?? []) : [];
-  const paths = keptPathsOf(spec, [...(ofImage ?? []), ...guessed]);
+  const namedPaths = (spec?.container?.mounts ?? [])
+    .filter((one) => namesKept(keeper, one))
+    .map(targetOf);
+  const paths = [...keptPathsOf(spec, [...(ofImage ?? []), ...guessed]), ...namedPaths];
   const named = namedVolumesOf({ spec, slot, serviceId, serviceAnnotations });
   const tasks = view.tasksOfSlot(service.id, slot);
-  const pathOf = ({ name, path, record, movedTo }: FoundData): string | undefined => {
-    const kept = paths.find((one) => keptNameOf(keeper, one) === name);
-    if (kept !== undefined || movedTo) return kept;
-    if (path !== undefined)
-      return keptNameOf(keeper, path) === name && awaitsTaker(spec, path, tasks) ? path : undefined;
-    const isOthers = record?.users.some((user) => user.service !== serviceAnnotations?.name);
-    const isLeft = record?.users.some((user) => !user.isCurrent);
-    return isUnsure && !isOthers && !isLeft ? "" : undefined;
-  };
+  const plain = { slot, isSource: false, isRetry: false };
   return ofSlot.flatMap((data) => {
     const { name, record, movedTo, heir = null } = data;
-    const path = pathOf(data);
-    if (path === undefined || named.some((one) => one.name === name)) return [];
-    if (movedTo) return { name: movedTo.name, slot, path, labels: movedTo.labels, heir };
+    const kept = paths.find((one) => keptNameOf(keeper, one) === name);
+    if (movedTo)
+      return kept ? { ...plain, name: movedTo.name, path: kept, labels: movedTo.labels, heir } : [];
+    if (named.some((one) => one.name === name)) return [];
     // That task may have newer data, which its node reports after its upgrade.
     if (!record?.home && tasks.some((one) => runsOnOlderNode(view, one))) return [];
-    return { name, slot, path, labels: keptLabelsOf(view, service.spec, path), heir };
+    const at = (path: string) => ({
+      ...plain,
+      name,
+      path,
+      labels: keptLabelsOf(view, service.spec, path),
+      heir,
+    });
+    const taker = takerOf(task, name);
+    if (taker === undefined)
+      return kept || (isUnsure && mayBeOwn(data, task)) ? at(kept ?? "") : [];
+    if (service.kept?.superseded.includes(name)) return [];
+    return {
+      ...at(targetOf(taker)),
+      isSource: true,
+      isRetry: hasOnlyFailed(view, keeper.stack, taker),
+    };
   });
 }
 
-/** Pure: whether the volume loop has yet to give the task its kept volumes. */
-export function lacksKeptVolumes(view: VolumeView, service: Service, task: Task): boolean {
-  // The task of a dry run or of `service run` is not stored, so it would wait for ever.
-  if (keeperOf(task) === undefined || view.get("task", task.id) === undefined) return false;
-  return !isDeepStrictEqual(task.kept?.volumes ?? [], keptVolumesOf(view, service, task));
+/** The mount that the task has in place of one of its kept volumes. */
+export function takerOf(task: TaskOfSlot, name: string): Mount | undefined {
+  const keeper = keeperOf(task);
+  return takersOf(keeper).find((mount) => keeper && keptNameOf(keeper, targetOf(mount)) === name);
 }
 
 /** Pure: the kept paths of a task, as far as its node has reported its image. */
@@ -143,13 +164,21 @@ function keptPathsOf(spec: TaskSpec | null, imageVolumes: readonly string[]): st
   return [...keptFoldersOf(spec, imageVolumes), ...keptFilesOf(spec)];
 }
 
-// The first task with a mount at the path copies the data, so it must run where that is.
-function awaitsTaker(spec: TaskSpec | null, path: string, tasks: readonly Task[]): boolean {
-  if (takerAt(spec, path) === undefined) return false;
-  const last = tasks
-    .filter(({ status }) => status?.runningAt)
-    .sort((a, b) => timestampMs(b.status?.runningAt) - timestampMs(a.status?.runningAt))[0];
-  return [last, ...tasks.filter(isInService)].some((one) => !takerAt(one?.spec, path));
+// An adopted or restored volume has no label that tells its path.
+function mayBeOwn({ path, record }: FoundData, { serviceAnnotations }: TaskOfSlot): boolean {
+  const users = record?.users ?? [];
+  return (
+    path === undefined &&
+    users.every((one) => one.isCurrent && one.service === serviceAnnotations?.name)
+  );
+}
+
+function hasOnlyFailed(view: VolumeView, stack: string, { source }: Mount): boolean {
+  const [newest, ...earlier] = releasesOf(view, stack);
+  const having = earlier.filter(({ steps }) =>
+    steps.some(({ spec }) => spec?.task?.container?.mounts.some((one) => one.source === source)),
+  );
+  return newest?.state === "RELEASE_DEPLOYING" && having.length > 0 && !having.some(hasSucceeded);
 }
 
 function runsOnOlderNode(view: VolumeView, task: Task): boolean {

@@ -1,8 +1,8 @@
 import { posix } from "node:path";
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import { fittedKey } from "../../api/syntax/fitted-key.ts";
-import { keptVolumeName } from "../../api/syntax/kept-volume.ts";
-import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
+import { keptVolumeName, renewalIn } from "../../api/syntax/kept-volume.ts";
+import { filesTargetOf, marksIn } from "../../api/syntax/project-files/marks.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
@@ -16,6 +16,7 @@ export interface Keeper {
   /** The service's key in the compose file. */
   readonly key: string;
   readonly slot: number;
+  readonly spec: TaskSpec | null;
 }
 
 type Keeping = Pick<Task, "spec" | "serviceAnnotations" | "slot"> &
@@ -35,12 +36,23 @@ export function keeperOf(task: Keeping): Keeper | undefined {
   if (!stack || !name.startsWith(`${stack}_`)) return undefined;
   // Users can set the label, and must not reach the volumes of another service by it.
   const own = name.slice(stack.length + 1);
-  return { stack, key: fittedKey(stack, key) === own ? key : own, slot: task.slot };
+  return {
+    stack,
+    key: fittedKey(stack, key) === own ? key : own,
+    slot: task.slot,
+    spec: task.spec,
+  };
 }
 
-/** The name of the volume that keeps a path. */
-export function keptNameOf({ stack, key, slot }: Keeper, path: string): string {
-  return keptVolumeName(stack, key, path, slot);
+/** The name of the volume that keeps a path. As in Compose, a renewal leaves the project's files alone. */
+export function keptNameOf({ stack, key, slot, spec }: Keeper, path: string): string {
+  const renewal = renewalIn(spec?.container?.labels);
+  return keptVolumeName(stack, key, path, slot, keptFilesOf(spec).includes(path) ? "" : renewal);
+}
+
+/** Whether the mount is a `- /data` to which the client has given that name. */
+export function namesKept(keeper: Keeper, mount: Mount): boolean {
+  return mount.source.startsWith(keptNameOf({ ...keeper, slot: 1 }, targetOf(mount)));
 }
 
 /** The name for a container's data if other data has the wanted one. */
@@ -74,14 +86,22 @@ export function keptFilesOf(spec: TaskSpec | null): string[] {
   });
 }
 
-/** Whether the mount takes over what was kept at its path. */
-export function takesData(mount: Mount): boolean {
-  return mount.type !== "TMPFS" && mount.source !== "" && !mount.readOnly && !isCache(mount);
+/** The mounts that take over what was kept at their paths. */
+export function takersOf(
+  keeper: Keeper | undefined,
+  mounts = keeper?.spec?.container?.mounts,
+): Mount[] {
+  if (!keeper || !mounts) return [];
+  return mounts
+    .filter(({ type, source, readOnly }) => type !== "TMPFS" && source !== "" && !readOnly)
+    .filter(
+      (mount) =>
+        !isCache(mount) && !marksIn(mount.volume?.labels).isFile && !namesKept(keeper, mount),
+    );
 }
 
-/** The mount of the spec that takes over what was kept at the path. */
-export function takerAt(spec: TaskSpec | null | undefined, path: string): Mount | undefined {
-  return spec?.container?.mounts.find((mount) => targetOf(mount) === path && takesData(mount));
+export function takerAt(task: Keeping, path: string): Mount | undefined {
+  return takersOf(keeperOf(task)).find((mount) => targetOf(mount) === path);
 }
 
 /** The mount at the path, or else the nearest above it. */

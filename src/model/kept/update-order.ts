@@ -1,4 +1,5 @@
 import type { Service } from "../../gen/skep/Service.ts";
+import { writerOf } from "../handover/storages.ts";
 import { takerAt } from "./paths.ts";
 
 /**
@@ -7,5 +8,8 @@ import { takerAt } from "./paths.ts";
  */
 export function mustStopFirst({ spec, kept }: Pick<Service, "spec" | "kept">): boolean {
   const isAsked = spec?.update?.order === "START_FIRST";
-  return kept?.volumes.some(({ path }) => !isAsked || takerAt(spec?.task, path)) ?? false;
+  return (
+    kept?.volumes.some(({ path }) => !isAsked || takerAt({ ...writerOf(spec), slot: 1 }, path)) ??
+    false
+  );
 }

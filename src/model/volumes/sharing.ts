@@ -74,9 +74,7 @@ export function isKeptApart(service: VolumeService): boolean {
 
 // The record of a service that has just given the volume up may not say so yet.
 function stillMounts(view: VolumeView, serviceName: string, name: string): boolean {
-  const service = [...view.all("service")].find(
-    ({ spec }) => spec?.annotations?.name === serviceName,
-  );
+  const service = view.byName("service", serviceName);
   return service !== undefined && !isBarred(service) && !isGivingUp(view, service, name);
 }
 

@@ -1,8 +1,10 @@
+import { mergeLabels } from "../../api/syntax/project-files/marks.ts";
+import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
-import { isOfCompose } from "../kept/paths.ts";
+import { isOfCompose, takerAt, targetOf } from "../kept/paths.ts";
 import { type PlaceholderContext, placeholderFiller, templateLimits } from "../placeholder.ts";
 
 /** A named volume of the local driver without a device, whose name is the same for each task of a slot. */
@@ -54,7 +56,7 @@ export function taskOfSlot(
 /** The field `kept` of a new task in a slot. It is absent if the slot has no such volumes. */
 export function keptOfSlot({ kept }: Pick<Service, "kept">, slot: number): Pick<Task, "kept"> {
   const volumes = kept?.volumes.filter((one) => one.slot === slot);
-  return volumes?.length ? { kept: { volumes, hostnames: [] } } : {};
+  return volumes?.length ? { kept: { volumes, hostnames: [], superseded: [] } } : {};
 }
 
 /** Returns tests of whether the source of a mount may give a task of the service the volume with some name. */
@@ -89,14 +91,14 @@ function findVolumes(task: TaskOfSlot): NamedVolume[] {
   ];
   for (const mount of (task.spec?.container?.mounts ?? []).filter(isNamedAndLocal)) {
     const name = fill(mount.source);
-    if (name === "" || name !== fillOther(mount.source)) continue;
+    if (name === "" || name !== fillOther(mount.source) || hasMoved(task, mount)) continue;
     const labels = Object.entries(mount.volume?.labels ?? {}).map(
       ([key, value]) => [key, fillLabel(value)] as const,
     );
     const before = volumes.get(name);
     volumes.set(name, {
       name,
-      labels: { ...before?.labels, ...Object.fromEntries(labels) },
+      labels: mergeLabels(before?.labels ?? {}, Object.fromEntries(labels)),
       isPerSlot: task.slot > 0 && name !== fillNext(mount.source),
       isWritable: before?.isWritable === true || !mount.readOnly,
     });
@@ -108,6 +110,13 @@ function findVolumes(task: TaskOfSlot): NamedVolume[] {
   return [...volumes.values()];
 }
 
+// A `- /data` finds its data in the volume that was mounted there for a while.
+function hasMoved(task: TaskOfSlot, mount: Mount): boolean {
+  const isHeir = ({ name, path, heir }: KeptVolume) =>
+    name === heir?.name && path === targetOf(mount);
+  return Boolean(task.kept?.volumes.some(isHeir)) && !takerAt(task, targetOf(mount));
+}
+
 // `varying` stands for everything that differs between the tasks of a slot.
 function fillerOf(task: TaskOfSlot, varying: string): (text: string) => string {
   const { name = "", labels = {} } = task.serviceAnnotations ?? {};
@@ -116,11 +125,13 @@ function fillerOf(task: TaskOfSlot, varying: string): (text: string) => string {
     Node: { ID: varying, Hostname: varying, Platform: { Architecture: varying, OS: varying } },
     Task: { ID: varying, Name: varying, Slot: task.slot > 0 ? String(task.slot) : varying },
   };
-  const fill = placeholderFiller(context, templateLimits.names);
+  let fill: ((text: string) => string) | undefined;
   let failures = 0;
   return (text) => {
+    if (!text.includes("{{")) return text;
+    fill ??= placeholderFiller(context, templateLimits.names);
     try {
-      return failures >= failuresMax && text.includes("{{") ? "" : fill(text);
+      return failures >= failuresMax ? "" : fill(text);
     } catch {
       failures += 1;
       return ""; // The task's node rejects it with the reason.

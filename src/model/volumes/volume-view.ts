@@ -14,6 +14,7 @@ export interface VolumeView extends FeatureView {
   get(table: "task", id: string): Task | undefined;
   get(table: "node", id: string): Node | undefined;
   get(table: "service", id: string): Service | undefined;
+  byName(table: "service", name: string): Service | undefined;
   tasksOfNode(nodeId: string): readonly Task[];
   tasksOfService(serviceId: string): readonly Task[];
   tasksOfSlot(serviceId: string, slot: number): readonly Task[];

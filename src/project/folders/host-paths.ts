@@ -1,3 +1,4 @@
+import { isNamedLikeSqlite } from "../../api/syntax/storage-path.ts";
 import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
 import type { MountJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { scopedName } from "../names.ts";
@@ -53,6 +54,12 @@ export function pathReport(
   if (found.Nodes.length > 0) {
     const writer = uses.find(({ mount, isGlobal }) => mount.read_only !== true && !isGlobal);
     const text = `a bind mount of ${path}, which is on ${nodesText(found)}`;
+    if (writer && isNamedLikeSqlite(path))
+      return {
+        text,
+        warning:
+          "SQLite's log beside this file ends with each task, and with it the newest rows: mount the file's folder instead",
+      };
     if (writer === undefined || found.LocalNodeIDs.length === 0) return { text };
     return {
       text,

@@ -1,4 +1,5 @@
 import { composeServiceLabel, type Hook } from "../../api/syntax/compose-labels.ts";
+import { renewalIn, renewalLabel } from "../../api/syntax/kept-volume.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
 import type { Variables } from "../load/substitute.ts";
@@ -81,6 +82,8 @@ function setLabels(draft: Draft, { assignments }: Surroundings): void {
     fields.labels = { ...labels, ...fields.labels };
   }
   if (!draft.isEarlier) fields.labels = { [composeServiceLabel]: draft.name, ...fields.labels };
+  const renewal = renewalIn(draft.present?.TaskTemplate.ContainerSpec?.Labels);
+  if (renewal) fields.labels = { ...fields.labels, [renewalLabel]: renewal };
 }
 
 function setResources(draft: Draft): void {

@@ -1,4 +1,4 @@
-import { keptVolumeKey } from "../../api/syntax/kept-volume.ts";
+import { keptVolumeKey, renewalIn } from "../../api/syntax/kept-volume.ts";
 import { scopedName } from "../names.ts";
 import type { StackVolumeFields } from "../schema/decode-objects.ts";
 import type { VolumeFields } from "../schema/decode-service.ts";
@@ -57,7 +57,11 @@ function nameAnonymous(draft: Draft, stack: string, isShared: boolean): Volumes 
     const before = present.find(({ Type, Target }) => Type === "volume" && Target === target);
     const isNamed = before ? Boolean(before.Source) : isSingle;
     if (!isShared && (!isNamed || (deploy?.mode ?? "replicated") !== "replicated")) continue;
-    const key = keptVolumeKey(draft.name, target);
+    const key = keptVolumeKey(
+      draft.name,
+      target,
+      renewalIn(draft.present?.TaskTemplate.ContainerSpec?.Labels),
+    );
     const perSlot = `${scopedName(stack, key)}{{if ne .Task.Slot "1"}}-{{.Task.Slot}}{{end}}`;
     volumes[key] = isShared || isSingle ? {} : { name: perSlot };
     mount.source = key;

@@ -27,12 +27,14 @@ export const swarmRoutes: readonly Route[] = [
   { method: "POST", pattern: "/swarm/unlock", handler: unlock },
 ];
 
-// Leaving deletes the swarm's state, so a node that could not start names its own way out first.
+// Leaving deletes the swarm's state, so a node that could not start names its own way out instead.
 function alreadyMember(backend: RestContext["backend"]): HttpError {
   const { state, error } = backend.node.swarmState();
-  const fault = state === "error" ? ` It is in state "error": ${error}.` : "";
-  const way = 'Use "docker swarm leave" to leave this swarm and join another one.';
-  return new HttpError(503, `This node is already part of a swarm.${fault} ${way}`);
+  const way =
+    state === "error"
+      ? `It is in state "error": ${error}. Leaving would delete what it has of that swarm.`
+      : 'Use "docker swarm leave" to leave this swarm and join another one.';
+  return new HttpError(503, `This node is already part of a swarm. ${way}`);
 }
 
 async function inspect(_: RestRequest, context: RestContext): Promise<Reply> {

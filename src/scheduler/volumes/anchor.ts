@@ -3,8 +3,9 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { isFeatureAvailable } from "../../model/features/availability.ts";
-import { keptPathsOn, lacksKeptVolumes } from "../../model/kept/kept-volumes.ts";
+import { keptPathsOn } from "../../model/kept/kept-volumes.ts";
 import { keeperOf } from "../../model/kept/paths.ts";
+import { lacksKeptVolumes, writesCopiedVolume } from "../../model/kept/shared-copies.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { timestampMs } from "../../model/time.ts";
@@ -39,7 +40,8 @@ export function anchorOf(view: VolumeView, task: Task): Anchor {
   if (wouldHoldUpSwitch(view, task)) return briefWait;
   const service = view.get("service", task.serviceId);
   if (service === undefined) return { kind: "free", preferred: "" };
-  if (lacksKeptVolumes(view, service, task)) return briefWait;
+  if (lacksKeptVolumes(view, service, task) || writesCopiedVolume(view, service, task))
+    return briefWait;
   const last = lastPlaced(view, task);
   const preferred = last === undefined || last.moving ? "" : last.nodeId;
   if (dataVolumesOf(view, service, task).length === 0) {

@@ -2,6 +2,7 @@ import { hasNoNetwork } from "../../api/syntax/compose-labels.ts";
 import type { TaskReasonFacts } from "../../api/syntax/reasons/kinds.ts";
 import { must } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
+import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
@@ -44,6 +45,7 @@ import { failureOf, throwIfLost } from "./task-exit.ts";
 import type { TaskNetworking } from "./task-networking.ts";
 
 const defaultGraceMs = 10_000;
+const preparationsMax = 3;
 
 export interface ContainerTaskDeps {
   readonly nodeId: string;
@@ -227,7 +229,13 @@ export class ContainerTasks implements TaskController, RestartableContainers {
   containerStatus(task: Task): ContainerStatus | null {
     const info = this.#deps.runtime.find(containerIdOf(task.id));
     if (info === undefined) return null;
-    return { containerId: info.id, pid: info.pid, exitCode: info.exit?.exitCode ?? 0 };
+    const conflicts = defined({ conflicts: this.#deps.files.conflictsOf(info.id) });
+    return {
+      containerId: info.id,
+      pid: info.pid,
+      exitCode: info.exit?.exitCode ?? 0,
+      ...conflicts,
+    };
   }
 
   /** The health of a running task's container. Undefined without a health check. */
@@ -315,8 +323,12 @@ export class ContainerTasks implements TaskController, RestartableContainers {
     const waiter = { signal, onWait: (reason: string) => onWait?.(task.id, reason) };
     const request = { containerId: id, layerPaths, mounts, imageVolumes: [], waiter };
     if (await kept.beforeStart(task, request, signal)) await this.prepare(task, signal);
-    await volumes.beforeStart({ ...request, mounts: kept.mountsOf(task, request) }, task, signal);
-    await this.#deps.files.beforeStart(task, signal);
+    for (let round = 1; ; round += 1) {
+      await volumes.beforeStart({ ...request, mounts: kept.mountsOf(task, request) }, task, signal);
+      // Only now has the predecessor stopped writing, so another file may be the right one.
+      if (!(await this.#deps.files.beforeStart(task, signal)) || round === preparationsMax) break;
+      await this.prepare(task, signal);
+    }
     signal.throwIfAborted();
   }
 

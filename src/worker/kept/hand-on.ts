@@ -1,12 +1,14 @@
 import { chmod, chown, lstat, mkdir, readdir, readFile, rename, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { removeDurably, renameDurably, writeFileAtomic } from "../../base/atomic-file.ts";
+import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { runCommand } from "../../base/command.ts";
 import { syncFileSystemOf } from "../../base/kernel/sync-file-system.ts";
+import type { SetAside } from "../project-files/set-aside.ts";
 import { ifPresent } from "../volumes/copies/files.ts";
 import { hasNoFiles } from "../volumes/copies/untouched.ts";
 
-// The file `handed` beside the kept data says "begun ID" while the taker may have a part of it, and then "done ID".
+// The file `handed` beside the kept data says "begun ID" while the taker may have a part of it, then "done ID",
+// and "outdated ID" if a task has used the kept data again.
 
 const timeoutMs = 24 * 3_600_000;
 
@@ -19,6 +21,9 @@ export interface Taker {
   readonly mountPoints: readonly string[];
   /** A temporary folder on the same mount. */
   readonly staging: string;
+  /** Whether an outdated copy in it may be replaced. */
+  readonly isRetry: boolean;
+  readonly setAside: SetAside;
 }
 
 /**
@@ -27,7 +32,7 @@ export interface Taker {
  */
 export async function handOn(
   dataPath: string,
-  { id, folder, mountPoints, staging }: Taker,
+  { id, folder, mountPoints, staging, isRetry, setAside }: Taker,
   begin: () => void,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -35,8 +40,14 @@ export async function handOn(
   if (mark === `done ${id}`) return false;
   const tidy = () => runCommand("rm", ["-rf", "--one-file-system", "--", staging], { timeoutMs });
   await tidy();
-  if (mark !== `begun ${id}` && !(await hasNoFiles(folder, mountPoints))) return false;
+  const isBegun = mark === `begun ${id}`;
+  const isOwn = isBegun || (isRetry && mark === `outdated ${id}`);
+  if (!isOwn && !(await hasNoFiles(folder, mountPoints))) {
+    await endHanding(dataPath, { id: "none" });
+    return false;
+  }
   begin();
+  const present = await readdir(folder);
   const [fresh, former] = [join(staging, "new"), join(staging, "old")];
   try {
     for (const path of [staging, fresh, former]) await mkdir(path, { mode: 0o700 });
@@ -45,12 +56,17 @@ export async function handOn(
       signal,
     });
     const names = await readdir(fresh);
-    if (mark !== `begun ${id}`) await setAside(folder, names);
-    await writeFileAtomic(markPath(dataPath), `begun ${id}`);
-    for (const name of names) {
-      await ifPresent(rename(join(folder, name), join(former, name)));
-      await rename(join(fresh, name), join(folder, name));
+    // Without data, it may still have files such as `.env`.
+    const replaced = present.filter(
+      (name) => names.includes(name) || (isOwn && !isBegun && !name.startsWith(".")),
+    );
+    for (const name of replaced) {
+      const stats = await lstat(join(folder, name));
+      if (stats.isDirectory() ? isOwn : stats.size > 0) await setAside(join(folder, name), name);
+      await rename(join(folder, name), join(former, name));
     }
+    await writeFileAtomic(markPath(dataPath), `begun ${id}`);
+    for (const name of names) await rename(join(fresh, name), join(folder, name));
     const { uid, gid, mode } = await stat(dataPath);
     await chown(folder, uid, gid);
     await chmod(folder, mode & 0o7777);
@@ -62,24 +78,20 @@ export async function handOn(
 }
 
 /** From now on the taker's files are its own, even if its task deletes them all. */
-export async function endHanding(dataPath: string, { id }: Taker): Promise<void> {
-  if ((await readMark(dataPath)) !== `done ${id}`)
-    await writeFileAtomic(markPath(dataPath), `done ${id}`);
+export async function endHanding(dataPath: string, { id }: Pick<Taker, "id">): Promise<void> {
+  await writeFileAtomic(markPath(dataPath), `done ${id}`);
 }
 
 /** For data that a task uses again: the next empty taker gets it. */
 export async function forgetHanding(dataPath: string): Promise<void> {
-  if ((await readMark(dataPath))?.startsWith("done ")) await removeDurably(markPath(dataPath));
+  const mark = await readMark(dataPath);
+  if (mark?.startsWith("done "))
+    await writeFileAtomic(markPath(dataPath), mark.replace("done", "outdated"));
 }
 
-// A taker may have files such as `.env`, which must not be lost to those with the same names.
-async function setAside(folder: string, names: readonly string[]): Promise<void> {
-  for (const name of names.filter((one) => one.startsWith("."))) {
-    const path = join(folder, name);
-    const stats = await ifPresent(lstat(path));
-    if (stats?.size && !stats.isDirectory())
-      await renameDurably(path, `${path}.replaced-${stats.ino}`);
-  }
+/** Whether a taker has got the data as it is now. */
+export async function isHandedOn(dataPath: string): Promise<boolean> {
+  return (await readMark(dataPath))?.startsWith("done ") ?? false;
 }
 
 function readMark(dataPath: string): Promise<string | undefined> {

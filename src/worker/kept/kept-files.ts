@@ -1,7 +1,9 @@
-import { copyFile, readdir, rm } from "node:fs/promises";
+import { copyFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Owner } from "../../api/syntax/project-files/archive.ts";
+import { overwrites } from "../../api/syntax/project-files/marks.ts";
 import { publish } from "../../base/atomic-file.ts";
+import type { Clock } from "../../base/clock.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { keeperOf, keptFilesOf, keptNameOf } from "../../model/kept/paths.ts";
@@ -10,13 +12,19 @@ import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { createEntry, look, readFlags, statOf, withOpen } from "../project-files/entry-files.ts";
 import type { Files } from "../project-files/lay-files.ts";
+import { asideFor } from "../project-files/set-aside.ts";
+import type { Copy } from "../volumes/copies/copy.ts";
+import { giveFiles } from "../volumes/copies/untouched.ts";
 import type { PlannedVolume } from "../volumes/plan-mounts.ts";
 import type { Volumes } from "../volumes/volumes.ts";
+import type { FileVersion } from "./file-versions.ts";
+import { chooseVersion, dropOtherVersions, readVersions } from "./file-versions.ts";
 import { keptMount, newLabelsOf } from "./kept-mounts.ts";
 
 export interface KeptFilesDeps {
   readonly volumes: Volumes;
   readonly runtime: Pick<ContainerRuntime, "find" | "spec">;
+  readonly clock: Clock;
 }
 
 /** Lets `use` read what the project has for a path of the task. */
@@ -24,17 +32,22 @@ export type WithFiles = <T>(path: string, use: (files: Files) => Promise<T>) => 
 
 /** Whether a prepared container has a file that would not be kept: one in memory, or one that was replaced since. */
 export async function hasOutdatedFile(task: Task, mounts: readonly MountSpec[]): Promise<boolean> {
-  for (const { target, source, volume } of mounts) {
-    const stats = keptFilesOf(task.spec).includes(target) ? await statOf(source) : undefined;
-    if (stats?.isFile() && (volume === undefined || stats.nlink === 0)) return true;
+  for (const { target, source, isManaged } of mounts) {
+    const stats =
+      isManaged || keptFilesOf(task.spec).includes(target) ? await statOf(source) : undefined;
+    if (stats?.isFile() && (!isManaged || stats.nlink === 0)) return true;
   }
   return false;
 }
 
-/**
- * Keeps the writable files of a project. The volume of a path has a file for each version of the project's, which is
- * named by that version's hash (decision 0128).
- */
+/** The mount of a writable file. */
+export interface KeptFile {
+  readonly mount: Mount;
+  /** Whether it is a file that a task has written, and the project has changed since. */
+  readonly isConflict: boolean;
+}
+
+/** Keeps the writable files of a project. Each is named by the hash of the version that it began as (decision 0128). */
 export class KeptFiles {
   readonly #deps: KeptFilesDeps;
   /** By the mounts of files in memory: their version, and their time when they were last saved. */
@@ -45,16 +58,42 @@ export class KeptFiles {
   }
 
   /** The mounts of the task's writable files. */
-  async mountsOf(task: Task, withFiles: WithFiles): Promise<Mount[]> {
-    const keeper = keeperOf(task);
-    if (keeper === undefined) return [];
-    const mounts: Mount[] = [];
-    for (const path of keptFilesOf(task.spec)) {
-      const subpath = await withFiles(path, versionOf);
-      if (subpath !== "")
-        mounts.push(keptMount(keeper, path, this.#deps.volumes.copies, { subpath, noCopy: true }));
+  async filesOf(task: Task, withFiles: WithFiles): Promise<KeptFile[]> {
+    const [keeper, { copies }] = [keeperOf(task), this.#deps.volumes];
+    const files: KeptFile[] = [];
+    for (const path of keeper ? keptFilesOf(task.spec) : []) {
+      const wanted = await withFiles(path, versionOf);
+      if (!keeper || wanted === "") continue;
+      const copy = copies.underName(keptNameOf(keeper, path));
+      const found =
+        copy && !overwrites(task.spec?.container?.labels, path) ? await this.#versionsIn(copy) : [];
+      const subpath = chooseVersion(found, wanted);
+      files.push({
+        mount: keptMount(keeper, path, copies, { subpath, noCopy: true }),
+        isConflict: subpath !== wanted,
+      });
     }
-    return mounts;
+    return files;
+  }
+
+  /** For a task that starts: takes all other versions out of the volume. Returns whether `prepared` has the right one. */
+  async settle(
+    task: Task,
+    { source: name, volume }: Mount,
+    prepared: MountSpec | undefined,
+  ): Promise<boolean> {
+    const { copies } = this.#deps.volumes;
+    return await copies.change(name, async () => {
+      const [copy, chosen = ""] = [copies.underName(name), volume?.subpath];
+      if (!copy || !prepared) return false;
+      const own = await statOf(join(copy.dataPath, chosen));
+      if (!own || own.ino !== (await statOf(prepared.source))?.ino) return false;
+      const found = await this.#versionsIn(copy);
+      await giveFiles(copy.dataPath, () =>
+        dropOtherVersions(copy.dataPath, found, chosen, asideFor(this.#deps, task, name)),
+      );
+      return true;
+    });
   }
 
   /** Writes the project's file, unless the volume has this version. The caller has the volume's lock. */
@@ -71,7 +110,6 @@ export class KeptFiles {
       });
       break;
     }
-    await this.#removeUnwritten(mount, root);
   }
 
   /** The mounts of writable files that a started container has only in memory, as those of 0.4.0 do. */
@@ -111,19 +149,16 @@ export class KeptFiles {
     }
   }
 
-  async #removeUnwritten({ name, subpath }: PlannedVolume, root: string): Promise<void> {
+  async #versionsIn({ name, dataPath }: Copy): Promise<FileVersion[]> {
     const { volumes, runtime } = this.#deps;
     const mounts = volumes.users
-      .of(name)
-      .filter(({ containerId, isActive }) => isActive && runtime.find(containerId))
-      .flatMap(({ containerId }) => runtime.spec(containerId).mounts)
+      .runningWith(name)
+      .flatMap((id) => (runtime.find(id)?.state === "running" ? runtime.spec(id).mounts : []))
       .filter(({ volume }) => volume === name);
-    const inUse = await Promise.all(mounts.map(async ({ source }) => (await statOf(source))?.ino));
-    for (const version of await readdir(root)) {
-      const place = join(root, version);
-      if (version === subpath || inUse.includes((await statOf(place))?.ino)) continue;
-      if ((await look(place))?.content === version) await rm(place);
-    }
+    return await readVersions(
+      dataPath,
+      await Promise.all(mounts.map(async ({ source }) => (await statOf(source))?.ino)),
+    );
   }
 }
 

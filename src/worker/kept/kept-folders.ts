@@ -1,29 +1,37 @@
+import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import type { Clock } from "../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { mountPointsOf, pathsInside } from "../../model/kept/mount-points.ts";
 import {
+  isOfCompose,
   type Keeper,
   keeperOf,
   keptFilesOf,
   keptFoldersOf,
   keptNameOf,
+  namesKept,
   targetOf,
 } from "../../model/kept/paths.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
+import { makeParents } from "../project-files/entry-files.ts";
+import { asideFor } from "../project-files/set-aside.ts";
 import type { PrepareMounts } from "../volumes/mount-preparer.ts";
+import type { VolumeAgent } from "../volumes/orders/volume-agent.ts";
 import { openSubpath } from "../volumes/subpath.ts";
 import type { NeighbourTask, TaskVolumes } from "../volumes/task-volumes.ts";
 import { anonymousVolumeName } from "../volumes/volume.ts";
-import { endHanding, forgetHanding, handOn } from "./hand-on.ts";
-import { hasOutdatedFile } from "./kept-files.ts";
-import { formerCopyOf, volumeMount, withKeptMounts, withoutFill } from "./kept-mounts.ts";
+import { endHanding, forgetHanding, handOn, isHandedOn } from "./hand-on.ts";
+import { type Source, sourcesOf, volumeMount, withKeptMounts, withoutFill } from "./kept-mounts.ts";
 import { type NamingDeps, nameVolume } from "./name-volume.ts";
 
 export interface KeptFoldersDeps extends NamingDeps {
   readonly taskVolumes: Pick<TaskVolumes, "beforeStart">;
+  readonly agent: Pick<VolumeAgent, "until">;
+  readonly clock: Clock;
   readonly tasks: () => readonly NeighbourTask[];
 }
 
@@ -54,8 +62,7 @@ export class KeptFolders {
   /** The request with a named volume for each kept folder. */
   async prepare(task: Task, request: PrepareMounts): Promise<PrepareMounts> {
     const keeper = keeperOf(task);
-    if (keeper === undefined) return request;
-    await this.#inherit(task, keeper);
+    if (keeper !== undefined) await this.#inherit(task, keeper);
     const mounts = withKeptMounts(task, request, this.#deps.volumes.copies);
     return { ...request, mounts, mountPoints: mountPointsOf(task.spec, request.mounts) };
   }
@@ -63,19 +70,23 @@ export class KeptFolders {
   /** Copies kept data into new mounts. Returns whether the prepared container must be created again to see its data. */
   async beforeStart(task: Task, request: PrepareMounts, signal: AbortSignal): Promise<boolean> {
     const keeper = keeperOf(task);
-    if (keeper === undefined) return false;
+    if (!isOfCompose(task.spec)) return false;
     const { volumes, runtime } = this.#deps;
-    await this.#inherit(task, keeper);
+    if (keeper !== undefined) await this.#inherit(task, keeper);
     const actual = runtime.spec(request.containerId).mounts;
-    let isOutdated = await hasOutdatedFile(task, actual);
-    for (const mount of this.mountsOf(task, request)) {
-      const prepared = actual.find(({ target }) => target === targetOf(mount));
-      if (prepared === undefined) continue;
-      if (mount.type === "VOLUME" && mount.source !== "" && prepared.volume !== mount.source)
+    const preparedFor = (mount: Mount) => actual.find(({ target }) => target === targetOf(mount));
+    let isOutdated = false;
+    for (const source of sourcesOf(task, request.mounts, volumes.copies)) {
+      const prepared = preparedFor(source.mount);
+      if (prepared && (await this.#handOn(task, request, source, prepared, signal)))
         isOutdated = true;
-      else if (await this.#handOn(task, request, mount, prepared, signal)) isOutdated = true;
+    }
+    for (const mount of this.mountsOf(task, request).filter(
+      ({ type, source }) => type === "VOLUME" && source,
+    )) {
+      if ((preparedFor(mount)?.volume ?? mount.source) !== mount.source) isOutdated = true;
       const copy = volumes.copies.underName(mount.source);
-      if (copy?.name === keptNameOf(keeper, mount.target)) await forgetHanding(copy.dataPath);
+      if (copy && keeper && namesKept(keeper, mount)) await forgetHanding(copy.dataPath);
     }
     return isOutdated;
   }
@@ -115,47 +126,52 @@ export class KeptFolders {
   async #handOn(
     task: Task,
     request: PrepareMounts,
-    mount: Mount,
+    { from: { name, dataPath }, path, mount, recorded }: Source,
     prepared: MountSpec,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const { volumes, taskVolumes } = this.#deps;
+    const { volumes, taskVolumes, agent, tasks } = this.#deps;
     const { copies, users } = volumes;
-    const name = formerCopyOf(task, mount, copies)?.name;
-    const recorded = task.kept?.volumes.find(({ path }) => path === prepared.target);
-    if (name === undefined || recorded?.name === mount.source) return false;
-    // Both must be the valid copies, and the predecessor must have stopped writing.
-    const both = [mount, volumeMount(name, join(mount.target, name), {})].map(withoutFill);
+    if (!recorded && (await isHandedOn(dataPath))) return false;
+    // The copy must have the last writes of the path's service, which may still be about to stop.
+    const isWriter = ({ task: one }: NeighbourTask) =>
+      one.id !== task.id && users.runningWith(name).includes(containerIdOf(one.id));
+    if (recorded) await agent.until(() => !tasks().some(isWriter), signal);
+    if (copies.underName(name) === undefined) return true; // Another task has moved it meanwhile.
+    const both = [mount, volumeMount(name, join(path, name), {})].map(withoutFill);
     await taskVolumes.beforeStart({ ...request, mounts: both }, task, signal);
     const begin = (): void => {
       if (users.runningWith(name).length > 0) {
-        const message = `volume ${name} is in use, so its data cannot be copied into the new mount at ${prepared.target}; stop its containers, and deploy again`;
+        const message = `volume ${name} is in use, so its data cannot be copied into the new mount at ${path}; stop its containers, and deploy again`;
         throw new ClusterError("FAILED_PRECONDITION", message);
       }
-      request.waiter?.onWait?.(`copying volume ${name} into the new mount at ${prepared.target}`);
+      request.waiter?.onWait?.(`copying volume ${name} into the new mount at ${path}`);
     };
     const work = async (): Promise<boolean> => {
       const from = copies.underName(name);
-      if (from === undefined || from.isUntouched) return false;
+      if (from === undefined || from.isUntouched) return from === undefined;
       const to = prepared.isManaged ? copies.underName(mount.source) : undefined;
-      const subpath = mount.volume?.subpath ?? "";
-      const part = to && openSubpath({ name: to.name, mountpoint: to.dataPath }, subpath || ".");
+      const below = path.slice(prepared.target.length + 1);
+      const subpath = join(mount.volume?.subpath ?? "", below);
+      const [mountpoint, inside] = to ? [to.dataPath, subpath] : [prepared.source, below || "."];
+      if (!(await stat(mountpoint)).isDirectory()) return false;
+      await makeParents(mountpoint, `${inside}/file`);
+      const part = openSubpath({ name: mount.source, mountpoint }, inside);
       const taker = {
         id: join(to?.id ?? mount.source, subpath),
-        folder: part?.path ?? prepared.source,
-        mountPoints: pathsInside(prepared.target, mountPointsOf(task.spec, request.mounts)),
-        staging: to
-          ? join(dirname(to.dataPath), "fill")
-          : join(prepared.source, `.skep-fill-${from.id}`),
+        folder: part.path,
+        mountPoints: pathsInside(path, mountPointsOf(task.spec, request.mounts)),
+        staging: to ? join(dirname(to.dataPath), "fill") : join(part.path, `.skep-fill-${from.id}`),
+        isRetry: recorded?.isRetry === true,
+        setAside: asideFor(this.#deps, task, join(mount.source, subpath)),
       };
-      const isCopied = await handOn(from.dataPath, taker, begin, signal).finally(() =>
-        part?.close(),
-      );
+      if (!(await handOn(from.dataPath, taker, begin, signal).finally(() => part.close())))
+        return false;
       // Only if the leader knows the heir does a task without the mount find the data there.
-      if (isCopied && recorded?.heir?.name === mount.source) await copies.folders.discard(from);
+      if (recorded?.heir?.name === mount.source) await copies.folders.discard(from);
       else await endHanding(from.dataPath, taker);
-      if (isCopied) request.waiter?.onWait?.("");
-      return isCopied;
+      request.waiter?.onWait?.("");
+      return true;
     };
     return await copies.change(mount.source, () => copies.change(name, work));
   }

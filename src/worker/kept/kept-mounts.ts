@@ -1,5 +1,6 @@
 import { keptLabel, keptPathIn } from "../../api/syntax/kept-volume.ts";
 import { ClusterError } from "../../base/errors.ts";
+import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import {
@@ -7,7 +8,9 @@ import {
   keeperOf,
   keptFoldersOf,
   keptNameOf,
-  takesData,
+  mountAround,
+  namesKept,
+  takersOf,
   targetOf,
 } from "../../model/kept/paths.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
@@ -28,34 +31,59 @@ export function withKeptMounts(
   copies: NamedCopies,
 ): readonly Mount[] {
   const keeper = keeperOf(task);
-  if (keeper === undefined) return mounts;
+  // With the image's files, a volume would look as if it had data of its own.
+  const targets = sourcesOf(task, mounts, copies).flatMap(({ from, mount }) =>
+    from.isUntouched ? [] : mount,
+  );
+  const unfilled = mounts.map((one) =>
+    one.type === "VOLUME" && targets.includes(one) ? withoutFill(one) : one,
+  );
+  if (keeper === undefined) return unfilled;
   const paths = keptFoldersOf(task.spec, imageVolumes, mounts);
-  const mountAt = (path: string, options: Mount["volume"] = null): Mount => {
-    const own = keptMount(keeper, path, copies, options);
-    const { heir, name } = task.kept?.volumes.find((one) => one.path === path) ?? {};
-    if (!heir || (name !== heir.name && copies.underName(own.source))) return own;
+  const heirAt = (path: string): Mount | undefined => {
+    const { heir, name } =
+      task.kept?.volumes.find((one) => one.path === path && !one.isSource) ?? {};
+    if (!heir || (name !== heir.name && copies.underName(keptNameOf(keeper, path))))
+      return undefined;
     return volumeMount(heir.name, path, { subpath: heir.subpath });
   };
-  const ofSpec = mounts.map((mount) => {
+  const mountAt = (path: string, options: Mount["volume"] = null) =>
+    heirAt(path) ?? keptMount(keeper, path, copies, options);
+  const ofSpec = unfilled.map((mount) => {
     if (paths.includes(targetOf(mount))) return mountAt(targetOf(mount), mount.volume);
-    const former = formerCopyOf(task, mount, copies);
-    // With the image's files, the volume would look as if it had data of its own.
-    const staysEmpty = mount.type === "VOLUME" && former !== undefined && !former.isUntouched;
-    return staysEmpty ? withoutFill(mount) : mount;
+    return (namesKept(keeper, mount) && heirAt(targetOf(mount))) || mount;
   });
   const added = paths.filter((path) => !mounts.some((mount) => targetOf(mount) === path));
   return [...ofSpec, ...added.map((path) => mountAt(path))];
 }
 
-/** Pure: the copy that has kept the path before the mount was added there. */
-export function formerCopyOf(task: Task, mount: Mount, copies: NamedCopies): Copy | undefined {
-  const keeper = takesData(mount) ? keeperOf(task) : undefined;
-  const copy = keeper && copies.underName(keptNameOf(keeper, targetOf(mount)));
-  if (copy?.state !== "COPY_ACTIVE" || copy.name === mount.source) return undefined;
-  const isLabelled =
-    keptPathIn(copy.labels) !== undefined && copy.labels[stackLabel] === keeper?.stack;
-  const isRecorded = task.kept?.volumes.some(({ name, path }) => name === copy.name && path !== "");
-  return isLabelled || isRecorded ? copy : undefined;
+/** Data that must be at a path of a task before it starts. */
+export interface Source {
+  readonly from: Copy;
+  readonly path: string;
+  /** At or above the path. */
+  readonly mount: Mount;
+  /** Undefined if the leader does not know of the data, as when the last task wrote it while it stopped. */
+  readonly recorded: KeptVolume | undefined;
+}
+
+/** Pure: the kept volumes on this node whose paths have got the task's mounts. */
+export function sourcesOf(task: Task, mounts: readonly Mount[], copies: NamedCopies): Source[] {
+  const [keeper, all = []] = [keeperOf(task), task.kept?.volumes];
+  const own = takersOf(keeper, [...mounts])
+    .map(targetOf)
+    .flatMap((path) => (keeper ? { name: keptNameOf(keeper, path), path } : []));
+  const ofOthers = all.filter(
+    ({ name, isSource }) => isSource && !own.some((one) => one.name === name),
+  );
+  return [...own, ...ofOthers].flatMap(({ name, path }) => {
+    const [from, mount] = [copies.underName(name), mountAround(mounts, path)];
+    if (from?.state !== "COPY_ACTIVE" || mount === undefined) return [];
+    const recorded = all.find((one) => one.name === name && one.path === path);
+    const isLabelled =
+      keptPathIn(from.labels) !== undefined && from.labels[stackLabel] === keeper?.stack;
+    return recorded || isLabelled ? { from, path, mount, recorded } : [];
+  });
 }
 
 /** Pure: the mount of the volume that keeps a path. Throws ALREADY_EXISTS if another stack has one of that name. */

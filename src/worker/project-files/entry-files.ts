@@ -4,7 +4,7 @@ import { type FileHandle, lchown, lstat, mkdir, open, readlink, symlink } from "
 import { posix } from "node:path";
 import type { Entry, Owner } from "../../api/syntax/project-files/archive.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
-import { ifPresent } from "../volumes/copies/files.ts";
+import { ifPresent, isEmptyFolder } from "../volumes/copies/files.ts";
 
 // Tasks may change a volume while the daemon writes to it. So no call here follows a link in the last part of a path,
 // and the parts before it are resolved inside the volume.
@@ -16,7 +16,8 @@ export interface Found {
   readonly type: Entry["type"] | "other";
   /** As in an entry. */
   readonly content: string;
-  readonly isBinary: boolean;
+  /** Set for a folder. */
+  readonly hasEntries?: boolean;
 }
 
 /** Calls `use` with a path of the host for `path` in `root`. Does nothing if its parent is no folder. */
@@ -41,17 +42,14 @@ export function statOf(place: string): Promise<Stats | undefined> {
 export async function look(place: string): Promise<Found | undefined> {
   const stats = await statOf(place);
   if (stats === undefined) return undefined;
-  if (stats.isSymbolicLink())
-    return { type: "link", content: await readlink(place), isBinary: false };
-  if (!stats.isFile())
-    return { type: stats.isDirectory() ? "folder" : "other", content: "", isBinary: false };
+  if (stats.isSymbolicLink()) return { type: "link", content: await readlink(place) };
+  if (stats.isDirectory())
+    return { type: "folder", content: "", hasEntries: !(await isEmptyFolder(place)) };
+  if (!stats.isFile()) return { type: "other", content: "" };
   const hash = createHash("sha256");
-  let isBinary = false;
-  for await (const chunk of (await open(place, readFlags)).createReadStream({ end: stats.size })) {
+  for await (const chunk of (await open(place, readFlags)).createReadStream({ end: stats.size }))
     hash.update(chunk);
-    isBinary ||= chunk.includes(0);
-  }
-  return { type: "file", content: hash.digest("hex"), isBinary };
+  return { type: "file", content: hash.digest("hex") };
 }
 
 /** Creates an entry at a place that must be free. */
@@ -82,4 +80,19 @@ export async function withOpen<T>(
 ): Promise<T> {
   const file = await open(place, flags, 0o600);
   return await use(file).finally(() => file.close());
+}
+
+/** Creates the folders above a path in `root`. */
+export async function makeParents(
+  root: string,
+  path: string,
+  owner: Owner = { uid: 0, gid: 0 },
+): Promise<void> {
+  const parent = posix.dirname(path);
+  if (parent === "." || (await inRoot(root, path, async () => true))) return;
+  await makeParents(root, parent, owner);
+  await inRoot(root, parent, async (place) => {
+    if (await statOf(place)) return;
+    await createEntry(place, { type: "folder", mode: 0o755, content: "" }, [], owner);
+  });
 }

@@ -1,13 +1,25 @@
-import { lchown, opendir, rename, rm, rmdir, stat, unlink } from "node:fs/promises";
+import { lchown, opendir, rm, rmdir, stat, unlink } from "node:fs/promises";
 import { posix } from "node:path";
 import type { Entry, Owner, ReadEntry } from "../../api/syntax/project-files/archive.ts";
+import { removeFolder } from "../../image/folders.ts";
 import { type Draft, withDrafts } from "./drafts.ts";
-import { createEntry, inRoot, look, readFlags, statOf, withOpen } from "./entry-files.ts";
+import {
+  createEntry,
+  inRoot,
+  look,
+  makeParents,
+  readFlags,
+  statOf,
+  withOpen,
+} from "./entry-files.ts";
 import { type Ledger, ledgerName, readLedger, writeLedger } from "./ledger.ts";
 import { hasChanged, type LayStep, nextLayStep } from "./next-lay-step.ts";
+import type { SetAside } from "./set-aside.ts";
 
 /** In place of a version, while an import is incomplete. */
 const importing = "importing";
+/** In place of a version, if the next task must compare the files again. */
+const incomplete = "incomplete";
 
 /** The part of a volume that a task mounts. */
 export interface VolumePlace {
@@ -60,8 +72,19 @@ export async function ensurePlace(
   }
 }
 
-/** Writes the files that the project has changed since the last time. Returns the paths that tasks had changed too. */
-export async function layFiles(at: VolumePlace, files: Files): Promise<string[]> {
+/** Says at which paths the project's changes replace those of tasks, and saves these. */
+export interface Overwriting {
+  /** The path begins at the mounted part of the volume. */
+  readonly isWanted: (path: string) => boolean;
+  readonly setAside: SetAside;
+}
+
+/** Writes the project's changes. Returns the paths that it has left alone, because tasks have changed them too. */
+export async function layFiles(
+  at: VolumePlace,
+  files: Files,
+  overwriting: Overwriting,
+): Promise<string[]> {
   const { root, subpath } = at;
   const ledger = await readLedger(root);
   if (ledger.versions.get(subpath) === files.version) return [];
@@ -70,18 +93,22 @@ export async function layFiles(at: VolumePlace, files: Files): Promise<string[]>
   const conflicts: string[] = [];
   const isNeeded = (entry: Entry) => hasChanged(entry, ledger.laid.get(pathOf(subpath, entry)));
   await withDrafts({ root, entries: files.read(), time: files.time, isNeeded }, async (drafts) => {
-    // If this is interrupted, the former version must not count as complete either.
-    if (ledger.versions.delete(subpath)) await writeLedger(root, ledger, await stat(root));
+    const needed = drafts.filter(({ entry }) => isNeeded(entry));
+    for (const { entry } of drafts) gone.delete(pathOf(subpath, entry));
+    // From the first change on, the former version is incomplete, and so is that of a mount above or below.
+    const former = [...(needed.length + gone.size > 0 ? ledger.versions : [])]
+      .filter(([, version]) => ![importing, incomplete].includes(version))
+      .filter(([one]) => one === subpath || isBelow(one, subpath) || isBelow(subpath, one));
+    for (const [one] of former) ledger.versions.set(one, incomplete);
+    if (former.length > 0) await writeLedger(root, ledger, await stat(root));
     await makeParents(root, subpath);
     try {
-      for (const draft of drafts) {
-        const path = pathOf(subpath, draft.entry);
-        gone.delete(path);
-        const step = isNeeded(draft.entry) ? await layEntry(at, ledger, draft, onlyAdds) : "none";
-        if (step === "yield" || step === "set-aside") conflicts.push(path);
-      }
       await removeGone(root, ledger, gone);
-      ledger.versions.set(subpath, files.version);
+      for (const draft of needed) {
+        if (!(await layEntry(at, ledger, draft, { ...overwriting, onlyAdds })))
+          conflicts.push(draft.entry.path);
+      }
+      ledger.versions.set(subpath, conflicts.length === 0 ? files.version : incomplete);
     } finally {
       await writeLedger(root, ledger, await stat(root));
     }
@@ -114,12 +141,13 @@ export async function importFiles(
   await writeLedger(root, ledger, await stat(root));
 }
 
+// Returns whether the volume has the project's change.
 async function layEntry(
   { root, subpath, user }: VolumePlace,
   ledger: Ledger,
   draft: Draft,
-  onlyAdds: boolean,
-): Promise<LayStep | undefined> {
+  { isWanted, setAside, onlyAdds }: Overwriting & { readonly onlyAdds: boolean },
+): Promise<boolean | undefined> {
   const { type, mode, content, isLocal } = draft.entry;
   const path = pathOf(subpath, draft.entry);
   const laid = ledger.laid.get(path);
@@ -127,11 +155,13 @@ async function layEntry(
   return await inRoot(root, path, async (place) => {
     const found = await look(place);
     const step = onlyAdds && found && !laid ? "none" : nextLayStep(draft.entry, laid, found);
-    await carryOut(step, place, draft, user);
+    if (step === "conflict" && !isWanted(draft.entry.path)) return false;
+    if (step === "conflict") await setAside(place, path);
+    await carryOut(step === "conflict" ? "write" : step, place, draft, user);
     // The project has got a copy of what a task wrote, which does not make that the project's to remove.
     const isOfTask = step === "chmod" && (laid?.content !== content || laid.isLocal);
     ledger.laid.set(path, { type, mode, content, ...((isLocal || isOfTask) && { isLocal: true }) });
-    return step;
+    return true;
   });
 }
 
@@ -147,15 +177,12 @@ async function carryOut(
       await file.chmod(entry.mode & 0o7777);
     });
   }
-  if (step !== "write" && step !== "set-aside") return;
+  if (step !== "write") return;
   const folder = posix.dirname(place);
   const before = await statOf(place);
   // Many images start as root, and give their folders to the user that the program then runs as.
   const owner = entry.owner ?? [before, await stat(folder)].find((one) => one?.uid) ?? user;
-  if (step === "set-aside") {
-    const name = posix.basename(place).slice(0, 50);
-    await rename(place, `${folder}/.${name}.skep-kept-${before?.ino}`);
-  }
+  if (before?.isDirectory()) await removeFolder(place.replace("self", String(process.pid)));
   if (entry.type !== "folder") return await moveTo(place, owner);
   await rm(place, { force: true });
   await createEntry(place, entry, [], owner);
@@ -175,20 +202,6 @@ async function removeGone(
     });
     if (!laid.get(path)?.isLocal) laid.delete(path);
   }
-}
-
-async function makeParents(
-  root: string,
-  path: string,
-  owner: Owner = { uid: 0, gid: 0 },
-): Promise<void> {
-  const parent = posix.dirname(path);
-  if (parent === "." || (await inRoot(root, path, async () => true))) return;
-  await makeParents(root, parent, owner);
-  await inRoot(root, parent, async (place) => {
-    if (await statOf(place)) return;
-    await createEntry(place, { type: "folder", mode: 0o755, content: "" }, [], owner);
-  });
 }
 
 async function hasContent(root: string, subpath: string): Promise<boolean | undefined> {

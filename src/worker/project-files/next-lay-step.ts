@@ -4,8 +4,8 @@ import type { Found } from "./entry-files.ts";
 /** An entry as the project had it at the last deploy. */
 export type Laid = Pick<Entry, "type" | "mode" | "content" | "isLocal">;
 
-/** "set-aside" writes the project's entry, and keeps what a task wrote under another name. "yield" leaves that in place. */
-export type LayStep = "none" | "write" | "chmod" | "remove" | "set-aside" | "yield";
+/** In a "conflict", both the project and a task have changed the path. */
+export type LayStep = "none" | "write" | "chmod" | "remove" | "conflict";
 
 export function hasChanged(wanted: Laid, laid: Laid | undefined): boolean {
   return !isSame(wanted, laid) || wanted.mode !== laid?.mode;
@@ -22,9 +22,7 @@ export function nextLayStep(
   if (found === undefined) return "write";
   if (found.type === wanted.type && (isSame(wanted, found) || isSame(wanted, laid)))
     return found.type === "link" ? "none" : "chmod";
-  if (isSame(found, laid)) return found.type === "folder" ? "set-aside" : "write";
-  // Programs rewrite their settings, which the project must still be able to change. Anything else may be a database.
-  return found.type === "file" && !found.isBinary && !wanted.isLocal ? "set-aside" : "yield";
+  return isSame(found, laid) && !found.hasEntries ? "write" : "conflict";
 }
 
 function isSame(a: Laid | Found, b: Laid | Found | undefined): boolean {

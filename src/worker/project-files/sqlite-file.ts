@@ -1,5 +1,6 @@
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
+import { isNamedLikeSqlite } from "../../api/syntax/storage-path.ts";
 import { readFlags, statOf, withOpen } from "./entry-files.ts";
 
 const header = "SQLite format 3\0";
@@ -16,7 +17,7 @@ export interface FileFacts {
 
 /** Pure: whether the file is such a database, or is about to become one. */
 export function isSqlite({ path, start, hasLog }: FileFacts): boolean {
-  return hasLog || start === header || (start === "" && /\.(sqlite3?|s?3?db|db3)$/i.test(path));
+  return hasLog || start === header || (start === "" && isNamedLikeSqlite(path));
 }
 
 /** For a volume that stands for one file: if that is a database, lets tasks write beside it, and returns its path. */

@@ -6,6 +6,7 @@ import {
   type FilesTarget,
   filesTargetOf,
   marksIn,
+  overwrites,
 } from "../../api/syntax/project-files/marks.ts";
 import { must } from "../../base/assert.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
@@ -16,7 +17,7 @@ import type { Logger } from "../../base/log.ts";
 import type { SecretReference } from "../../gen/skep/SecretReference.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { usedPrivilegeKeys } from "../../model/privileges/task-privileges.ts";
-import { projectPathsOf } from "../../model/project-files.ts";
+import { projectPathsOf, usesProjectFiles } from "../../model/project-files.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import { resolveUser } from "../../runtime/container/make-container.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
@@ -24,7 +25,7 @@ import type { MountSpec } from "../../runtime/container-spec.ts";
 import { hostOwner } from "../../runtime/userns/id-map.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
 import { notAvailable } from "../executor/plan-files.ts";
-import { KeptFiles, type WithFiles } from "../kept/kept-files.ts";
+import { hasOutdatedFile, KeptFiles, type WithFiles } from "../kept/kept-files.ts";
 import { withImage } from "../volumes/fill-volume.ts";
 import type { PrepareMounts } from "../volumes/mount-preparer.ts";
 import { type PlannedVolume, planMounts } from "../volumes/plan-mounts.ts";
@@ -36,13 +37,15 @@ import { ensurePlace, type Files, importFiles, layFiles, type VolumePlace } from
 import { readLedger } from "./ledger.ts";
 import { namedOwner } from "./named-owner.ts";
 import { type OpenFilesDeps, openFiles } from "./open-files.ts";
+import { asideFor } from "./set-aside.ts";
 import { openUpForSqlite } from "./sqlite-file.ts";
 
 const rootUser: Owner = { uid: 0, gid: 0 };
 /** How long the end of a task may wait for the files of the tasks that stay. */
 const handBackTimeoutMs = 60_000;
 const saveEveryMs = 1_000;
-const conflictsLoggedMax = 20;
+/** A task's status has no more of them. */
+const conflictsMax = 5;
 
 type Reference = SecretReference & FilesTarget;
 
@@ -63,6 +66,8 @@ export class TaskFiles {
   readonly #disk: DiskFolders;
   readonly #unpacked: FileMounts;
   readonly #kept: KeptFiles;
+  /** By the id of a container that has started. */
+  readonly #conflicts = new Map<string, string>();
 
   constructor(deps: TaskFilesDeps) {
     this.#deps = deps;
@@ -77,6 +82,8 @@ export class TaskFiles {
 
   /** Removes in the background the large files of containers whose volumes have been released. */
   sweep(): void {
+    for (const id of this.#conflicts.keys())
+      if (!this.#deps.runtime.find(id)) this.#conflicts.delete(id);
     this.#disk.sweep().catch((error: unknown) => {
       this.#deps.log.warn({ err: errorMessage(error) }, "could not remove the files of a task");
     });
@@ -93,7 +100,7 @@ export class TaskFiles {
     const user = await this.#ownerFor(task, userName, request.layerPaths);
     const covered = projectPathsOf(task.spec);
     const withFiles = this.#filesOf(task, signal);
-    const kept = await this.#kept.mountsOf(task, withFiles);
+    const kept = (await this.#kept.filesOf(task, withFiles)).map(({ mount }) => mount);
     const keptPaths = kept.map(({ target }) => target);
     const databases = new Map<string, string | undefined>();
     const prepared = await prepare({
@@ -193,53 +200,82 @@ export class TaskFiles {
     const at = placeOf(mount, root, mount.readOnly ? rootUser : user);
     const isAdopted =
       adoptedWriters(this.#deps.volumes.copies.underName(mount.name)?.labels) !== undefined;
-    await this.#lay(referenceAt(task, mount), { ...at, isAdopted }, signal);
+    // The files of tasks that run stay as they are until this one starts.
+    if (
+      !(await readLedger(root)).versions.has(at.subpath) ||
+      this.#deps.volumes.users.runningWith(mount.name).length === 0
+    )
+      await this.#lay(task, mount, { ...at, isAdopted }, signal);
     const access = accessOf(marks.access);
     await ensurePlace({ ...at, user: access?.owner ?? at.user }, marks.isFile, access?.mode);
   }
 
-  /** A task of another release may have laid its files since this one was prepared. */
-  async beforeStart(task: Task, signal: AbortSignal): Promise<void> {
+  /** Gives the volumes the task's files. Returns whether its prepared container must be created again to see them. */
+  async beforeStart(task: Task, signal: AbortSignal): Promise<boolean> {
+    if (!usesProjectFiles(task.spec)) return false;
+    const id = containerIdOf(task.id);
+    const { mounts } = this.#deps.runtime.spec(id);
+    const conflicts: string[][] = [];
     for (const mount of laidMounts(task))
-      await this.#change(mount, (at) => this.#lay(referenceAt(task, mount), at, signal));
+      await this.#change(
+        mount,
+        async (at) => void conflicts.push(await this.#lay(task, mount, at, signal)),
+      );
+    for (const { mount, isConflict } of await this.#kept.filesOf(
+      task,
+      this.#filesOf(task, signal),
+    )) {
+      if (
+        !(await this.#kept.settle(
+          task,
+          mount,
+          mounts.find(({ target }) => target === mount.target),
+        ))
+      )
+        return true;
+      if (isConflict) conflicts.push([mount.target]);
+    }
+    this.#conflicts.set(id, conflicts.flat().slice(0, conflictsMax).join());
+    return await hasOutdatedFile(task, mounts);
+  }
+
+  /** See `conflicts` of ContainerStatus. */
+  conflictsOf(containerId: string): string | undefined {
+    return this.#conflicts.get(containerId) || undefined;
   }
 
   /** When a release fails, old tasks may run on. They get their files back when the last new one has ended. Never rejects. */
   async handBack(ended: Task): Promise<void> {
-    const { runtime, log } = this.#deps;
-    // A job that has succeeded may have prepared the new files for the services that follow it.
-    if (ended.jobIteration && runtime.find(containerIdOf(ended.id))?.exit?.exitCode === 0) return;
     try {
-      for (const mount of laidMounts(ended)) {
-        const version = referenceAt(ended, mount)?.secretId;
-        await this.#change(mount, async (at) => {
-          const staying = this.#stayingWith(mount, ended);
-          if (staying.length === 0 || staying.some(({ secretId }) => secretId === version)) return;
-          if (((await readLedger(at.root)).versions.get(at.subpath) ?? version) !== version) return;
-          await this.#lay(staying[0], at, timeoutSignal(handBackTimeoutMs));
-        });
+      for (const { name } of laidMounts(ended)) {
+        for (const { task, mount } of this.#newestWith(name))
+          await this.#change(
+            mount,
+            async (at) => void (await this.#lay(task, mount, at, timeoutSignal(handBackTimeoutMs))),
+          );
       }
     } catch (error) {
-      log.warn(
-        { taskId: ended.id, err: errorMessage(error) },
-        "a volume keeps the files of a task that has ended",
-      );
+      const fields = { taskId: ended.id, err: errorMessage(error) };
+      this.#deps.log.warn(fields, "a volume keeps the files of a task that has ended");
     }
   }
 
-  // The files that other running tasks expect at the same place.
-  #stayingWith({ name, subpath }: PlannedVolume, ended: Task): Reference[] {
-    const running = this.#deps.volumes.users.runningWith(name);
-    return this.#deps
-      .tasks()
-      .filter(
-        ({ task: { id }, isStopping }) =>
-          !isStopping && id !== ended.id && running.includes(containerIdOf(id)),
+  // For each mounted part of a volume, the running task that has started last, in the order of their starts.
+  #newestWith(name: string): { task: Task; mount: PlannedVolume }[] {
+    const { volumes, runtime, tasks } = this.#deps;
+    const running = volumes.users.runningWith(name);
+    const startOf = ({ id }: Task) =>
+      runtime.find(containerIdOf(id))?.startedAtMs || Number.MAX_VALUE;
+    return tasks()
+      .flatMap(({ task, isStopping }) =>
+        !isStopping && running.includes(containerIdOf(task.id)) ? task : [],
       )
-      .flatMap(({ task }) =>
-        laidMounts(task)
-          .filter((mount) => mount.name === name && mount.subpath === subpath)
-          .flatMap((mount) => referenceAt(task, mount) ?? []),
+      .sort((a, b) => startOf(a) - startOf(b))
+      .flatMap((task) =>
+        laidMounts(task).flatMap((mount) => (mount.name === name ? { task, mount } : [])),
+      )
+      .filter(
+        (one, _, all) => one === all.findLast(({ mount }) => mount.subpath === one.mount.subpath),
       );
   }
 
@@ -252,20 +288,22 @@ export class TaskFiles {
     });
   }
 
+  // Returns the paths in the container at which the project's changes were not written.
   async #lay(
-    reference: Reference | undefined,
+    task: Task,
+    mount: PlannedVolume,
     at: VolumePlace,
     signal: AbortSignal,
-  ): Promise<void> {
-    if (reference === undefined) return;
-    await this.#with(reference, signal, async (files) => {
-      if (reference.use === "import") return await importFiles(at, files);
-      const paths = (await layFiles(at, files)).slice(0, conflictsLoggedMax);
-      if (paths.length > 0)
-        this.#deps.log.warn(
-          { folder: at.root, paths },
-          "both the project and tasks have changed files",
-        );
+  ): Promise<string[]> {
+    const reference = referenceAt(task, mount);
+    if (reference === undefined) return [];
+    const inContainer = (path: string) => posix.join(mount.target, path);
+    return await this.#with(reference, signal, async (files) => {
+      if (reference.use === "import") return await importFiles(at, files).then(() => []);
+      const isWanted = (path: string) =>
+        overwrites(task.spec?.container?.labels, inContainer(path));
+      const setAside = asideFor(this.#deps, task, mount.name);
+      return (await layFiles(at, files, { isWanted, setAside })).map(inContainer);
     });
   }
 

@@ -4,8 +4,8 @@ import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import type { Clock } from "../../base/clock.ts";
 import { tryCommand } from "../../base/command.ts";
 import { type MountEntry, mountOf, readMountTable } from "../../base/kernel/mount-table.ts";
+import type { PathAnswer } from "../../gen/skep/PathAnswer.ts";
 import type { PathAnswers } from "../../gen/skep/PathAnswers.ts";
-import type { PathKind } from "../../gen/skep/PathKind.ts";
 import type { PathQuestion } from "../../gen/skep/PathQuestion.ts";
 import { hasStandIn } from "./bind-source.ts";
 import { isShare, type PathDisks } from "./path-disks.ts";
@@ -16,7 +16,7 @@ const looksMax = 8;
 const timeoutMs = 4_000;
 /** Another process looks, because a file server that is gone would block the daemon. */
 const script =
-  '[ -e "$0" ] || exit 10; [ -d "$0" ] || [ -f "$0" ] || exit 11; exec realpath -- "$0"';
+  '[ -e "$0" ] || exit 10; [ -d "$0" ] || [ -f "$0" ] || exit 11; realpath -- "$0" || exit; [ -z "$(find -H "$0" -maxdepth 0 -type d -empty)" ] || exit 12';
 
 /** Answers the leader's question for the sources of bind mounts. */
 export class HostPaths {
@@ -56,38 +56,37 @@ export class HostPaths {
   async #look(): Promise<void> {
     const { paths, round } = this.#question;
     const mounts = paths.length === 0 ? [] : await readMountTable();
-    const kinds = new Map(this.#answers.answers.map(({ path, kind }) => [path, kind]));
+    const known = new Map(this.#answers.answers.map((answer) => [answer.path, answer]));
     await forEachLimited(paths, looksMax, async (path) => {
       // A task waits here for a disk of this node, but finds a share on another node too.
       const missing = await this.#disks.missingFor(path);
-      const ofMissing = missing?.isShared ? "PATH_MISSING" : "PATH_LOCAL";
-      const kind = missing ? ofMissing : await kindOf(path, mounts);
-      if (kind !== undefined) kinds.set(path, kind);
+      const kind = missing?.isShared ? "PATH_MISSING" : "PATH_LOCAL";
+      const answer: PathAnswer | undefined = missing ? { path, kind } : await lookAt(path, mounts);
+      if (answer !== undefined) known.set(path, answer);
     });
-    const answers = [...kinds].flatMap(([path, kind]) =>
-      paths.includes(path) ? { path, kind } : [],
-    );
+    const answers = [...known.values()].filter(({ path }) => paths.includes(path));
     this.#answers = { answers, round };
     this.#onAnswer();
   }
 }
 
 /** What lies at the path; undefined if that cannot be told now. */
-export async function kindOf(
+export async function lookAt(
   path: string,
   mounts: readonly MountEntry[],
-): Promise<PathKind | undefined> {
-  if (hasStandIn(path)) return "PATH_SYSTEM";
+): Promise<PathAnswer | undefined> {
+  if (hasStandIn(path)) return { path, kind: "PATH_SYSTEM" };
   const result = await tryCommand("sh", ["-c", script, path], { timeoutMs }).catch(() => undefined);
-  if (result?.exitCode === 10) return "PATH_MISSING";
-  if (result?.exitCode === 11) return "PATH_SYSTEM";
-  const real = result?.exitCode === 0 ? result.stdout.slice(0, -1) : undefined;
+  if (result?.exitCode === 10) return { path, kind: "PATH_MISSING" };
+  if (result?.exitCode === 11) return { path, kind: "PATH_SYSTEM" };
+  const isEmpty = result?.exitCode === 12;
+  const real = isEmpty || result?.exitCode === 0 ? result.stdout.slice(0, -1) : undefined;
   const mount = mountOf(mounts, real ?? path);
-  if (mount && isShare(mount)) return "PATH_SHARED";
+  if (mount && isShare(mount)) return { path, kind: "PATH_SHARED" };
   if (real === undefined) return undefined;
   const isSystem =
     /^\/(dev|proc|sys|run(?!\/media\/)|usr\/share\/zoneinfo|etc\/(localtime|timezone))(\/|$)/.test(
       real,
     );
-  return isSystem ? "PATH_SYSTEM" : "PATH_LOCAL";
+  return { path, kind: isSystem ? "PATH_SYSTEM" : "PATH_LOCAL", ...(isEmpty && { isEmpty }) };
 }

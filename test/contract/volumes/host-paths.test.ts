@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseMountTable } from "../../../src/base/kernel/mount-table.ts";
-import { kindOf } from "../../../src/worker/volumes/host-paths.ts";
+import { lookAt } from "../../../src/worker/volumes/host-paths.ts";
 import { tempFolder } from "../../support/folders.ts";
+
+const kindOf = async (...args: Parameters<typeof lookAt>) => (await lookAt(...args))?.kind;
 
 describe("the kind of a host's path", function () {
   this.timeout(30_000);

@@ -1,8 +1,16 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { endHanding, handOn } from "../../../src/worker/kept/hand-on.ts";
+import { endHanding, forgetHanding, handOn } from "../../../src/worker/kept/hand-on.ts";
 import {
   giveFiles,
   isUntouched,
@@ -13,13 +21,17 @@ describe("the data of a kept volume", function () {
   this.timeout(120_000);
   let root = "";
   const at = (path: string) => join(root, path);
-  const taker = () => ({
+  const taker = (isRetry = false) => ({
+    isRetry,
+    setAside: async (from: string, path: string) =>
+      cpSync(from, at(`aside/${path}`), { recursive: true }),
     id: "new",
     folder: at("new"),
     mountPoints: ["sub/conf"],
     staging: at("staging"),
   });
-  const copy = () => handOn(at("_data"), taker(), () => {}, new AbortController().signal);
+  const copy = (isRetry = false) =>
+    handOn(at("_data"), taker(isRetry), () => {}, new AbortController().signal);
   beforeEach(async () => {
     root = mkdtempSync(join(tmpdir(), "skep-kept-"));
     for (const path of ["_data/sub", "new/sub"]) mkdirSync(at(path), { recursive: true });
@@ -65,16 +77,25 @@ describe("the data of a kept volume", function () {
     writeFileSync(at("new/sub/conf"), "");
     writeFileSync(at("new/.env"), "own");
     writeFileSync(at("_data/.env"), "kept");
-    assert.deepEqual([await copy(), await copy()], [true, true]);
-    const hidden = readdirSync(at("new")).filter((name) => name.startsWith(".env"));
+    assert.equal(await copy(), true);
+    const texts = ["new", "aside"].map((folder) => readFileSync(at(`${folder}/.env`), "utf8"));
+    assert.deepEqual(texts, ["kept", "own"]);
+  });
+
+  it("replaces its copy from a failed deploy, and sets that aside", async () => {
+    await copy();
+    await endHanding(at("_data"), taker());
+    writeFileSync(at("new/of-failed"), "x");
+    await forgetHanding(at("_data"));
+    assert.equal(await copy(true), true);
     assert.deepEqual(
-      hidden.map((name) => readFileSync(at(`new/${name}`), "utf8")),
-      ["kept", "own"],
+      [readdirSync(at("new")), readdirSync(at("aside"))],
+      [["sub"], ["of-failed", "sub"]],
     );
   });
 
   it("is not copied into a mount with files", async () => {
     writeFileSync(at("new/sub/own"), "");
-    assert.deepEqual([await copy(), readdirSync(at("new/sub"))], [false, ["own"]]);
+    assert.deepEqual([await copy(true), readdirSync(at("new/sub"))], [false, ["own"]]);
   });
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -20,14 +20,10 @@ const rows = [
     "rm -r a d",
     "a:t d/t:t",
   ],
-  ["sets a task's text aside", "echo t >a", "echo 2 >a", ".a.skep-kept:t a:2 d/b:1"],
-  ["never replaces a task's binary file", "printf 't\\0' >x", "echo 2 >x", "a:1 d/b:1 x:t"],
-  [
-    "never replaces a task's file by one that git ignores",
-    "echo t >x",
-    "git init -q; echo x >>.git/info/exclude; echo 2 >x",
-    "a:1 d/b:1 x:t",
-  ],
+  ["never replaces a file that a task has changed", "echo t >a", "echo 2 >a", "a:t d/b:1"],
+  ["never replaces a file that a task has made", "echo t >x", "echo 2 >x", "a:1 d/b:1 x:t"],
+  ["turns a folder into a file", "", "rm -r d; echo 2 >d", "a:1 d:2"],
+  ["keeps a folder with a task's file", "echo t >d/t", "rm -r d; echo 2 >d", "a:1 d/t:t"],
   ["makes a folder again that a task has removed", "rm -r d", "echo 2 >d/b", "a:1 d/b:2"],
   ["turns a file into a folder", "", "rm a; mkdir a; echo 2 >a/x", "a/x:2 d/b:1"],
   [
@@ -47,10 +43,7 @@ describe("a volume with the files of a project", function () {
     execFileSync("sh", ["-ec", script], { cwd: join(top, folder), encoding: "utf8" }).trim();
   const place = () => ({ root: join(top, "volume"), subpath: "", user: userInfo() });
   const content = () =>
-    sh(
-      "volume",
-      "grep -ra --exclude='.skep-files*' . | tr -d '\\0' | LC_ALL=C sort | xargs",
-    ).replace(/kept-\d+/, "kept");
+    sh("volume", "grep -ra --exclude='.skep-files*' . | tr -d '\\0' | LC_ALL=C sort | xargs");
   const filesOf = (data: Buffer): Files => {
     count += 1;
     // Single bytes show that the reader does not depend on how its input is split.
@@ -69,7 +62,11 @@ describe("a volume with the files of a project", function () {
       disk,
     ).data;
   };
-  const deploy = () => layFiles(place(), filesOf(archive()));
+  const setAside = async (from: string, path: string) =>
+    cpSync(from, join(top, "aside", path), { recursive: true });
+  const lay = (files: Files, ...wanted: string[]) =>
+    layFiles(place(), files, { isWanted: (path) => wanted.includes(path), setAside });
+  const deploy = () => lay(filesOf(archive()));
 
   beforeEach(() => {
     top = tempFolder("laid");
@@ -88,6 +85,17 @@ describe("a volume with the files of a project", function () {
     });
   }
 
+  it("names what both have changed, until the user lets the project replace it", async () => {
+    await deploy();
+    sh(".", "echo t | tee volume/a volume/d/t; rm -r project/d; echo 2 | tee project/a project/d");
+    const files = filesOf(archive());
+    assert.deepEqual(
+      [await lay(files), await lay(files, "a"), await lay(files, "d")],
+      [["a", "d"], ["d"], []],
+    );
+    assert.deepEqual([content(), sh("aside", "cat a d/t")], ["a:2 d:2", "t\nt"]);
+  });
+
   it("keeps a task's file of which the project had a copy for a while", async () => {
     sh(".", "echo t >volume/pic; cp volume/pic project");
     await deploy();
@@ -98,10 +106,10 @@ describe("a volume with the files of a project", function () {
 
   it("returns to the former files after a change that broke off", async () => {
     const former = filesOf(archive());
-    await layFiles(place(), former);
+    await lay(former);
     sh("project", "echo 2 >a; echo 2 >d/b");
-    await assert.rejects(layFiles(place(), filesOf(archive().subarray(0, -1))), /damaged/);
-    await layFiles(place(), former);
+    await assert.rejects(lay(filesOf(archive().subarray(0, -1))), /damaged/);
+    await lay(former);
     assert.equal(content(), "a:1 d/b:1");
   });
 
@@ -117,6 +125,6 @@ describe("a volume with the files of a project", function () {
     const link = { path: "", type: "link", mode: 0, size: 0, content: "../outside" } as const;
     const above = Buffer.concat([archive(), entryLine({ ...link, path: "../outside/x" })]);
     for (const data of [Buffer.of(), Buffer.from("password\n"), entryLine(link), above])
-      await assert.rejects(layFiles(place(), filesOf(data)), /damaged/);
+      await assert.rejects(lay(filesOf(data)), /damaged/);
   });
 });

@@ -41,7 +41,7 @@ describe("a project with paths of the hosts", function () {
     await cluster.heartbeatEvery("30s");
     srv = srvOf(cluster.first);
     for (const daemon of cluster.daemons)
-      mkdirSync(join(srvOf(daemon), "all"), { recursive: true });
+      mkdirSync(join(srvOf(daemon), "all/old"), { recursive: true });
     for (const daemon of cluster.daemons.slice(1)) {
       await daemon.stop();
       await daemon.start([
@@ -86,7 +86,7 @@ describe("a project with paths of the hosts", function () {
     const [id = ""] = await nodesOfTasks("db");
     const { exitCode, stderr } = await cluster.first.skep("node", "drain", "--wait", id);
     assert.equal(exitCode, 1, stderr);
-    assert.match(stderr, /new\/db was made on node \S+, so service site_db stays there/);
+    assert.match(stderr, /new\/db has its data on node \S+, so service site_db stays there/);
     assert.deepEqual(await nodesOfTasks("db"), [id]);
     await skep(cluster.first, "node", "update", "--availability", "active", id);
   });

@@ -136,19 +136,45 @@ describe(`databases of SQLite in mounted files, seed ${seed}`, function () {
     assert.doesNotMatch((await home.docker(...run)).stderr, /shop_app/);
   });
 
-  it("ask before the project's changed file takes their place, and return in a rollback", async () => {
+  it("stay when the project's file changes, and come back after it has replaced them on request", async () => {
     await onLaptop("seeded.db", "insert into t values (99)");
+    const [, label = ""] = /shop_seeded keeps .* add `(.*)`/.exec(await shop.skep(deploy)) ?? [];
+    await commitAndCheck();
+    shop.write({ "more.yaml": `services: { seeded: { labels: { ${label} } } }` });
+    assert.doesNotMatch(await shop.skep(`${deploy} -f compose.yaml -f more.yaml`), /not in effect/);
+    const { daemon, id } = await containerOf("seeded");
+    const rows = await skep(
+      daemon,
+      "exec",
+      id,
+      "/usr/bin/sqlite3",
+      "/app/db.sqlite3",
+      "select n from t",
+    );
+    assert.equal(rows.trim(), "99");
+    const [, wayBack = ""] =
+      /"skep (volume cp .*)"/.exec(await shop.skep("volume ls --cluster")) ?? [];
+    await shop.skep(wayBack);
+    await shop.skep(deploy);
+    await commitAndCheck();
+  });
+
+  it("are left behind only after a question, and return by the command that it names", async () => {
+    shop.write({
+      "other.db": "",
+      "compose.yaml": fileWith("sleep 9999").replace("empty.db", "other.db"),
+    });
     const command = `${binaries.skep} -H unix://${cluster.first.socket} ${deploy} -f ${shop.folder}/compose.yaml`;
     const terminal = new Terminal(command, process.env);
     try {
-      await terminal.type("", /shop_seeded has written to \/app\/db.sqlite3.*\[y\/N\]/s, timeoutMs);
+      await terminal.type("", /shop_empty gets volume .* left behind.*\[y\/N\]/s, timeoutMs);
       await terminal.type("\r", /Cancelled/, timeoutMs);
     } finally {
       terminal.close();
     }
     await commitAndCheck();
-    assert.match(await shop.skep(deploy), /has written to .* where a rollback finds it/);
-    await shop.skep("stack rollback shop");
+    const [, wayBack = ""] = /`skep (stack rollback.*?)`/.exec(await shop.skep(deploy)) ?? [];
+    await shop.skep(wayBack);
     await commitAndCheck();
   });
 });

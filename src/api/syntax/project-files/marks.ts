@@ -67,3 +67,20 @@ export function filesTargetOf(target = ""): FilesTarget | undefined {
   const use = uses.find((one) => target.startsWith(`${one}:/`));
   return use && { use, path: target.slice(use.length + 1) };
 }
+
+/** On a container: paths in it, with commas, at and below which the project's changes replace those of tasks. */
+export const overwriteLabel = "skep.overwrite";
+
+export function overwrites(labels: Labels | undefined, path: string): boolean {
+  const listed = (labels?.[overwriteLabel] ?? "").split(",").map((one) => one.trim());
+  return listed.some((one) => one !== "" && `${path}/`.startsWith(one.replace(/\/?$/, "/")));
+}
+
+/** Adds the labels of another mount of the same volume. The marks of two paths do not mix, or a folder could become a file. */
+export function mergeLabels(before: Labels, added: Labels): Labels {
+  const isStale = (key: string) => sourceLabel in added && [fileLabel, accessLabel].includes(key);
+  return {
+    ...Object.fromEntries(Object.entries(before).filter(([key]) => !isStale(key))),
+    ...added,
+  };
+}

@@ -130,6 +130,7 @@ export function readReleaseOptions(
     },
     untouchedServices: body.texts("Untouched"),
     ignoresTraffic: body.flag("IgnoreTraffic"),
+    renewsVolumes: body.flag("RenewVolumes"),
     prune: body.enumValue("Prune", pruneWords, "released"),
     timeoutMs: Math.ceil(body.integer("Timeout", { max: timeoutNanosMax }) / 1e6),
   };

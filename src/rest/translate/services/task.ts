@@ -73,6 +73,7 @@ function statusJson(task: Task): TaskStatusJson {
     Err: status.err || undefined,
     Reason: waitOf(task),
     LocalRestarts: restarts ? { Count: restarts.count, ExitCode: restarts.exitCode } : undefined,
+    ConflictingFiles: container?.conflicts?.split(","),
     ContainerStatus:
       container === null
         ? undefined

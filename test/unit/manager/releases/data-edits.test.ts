@@ -47,7 +47,11 @@ describe("an edit that concerns data", () => {
     ],
     ["a lost mount", [step("db", "store:16")], /no longer has volume v at \/data/],
     ["a renamed service", [writer("pg", "store:16", own("shop"))], nothing],
-    ["a handover", [step("db", "store:16"), writer("pg", "store:16", own("shop"))], nothing],
+    [
+      "a handover",
+      [step("db", "store:16"), writer("pg", "store:16", own("shop"))],
+      /^service shop_db no longer has volume v .*`skep stack rollback shop --to 1`/,
+    ],
     ["another path", [writer("db", "store:16", own("shop", { target: "/db" }))], nothing],
     ["a removed service", [web], nothing],
   ] as const) {

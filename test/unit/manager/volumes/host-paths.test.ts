@@ -14,8 +14,15 @@ function binding({
   image = "db:1",
   placement = {},
   hasVolume = false,
+  readOnly = false,
 } = {}): ServiceSpecInput {
-  const bind = { type: "BIND", source, target: "/a", bind: { createMountpoint: true } } as const;
+  const bind = {
+    type: "BIND",
+    source,
+    target: "/a",
+    readOnly,
+    bind: { createMountpoint: true },
+  } as const;
   const volume = { type: "VOLUME", source: "data", target: "/data" } as const;
   const container = { image, mounts: hasVolume ? [bind, volume] : [bind] };
   return { replicated: { replicas }, task: { container, placement } };
@@ -23,10 +30,10 @@ function binding({
 
 describe("the bind mounts of a release", () => {
   let cluster: VolumeCluster;
-  const have = async (ids: string, found: PathKind = "PATH_LOCAL") => {
+  const have = async (ids: string, found: PathKind = "PATH_LOCAL", isEmpty = false) => {
     for (const { id } of [...cluster.view.all("node")]) {
       const kind = ids.includes(id) ? found : "PATH_MISSING";
-      const answers = ["/srv/a", "/srv/a/b"].map((path) => ({ path, kind }));
+      const answers = ["/srv/a", "/srv/a/b"].map((path) => ({ path, kind, isEmpty }));
       await cluster.changeInventory(id, () => ({ hostPaths: { answers, round: "" } }));
     }
     await cluster.settle();
@@ -59,7 +66,10 @@ describe("the bind mounts of a release", () => {
     await change("n1", drained);
     await cluster.release("db", binding({ image: "db:2" }));
     assert.deepEqual(cluster.running("db"), ["n1"]);
-    assert.match(await cluster.errors("db"), /\/srv\/a was made on node n1, so service db stays/);
+    assert.match(
+      await cluster.errors("db"),
+      /\/srv\/a has its data on node n1, so service db stays/,
+    );
     await change("n1", withState("DOWN"));
     assert.deepEqual(cluster.running("db"), []);
     await cluster.release("db", binding({ placement: { constraints: ["node.id==n2"] } }));
@@ -107,16 +117,23 @@ describe("the bind mounts of a release", () => {
     assert.deepEqual([...cluster.running("db"), ...cluster.running("other")], ["n1", "n1"]);
   });
 
-  it("let a task leave a drained node once another node has its path", async () => {
+  it("keep a writer with the only folder that had files, until it only reads", async () => {
     await have("n2");
     await cluster.release("db", binding());
     await change("n2", drained);
-    // Its daemon restarts, and has no answers at first.
-    await cluster.changeInventory("n2", () => ({ hostPaths: { answers: [], round: "" } }));
-    await cluster.settle();
-    assert.deepEqual(cluster.running("db"), ["n2"]);
     await have("n2 n3");
+    assert.deepEqual(cluster.running("db"), ["n2"]);
+    await cluster.release("db", binding({ readOnly: true }));
     assert.deepEqual(cluster.running("db"), ["n3"]);
+  });
+
+  it("wait for the node of a folder that was empty on all nodes, also after a removal", async () => {
+    await have("n1 n2 n3", "PATH_LOCAL", true);
+    await cluster.release("db", binding());
+    await cluster.control.removeService({ ref: "db" });
+    await change("n1", withState("DOWN"));
+    await cluster.release("db", binding());
+    assert.match(await cluster.errors("db"), /has its data on node n1/);
   });
 
   it("bring a volume to the path, and keep it from moving away", async () => {
@@ -124,6 +141,9 @@ describe("the bind mounts of a release", () => {
     await cluster.release("db", withVolumes());
     await cluster.release("db", binding({ hasVolume: true }));
     assert.deepEqual(cluster.running("db"), ["n3:1"]);
-    await assert.rejects(cluster.control.moveVolume({ ref: "data", node: "n2" }), /is only on n3/);
+    await assert.rejects(
+      cluster.control.moveVolume({ ref: "data", node: "n2" }),
+      /has its data on node n3/,
+    );
   });
 });

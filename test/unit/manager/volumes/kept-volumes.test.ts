@@ -3,12 +3,13 @@ import { keptVolumeName } from "../../../../src/api/syntax/kept-volume.ts";
 import { must } from "../../../../src/base/assert.ts";
 import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
+import { checkServiceEdit } from "../../../../src/manager/handover/check-edit.ts";
 import { spareVolumeProblems } from "../../../../src/manager/problems/spare-volumes.ts";
 import { updateConfigOf } from "../../../../src/model/defaults.ts";
 import { defaultHostnameOf } from "../../../../src/model/kept/hostnames.ts";
 import { isInService } from "../../../../src/model/kept/kept-volumes.ts";
 import { keeperOf, spareNameOf } from "../../../../src/model/kept/paths.ts";
-import { aNode } from "../../../support/fakes/builders.ts";
+import { aNode, aServiceSpec } from "../../../support/fakes/builders.ts";
 import { VolumeCluster, withSpec, withState } from "../../../support/volumes/volume-cluster.ts";
 
 const ofStack = { "com.docker.stack.namespace": "shop" };
@@ -56,9 +57,11 @@ describe("what a service with Compose's meaning keeps", function () {
       more = { replicated: { replicas: 1 } },
     } = given;
     const labels = given.containerLabels ?? { "com.docker.compose.service": "db" };
-    const annotations = { labels: { ...ofStack, ...given.labels } };
+    const annotations = { name: "shop_db", labels: { ...ofStack, ...given.labels } };
     const task = { container: { image, mounts, labels }, forceUpdate };
-    return (await cluster.release("shop_db", { annotations, task, ...more })).join("\n");
+    const spec = aServiceSpec({ annotations, task, ...more });
+    const warnings = checkServiceEdit(cluster.view, spec);
+    return [...warnings, ...(await cluster.release("shop_db", spec))].join("\n");
   }
   async function write(nodeId: string, volume = name): Promise<void> {
     await cluster.addCopy(nodeId, volume, {
@@ -147,7 +150,10 @@ describe("what a service with Compose's meaning keeps", function () {
   it("warns of an image with another VOLUME, and finds the data with the former one", async () => {
     await deploy();
     await write("n1");
-    assert.match(await deploy({ image: "db:2" }), /no longer keeps \/db\/data: .* shop_db-data-/);
+    assert.match(
+      await deploy({ image: "db:2" }),
+      /at \/db\/data: the data is left behind in shop_db-data-/,
+    );
     await lose("n1");
     assert.deepEqual(running(), ["n2"]);
     await cluster.changeNode("n1", withState("READY_NODE"));

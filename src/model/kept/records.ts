@@ -1,0 +1,76 @@
+import { posix } from "node:path";
+import { anySlot } from "../../api/syntax/storage-path.ts";
+import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
+import type { MadeFolder } from "../../gen/skep/MadeFolder.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import { storagesOf } from "../handover/storages.ts";
+import { desiredReplicas } from "../service-mode.ts";
+import { copiesOf } from "../volumes/copies.ts";
+import { taskOfSlot } from "../volumes/task-volumes.ts";
+import { policyOf } from "../volumes/volume-policy.ts";
+import type { VolumeView } from "../volumes/volume-view.ts";
+import type { DataOwner } from "./kept-volumes.ts";
+import { findData, keptVolumesOf } from "./kept-volumes.ts";
+import { keeperOf, keptNameOf, namesKept, targetOf } from "./paths.ts";
+
+/** Which data one slot of a service has at one path. */
+export interface DataRecord {
+  readonly slot: number;
+  readonly path: string;
+  /** See `syntax/storage-path.ts`. */
+  readonly source: string;
+  /** For a path of the host that lies on one node. */
+  readonly folder?: MadeFolder | undefined;
+  /** Set while the data has yet to be copied into the source. */
+  readonly copyFrom?: KeptVolume | undefined;
+}
+
+/** The service with this name, or else what the cluster remembers of a removed one. */
+export function dataOwnerNamed(view: VolumeView, name: string): Service | undefined {
+  const removed = view.cluster()?.removedServices?.services;
+  return (
+    view.byName("service", name) ?? removed?.find(({ spec }) => spec?.annotations?.name === name)
+  );
+}
+
+/** The first slot, one more to stand for further replicas, and each one that has data of its own. */
+export function recordedSlotsOf(view: VolumeView, service: DataOwner): number[] {
+  const ofReplicas = desiredReplicas(service) > 1 ? [1, 2] : [1];
+  return [...new Set([...ofReplicas, ...findData(view, service).map(({ slot }) => slot)])];
+}
+
+/** Pure: all that a slot may write and must find again. An anonymous volume counts once it has data. */
+export function recordsOf(view: VolumeView, service: DataOwner, slot: number): DataRecord[] {
+  const task = taskOfSlot(service, slot);
+  const [keeper, found] = [keeperOf(task), findData(view, service)];
+  const kept = keptVolumesOf(view, service, task, found).filter(({ path }) => path !== "");
+  const ofMounts = storagesOf(task).flatMap(({ path: storage, mount }): DataRecord | [] => {
+    const path = targetOf(mount);
+    if (keeper && namesKept(keeper, mount)) {
+      const source = keptNameOf(keeper, path);
+      return found.some((one) => one.name === source && !one.movedTo) ? { slot, path, source } : [];
+    }
+    if (policyOf(mount.volume?.labels ?? {}) === "cache") return [];
+    return {
+      ...{ slot, path, source: storage.replaceAll(anySlot, String(slot)) },
+      folder: service.madeFolders?.folders.find((one) => one.path === mount.source),
+      copyFrom: kept.find((one) => one.isSource && one.path === path),
+    };
+  });
+  const ofKept = kept.flatMap(({ name, path, heir, isSource }) =>
+    isSource
+      ? []
+      : { slot, path, source: posix.join(name, heir?.name === name ? heir.subpath : "") },
+  );
+  return [...ofMounts, ...ofKept];
+}
+
+/** Whether some node has, or may have, what a record names. */
+export function isStored(view: VolumeView, { source }: DataRecord): boolean {
+  const [name = ""] = source.split("/");
+  return (
+    name === "" ||
+    view.volumesNamed(name).some(({ home }) => home) ||
+    copiesOf(view.all("node"), name).length > 0
+  );
+}

@@ -1,0 +1,93 @@
+import { isDeepStrictEqual } from "node:util";
+import { storagePathOf } from "../../api/syntax/storage-path.ts";
+import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
+import type { Mount } from "../../gen/skep/Mount.ts";
+import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import { hasFeature } from "../features/features.ts";
+import { releasesOf, stackOfSpec } from "../releases.ts";
+import { isGlobal } from "../service-mode.ts";
+import { namedVolumesOf } from "../volumes/task-volumes.ts";
+import type { VolumeView } from "../volumes/volume-view.ts";
+import type { DataOwner, FoundData } from "./kept-volumes.ts";
+import { keptVolumesOf, takerOf } from "./kept-volumes.ts";
+import { isOfCompose, targetOf } from "./paths.ts";
+import { dataOwnerNamed, recordsOf } from "./records.ts";
+
+// A release may give the new mount of a service to another one first, such as its migration. Then that one's task makes
+// the copy, and the service stops writing until it has the mount too (decision 0126).
+
+/** Pure: all volumes that a task needs beside those of its spec: its own, and those that it copies for others. */
+export function wantedKeptOf(
+  view: VolumeView,
+  service: Service,
+  task: Task,
+  found?: readonly FoundData[],
+): KeptVolume[] {
+  const own = keptVolumesOf(view, service, task, found);
+  if (isGlobal(service) || task.spec?.oneOff) return own;
+  const ofOthers = partnersOf(view, service.spec)
+    .flatMap((partner) => recordsOf(view, partner, 1))
+    .flatMap(({ source, copyFrom }) => {
+      const path = copyFrom && pathIn(task.spec, source);
+      return copyFrom && path ? { ...copyFrom, path } : [];
+    });
+  return [...own, ...ofOthers];
+}
+
+/** Pure: whether the volume loop has yet to give the task those volumes. */
+export function lacksKeptVolumes(view: VolumeView, service: Service, task: Task): boolean {
+  // The task of a dry run or of `service run` is not stored, so it would wait for ever.
+  if (!isOfCompose(task.spec) || view.get("task", task.id) === undefined) return false;
+  return !isDeepStrictEqual(task.kept?.volumes ?? [], wantedKeptOf(view, service, task));
+}
+
+/** Pure: the services that the running release gives a mount of this spec too, each as it is going to be. */
+export function partnersOf(view: VolumeView, own: ServiceSpec | null): DataOwner[] {
+  const sources = (own?.task?.container?.mounts ?? []).flatMap(({ source }) => source || []);
+  if (!own || !isOfCompose(own.task) || sources.length === 0) return [];
+  const isShared = ({ source }: Mount) => sources.some((one) => source.startsWith(one));
+  return stepsOf(view, own)
+    .filter(({ name, spec }) => name !== own.annotations?.name && spec?.replicated)
+    .filter(({ spec }) => spec?.task?.container?.mounts.some(isShared))
+    .map(({ name, spec }) => ({ id: "", ...dataOwnerNamed(view, name), spec }));
+}
+
+/** Pure: whether the task would write to a volume that a task of another service has copied, or is about to. */
+export function writesCopiedVolume(view: VolumeView, service: Service, task: Task): boolean {
+  const names = task.slot === 1 ? namedVolumesOf(task).map(({ name }) => name) : [];
+  const steps = names.length > 0 ? stepsOf(view, service.spec) : [];
+  const own = steps.find(({ serviceId }) => serviceId === service.id);
+  if (!own?.spec) return false;
+  return recordsOf(view, { ...service, spec: own.spec }, 1).some(
+    ({ source, copyFrom }) =>
+      copyFrom &&
+      names.includes(copyFrom.name) &&
+      !takerOf(task, copyFrom.name) &&
+      steps.some((step) => step !== own && step.begunAt && pathIn(step.spec?.task, source)),
+  );
+}
+
+function stepsOf(view: VolumeView, spec: ServiceSpec | null): ReleaseStep[] {
+  const [release] = releasesOf(view, stackOfSpec(spec));
+  if (release?.state !== "RELEASE_DEPLOYING") return [];
+  return release.steps.filter(({ action }) => action !== "STEP_KEEP");
+}
+
+// Where the containers of a spec see all of a storage path.
+function pathIn(spec: TaskSpec | null | undefined, storage: string): string | undefined {
+  for (const mount of spec?.container?.mounts ?? []) {
+    const own = storagePathOf(mount.type, mount.source, mount.volume?.subpath);
+    if (own && `${storage}/`.startsWith(`${own}/`))
+      return targetOf(mount) + storage.slice(own.length);
+  }
+  return undefined;
+}
+
+/** Whether every node makes such copies, and leads a `- /data` to the volume into which its data has moved. */
+export function allNodesCopy(view: VolumeView): boolean {
+  return [...view.all("node")].every(({ description }) => hasFeature(description, "shared-copies"));
+}
