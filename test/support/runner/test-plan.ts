@@ -85,6 +85,7 @@ export const mainAbilities = [
   "deploys/secrets-and-runs",
   "services/service-exec",
   "services/service-logs",
+  "volumes/simulated-lives",
   "deploys/stack",
   "services/update-leader-lost",
   "backups/volume-backups",

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import { tryCommand } from "../../../src/base/command.ts";
+import { faultKinds } from "../../support/data-lives/steps.ts";
+
+const main = fileURLToPath(new URL("../../simulator/data/main.js", import.meta.url));
+
+// It is no test of the suite "simulation", because its mounts need root.
+describe("the data of projects in the simulator", function () {
+  this.timeout(0);
+  async function simulate(...flags: string[]): Promise<string> {
+    const args = ["--mount", process.execPath, main, ...flags];
+    const { exitCode, stdout, stderr } = await tryCommand("unshare", args, { timeoutMs: 900_000 });
+    assert.equal(exitCode, 0, stdout + stderr);
+    return stdout;
+  }
+
+  it("comes along in each example", async () => {
+    assert.match(await simulate("--examples"), /^[1-9]\d* passed, 0 failed/m);
+  });
+
+  it("outlasts generated lives, or is left behind as the user was told", async () => {
+    const counts = await simulate("--seeds", "12");
+    const required = [...faultKinds, "life with data", "deploy fails", "data brought back"];
+    assert.deepEqual(
+      required.filter((event) => !counts.includes(`"${event}"`)),
+      [],
+    );
+  });
+});

@@ -1,0 +1,12 @@
+import { readlinkSync } from "node:fs";
+import { register } from "node:module";
+
+// The README of this folder says how to run it.
+
+if (readlinkSync("/proc/self/ns/mnt") === readlinkSync(`/proc/${process.ppid}/ns/mnt`))
+  throw new Error("start this program with `unshare --mount`, so that its mounts end with it");
+// Most errors are expected here, and collecting their stack traces would take much of the time.
+Error.stackTraceLimit = 0;
+register("./stand-ins/hooks.js", import.meta.url);
+const { runSeeds } = await import("./seeds.ts");
+process.exit((await runSeeds()) ? 0 : 1);

@@ -1,0 +1,121 @@
+import type { IncomingMessage } from "node:http";
+import { Readable } from "node:stream";
+import type { Clock } from "../../../src/base/clock.ts";
+import { errorMessage } from "../../../src/base/errors.ts";
+import { type Logger, silentLogger } from "../../../src/base/log.ts";
+import type { Random } from "../../../src/base/random.ts";
+import { ApiClient, type CallOptions } from "../../../src/client/connection/client.ts";
+import { apiError } from "../../../src/client/connection/response-error.ts";
+import { type Query, withQuery } from "../../../src/client/routes/caller.ts";
+import { createControlApi } from "../../../src/manager/control/control-api.ts";
+import { createControl } from "../../../src/manager/control/local-control.ts";
+import { Leadership } from "../../../src/manager/leadership.ts";
+import { RestApp } from "../../../src/rest/app.ts";
+import { Store } from "../../../src/store/store.ts";
+import { aCluster } from "../../support/fakes/builders.ts";
+import { FakeBackend } from "../../support/fakes/fake-backend.ts";
+import { FakeRaft } from "../../support/fakes/fake-raft.ts";
+import type { InjectResponse } from "../../support/fakes/inject.ts";
+import { inject } from "../../support/fakes/inject.ts";
+import { managerNode } from "../cluster/manager.ts";
+
+/** The product's leader and REST API on a log in memory, and a client of them. */
+export class SimLeader extends ApiClient {
+  readonly store: Store;
+  readonly leadership: Leadership;
+  readonly errors: string[] = [];
+  /** The number of requests that wait for their answers. */
+  openCalls = 0;
+  readonly #raft = new FakeRaft(1, [{ raftId: 1, nodeId: "m1", address: "m1:2377" }]);
+  readonly #app: RestApp;
+
+  constructor(clock: Clock, random: Random) {
+    super("unix:///simulated");
+    const raft = this.#raft;
+    const log: Logger = {
+      ...silentLogger,
+      error: (fields, text) =>
+        this.errors.push(`${text}: ${errorMessage("err" in fields ? fields.err : "")}`),
+      child: () => log,
+    };
+    const store = new Store({ proposer: raft, clock, log });
+    raft.stateMachine = store.stateMachine;
+    const deps = { store, clock, random, log };
+    this.store = store;
+    this.leadership = new Leadership({
+      ...deps,
+      raft,
+      nodeId: "m1",
+      bootstrap: { cluster: aCluster(), node: managerNode("m1") },
+      takeOver: undefined,
+      peers: () => [],
+      onLeading() {},
+    });
+    const paths = () => this.leadership.dispatcher?.paths;
+    const control = createControl({ ...deps, paths, async readBarrier() {} });
+    const cluster = createControlApi({
+      ...deps,
+      local: () => control,
+      leaderAddress: () => undefined,
+      channels: { unary: () => Promise.reject(new Error("requests are not forwarded")) },
+    });
+    this.#app = new RestApp({ backend: { cluster, node: new FakeBackend(deps).node }, ...deps });
+  }
+
+  /** The last tasks, and the volumes, for the report of a failure. */
+  describe(): string[] {
+    const view = this.store.view();
+    const tasks = [...view.all("task")]
+      .slice(-10)
+      .map(({ serviceAnnotations, slot, nodeId, status, desiredState, kept }) =>
+        [
+          serviceAnnotations?.name,
+          slot,
+          nodeId,
+          status?.state,
+          desiredState,
+          kept?.volumes.map(({ name }) => name),
+          status?.err,
+        ].join(" "),
+      );
+    const volumes = [...view.all("volume")].map(({ id, home, users, transfer, obstacle }) =>
+      [id, home?.hostname, JSON.stringify(users), transfer?.stage, obstacle].join(" "),
+    );
+    return [...tasks, ...volumes];
+  }
+
+  /** Replaces all loops and sessions of the leader. */
+  elect(): void {
+    this.#raft.lead(1);
+  }
+
+  override get<T>(path: string, query: Query = {}): Promise<T> {
+    return this.#call("GET", path, { query });
+  }
+
+  override post<T>(path: string, options: CallOptions = {}): Promise<T> {
+    return this.#call("POST", path, options);
+  }
+
+  override delete<T>(path: string, query: Query = {}): Promise<T> {
+    return this.#call("DELETE", path, { query });
+  }
+
+  override async stream(method: string, path: string): Promise<IncomingMessage> {
+    return messageOf(await inject(this.#app, { method, path }));
+  }
+
+  async #call<T>(method: string, path: string, { query, body }: CallOptions): Promise<T> {
+    this.openCalls += 1;
+    const answer = await inject(this.#app, { method, path: withQuery(path, query), body });
+    this.openCalls -= 1;
+    if (answer.status < 400) return (answer.body.length > 0 ? answer.json() : undefined) as T;
+    throw apiError(messageOf(answer), answer.body);
+  }
+}
+
+function messageOf({ status, headers, body }: InjectResponse): IncomingMessage {
+  const lowered = Object.entries(headers).map(([key, value]) => [key.toLowerCase(), value]);
+  const head = { statusCode: status, headers: Object.fromEntries(lowered) };
+  return Object.assign(Readable.from([body]), head) as IncomingMessage;
+}

@@ -1,0 +1,64 @@
+import { type Clock, sleep } from "../../../src/base/clock.ts";
+import type { ReceiveOrder } from "../../../src/gen/skep/ReceiveOrder.ts";
+import type { TransferReport } from "../../../src/gen/skep/TransferReport.ts";
+import type { VolumeOrder } from "../../../src/gen/skep/VolumeOrder.ts";
+import type { VolumeAgent } from "../../../src/worker/volumes/orders/volume-agent.ts";
+import type { PartReport, VolumePart } from "../../../src/worker/volumes/orders/volume-part.ts";
+import { runCommand } from "./stand-ins/commands.ts";
+
+/** Receives moves by a local copy in their final stage. The simulator of the cluster tests their passes and faults. */
+export class SimMoves implements VolumePart {
+  readonly #agent: VolumeAgent;
+  readonly #agentOf: (nodeId: string) => VolumeAgent | undefined;
+  readonly #clock: Clock;
+  readonly #reports = new Map<string, TransferReport>();
+
+  constructor(
+    agent: VolumeAgent,
+    agentOf: (nodeId: string) => VolumeAgent | undefined,
+    clock: Clock,
+  ) {
+    this.#agent = agent;
+    this.#agentOf = agentOf;
+    this.#clock = clock;
+  }
+
+  follow(orders: readonly VolumeOrder[]): void {
+    for (const id of this.#reports.keys())
+      if (!orders.some(({ receive }) => receive?.copyId === id)) this.#reports.delete(id);
+    for (const { name, receive } of orders) {
+      if (receive === null || this.#reports.get(receive.copyId)?.stage === receive.stage) continue;
+      const { transferId, copyId, stage } = receive;
+      const progress = { isDone: stage !== "STAGE_FINAL", copiedBytes: 0, totalBytes: 0 };
+      const report = { transferId, copyId, stage, ...progress, failure: "" };
+      this.#reports.set(copyId, report);
+      if (!report.isDone) void this.#receive(name, receive, report);
+    }
+  }
+
+  report(): PartReport {
+    return { address: "simulated:2378", transfers: [...this.#reports.values()] };
+  }
+
+  async stop(): Promise<void> {}
+
+  async #receive(
+    name: string,
+    { copyId: id, fromNodeId }: ReceiveOrder,
+    report: TransferReport,
+  ): Promise<void> {
+    const { copies } = this.#agent;
+    while (this.#reports.get(id) === report && !report.isDone) {
+      const source = this.#agentOf(fromNodeId);
+      const from = source?.copies.underName(name);
+      if (from && source?.isQuiet(from.id)) {
+        const { dataPath } = await copies.createIncoming({ id, name, labels: from.labels });
+        await runCommand("cp", ["-a", `${from.dataPath}/.`, dataPath]);
+        await copies.complete(id);
+        report.isDone = true;
+        this.#agent.reportNow();
+      }
+      await sleep(this.#clock, 200);
+    }
+  }
+}

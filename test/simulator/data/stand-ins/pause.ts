@@ -1,0 +1,11 @@
+/** How the running command waits. */
+export const commandTime = { async sleep(_ms: number): Promise<void> {} };
+
+export async function pause(_: AbortSignal, ms: number): Promise<boolean> {
+  await commandTime.sleep(Math.max(ms, 500));
+  return true;
+}
+
+export function pacedPause(interrupted: AbortSignal, leastMs: number): () => Promise<boolean> {
+  return () => pause(interrupted, leastMs);
+}

@@ -1,0 +1,57 @@
+import type { Edit } from "./project.ts";
+import type { Step } from "./steps.ts";
+
+const mount = (source: string): Edit => ({ service: "app", mounts: { "/data": source } });
+const job: Edit = { service: "job" };
+const deploy = (...edits: Edit[]): Step => ({ edits, keepsAll: true });
+const run = (line: string): Step => ({ commands: [line], keepsAll: true });
+const files: Edit = {
+  service: "app",
+  mounts: { "/app/app.conf": "./app.conf", "/more": "./conf" },
+};
+
+/** Lives in which the data must come along. In a generated one, a warning that it is left behind would do. */
+export const examples: Readonly<Record<string, readonly Step[]>> = {
+  "a VOLUME gets a volume that a migration mounts too": [
+    deploy(mount(""), job),
+    deploy(mount("one")),
+    run("stack rollback shop"),
+  ],
+  "an anonymous volume gets a name": [
+    deploy(mount("anonymous"), job),
+    { edits: [mount("one")], failing: "job" },
+    deploy(mount("one")),
+    run("stack rollback shop"),
+  ],
+  "a removed stack returns with a folder and a migration": [
+    deploy(mount("")),
+    run("stack rm shop"),
+    deploy(mount("./empty"), job),
+  ],
+  "a deploy with a path of the host is retried": [
+    deploy(mount(""), job),
+    { edits: [mount("/host/new")], failing: "app" },
+    deploy(mount("/host/new")),
+  ],
+  "the project changes files that the service has written": [
+    deploy(files),
+    { edits: [{ filesVersion: 2 }], failing: "app" },
+    deploy({ filesVersion: 3 }),
+  ],
+  "a deploy fails after its migration has had the new files": [
+    deploy(mount("./conf"), { service: "app", changesFiles: false }, job),
+    { edits: [{ filesVersion: 2 }], failing: "app" },
+  ],
+  "a removed stack returns with a folder and one file of it": [
+    deploy({ service: "app", mounts: { "/app/app.conf": "./conf/app.conf", "/more": "./conf" } }),
+    run("stack rm shop"),
+    deploy(),
+  ],
+  "renewed volumes outlast their stack": [
+    deploy({ service: "app", mounts: { "/more": "anonymous" } }),
+    { edits: [], renews: true, regrets: true },
+    { edits: [], renews: true },
+    run("stack rm shop"),
+    deploy(),
+  ],
+};

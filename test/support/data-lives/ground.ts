@@ -1,0 +1,35 @@
+import type { Hostname, Program } from "./project.ts";
+import type { Fault } from "./steps.ts";
+
+/** A container whose program runs. The test reads and writes in its place. */
+export interface LiveContainer {
+  readonly id: string;
+  readonly service: string;
+  /** The hostname of its node, in a global service. */
+  readonly slot: string;
+  readonly program: Program;
+  /** Where this process finds a path of the container. Like SQLite, it follows a link before it adds the suffix. */
+  resolve(path: string, suffix?: string): string;
+  isRunning(): boolean;
+}
+
+export interface Answer {
+  readonly isOk: boolean;
+  readonly output: string;
+}
+
+/** The cluster on which a project lives: the simulator, or real daemons. */
+export interface Ground {
+  /** The folders with all that the nodes have on their disks. */
+  readonly disks: readonly string[];
+  /** Returns the path of the compose file. */
+  writeProject(files: Readonly<Record<string, string>>): string;
+  skep(line: string): Promise<Answer>;
+  get<T>(path: string): Promise<T>;
+  containers(): Promise<readonly LiveContainer[]>;
+  /** Resolves when the fault is over. */
+  inject(kind: Fault["kind"], host: Hostname): Promise<void>;
+  sleep(ms: number): Promise<void>;
+  /** Checks further data after each step. */
+  afterStep?(): Promise<void>;
+}

@@ -1,0 +1,153 @@
+import { errorMessage } from "../../../src/base/errors.ts";
+import type { Answer, Ground } from "./ground.ts";
+import { type Account, MarkerOracle } from "./oracle.ts";
+import { edited, emptyProject, filesOf } from "./project.ts";
+import { untilAtRest, usedVolumes } from "./rest.ts";
+import type { Fault, Step } from "./steps.ts";
+
+const visitEveryMs = 250;
+/** The manual's limit: the cluster learns of the first write to an anonymous volume within this time. */
+const firstReportMs = 3_000;
+
+export interface Outcome {
+  /** Undefined if the promise has held. */
+  readonly failure: string | undefined;
+  /** The commands with their output. */
+  readonly story: readonly string[];
+  /** What has happened, each as often as it did. */
+  readonly events: readonly string[];
+}
+
+/** Plays the user and the programs of one project. */
+export class Life {
+  readonly #ground: Ground;
+  readonly #oracle = new MarkerOracle();
+  readonly #story: string[] = [];
+  readonly #events: string[] = [];
+  #project = emptyProject;
+  #hasRenewed = false;
+  #isOver = false;
+
+  constructor(ground: Ground) {
+    this.#ground = ground;
+  }
+
+  async run(steps: readonly Step[]): Promise<Outcome> {
+    const { violations } = this.#oracle;
+    this.#isOver = false;
+    const programs = this.#runPrograms();
+    try {
+      for (const step of steps) if (violations.length === 0) await this.#take(step);
+      this.#oracle.checkDisks(this.#ground.disks);
+    } catch (error) {
+      violations.push(errorMessage(error));
+    }
+    this.#isOver = true;
+    await programs;
+    if (this.#oracle.markerCount > 0) this.#events.push("life with data");
+    return this.outcome(violations[0]);
+  }
+
+  outcome(failure: string | undefined): Outcome {
+    return { failure, story: this.#story, events: this.#events };
+  }
+
+  async #runPrograms(): Promise<void> {
+    while (!this.#isOver) {
+      await this.#visit(false);
+      await this.#ground.sleep(visitEveryMs);
+    }
+  }
+
+  async #visit(isAtRest: boolean): Promise<void> {
+    for (const one of await this.#ground.containers()) this.#oracle.visit(one, isAtRest);
+  }
+
+  async #visitAtRest(): Promise<void> {
+    await this.#visit(true);
+    // Services that are pinned apart have their own data under one name.
+    if (!this.#story.some((text) => text.includes('"node":"h')))
+      this.#oracle.checkSharing(await this.#ground.containers());
+    if (this.#oracle.hasFirstWrite) await this.#ground.sleep(firstReportMs);
+    this.#oracle.hasFirstWrite = false;
+  }
+
+  async #take(step: Step): Promise<void> {
+    const { edits, commands = [], fault, failing, renews = false } = step;
+    this.#story.push(JSON.stringify(step));
+    this.#events.push("step");
+    const over = fault && this.#inject(fault);
+    if (edits) {
+      const project = edits.reduce(edited, this.#project);
+      const file = this.#ground.writeProject(filesOf(project, failing));
+      const line = `deploy --resolve-image never --wait-timeout 30s -f ${file}${renews ? " -V" : ""}`;
+      this.#hasRenewed ||= renews;
+      if (await this.#change(line, step, over)) this.#project = project;
+    }
+    for (const line of commands) await this.#change(line, step, over);
+    await over;
+    await untilAtRest(this.#ground, "all run");
+    await this.#visitAtRest();
+    await this.#ground.afterStep?.();
+  }
+
+  // Returns whether the change is in force.
+  async #change(
+    line: string,
+    { edits, failing, regrets, keepsAll }: Step,
+    fault: Promise<void> | undefined,
+  ): Promise<boolean> {
+    const { isOk, output, closed } = await this.#command(line, fault, !keepsAll);
+    // Pins and paths of the hosts may contradict each other, so that the service has no node.
+    const mayFail =
+      !edits || failing || fault || this.#story.some((text) => /"node":"h|\/host/.test(text));
+    if (!isOk && (keepsAll || !mayFail))
+      throw new Error(`a sound deploy fails: ${output.split("\n").slice(-2)}`);
+    if (closed.size === 0) return isOk;
+
+    this.#events.push("data left behind");
+    const [, advice] = /left behind.*`skep (stack rollback[^`]*)`/.exec(output) ?? [];
+    if (!regrets || advice === undefined) return isOk;
+    await this.#visitAtRest();
+    if (!(await this.#command(advice)).isOk) throw new Error(`the advice "${advice}" fails`);
+    const lines = output.split("\n").filter((text) => text.includes(advice));
+    const isAdvised = ({ service, path }: Account) =>
+      lines.some((text) => text.includes(`${service} `) && text.includes(` ${path}`));
+    this.#oracle.reopen(new Map([...closed].filter(([, account]) => isAdvised(account))));
+    this.#events.push("data brought back");
+    return false;
+  }
+
+  async #command(
+    given: string,
+    fault?: Promise<void>,
+    isExcused = true,
+  ): Promise<Answer & { closed: Map<string, Account> }> {
+    const ground = this.#ground;
+    const volumes = given.includes("VOLUME") ? await usedVolumes(ground) : [];
+    const line = given.replace("VOLUME", volumes[this.#events.length % volumes.length] ?? "none");
+    if (this.#hasRenewed && / -V|rollback/.test(line)) this.#oracle.expectRenewal();
+    const before = await ground.containers();
+    const { isOk, output } = await ground.skep(line);
+    this.#story.push(`$ skep ${line}`, output);
+    this.#events.push(`${/^\w+( \w+)?/.exec(line)?.[0]} ${isOk ? "succeeds" : "fails"}`);
+    await fault;
+    await untilAtRest(ground, "some may wait");
+    const after = await ground.containers();
+    // A first deploy that fails leaves its new services running, so its warnings hold for these.
+    const staying = after.filter(({ service }) => !before.some((one) => one.service === service));
+    const holds = (text: string) =>
+      isOk || staying.some(({ service }) => text.includes(`${service} `));
+    const closed = this.#oracle.told(isExcused ? output.split("\n").filter(holds) : [], after);
+    if (line.includes("prune --all")) this.#oracle.forgetUnused(after);
+    return { isOk, output, closed };
+  }
+
+  async #inject({ kind, host, afterMs }: Fault): Promise<void> {
+    await this.#ground.sleep(afterMs);
+    await this.#ground.inject(kind, host).catch((error: unknown) => {
+      this.#oracle.violations.push(`${kind} of ${host}: ${errorMessage(error)}`);
+    });
+    this.#events.push(kind);
+  }
+}

@@ -1,0 +1,196 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdirSync, readFileSync, readlinkSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ContainerSummaryJson } from "../../../src/api/wire/container.ts";
+import { must } from "../../../src/base/assert.ts";
+import { getJson, joinSwarm, nodesOf, skep, TestCluster } from "../cluster/test-cluster.ts";
+import type { TestDaemon } from "../cluster/test-daemon.ts";
+import { writeFiles } from "../folders.ts";
+import { until } from "../until.ts";
+import type { Answer, Ground, LiveContainer } from "./ground.ts";
+import { type Hostname, hostFolder, images, stack } from "./project.ts";
+import type { Fault } from "./steps.ts";
+
+const patienceMs = 120_000;
+
+interface Inspected {
+  readonly Name: string;
+  readonly State: { readonly Pid: number };
+  readonly Config: { readonly Env: readonly string[] };
+}
+
+/** Three workers with real daemons, and a manager that runs no tasks. */
+export class RealGround implements Ground {
+  readonly cluster: TestCluster;
+  readonly manager: TestDaemon;
+  readonly workers: readonly TestDaemon[];
+  readonly disks: readonly string[];
+  readonly sleep = sleep;
+  afterStep = async (): Promise<void> => {};
+  /** By the id of a container. A daemon that is down lists none, but they run on. */
+  readonly #known = new Map<string, Inspected>();
+
+  private constructor(cluster: TestCluster) {
+    this.cluster = cluster;
+    this.manager = must(cluster.daemons[3], "a manager");
+    this.workers = cluster.daemons.slice(0, 3);
+    this.disks = this.workers.flatMap((one) => [
+      join(one.host.stateDir, "d/volumes"),
+      ownFolderOf(one),
+    ]);
+  }
+
+  /** Always call `cluster.destroy` at the end. */
+  static async create(options: { readonly build?: string } = {}): Promise<RealGround> {
+    let shared = "";
+    const cluster = await TestCluster.create({
+      ...{ ...options, managers: 0, spares: 4 },
+      images: Object.entries(images).map(([name, volumes]) => ({
+        tag: `${name}:latest`,
+        volumes,
+        files: { "data/of-image": "given" },
+      })),
+      async prepare(daemon) {
+        shared ||= ownFolderOf(daemon);
+        mkdirSync(join(ownFolderOf(daemon), "all"), { recursive: true });
+        await giveOwnMounts(daemon, shared);
+      },
+    });
+    const ground = new RealGround(cluster);
+    await ground.#join().catch(async (error: unknown) => {
+      await cluster.destroy();
+      throw error;
+    });
+    return ground;
+  }
+
+  writeProject(files: Readonly<Record<string, string>>, name = stack): string {
+    const folder = join(this.manager.host.stateDir, name);
+    const compose =
+      files["compose.yaml"]?.replaceAll(`"${hostFolder}/`, `"${this.#sharedFolder}/`) ?? "";
+    writeFiles(folder, { ...files, "compose.yaml": compose });
+    return join(folder, "compose.yaml");
+  }
+
+  async skep(line: string): Promise<Answer> {
+    const { exitCode, stdout, stderr } = await this.manager.skep(...line.split(" "));
+    return { isOk: exitCode === 0, output: stdout + stderr };
+  }
+
+  get<T>(path: string): Promise<T> {
+    return getJson(this.manager, path);
+  }
+
+  async containers(): Promise<LiveContainer[]> {
+    await Promise.allSettled(this.workers.map((daemon) => this.#runningOn(daemon)));
+    return [...this.#known].flatMap(([id, { Name, State, Config }]) => {
+      const isRunning = () => runs(id, State.Pid);
+      if (!isRunning()) this.#known.delete(id);
+      const program = Config.Env.find((one) => one.startsWith("PROGRAM="))?.slice(
+        "PROGRAM=".length,
+      );
+      if (program === undefined || !this.#known.has(id)) return [];
+      const [service = "", slot = ""] = Name.slice(1).split(".");
+      const resolve = (path: string, suffix = "") =>
+        followed(`/proc/${State.Pid}/root${path}`) + suffix;
+      return { id, service, slot, program: JSON.parse(program), resolve, isRunning };
+    });
+  }
+
+  async inject(kind: Fault["kind"], name: Hostname): Promise<void> {
+    const daemon = kind === "leader" ? this.manager : must(this.workers[Number(name[1]) - 1], name);
+    if (kind === "crash") {
+      for (const id of await this.#runningOn(daemon))
+        await daemon.api("POST", `/containers/${id}/kill`);
+      return;
+    }
+    const losesPower = kind === "power" || kind === "outage";
+    if (losesPower) await daemon.host.die();
+    await daemon.stop("SIGKILL");
+    if (kind === "outage") {
+      await this.#untilNodes(3);
+      await sleep(3_000);
+    }
+    if (losesPower) {
+      await daemon.host.boot();
+      await giveOwnMounts(daemon, this.#sharedFolder);
+    }
+    await daemon.start();
+  }
+
+  get #sharedFolder(): string {
+    return ownFolderOf(must(this.workers[0], "a worker"));
+  }
+
+  async #join(): Promise<void> {
+    const { manager } = this;
+    await skep(
+      manager,
+      "swarm",
+      "init",
+      "--advertise-addr",
+      manager.host.ip,
+      "--availability",
+      "drain",
+    );
+    await Promise.all(this.workers.map((worker) => joinSwarm(worker, "worker", manager)));
+    await this.#untilNodes(4);
+  }
+
+  async #untilNodes(ready: number): Promise<void> {
+    const count = async () =>
+      (await nodesOf(this.manager)).filter(({ Status }) => Status.State === "ready").length;
+    await until(`${ready} ready nodes`, patienceMs, async () => (await count()) === ready, 500);
+  }
+
+  async #runningOn(daemon: TestDaemon): Promise<string[]> {
+    const ids = (await getJson<ContainerSummaryJson[]>(daemon, "/containers/json")).map(
+      ({ Id }) => Id,
+    );
+    for (const id of ids.filter((one) => !this.#known.has(one))) {
+      const found = await getJson<Inspected>(daemon, `/containers/${id}/json`).catch(
+        () => undefined,
+      );
+      if (found) this.#known.set(id, found);
+    }
+    return ids;
+  }
+}
+
+// Each host sees its own folder at the shared path. An idle process keeps the host's mounts while its daemon is down.
+async function giveOwnMounts(daemon: TestDaemon, shared: string): Promise<void> {
+  const script = 'mount --bind "$0" "$1"; echo $?; exec sleep infinity';
+  const holder = daemon.host.spawn(
+    "unshare",
+    ["-m", "sh", "-c", script, ownFolderOf(daemon), shared],
+    { stdio: ["ignore", "pipe", "inherit"] },
+  );
+  assert.equal(String(await once(must(holder.stdout, "its output"), "data")), "0\n");
+  daemon.prefix = ["nsenter", "-m", "-t", String(holder.pid)];
+}
+
+function ownFolderOf({ host }: TestDaemon): string {
+  return join(host.stateDir, "srv");
+}
+
+// The process id of a container that has ended may be that of another process by now.
+function runs(id: string, pid: number): boolean {
+  try {
+    return (
+      readFileSync(`/proc/${pid}/cgroup`, "utf8").includes(id) &&
+      readlinkSync(`/proc/${pid}/root`) !== ""
+    );
+  } catch {
+    return false;
+  }
+}
+
+function followed(path: string): string {
+  try {
+    return join(dirname(path), readlinkSync(path));
+  } catch {
+    return path;
+  }
+}

@@ -1,0 +1,135 @@
+import { must } from "../../../src/base/assert.ts";
+import { type Random, randomInteger } from "../../../src/base/random.ts";
+import { seededRandom } from "../seeded-random.ts";
+import {
+  type Edit,
+  type Hostname,
+  hostnames,
+  paths,
+  type ServiceName,
+  sources,
+  stack,
+} from "./project.ts";
+
+/** After an "outage" the host returns only when the cluster has given its tasks up. */
+export const faultKinds = ["crash", "daemon", "power", "leader", "outage"] as const;
+
+export interface Fault {
+  readonly kind: (typeof faultKinds)[number];
+  readonly host: Hostname;
+  /** From the start of its step. */
+  readonly afterMs: number;
+}
+
+/** One event in the life of a project. Each makes sense after any others, so that a life can be shortened. */
+export interface Step {
+  /** Deploys the project with these edits. They are dropped if that fails. */
+  readonly edits?: readonly Edit[];
+  readonly failing?: ServiceName;
+  /** Adds `-V` to the deploy. */
+  readonly renews?: boolean;
+  /** Command lines of `skep`. VOLUME stands for some volume that is in use. */
+  readonly commands?: readonly string[];
+  readonly fault?: Fault;
+  /** If Skep says that data is left behind, the user runs the command that it names. */
+  readonly regrets?: boolean;
+  /** For examples: the step must succeed, and no warning excuses a missing marker. */
+  readonly keepsAll?: boolean;
+}
+
+/** The first deploy of a project, and further steps up to `length`. */
+export function drawLife(seed: number, length: number): Step[] {
+  const random = seededRandom(seed);
+  const first: Edit[] = [{ service: "app" }, ...drawEdits(random, randomInteger(random, 1, 5))];
+  return [{ edits: first }, ...Array.from({ length: length - 1 }, () => drawStep(random))];
+}
+
+/** Leaves out steps and parts of them for as long as the life still fails. */
+export async function shrink(
+  life: readonly Step[],
+  fails: (life: readonly Step[]) => Promise<boolean>,
+): Promise<readonly Step[]> {
+  for (const shorter of life
+    .flatMap((step, at) => simpler(step).map((steps) => life.toSpliced(at, 1, ...steps)))
+    .toSorted((a, b) => a.length - b.length)) {
+    if (await fails(shorter)) return await shrink(shorter, fails);
+  }
+  return life;
+}
+
+function simpler(step: Step): Step[][] {
+  const { edits = [] } = step;
+  const parts = ["fault", "failing", "renews", "regrets"].filter((key) => key in step);
+  return [
+    [],
+    ...parts.map((part) => [
+      Object.fromEntries(Object.entries(step).filter(([key]) => key !== part)),
+    ]),
+    ...edits.map((_, at) => [{ ...step, edits: edits.toSpliced(at, 1) }]),
+  ];
+}
+
+function drawStep(random: Random): Step {
+  const chance = (share: number) => random.float() < share;
+  const host = pick(random, hostnames);
+  if (chance(0.2)) return { fault: { kind: pick(random, faultKinds), host, afterMs: 0 } };
+  const kind = pick(random, faultKinds.slice(0, -1));
+  const common = {
+    ...(chance(0.2) && { fault: { kind, host, afterMs: randomInteger(random, 0, 1_500) } }),
+    ...(chance(0.4) && { regrets: true }),
+  };
+  if (chance(0.4)) return { commands: drawCommands(random), ...common };
+  return {
+    edits: drawEdits(random, randomInteger(random, 1, 3)),
+    ...(chance(0.2) && { failing: pick(random, ["app", "app", "side", "job"] as const) }),
+    ...(chance(0.07) && { renews: true }),
+    ...common,
+  };
+}
+
+function drawCommands(random: Random): string[] {
+  const host = pick(random, hostnames);
+  const service = `${stack}_${pick(random, ["app", "app", "side"])}`;
+  return pick(random, [
+    [`stack rollback ${stack}`],
+    [`stack rm ${stack}`],
+    [`stack stop ${stack}`, `stack start ${stack}`],
+    [`service rm ${service}`],
+    [`service update -d --force ${service}`],
+    [`service scale -d ${service}=${randomInteger(random, 0, 3)}`],
+    [`service rebalance -d ${service}`],
+    [`node update --availability drain ${host}`, `node update --availability active ${host}`],
+    [`volume move -d VOLUME ${host}`],
+    ["volume prune --cluster --force"],
+    ["volume prune --all --cluster --force"],
+    [`service rollback -d ${service}`],
+    ["volume rm --cluster VOLUME"],
+  ]);
+}
+
+function drawEdits(random: Random, count: number): Edit[] {
+  return Array.from({ length: count }, (): Edit => {
+    const service = pick(random, ["app", "app", "app", "app", "side", "side", "agent"] as const);
+    const path = random.float() < 0.4 ? "/data" : pick(random, paths);
+    // A global service has other data on each node, so it shares none with the others.
+    const own = path.startsWith("/app") ? ["", "./app.conf"] : ["", "anonymous", "local"];
+    const source = pick<string>(random, service === "agent" ? own : sources[path]);
+    if (random.float() < 0.5 && (service !== "agent" || path !== "/app/db.sqlite3"))
+      return { service, mounts: { [path]: source } };
+    return pick<Edit>(random, [
+      { service, image: pick(random, ["plain", "volume"] as const) },
+      { service, replicas: pick(random, [1, 2]) },
+      { service, node: pick(random, ["", ...hostnames] as const) },
+      { service, writes: pick(random, ["at the start", "all the time", "never"] as const) },
+      { service, changesFiles: random.float() < 0.3 },
+      { service: pick(random, ["side", "agent", "job"] as const), isPresent: false },
+      { service: "job" },
+      { filesVersion: randomInteger(random, 1, 4) },
+      { filesVersion: randomInteger(random, 1, 4) },
+    ]);
+  });
+}
+
+function pick<T>(random: Random, items: readonly T[]): T {
+  return must(items[Math.floor(random.float() * items.length)], "an item");
+}
