@@ -77,7 +77,7 @@ describe("the shop, when all hosts and the project's folder are lost", function 
   it("is served by HTTPS again after the manual's steps", async () => {
     const [first = [], then = []] = readmeCommands(
       "A new cluster from the repository",
-      "docs/reference/backups.md",
+      "docs/reference/swarm-backups.md",
     );
     let printed = "";
     for (const line of first) printed += await type(manager, line);

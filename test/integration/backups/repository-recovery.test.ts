@@ -25,7 +25,7 @@ describe("a new cluster from the repository", function () {
   this.timeout(300_000);
   const [onFirstHost = [], afterJoining = []] = readmeCommands(
     "A new cluster from the repository",
-    "docs/reference/backups.md",
+    "docs/reference/swarm-backups.md",
   );
   let cluster: TestCluster;
   let manager: TestDaemon;
