@@ -35,12 +35,23 @@ export async function recordTurn(
   };
 }
 
-/** For a stack that only its folder has named: adds a finding if it is new, and the project runs under another name. */
+/** Tells of a new stack whose project runs under another name. If only its folder has named it, that is a finding. */
 export async function noteSecondStack(
-  { client }: Session,
+  session: Session,
   { stack, isNamedByFolder }: Project,
   turn: Turn,
+  { projectName }: { readonly projectName?: string | undefined },
 ): Promise<void> {
+  const { client } = session;
+  if (!isNamedByFolder && !projectName && turn.releases.length === 0) {
+    const former = (await client.releases.listAll()).find(
+      ({ Place }) => Place?.Folder === turn.place.Folder,
+    );
+    if (former)
+      session.warn(
+        `stack ${stack} is new, and has none of the data of stack ${former.Stack}, which was deployed from this folder too; to go on with that one, name the project ${former.Stack}`,
+      );
+  }
   if (!isNamedByFolder || turn.releases.length > 0 || turn.place.RepositoryMarks.length === 0)
     return;
   const others = otherStacksOf(await client.releases.listAll(), turn.place);

@@ -152,7 +152,7 @@ async function deployProject(
   const [placed, files] = await Promise.all([
     placeFolders(session, stack, model, { ...flags, turn }),
     BuildFiles.open(session, stack, turn),
-    noteSecondStack(session, project, turn),
+    noteSecondStack(session, project, turn, flags),
   ]);
   const Prune = pruneOf(flags, read.setting);
   const chosen = chooseServices(running, placed, named, {

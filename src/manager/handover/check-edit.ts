@@ -1,12 +1,16 @@
+import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { imageVolumesOf } from "../../model/kept/kept-volumes.ts";
+import { isOfCompose, keptFoldersOf } from "../../model/kept/paths.ts";
 import { dataOwnerNamed } from "../../model/kept/records.ts";
 import { stackOfSpec } from "../../model/releases.ts";
+import { isJob } from "../../model/service-mode.ts";
 import { hasNamedVolumes } from "../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { type Edit, nameOf } from "./edit.ts";
+import { type Edit, nameOf, shortNameOf } from "./edit.ts";
 import { dataChangesOf } from "./left-behind.ts";
-import { checkOtherStacks, checkStrays } from "./other-writers.ts";
+import { checkHeirs, checkOtherStacks, checkStrays } from "./other-writers.ts";
 
 /** What an edit does to data. */
 export interface DataCheck {
@@ -25,7 +29,19 @@ export function checkStackEdit(
   requested: readonly ServiceSpec[],
   removed: readonly string[],
 ): DataCheck {
-  return check(view, { stack, requested, isWhole: true }, removed);
+  const { warnings, changes } = check(view, { stack, requested, isWhole: true }, removed);
+  return {
+    warnings: [...warnings, ...requested.flatMap((spec) => unkeptWarning(view, spec))],
+    changes,
+  };
+}
+
+// A release takes a service of `stack deploy` over without a restart, and so without the label that keeps its VOLUMEs.
+function unkeptWarning(view: StoreView, spec: ServiceSpec): string | [] {
+  if (isOfCompose(spec.task) || isJob({ spec })) return [];
+  const paths = keptFoldersOf(spec.task, imageVolumesOf(view.all("node"), spec.task) ?? []);
+  if (paths.length === 0) return [];
+  return `service ${nameOf(spec)} still runs as \`stack deploy\` made it, so each new task begins without the data in ${paths.join(", ")}; to keep it, add \`${composeServiceLabel}: ${shortNameOf(spec)}\` to its labels, which restarts it once`;
 }
 
 /** Pure: the warnings for a request that creates or updates one service. `view` does not have the spec yet. */
@@ -66,7 +82,11 @@ function check(
   const edit = { ...request, before, after };
   const foreign = all.filter((spec) => !isOwn(spec) && stackOfSpec(spec) !== stack);
   const changes = dataChangesOf(view, edit);
-  const ofWriters = [...checkOtherStacks(view, edit, foreign), ...checkStrays(edit)];
+  const ofWriters = [
+    ...checkOtherStacks(view, edit, foreign),
+    ...checkStrays(edit),
+    ...checkHeirs(view, edit),
+  ];
   return {
     warnings: [...new Set([...ofWriters, ...changes.map(({ text }) => text)])],
     changes: [...new Set(changes.flatMap(({ text, isLeft }) => (isLeft ? text : [])))],

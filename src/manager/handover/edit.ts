@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { programOf } from "../../api/syntax/image-program.ts";
+import { overlapsAny } from "../../api/syntax/storage-path.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { type Storage, storagesOf, writerOf } from "../../model/handover/storages.ts";
@@ -56,4 +57,13 @@ export function shortNameOf(spec: ServiceSpec): string {
 
 export function targetOf({ target }: Mount): string {
   return target.endsWith("/") ? target.slice(0, -1) : target;
+}
+
+/** What the requested services begin to write. */
+export function gainedUses({ before, requested }: Edit): Use[] {
+  const had = usesOf(before);
+  return usesOf(requested).filter(
+    ({ spec, path }) =>
+      !had.some((one) => nameOf(one.spec) === nameOf(spec) && overlapsAny(path, [one.path])),
+  );
 }

@@ -1,21 +1,24 @@
 import { isDeepStrictEqual } from "node:util";
 import { programOf } from "../../api/syntax/image-program.ts";
 import { marksIn } from "../../api/syntax/project-files/marks.ts";
-import { describeStorage, overlapsAny, storagePathOf } from "../../api/syntax/storage-path.ts";
+import { anySlot, describeStorage, overlapsAny } from "../../api/syntax/storage-path.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { hasFilesAt } from "../../model/host-paths/binds.ts";
-import { targetOf } from "../../model/kept/paths.ts";
+import { pathsOf, writerOf } from "../../model/handover/storages.ts";
+import { answersPaths, hasFilesAt, pathKindOn } from "../../model/host-paths/binds.ts";
+import { imageVolumesOf } from "../../model/kept/kept-volumes.ts";
+import { keptFilesOf, keptFoldersOf, targetOf } from "../../model/kept/paths.ts";
 import type { DataRecord } from "../../model/kept/records.ts";
 import { dataOwnerNamed, isStored, recordedSlotsOf, recordsOf } from "../../model/kept/records.ts";
 import { allNodesCopy } from "../../model/kept/shared-copies.ts";
 import { hasSucceeded, releasesOf } from "../../model/releases.ts";
+import { isGlobal } from "../../model/service-mode.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { copiesOn } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import type { Use } from "./edit.ts";
-import { type Edit, nameOf, usesOf } from "./edit.ts";
+import { type Edit, gainedUses, nameOf, usesOf } from "./edit.ts";
 
 /** What an edit does to the data of one path. */
 export interface DataChange {
@@ -34,65 +37,108 @@ interface Pair {
 
 /** Pure: compares the records of all paths before and after an edit, and says how to get back what is left behind. */
 export function dataChangesOf(view: StoreView, edit: Edit): DataChange[] {
-  const pairs = edit.requested.flatMap((spec) => pairsOf(view, edit, spec));
+  const gained = gainedUses(edit);
+  const pairs = edit.requested.flatMap((spec) => pairsOf(view, edit, spec, gained));
   return pairs.flatMap((pair) =>
-    pair.before.flatMap((record) => changeOf(view, edit, pairs, pair, record)),
+    pair.before
+      .filter((record) => !record.isReadOnly || isLastUse(edit, record))
+      .flatMap((record): DataChange[] => {
+        const { path } = record;
+        const start = `service ${nameOf(pair.spec)}`;
+        const source = record.copyFrom?.name ?? record.source;
+        const host = (record.folder ?? view.get("volume", source.split("/")[0] ?? "")?.home)
+          ?.hostname;
+        const left = (cause: string) => ({
+          text: `${start} ${cause} is left behind in ${source}${host ? ` on node ${host}` : ""}; ${wayBack(view, edit, pair.old, record)}`,
+          isLeft: true,
+        });
+        const next = pair.after.find((one) => one.path === path);
+        if (next?.source === record.source || next?.copyFrom?.name !== source)
+          return lossesOf(view, pair, record, next).map(left);
+        const copied = `has data in ${path}, which is copied into its new mount there`;
+        if (isContested(pairs, pair, next))
+          return [left(`${copied} only if no other task fills that first: otherwise it`)];
+        if (!allNodesCopy(view) || mayHaveFiles(view, edit, next))
+          return [left(`${copied} only if that has no files: otherwise it`)];
+        return [{ text: `${start} ${copied}`, isLeft: false }];
+      }),
   );
 }
 
-function changeOf(
+// The beginnings of sentences that say which part of a record's data the service no longer finds.
+function lossesOf(
   view: StoreView,
-  edit: Edit,
-  pairs: readonly Pair[],
-  pair: Pair,
+  { old, spec, before, after }: Pair,
   record: DataRecord,
-): DataChange | [] {
-  const { old, spec, after } = pair;
-  const { path, folder } = record;
-  const next = after.find((one) => one.path === path);
-  const source = record.copyFrom?.name ?? record.source;
-  const host = (folder ?? view.get("volume", source.split("/")[0] ?? "")?.home)?.hostname;
-  const left = (what: string) => ({
-    text: `service ${nameOf(spec)} ${what} the data is left behind in ${source}${host ? ` on node ${host}` : ""}; ${wayBack(view, edit, old, record)}`,
-    isLeft: true,
-  });
-  if (next?.source === record.source && next.copyFrom?.name === record.copyFrom?.name) {
-    const mayRun = (one: ServiceSpec | null) =>
-      allows(one?.task, view.get("node", folder?.nodeId ?? ""));
-    return mayRun(old.spec) && !mayRun(spec)
-      ? left(`may no longer run where it has written ${path}: unless you have copied it,`)
-      : [];
-  }
-  if (next?.copyFrom?.name === source) {
-    const what = `has data in ${path}, which is copied into its new mount there`;
-    const isShared = pairs.some(
+  next: DataRecord | undefined,
+): string[] {
+  const { path, source, folder } = record;
+  const below = after.filter((one) => one.path.startsWith(`${path}/`));
+  const parts = below.filter((one) => one.source === source + one.path.slice(path.length));
+  const data =
+    parts.length > 0 ? `all outside ${parts.map((one) => one.path).join(" and ")}` : "the data";
+  if (next === undefined) {
+    const isWithin = after.some(
       (one) =>
-        one !== pair &&
-        one.after.some(
-          (other) => other.source === next.source && (other.copyFrom || one.spec === spec),
-        ),
+        path.startsWith(`${one.path}/`) && source === one.source + path.slice(one.path.length),
     );
-    if (isShared || !allNodesCopy(view) || mayHaveFiles(view, edit, next))
-      return left(`${what}; but if that has files by then,`);
-    return { text: `service ${nameOf(spec)} ${what}`, isLeft: false };
+    return isWithin && !hasVolumeAt(view, spec, path)
+      ? []
+      : [`no longer has ${describeStorage(source)} at ${path}: ${data}`];
   }
-  if (next)
-    return left(
-      `gets ${describeStorage(next.source)} at ${path} instead of ${describeStorage(source)}:`,
+  if (next.source !== source || next.copyFrom?.name !== record.copyFrom?.name)
+    return [
+      `gets ${describeStorage(next.source)} at ${path} instead of ${describeStorage(source)}: ${data}`,
+    ];
+  const mayRun = (one: ServiceSpec | null) =>
+    allows(one?.task, view.get("node", folder?.nodeId ?? ""));
+  if (mayRun(old.spec) && !mayRun(spec))
+    return [`may no longer run where it has written ${path}: unless you have copied the data, it`];
+  return below
+    .filter(
+      (one) =>
+        !one.isReadOnly && !parts.includes(one) && !before.some((other) => other.path === one.path),
+    )
+    .map(
+      (one) => `gets ${describeStorage(one.source)} at ${one.path}: whatever it has written there`,
     );
-  const stillHas = spec.task?.container?.mounts.some(
-    (one) =>
-      storagePathOf(one.type, one.source, one.volume?.subpath) === source &&
-      (targetOf(one) === path || !pair.before.some((other) => other.path === targetOf(one))),
-  );
-  return stillHas ? [] : left(`no longer has ${describeStorage(source)} at ${path}:`);
 }
 
-function pairsOf(view: StoreView, edit: Edit, spec: ServiceSpec): Pair[] {
+function hasVolumeAt(view: StoreView, { task }: ServiceSpec, path: string): boolean {
+  return keptFoldersOf(task, imageVolumesOf(view.all("node"), task) ?? []).includes(path);
+}
+
+// A service that only reads a volume of its stack may have written it earlier.
+function isLastUse({ stack, after }: Edit, { source }: DataRecord): boolean {
+  const mounts = after.flatMap(({ task }) => task?.container?.mounts ?? []);
+  return (
+    source.startsWith(`${stack}_`) &&
+    !overlapsAny(
+      source,
+      mounts.map((one) => one.source),
+    )
+  );
+}
+
+// Other replicas do not wait for the copy, and neither does a service that brings data of its own.
+function isContested(pairs: readonly Pair[], own: Pair, { source }: DataRecord): boolean {
+  return pairs.some(
+    (pair) =>
+      pair !== own &&
+      pair.after.some((one) => one.source === source && (one.copyFrom || pair.spec === own.spec)),
+  );
+}
+
+function pairsOf(view: StoreView, edit: Edit, spec: ServiceSpec, gained: readonly Use[]): Pair[] {
   const own = dataOwnerNamed(view, nameOf(spec));
   const old = own ?? renamedService(view, edit, spec);
   if (old === undefined || isDeepStrictEqual(old.spec, spec)) return [];
-  const next = { id: "", ...own, spec };
+  // A volume that goes to another service no longer stands in for a VOLUME.
+  const given = gained.flatMap(({ path }) =>
+    overlapsAny(path, pathsOf(writerOf(old.spec))) ? path : [],
+  );
+  const yielded = [...(own?.handover?.yielded ?? []), ...given];
+  const next = { id: "", ...own, spec, handover: { yielded, awaitedServiceIds: [] } };
   return [...new Set([old, next].flatMap((one) => recordedSlotsOf(view, one)))].map((slot) => ({
     ...{ old, spec, after: recordsOf(view, next, slot) },
     before: recordsOf(view, old, slot).filter((record) => old.id !== "" || isStored(view, record)),
@@ -117,15 +163,19 @@ function renamedService(
 function mayHaveFiles(view: StoreView, { before, after }: Edit, { source }: DataRecord): boolean {
   const [name = ""] = source.split("/");
   const isFilled = [...view.all("node")].some((node) =>
-    name === "" ? hasFilesAt(node, source) : copiesOn(node, name).some(({ isEmpty }) => !isEmpty),
+    name === ""
+      ? hasFilesAt(node, source) || (answersPaths(node) && !pathKindOn(node, source))
+      : copiesOn(node, name).some(({ isEmpty }) => !isEmpty),
   );
   const isNear = ({ path }: Use) => overlapsAny(path, [source]);
-  const bringsFiles = ({ path, mount }: Use) =>
+  const writers = usesOf(after).filter(isNear);
+  const bringsFiles = ({ path, mount, spec }: Use) =>
+    (writers.length > 1 && (path.includes(anySlot) || isGlobal({ spec }))) ||
     path.startsWith(`${source}/`) ||
     (marksIn(mount.volume?.labels).kind ?? "volume") !== "volume" ||
     Boolean(mount.volume?.driverOptions["device"]) ||
     !["", "local"].includes(mount.volume?.driver ?? "");
-  return isFilled || usesOf(before).some(isNear) || usesOf(after).filter(isNear).some(bringsFiles);
+  return isFilled || usesOf(before).some(isNear) || writers.some(bringsFiles);
 }
 
 function wayBack(
@@ -145,7 +195,7 @@ function wayBack(
   const way = release
     ? `\`skep stack rollback ${stack} --to ${release.number}\` returns to it`
     : "to keep using it, mount it as before";
-  return record.source.includes("/")
+  return record.source.includes("/") || keptFilesOf(old.spec?.task ?? null).includes(record.path)
     ? way
     : `${way}, or mount a volume with \`name: ${record.source}\` there`;
 }

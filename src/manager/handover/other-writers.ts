@@ -1,12 +1,22 @@
 import { describeStorage, overlapsAny } from "../../api/syntax/storage-path.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { dataOwnerNamed, heirsInUse } from "../../model/kept/records.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import { declaredOwnerOf } from "../../model/volumes/owner.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { checkSecondServer } from "./databases.ts";
-import { areAlike, areTwins, type Edit, nameOf, shortNameOf, type Use, usesOf } from "./edit.ts";
+import {
+  areAlike,
+  areTwins,
+  type Edit,
+  gainedUses,
+  nameOf,
+  shortNameOf,
+  type Use,
+  usesOf,
+} from "./edit.ts";
 
 /**
  * Pure: warns of each service that begins to write the data of another stack. Throws FAILED_PRECONDITION for a second
@@ -77,11 +87,23 @@ export function checkStrays(edit: Edit): string[] {
   );
 }
 
-function gainedUses({ before, requested }: Edit): Use[] {
-  const had = usesOf(before);
-  return usesOf(requested).filter(
-    ({ spec, path }) =>
-      !had.some((one) => nameOf(one.spec) === nameOf(spec) && overlapsAny(path, [one.path])),
+/** Pure: warns of a new writer of a volume that another service has without a mount, because its data has moved there. */
+export function checkHeirs(view: StoreView, edit: Edit): string[] {
+  const [gained, had] = [gainedUses(edit), usesOf(edit.before)];
+  return (gained.length > 0 ? edit.after : []).flatMap((spec) =>
+    heirsInUse(view, { id: "", ...dataOwnerNamed(view, nameOf(spec)), spec })
+      .filter(
+        ({ name }) =>
+          !had.some((use) => nameOf(use.spec) === nameOf(spec) && overlapsAny(name, [use.path])),
+      )
+      .flatMap(({ name, path }) =>
+        gained
+          .filter((use) => overlapsAny(use.path, [name]))
+          .map(
+            (use) =>
+              `service ${nameOf(use.spec)} will write volume ${name}, which service ${nameOf(spec)} still has at ${path}: unless they are meant to share it, choose another volume`,
+          ),
+      ),
   );
 }
 

@@ -4,8 +4,9 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { heldPathsOf } from "../../model/handover/bars.ts";
 import { pathsOf, type Writer, wantedPathsOf, writerOf } from "../../model/handover/storages.ts";
+import { heirsInUse } from "../../model/kept/records.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
-import { stackOfSpec } from "../../model/releases.ts";
+import { releasesOf, stackOfSpec } from "../../model/releases.ts";
 import { isGuestOf } from "../../model/volumes/guest-task.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 
@@ -35,7 +36,7 @@ export function takeOver(
 ): Pick<Service, "handover"> {
   if (paths.length === 0) return {};
   for (const other of neighboursOf(tx, taker)) {
-    const wanted = wantedPathsOf(goals.has(other.id) ? goals.get(other.id) : other.spec);
+    const wanted = pathsToKeep(tx, other, goals);
     const possible = possiblePathsOf(tx, other);
     const given = paths.filter((path) => overlapsAny(path, possible) && !overlapsAny(path, wanted));
     yieldPaths(tx, other, given);
@@ -94,6 +95,20 @@ export function neighboursOf(view: StoreView, { id, spec }: Taker): Service[] {
     (other) =>
       other.id !== id && !other.pendingDelete && stackOfSpec(other.spec) === stackOfSpec(spec),
   );
+}
+
+/** Pure: what a service writes with its goal. It gives up an heir only if the running release takes that mount from it. */
+export function pathsToKeep(view: StoreView, service: Service, goals: Goals): string[] {
+  const goal = goals.has(service.id) ? goals.get(service.id) : service.spec;
+  const heirs = service.kept
+    ? heirsInUse(view, { ...service, spec: goal ?? null }).map(({ name }) => name)
+    : [];
+  const [release] = heirs.length > 0 ? releasesOf(view, stackOfSpec(service.spec)) : [];
+  const before = release?.steps.find(({ serviceId }) => serviceId === service.id)?.before;
+  return [
+    ...wantedPathsOf(goal),
+    ...heirs.filter((name) => !overlapsAny(name, pathsOf(writerOf(before)))),
+  ];
 }
 
 // An update may roll back, or restart an old task with its own spec.

@@ -62,6 +62,10 @@ function withHeir(view: StoreView, service: DataOwner, kept: KeptVolume): KeptVo
   const [named] = namedVolumesOf({ ...task, spec });
   const stack = stackOfSpec(service.spec);
   if (named?.labels[stackLabel] !== stack || isNeededByName(view, service, kept)) return undefined;
+  // A rollback would give such a volume back to the service that has had it.
+  const users = view.volumesNamed(named.name).flatMap((volume) => volume.users);
+  if (users.some((one) => one.hasUsed && one.service !== service.spec?.annotations?.name))
+    return undefined;
   const heir = { name: named.name, subpath: mount.volume?.subpath ?? "" };
   return { ...kept, labels: { [stackLabel]: stack }, heir, isRetry: false };
 }

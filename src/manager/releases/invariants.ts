@@ -3,10 +3,9 @@ import { assert } from "../../base/assert.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { heldPathsOf } from "../../model/handover/bars.ts";
-import { wantedPathsOf } from "../../model/handover/storages.ts";
 import { hasSucceeded, isUnderWay, releasesOf } from "../../model/releases.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { type Goals, neighboursOf } from "../handover/take-over.ts";
+import { type Goals, neighboursOf, pathsToKeep } from "../handover/take-over.ts";
 
 // These assertions run before a transaction is committed. If one fails, nothing is written: a request gets an error, and
 // the leader's loop logs it and goes on with the other stacks.
@@ -55,7 +54,7 @@ export function assertHandedOver(
 ): void {
   if (paths.length === 0) return;
   for (const other of neighboursOf(view, taker).filter(({ id }) => goals.has(id))) {
-    const [held, wanted] = [heldPathsOf(other), wantedPathsOf(goals.get(other.id))];
+    const [held, wanted] = [heldPathsOf(other), pathsToKeep(view, other, goals)];
     const path = paths.find((one) => overlapsAny(one, held) && !overlapsAny(one, wanted));
     assert(path === undefined, `service ${other.id} yields ${path} before another one takes it`);
   }

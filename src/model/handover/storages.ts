@@ -19,9 +19,11 @@ export function writerOf(spec: ServiceSpec | null | undefined): Writer {
   return { spec: spec?.task ?? null, serviceAnnotations: spec?.annotations ?? null };
 }
 
-/** The named volumes and bind mounts that a task may write. */
-export function storagesOf(writer: Writer): Storage[] {
-  const mounts = (writer.spec?.container?.mounts ?? []).filter(({ readOnly }) => !readOnly);
+/** The named volumes and bind mounts that a task may write, or those among `mounts`. */
+export function storagesOf(
+  writer: Writer,
+  mounts = (writer.spec?.container?.mounts ?? []).filter(({ readOnly }) => !readOnly),
+): Storage[] {
   const sources = sourcesOf(writer, mounts);
   return mounts.flatMap((mount, at) => {
     const path = storagePathOf(mount.type, sources[at] ?? "", mount.volume?.subpath);

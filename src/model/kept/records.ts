@@ -19,6 +19,7 @@ export interface DataRecord {
   readonly path: string;
   /** See `syntax/storage-path.ts`. */
   readonly source: string;
+  readonly isReadOnly?: boolean;
   /** For a path of the host that lies on one node. */
   readonly folder?: MadeFolder | undefined;
   /** Set while the data has yet to be copied into the source. */
@@ -39,24 +40,29 @@ export function recordedSlotsOf(view: VolumeView, service: DataOwner): number[] 
   return [...new Set([...ofReplicas, ...findData(view, service).map(({ slot }) => slot)])];
 }
 
-/** Pure: all that a slot may write and must find again. An anonymous volume counts once it has data. */
+/** Pure: all that a slot must find again. An anonymous volume counts once it has data. */
 export function recordsOf(view: VolumeView, service: DataOwner, slot: number): DataRecord[] {
   const task = taskOfSlot(service, slot);
   const [keeper, found] = [keeperOf(task), findData(view, service)];
   const kept = keptVolumesOf(view, service, task, found).filter(({ path }) => path !== "");
-  const ofMounts = storagesOf(task).flatMap(({ path: storage, mount }): DataRecord | [] => {
-    const path = targetOf(mount);
-    if (keeper && namesKept(keeper, mount)) {
-      const source = keptNameOf(keeper, path);
-      return found.some((one) => one.name === source && !one.movedTo) ? { slot, path, source } : [];
-    }
-    if (policyOf(mount.volume?.labels ?? {}) === "cache") return [];
-    return {
-      ...{ slot, path, source: storage.replaceAll(anySlot, String(slot)) },
-      folder: service.madeFolders?.folders.find((one) => one.path === mount.source),
-      copyFrom: kept.find((one) => one.isSource && one.path === path),
-    };
-  });
+  const ofMounts = storagesOf(task, task.spec?.container?.mounts).flatMap(
+    ({ path: storage, mount }): DataRecord | [] => {
+      const path = targetOf(mount);
+      if (keeper && namesKept(keeper, mount)) {
+        const source = keptNameOf(keeper, path);
+        return found.some((one) => one.name === source && !one.movedTo)
+          ? { slot, path, source }
+          : [];
+      }
+      if (policyOf(mount.volume?.labels ?? {}) === "cache") return [];
+      return {
+        ...{ slot, path, source: storage.replaceAll(anySlot, String(slot)) },
+        isReadOnly: mount.readOnly,
+        folder: service.madeFolders?.folders.find((one) => one.path === mount.source),
+        copyFrom: kept.find((one) => one.isSource && one.path === path),
+      };
+    },
+  );
   const ofKept = kept.flatMap(({ name, path, heir, isSource }) =>
     isSource
       ? []
@@ -66,11 +72,19 @@ export function recordsOf(view: VolumeView, service: DataOwner, slot: number): D
 }
 
 /** Whether some node has, or may have, what a record names. */
-export function isStored(view: VolumeView, { source }: DataRecord): boolean {
+export function isStored(view: VolumeView, { source, isReadOnly }: DataRecord): boolean {
   const [name = ""] = source.split("/");
   return (
-    name === "" ||
+    (name === "" && !isReadOnly) ||
     view.volumesNamed(name).some(({ home }) => home) ||
     copiesOf(view.all("node"), name).length > 0
+  );
+}
+
+/** The volumes into which the data of anonymous ones has moved, and that the service has without naming them. */
+export function heirsInUse(view: VolumeView, service: DataOwner): KeptVolume[] {
+  const moved = findData(view, service).filter(({ movedTo }) => movedTo);
+  return moved.flatMap((data) =>
+    keptVolumesOf(view, service, taskOfSlot(service, data.slot), [data]),
   );
 }

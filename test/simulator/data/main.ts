@@ -3,7 +3,10 @@ import { register } from "node:module";
 
 // The README of this folder says how to run it.
 
-if (readlinkSync("/proc/self/ns/mnt") === readlinkSync(`/proc/${process.ppid}/ns/mnt`))
+if (
+  process.ppid > 1 &&
+  readlinkSync("/proc/self/ns/mnt") === readlinkSync(`/proc/${process.ppid}/ns/mnt`)
+)
   throw new Error("start this program with `unshare --mount`, so that its mounts end with it");
 // Most errors are expected here, and collecting their stack traces would take much of the time.
 Error.stackTraceLimit = 0;

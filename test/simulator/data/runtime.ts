@@ -142,6 +142,8 @@ export class SimRuntime {
     const mounted = `/proc/self/fd/${mounts.get(path)}`;
     if (linkTo) return `${mounted}/${basename(linkTo)}${suffix}`;
     if (mounts.has(path) && !suffix.startsWith("-")) return mounted + suffix;
+    if (mounts.has(dirname(path)))
+      return `/proc/self/fd/${mounts.get(dirname(path))}/${basename(path)}${suffix}`;
     const inLayer = join(this.#host.folder, spec.id, path + suffix);
     mkdirSync(dirname(inLayer), { recursive: true });
     return inLayer;

@@ -47,6 +47,17 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     run("stack rm shop"),
     deploy(),
   ],
+  "another service mounts the volume into which a failed deploy has moved the data": [
+    deploy(mount("")),
+    { edits: [mount("one")], failing: "app" },
+    deploy({ service: "side", mounts: { "/more": "one" } }),
+    run("service update -d --force shop_app"),
+  ],
+  "a service hands such a volume to another one": [
+    deploy(mount("")),
+    deploy(mount("one")),
+    { edits: [mount(""), { service: "side", mounts: { "/more": "one" } }], regrets: true },
+  ],
   "renewed volumes outlast their stack": [
     deploy({ service: "app", mounts: { "/more": "anonymous" } }),
     { edits: [], renews: true, regrets: true },

@@ -1,6 +1,6 @@
 import { errorMessage } from "../../../src/base/errors.ts";
 import type { Answer, Ground } from "./ground.ts";
-import { type Account, MarkerOracle } from "./oracle.ts";
+import { type Account, MarkerOracle, names } from "./oracle.ts";
 import { edited, emptyProject, filesOf } from "./project.ts";
 import { untilAtRest, usedVolumes } from "./rest.ts";
 import type { Fault, Step } from "./steps.ts";
@@ -111,8 +111,7 @@ export class Life {
     await this.#visitAtRest();
     if (!(await this.#command(advice)).isOk) throw new Error(`the advice "${advice}" fails`);
     const lines = output.split("\n").filter((text) => text.includes(advice));
-    const isAdvised = ({ service, path }: Account) =>
-      lines.some((text) => text.includes(`${service} `) && text.includes(` ${path}`));
+    const isAdvised = (account: Account) => lines.some((text) => names(text, account));
     this.#oracle.reopen(new Map([...closed].filter(([, account]) => isAdvised(account))));
     this.#events.push("data brought back");
     return false;

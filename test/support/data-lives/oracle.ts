@@ -1,4 +1,4 @@
-import { appendFileSync, existsSync, readdirSync, readFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LiveContainer } from "./ground.ts";
 import { firstLineOf, hasProjectFile, type Path, paths } from "./project.ts";
@@ -47,9 +47,7 @@ export class MarkerOracle {
       const isUnchanged = containers.some(
         (one) => keyOf(one, path) === key && one.program.mounts[path] === source,
       );
-      const isNamed = lines.some(
-        (line) => line.includes(`${service} `) && line.includes(` ${path}`),
-      );
+      const isNamed = lines.some((line) => names(line, { service, path }));
       return isNamed && (!isUnchanged || this.#earlier !== undefined);
     });
     for (const [key] of closed) this.#accounts.delete(key);
@@ -133,12 +131,23 @@ export class MarkerOracle {
     const changesFile = container.program.changesFiles && settings && existsSync(settings);
     const file = changesFile && (!rows || this.#count % 13 < 5) ? settings : rows;
     try {
+      if (path === "/more/sub" && !existsSync(container.resolve(path)))
+        mkdirSync(container.resolve(path));
       if (file) appendFileSync(file, `${marker}\n`);
     } catch {
       return undefined; // The container has just ended.
     }
     return file && container.isRunning() ? marker : undefined;
   }
+}
+
+/** Whether a line of output names the service, and the path or a folder above it. */
+export function names(line: string, { service, path }: Pick<Account, "service" | "path">): boolean {
+  const words = line.split(/[:,]? /);
+  return (
+    words.includes(service) &&
+    words.some((word) => word !== "" && `${path}/`.startsWith(`${word}/`))
+  );
 }
 
 function keyOf({ service, slot }: LiveContainer, path: Path): string {

@@ -11,7 +11,8 @@ export const sources = {
     ...["", "", "anonymous", "one", "one", "two", "slots", "./empty", "./empty/sub", "./conf"],
     ...[`${hostFolder}/new`, `${hostFolder}/all`],
   ],
-  "/more": ["", "anonymous", "two", "./conf", `${hostFolder}/more`],
+  "/more/sub": ["", "", "three", "./empty/sub"],
+  "/more": ["", "anonymous", "two", "./empty", "./conf", `${hostFolder}/more`],
   "/app/app.conf": ["", "./app.conf", "./conf/app.conf"],
   "/app/db.sqlite3": ["", "./db.sqlite3"],
 } as const;
@@ -89,7 +90,13 @@ export function filesOf(project: Project, failing?: ServiceName): Record<string,
       [name, { ...fields, command: ["sh", "-c", name === failing ? scripts.fails : script] }],
     ];
   });
-  const volumes = { one: {}, two: {}, local: {}, slots: { name: `${stack}_slot-{{.Task.Slot}}` } };
+  const volumes = {
+    one: {},
+    two: {},
+    three: {},
+    local: {},
+    slots: { name: `${stack}_slot-{{.Task.Slot}}` },
+  };
   const settings = `${firstLineOf(project.filesVersion)}\n`;
   return {
     "compose.yaml": JSON.stringify({
@@ -122,10 +129,16 @@ function serviceFields(project: Project, name: ServiceName, service: ProjectServ
   const mounted = Object.entries(service.mounts).filter(([, source]) => source !== "");
   // The manual's exception: several replicas take such a folder on whichever nodes they run.
   const isOnAllHosts = mounted.some(([, source]) => source.endsWith("/all"));
+  const { "/more": above, "/more/sub": below } = service.mounts;
+  const inherited = above && !below ? [["/more/sub", `${above}/sub`]] : [];
   const program: Program = {
     writes,
     changesFiles,
-    mounts: Object.fromEntries([...images[image].map((path) => [path, "VOLUME"]), ...mounted]),
+    mounts: Object.fromEntries([
+      ...images[image].map((path) => [path, "VOLUME"]),
+      ...mounted,
+      ...inherited,
+    ]),
     ...(mounted.some(([, one]) => hasProjectFile(one)) && { filesVersion: project.filesVersion }),
   };
   return {

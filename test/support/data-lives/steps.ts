@@ -37,11 +37,40 @@ export interface Step {
   readonly keepsAll?: boolean;
 }
 
+// Two lives in three mostly repeat a few edits, because these would seldom meet by chance.
+const editsOfData = (source: string): Edit[] => [
+  ...["", "anonymous", source, source].map(
+    (one): Edit => ({ service: "app", mounts: { "/data": one } }),
+  ),
+  ...["", source].map((one): Edit => ({ service: "side", mounts: { "/data": one } })),
+  { service: "job" },
+];
+const editsOfFiles: readonly Edit[] = [
+  ...[1, 2, 3].map((filesVersion) => ({ filesVersion })),
+  ...(["app", "side"] as const).flatMap((service): Edit[] => [
+    { service, mounts: { "/data": "./conf" } },
+    { service, mounts: { "/app/app.conf": "./app.conf" }, changesFiles: false },
+    { service, mounts: { "/app/app.conf": "./conf/app.conf" }, changesFiles: false },
+    { service, changesFiles: true },
+  ]),
+];
+
 /** The first deploy of a project, and further steps up to `length`. */
 export function drawLife(seed: number, length: number): Step[] {
   const random = seededRandom(seed);
-  const first: Edit[] = [{ service: "app" }, ...drawEdits(random, randomInteger(random, 1, 5))];
-  return [{ edits: first }, ...Array.from({ length: length - 1 }, () => drawStep(random))];
+  const favourites = pick(random, [
+    [],
+    editsOfData(pick(random, sources["/data"].slice(3))),
+    editsOfFiles,
+  ]);
+  const first: Edit[] = [
+    { service: "app" },
+    ...drawEdits(random, favourites, randomInteger(random, 1, 5)),
+  ];
+  return [
+    { edits: first },
+    ...Array.from({ length: length - 1 }, () => drawStep(random, favourites)),
+  ];
 }
 
 /** Leaves out steps and parts of them for as long as the life still fails. */
@@ -69,7 +98,7 @@ function simpler(step: Step): Step[][] {
   ];
 }
 
-function drawStep(random: Random): Step {
+function drawStep(random: Random, favourites: readonly Edit[]): Step {
   const chance = (share: number) => random.float() < share;
   const host = pick(random, hostnames);
   if (chance(0.2)) return { fault: { kind: pick(random, faultKinds), host, afterMs: 0 } };
@@ -80,7 +109,7 @@ function drawStep(random: Random): Step {
   };
   if (chance(0.4)) return { commands: drawCommands(random), ...common };
   return {
-    edits: drawEdits(random, randomInteger(random, 1, 3)),
+    edits: drawEdits(random, favourites, randomInteger(random, 1, 3)),
     ...(chance(0.2) && { failing: pick(random, ["app", "app", "side", "job"] as const) }),
     ...(chance(0.07) && { renews: true }),
     ...common,
@@ -107,14 +136,15 @@ function drawCommands(random: Random): string[] {
   ]);
 }
 
-function drawEdits(random: Random, count: number): Edit[] {
+function drawEdits(random: Random, favourites: readonly Edit[], count: number): Edit[] {
   return Array.from({ length: count }, (): Edit => {
+    if (favourites.length > 0 && random.float() < 0.6) return pick(random, favourites);
     const service = pick(random, ["app", "app", "app", "app", "side", "side", "agent"] as const);
     const path = random.float() < 0.4 ? "/data" : pick(random, paths);
     // A global service has other data on each node, so it shares none with the others.
     const own = path.startsWith("/app") ? ["", "./app.conf"] : ["", "anonymous", "local"];
     const source = pick<string>(random, service === "agent" ? own : sources[path]);
-    if (random.float() < 0.5 && (service !== "agent" || path !== "/app/db.sqlite3"))
+    if (random.float() < 0.5 && (service !== "agent" || !/sub$|sqlite/.test(path)))
       return { service, mounts: { [path]: source } };
     return pick<Edit>(random, [
       { service, image: pick(random, ["plain", "volume"] as const) },

@@ -13,6 +13,8 @@ const web = step("web", "shop-web");
 const staged = (name: string, image: string, mount: MountInput) =>
   writer(name, image, mount, named(name, "staging"));
 const stagedWeb = step("web", "staging-web", named("web", "staging"));
+const withMounts = (...mounts: MountInput[]) =>
+  step("db", "store:16", { task: { container: { image: "store:16", mounts } } });
 const nothing = /^$/;
 
 describe("an edit that concerns data", () => {
@@ -52,7 +54,26 @@ describe("an edit that concerns data", () => {
       [step("db", "store:16"), writer("pg", "store:16", own("shop"))],
       /^service shop_db no longer has volume v .*`skep stack rollback shop --to 1`/,
     ],
-    ["another path", [writer("db", "store:16", own("shop", { target: "/db" }))], nothing],
+    [
+      "another path",
+      [writer("db", "store:16", own("shop", { target: "/db" }))],
+      /no longer has volume v at \/data/,
+    ],
+    [
+      "a mount that only reads",
+      [writer("db", "store:16", own("shop", { readOnly: true }))],
+      nothing,
+    ],
+    [
+      "a mount below",
+      [withMounts(own("shop"), share("up", { target: "/data/up" }))],
+      /gets volume up at \/data\/up: whatever it has written there is left behind in v;/,
+    ],
+    [
+      "a part of the volume",
+      [withMounts(share("v", { target: "/data/a", volume: { subpath: "a" } }))],
+      /all outside \/data\/a is left behind/,
+    ],
     ["a removed service", [web], nothing],
   ] as const) {
     it(`gets ${want === nothing ? "no" : "a"} warning for ${name}`, async () => {

@@ -3,7 +3,7 @@ import { keptVolumeName } from "../../../../src/api/syntax/kept-volume.ts";
 import { must } from "../../../../src/base/assert.ts";
 import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
-import { checkServiceEdit } from "../../../../src/manager/handover/check-edit.ts";
+import { checkServiceEdit, checkStackEdit } from "../../../../src/manager/handover/check-edit.ts";
 import { spareVolumeProblems } from "../../../../src/manager/problems/spare-volumes.ts";
 import { updateConfigOf } from "../../../../src/model/defaults.ts";
 import { defaultHostnameOf } from "../../../../src/model/kept/hostnames.ts";
@@ -225,6 +225,13 @@ describe("what a service with Compose's meaning keeps", function () {
     assert.deepEqual(running(), ["n1"]);
     await deploy({ containerLabels: {}, forceUpdate: 1 });
     assert.equal(must(tasks()[0], "a task").hostname, undefined);
+  });
+
+  it("names the label that a service of `stack deploy` lacks for it", async () => {
+    await deploy({ containerLabels: {} });
+    const spec = must(cluster.view.byName("service", "shop_db")?.spec, "the spec");
+    const { warnings } = checkStackEdit(cluster.view, "shop", [spec], []);
+    assert.match(warnings.join(), /data in \/db\/data; .*`com.docker.compose.service: db`/);
   });
 
   it("is never named after another service", async () => {
