@@ -49,7 +49,7 @@ export function dataChangesOf(view: StoreView, edit: Edit): DataChange[] {
         const host = (record.folder ?? view.get("volume", source.split("/")[0] ?? "")?.home)
           ?.hostname;
         const left = (cause: string) => ({
-          text: `${start} ${cause} is left behind in ${source}${host ? ` on node ${host}` : ""}; ${wayBack(view, edit, pair.old, record)}`,
+          text: `${start} ${cause} is left behind in ${source}${host ? ` on node ${host}` : ""}; ${wayBack(view, edit, pair, record)}`,
           isLeft: true,
         });
         const next = pair.after.find((one) => one.path === path);
@@ -68,11 +68,11 @@ export function dataChangesOf(view: StoreView, edit: Edit): DataChange[] {
 // The beginnings of sentences that say which part of a record's data the service no longer finds.
 function lossesOf(
   view: StoreView,
-  { old, spec, before, after }: Pair,
+  pair: Pair,
   record: DataRecord,
   next: DataRecord | undefined,
 ): string[] {
-  const { path, source, folder } = record;
+  const [{ spec, before, after }, { path, source }] = [pair, record];
   const below = after.filter((one) => one.path.startsWith(`${path}/`));
   const parts = below.filter((one) => one.source === source + one.path.slice(path.length));
   const data =
@@ -90,9 +90,7 @@ function lossesOf(
     return [
       `gets ${describeStorage(next.source)} at ${path} instead of ${describeStorage(source)}: ${data}`,
     ];
-  const mayRun = (one: ServiceSpec | null) =>
-    allows(one?.task, view.get("node", folder?.nodeId ?? ""));
-  if (mayRun(old.spec) && !mayRun(spec))
+  if (leavesFolder(view, pair, record))
     return [`may no longer run where it has written ${path}: unless you have copied the data, it`];
   return below
     .filter(
@@ -102,6 +100,19 @@ function lossesOf(
     .map(
       (one) => `gets ${describeStorage(one.source)} at ${one.path}: whatever it has written there`,
     );
+}
+
+function leavesFolder(
+  view: StoreView,
+  { old, spec, after }: Pair,
+  { source, folder }: DataRecord,
+): boolean {
+  const node = view.get("node", folder?.nodeId ?? "");
+  return (
+    after.some((one) => one.source === source) &&
+    allows(old.spec?.task, node) &&
+    !allows(spec.task, node)
+  );
 }
 
 function hasVolumeAt(view: StoreView, { task }: ServiceSpec, path: string): boolean {
@@ -181,9 +192,12 @@ function mayHaveFiles(view: StoreView, { before, after }: Edit, { source }: Data
 function wayBack(
   view: StoreView,
   { stack, isWhole }: Edit,
-  old: Service,
+  pair: Pair,
   record: DataRecord,
 ): string {
+  const { old, after } = pair;
+  if (leavesFolder(view, pair, record))
+    return `the constraint node.hostname==${record.folder?.hostname} returns to it`;
   const hasIt = ({ name, spec }: ReleaseStep) =>
     name === nameOf(old.spec) &&
     recordsOf(view, { ...old, spec }, record.slot).some(
@@ -195,7 +209,12 @@ function wayBack(
   const way = release
     ? `\`skep stack rollback ${stack} --to ${release.number}\` returns to it`
     : "to keep using it, mount it as before";
-  return record.source.includes("/") || keptFilesOf(old.spec?.task ?? null).includes(record.path)
-    ? way
-    : `${way}, or mount a volume with \`name: ${record.source}\` there`;
+  const isFile = keptFilesOf(old.spec?.task ?? null).includes(record.path);
+  const isPart =
+    record.source.includes("/") ||
+    overlapsAny(
+      record.source,
+      after.map(({ source }) => source),
+    );
+  return isFile || isPart ? way : `${way}, or mount a volume with \`name: ${record.source}\` there`;
 }

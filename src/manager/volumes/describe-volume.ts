@@ -51,7 +51,7 @@ export function conditionOf(view: StoreView, volume: Volume): Condition {
     case "unfinished":
       return { state: "unfinished", note: unfinishedNote(id, state) };
     case "activating":
-      return { state: "switching", note: `${noteOn(id)} is arriving on node ${home.hostname}` };
+      return { state: "switching", note: `${noteOn(id)} is changing on node ${home.hostname}` };
     case "ready": {
       const start = `${whereIs(volume)} and must move`;
       if (obstacle !== "") return { state: "blocked", note: `${start}, but ${obstacle}` };

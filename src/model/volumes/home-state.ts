@@ -14,7 +14,7 @@ export type HomeState =
   | { readonly kind: "ready"; readonly node: Node; readonly copy: VolumeCopy | undefined }
   /** The node is down or was removed. */
   | { readonly kind: "unreachable" }
-  /** The node has yet to put the copy under the volume's name. */
+  /** The node has yet to put the copy under the volume's name, or the leader to forget one that was removed. */
   | { readonly kind: "activating" }
   /** The node has the copy in an earlier state than it has reported before. */
   | { readonly kind: "outdated" }
@@ -51,7 +51,8 @@ export function homeStateOf(view: VolumeView, name: string, home: VolumeHome): H
     return home.isNew ? { kind: "activating" } : { kind: "ready", node, copy };
   }
   const isThere = copiesOf([node], name).some((held) => held.copy.id === home.copyId);
-  return { kind: home.isNew && isThere ? "activating" : "lost" };
+  const isRemoved = inventoryOf(node)?.removedCopyIds.includes(home.copyId) && !isThere;
+  return { kind: (home.isNew && isThere) || isRemoved ? "activating" : "lost" };
 }
 
 /** Pure: which of the existing copies becomes the home. `spec` is that of a task that needs the volume. */

@@ -130,6 +130,7 @@ export class Life {
     const { isOk, output } = await ground.skep(line);
     this.#story.push(`$ skep ${line}`, output);
     this.#events.push(`${/^\w+( \w+)?/.exec(line)?.[0]} ${isOk ? "succeeds" : "fails"}`);
+    if (output.includes("is missing on node")) throw new Error("a false alarm of lost data");
     await fault;
     await untilAtRest(ground, "some may wait");
     const after = await ground.containers();

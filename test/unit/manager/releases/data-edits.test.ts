@@ -67,7 +67,7 @@ describe("an edit that concerns data", () => {
     [
       "a mount below",
       [withMounts(own("shop"), share("up", { target: "/data/up" }))],
-      /gets volume up at \/data\/up: whatever it has written there is left behind in v;/,
+      /gets volume up at \/data\/up: whatever it has written there is left behind in v;.* returns to it$/,
     ],
     [
       "a part of the volume",

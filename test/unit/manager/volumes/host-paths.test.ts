@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import type { PathKind } from "../../../../src/gen/skep/PathKind.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
+import { checkServiceEdit } from "../../../../src/manager/handover/check-edit.ts";
+import { aServiceSpec } from "../../../support/fakes/builders.ts";
 import {
   VolumeCluster,
   withSpec,
@@ -134,6 +136,18 @@ describe("the bind mounts of a release", () => {
     await change("n1", withState("DOWN"));
     await cluster.release("db", binding());
     assert.match(await cluster.errors("db"), /has its data on node n1/);
+  });
+
+  it("say how to return to a folder whose node a constraint excludes", async () => {
+    await cluster.release("db", binding());
+    const spec = aServiceSpec({
+      ...binding({ placement: { constraints: ["node.id==n2"] } }),
+      annotations: { name: "db" },
+    });
+    assert.match(
+      checkServiceEdit(cluster.view, spec).join(),
+      /left behind .* node.hostname==n1 returns/,
+    );
   });
 
   it("bring a volume to the path, and keep it from moving away", async () => {
