@@ -88,7 +88,10 @@ export function keptVolumesOf(
 ): KeptVolume[] {
   const { spec, slot, serviceId, serviceAnnotations } = task;
   const keeper = keeperOf(task);
-  const ofSlot = found.filter((data) => data.slot === (slot || 1));
+  // Replicas that were added without a deploy share the `- /data` of the first.
+  const sharedMountOf = ({ name, path, movedTo }: FoundData) =>
+    movedTo && spec?.container?.mounts.find((one) => one.source === name && targetOf(one) === path);
+  const ofSlot = found.filter((data) => data.slot === (slot || 1) || sharedMountOf(data));
   if (keeper === undefined || ofSlot.length === 0) return [];
   const ofImage = imageVolumesOf(view.all("node"), spec);
   const isUnsure = ofImage === undefined || ofImage.length >= imageVolumesMax;
@@ -102,7 +105,9 @@ export function keptVolumesOf(
   const plain = { slot, isSource: false, isRetry: false };
   return ofSlot.flatMap((data) => {
     const { name, record, movedTo, heir = null } = data;
-    const kept = paths.find((one) => keptNameOf(keeper, one) === name);
+    const kept = sharedMountOf(data)
+      ? data.path
+      : paths.find((one) => keptNameOf(keeper, one) === name);
     if (movedTo)
       return kept ? { ...plain, name: movedTo.name, path: kept, labels: movedTo.labels, heir } : [];
     if (named.some((one) => one.name === name)) return [];

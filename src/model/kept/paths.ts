@@ -52,7 +52,9 @@ export function keptNameOf({ stack, key, slot, spec }: Keeper, path: string): st
 
 /** Whether the mount is a `- /data` to which the client has given that name. */
 export function namesKept(keeper: Keeper, mount: Mount): boolean {
-  return mount.source.startsWith(keptNameOf({ ...keeper, slot: 1 }, targetOf(mount)));
+  const [name = ""] = mount.source.split("{{");
+  if (!name.startsWith(`${keeper.stack}_${keeper.key}-`)) return false;
+  return [1, keeper.slot].some((slot) => name === keptNameOf({ ...keeper, slot }, targetOf(mount)));
 }
 
 /** The name for a container's data if other data has the wanted one. */

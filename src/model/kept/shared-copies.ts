@@ -58,17 +58,19 @@ export function partnersOf(view: VolumeView, own: ServiceSpec | null): DataOwner
 
 /** Pure: whether the task would write to a volume that a task of another service has copied, or is about to. */
 export function writesCopiedVolume(view: VolumeView, service: Service, task: Task): boolean {
-  const names = task.slot === 1 ? namedVolumesOf(task).map(({ name }) => name) : [];
+  const names = namedVolumesOf(task).map(({ name }) => name);
   const steps = names.length > 0 ? stepsOf(view, service.spec) : [];
   const own = steps.find(({ serviceId }) => serviceId === service.id);
   if (!own?.spec) return false;
-  return recordsOf(view, { ...service, spec: own.spec }, 1).some(
-    ({ source, copyFrom }) =>
-      copyFrom &&
-      names.includes(copyFrom.name) &&
-      !takerOf(task, copyFrom.name) &&
+  const copies = (name: string) =>
+    takerOf(task, name) || task.kept?.volumes.some((one) => one.name === name && one.isSource);
+  // With `volumes_from`, the volume may be that of a partner, which may run with its copy already.
+  return [{ ...service, spec: own.spec }, ...partnersOf(view, own.spec)]
+    .flatMap((one) => recordsOf(view, { ...one, kept: null }, 1))
+    .filter(({ copyFrom }) => copyFrom && names.includes(copyFrom.name) && !copies(copyFrom.name))
+    .some(({ source }) =>
       steps.some((step) => step !== own && step.begunAt && pathIn(step.spec?.task, source)),
-  );
+    );
 }
 
 function stepsOf(view: VolumeView, spec: ServiceSpec | null): ReleaseStep[] {

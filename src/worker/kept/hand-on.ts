@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { runCommand } from "../../base/command.ts";
 import { syncFileSystemOf } from "../../base/kernel/sync-file-system.ts";
+import { pathsInside } from "../../model/kept/mount-points.ts";
 import type { SetAside } from "../project-files/set-aside.ts";
 import { ifPresent } from "../volumes/copies/files.ts";
 import { hasNoFiles } from "../volumes/copies/untouched.ts";
@@ -47,7 +48,6 @@ export async function handOn(
     return false;
   }
   begin();
-  const present = await readdir(folder);
   const [fresh, former] = [join(staging, "new"), join(staging, "old")];
   try {
     for (const path of [staging, fresh, former]) await mkdir(path, { mode: 0o700 });
@@ -56,13 +56,16 @@ export async function handOn(
       signal,
     });
     const names = await readdir(fresh);
-    // Without data, it may still have files such as `.env`.
-    const replaced = present.filter(
+    // Without data, it may still have files such as `.env`, or have got some during the copy.
+    const replaced = (await readdir(folder)).filter(
       (name) => names.includes(name) || (isOwn && !isBegun && !name.startsWith(".")),
     );
     for (const name of replaced) {
       const stats = await lstat(join(folder, name));
-      if (stats.isDirectory() ? isOwn : stats.size > 0) await setAside(join(folder, name), name);
+      const isEmpty = stats.isDirectory()
+        ? await hasNoFiles(join(folder, name), pathsInside(name, mountPoints))
+        : stats.size === 0;
+      if (isOwn || !isEmpty) await setAside(join(folder, name), name);
       await rename(join(folder, name), join(former, name));
     }
     await writeFileAtomic(markPath(dataPath), `begun ${id}`);

@@ -136,7 +136,13 @@ export class KeptFolders {
     // The copy must have the last writes of the path's service, which may still be about to stop.
     const isWriter = ({ task: one }: NeighbourTask) =>
       one.id !== task.id && users.runningWith(name).includes(containerIdOf(one.id));
-    if (recorded) await agent.until(() => !tasks().some(isWriter), signal);
+    if (recorded && tasks().some(isWriter)) {
+      request.waiter?.onWait?.(
+        `waiting for the tasks with volume ${name} to stop, to copy it to ${path}`,
+      );
+      await agent.until(() => !tasks().some(isWriter), signal);
+      request.waiter?.onWait?.("");
+    }
     if (copies.underName(name) === undefined) return true; // Another task has moved it meanwhile.
     const both = [mount, volumeMount(name, join(path, name), {})].map(withoutFill);
     await taskVolumes.beforeStart({ ...request, mounts: both }, task, signal);

@@ -22,6 +22,13 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     { edits: [mount("one")], failing: "job" },
     deploy(mount("one")),
     run("stack rollback shop"),
+    run("service scale -d shop_app=2"),
+    run("service update -d --force shop_app"),
+  ],
+  "an anonymous volume that another service has by volumes_from gets a name": [
+    deploy(mount("anonymous"), { service: "side", borrows: true }),
+    { edits: [mount("one")], failing: "side" },
+    deploy(mount("one")),
   ],
   "a removed stack returns with a folder and a migration": [
     deploy(mount("")),

@@ -34,6 +34,8 @@ export interface ProjectService {
   readonly writes: "at the start" | "all the time" | "never";
   /** Whether it writes to the project's files too, and not only beside them. */
   readonly changesFiles: boolean;
+  /** For examples: it has /data of "app" by `volumes_from`, and waits until that runs. */
+  readonly borrows?: boolean;
   readonly mounts: Readonly<Partial<Record<Path, string>>>;
 }
 
@@ -131,6 +133,7 @@ function serviceFields(project: Project, name: ServiceName, service: ProjectServ
   const isOnAllHosts = mounted.some(([, source]) => source.endsWith("/all"));
   const { "/more": above, "/more/sub": below } = service.mounts;
   const inherited = above && !below ? [["/more/sub", `${above}/sub`]] : [];
+  if (service.borrows) inherited.push(["/data", project.services.app?.mounts["/data"] ?? ""]);
   const program: Program = {
     writes,
     changesFiles,
@@ -145,6 +148,10 @@ function serviceFields(project: Project, name: ServiceName, service: ProjectServ
     image,
     environment: { PROGRAM: JSON.stringify(program) },
     volumes: mounted.map(([path, source]) => (source === "anonymous" ? path : `${source}:${path}`)),
+    ...(service.borrows && {
+      volumes_from: ["app"],
+      depends_on: { app: { condition: "service_healthy" } },
+    }),
     ...(name === "app" &&
       project.services.job?.isPresent && {
         depends_on: { job: { condition: "service_completed_successfully" } },
