@@ -12,6 +12,8 @@ export interface ClusterVolumeJson {
   Size: number;
   /** The services that name it, then the other containers that have it. */
   Users: string[];
+  /** The removed service whose written project file the volume holds. */
+  FileOfRemoved?: string;
   State: string;
   /** Explains any state but "ready", with the ways out. */
   Note: string;

@@ -1,8 +1,10 @@
 import { asideOriginIn } from "../../api/syntax/kept-volume.ts";
+import { defined } from "../../base/defined.ts";
 import type { OtherCopy } from "../../gen/skep/OtherCopy.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeCopy } from "../../gen/skep/VolumeCopy.ts";
 import type { VolumeInfo } from "../../gen/skep/VolumeInfo.ts";
+import { removedServicesByFile } from "../../model/kept/records.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
 import {
@@ -44,8 +46,10 @@ export function listVolumes(view: StoreView, ref = ""): VolumeInfo[] {
       .map((volume) => recordedInfo(view, volume, ofVolume.get(volume.id) ?? []));
     return [...recorded, ...local.map((held) => localInfo(held, services.get(name) ?? new Set()))];
   });
+  const removed = removedServicesByFile(view);
   return infos
     .filter(({ id }) => ref === "" || id === ref)
+    .map((info) => ({ ...info, ...defined({ fileOfRemoved: removed.get(info.name) }) }))
     .sort((a, b) => (`${a.id} ${a.hostname}` < `${b.id} ${b.hostname}` ? -1 : 1));
 }
 

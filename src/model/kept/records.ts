@@ -11,7 +11,7 @@ import { policyOf } from "../volumes/volume-policy.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import type { DataOwner } from "./kept-volumes.ts";
 import { findData, keptVolumesOf } from "./kept-volumes.ts";
-import { keeperOf, keptNameOf, namesKept, targetOf } from "./paths.ts";
+import { keeperOf, keptFilesOf, keptNameOf, namesKept, targetOf } from "./paths.ts";
 
 /** Which data one slot of a service has at one path. */
 export interface DataRecord {
@@ -32,6 +32,16 @@ export function dataOwnerNamed(view: VolumeView, name: string): Service | undefi
   return (
     view.byName("service", name) ?? removed?.find(({ spec }) => spec?.annotations?.name === name)
   );
+}
+
+/** The names of removed services, by the volumes for the project files that they could write. */
+export function removedServicesByFile(view: VolumeView): Map<string, string> {
+  const entries = view.cluster()?.removedServices?.services.flatMap((service) => {
+    const [name = "", keeper] = [service.spec?.annotations?.name, keeperOf(taskOfSlot(service, 1))];
+    if (!keeper || view.byName("service", name)) return [];
+    return keptFilesOf(keeper.spec).map((path) => [keptNameOf(keeper, path), name] as const);
+  });
+  return new Map(entries);
 }
 
 /** The first slot, one more to stand for further replicas, and each one that has data of its own. */

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { adoptedWriters } from "../../api/syntax/adopted-label.ts";
+import { keptPathIn } from "../../api/syntax/kept-volume.ts";
 import { filesTargetOf, folderLabel, marksIn } from "../../api/syntax/project-files/marks.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
@@ -15,7 +16,7 @@ interface Named {
   readonly Labels: Readonly<Record<string, string>>;
 }
 
-type VolumeFacts = Named & Partial<Pick<ClusterVolumeJson, "Policy" | "Users">>;
+type VolumeFacts = Named & Partial<Pick<ClusterVolumeJson, "Policy" | "Users" | "FileOfRemoved">>;
 
 /** What the cluster has of a stack. */
 export interface StackFacts extends Places {
@@ -59,6 +60,8 @@ export interface Memory {
   readonly adopted: Map<string, Pick<KnownPath, "isFile">>;
   readonly archives: Map<string, KnownArchive>;
   readonly binds: KnownBind[];
+  /** Where removed services have written a file that travelled with the release. */
+  readonly writtenFiles: readonly Pick<KnownBind, "service" | "target">[];
   /** The names of volumes that a new folder must not get. */
   readonly takenNames: ReadonlySet<string>;
   /** The names of volumes that nothing uses and that stand for no folder. A restore creates such volumes. */
@@ -88,6 +91,9 @@ export function memoryOf(stack: string, paths: ProjectPaths, facts: StackFacts):
     adopted: new Map(),
     archives: archivesOf(ofPaths, facts),
     binds,
+    writtenFiles: facts.volumes.flatMap(({ FileOfRemoved: service, Labels }) =>
+      service ? { service, target: keptPathIn(Labels) ?? "" } : [],
+    ),
     takenNames: new Set(
       all.filter((one) => !unclaimed.has(one)).map(({ Name }) => Name.toLowerCase()),
     ),

@@ -138,7 +138,7 @@ function chooseRoots(sources: readonly Source[], memory: Memory, disk: Disk): Ma
 }
 
 function liesInVolume(
-  { path, choice, isWritten }: Source,
+  { path, choice, isWritten, mounts }: Source,
   parent: Source | undefined,
   memory: Memory,
   disk: Disk,
@@ -150,7 +150,11 @@ function liesInVolume(
     if (archive.isWritten || (type !== "folder" && !archive.wasMissing)) return false;
   } else if (memory.volumes.has(path) || (parent && memory.paths.has(path))) return true;
   // An empty file that is writable, such as acme.json, is there to be written.
-  return type === "file" ? isWritten && parent !== undefined : isWritten || parent !== undefined;
+  if (type !== "file") return isWritten || parent !== undefined;
+  const hasTravelled = memory.writtenFiles.some(({ service, target }) =>
+    mounts.some((one) => one.service === service && one.target === target),
+  );
+  return isWritten && parent !== undefined && !hasTravelled;
 }
 
 function withFormerBind(source: Source, memory: Memory, content: Content): Content {

@@ -54,6 +54,13 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     run("stack rm shop"),
     deploy(),
   ],
+  "a removed stack returns with the folder of a file that it has written": [
+    deploy({ service: "app", mounts: { "/app/app.conf": "./conf/app.conf" } }),
+    run("stack rm shop"),
+    deploy({ service: "app", mounts: { "/more": "./conf" } }),
+    run("stack rm shop"),
+    deploy(),
+  ],
   "another service mounts the volume into which a failed deploy has moved the data": [
     deploy(mount("")),
     { edits: [mount("one")], failing: "app" },

@@ -35,6 +35,7 @@ export function clusterVolumeJson(volume: VolumeInfo): ClusterVolumeJson {
     Note: volume.note,
     StaleCopies: volume.otherCopies.map(staleCopyJson),
     ...defined({
+      FileOfRemoved: volume.fileOfRemoved,
       Transfer: transfer ? transferJson(transfer) : undefined,
       Failure: failure
         ? { TransferID: failure.transferId, Reason: failure.reason, At: timestampJson(failure.at) }
