@@ -151,7 +151,9 @@ function pairsOf(view: StoreView, edit: Edit, spec: ServiceSpec, gained: readonl
   const yielded = [...(own?.handover?.yielded ?? []), ...given];
   const next = { id: "", ...own, spec, handover: { yielded, awaitedServiceIds: [] } };
   return [...new Set([old, next].flatMap((one) => recordedSlotsOf(view, one)))].map((slot) => ({
-    ...{ old, spec, after: recordsOf(view, next, slot) },
+    old,
+    spec,
+    after: recordsOf(view, next, slot),
     before: recordsOf(view, old, slot).filter((record) => old.id !== "" || isStored(view, record)),
   }));
 }

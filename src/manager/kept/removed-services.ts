@@ -61,7 +61,10 @@ function essentialsOf({ spec, kept, madeFolders }: Service): Service {
     labels: only(labels, composeServiceLabel, renewalLabel),
     secrets: secrets.filter(({ file }) => filesTargetOf(file?.name)),
     mounts: mounts.map(({ type, source, target, readOnly, volume }) => ({
-      ...{ type, source, target, readOnly },
+      type,
+      source,
+      target,
+      readOnly,
       volume: volume && {
         subpath: volume.subpath,
         labels: only(volume.labels, policyLabel, fileLabel),

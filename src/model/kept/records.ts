@@ -66,7 +66,9 @@ export function recordsOf(view: VolumeView, service: DataOwner, slot: number): D
       }
       if (policyOf(mount.volume?.labels ?? {}) === "cache") return [];
       return {
-        ...{ slot, path, source: storage.replaceAll(anySlot, String(slot)) },
+        slot,
+        path,
+        source: storage.replaceAll(anySlot, String(slot)),
         isReadOnly: mount.readOnly,
         folder: service.madeFolders?.folders.find((one) => one.path === mount.source),
         copyFrom: kept.find((one) => one.isSource && one.path === path),

@@ -46,7 +46,9 @@ export class RealGround implements Ground {
   static async create(options: { readonly build?: string } = {}): Promise<RealGround> {
     let shared = "";
     const cluster = await TestCluster.create({
-      ...{ ...options, managers: 0, spares: 4 },
+      ...options,
+      managers: 0,
+      spares: 4,
       images: Object.entries(images).map(([name, volumes]) => ({
         tag: `${name}:latest`,
         volumes,
