@@ -21,6 +21,7 @@ const files = {
 volumes: { data: {} }`,
   "state.json": "{}",
   "conf/app.ini": "first",
+  "conf/theme.css": "first",
 };
 const written = ["/a/rows", "/b/rows", "/c/rows", "/d/rows", "/e", "/f/app.ini", "/g/rows"];
 
@@ -75,9 +76,14 @@ describe("a Compose project with data outside of named volumes", function () {
     assert.equal(await laptop.skep("service exec shop_app hostname"), hostname);
     const volumes = join(cluster.first.host.stateDir, "d/volumes");
     assert.equal(statSync(join(volumes, "shop_shared/_data/large")).size, 513 * 2 ** 20);
-    laptop.write({ "conf/app.ini": "second" });
+    laptop.write({ "conf/app.ini": "second", "conf/theme.css": "second" });
     await laptop.skep("deploy --resolve-image never");
-    assert.equal(readFileSync(join(volumes, "shop_conf/_data/app.ini"), "utf8"), "second");
+    assert.deepEqual(
+      ["app.ini", "theme.css"].map((name) =>
+        readFileSync(join(volumes, "shop_conf/_data", name), "utf8"),
+      ),
+      ["late /f/app.ini\n", "second"],
+    );
     assert.match(await laptop.skep("adopt shop", 1), /shop_shared on h1: Skep has used/);
   });
 });

@@ -39,6 +39,7 @@ describe("stack config and stack diff", function () {
       "--expires",
       "--ignore-traffic",
       "--on-undo",
+      "--renew-anon-volumes",
       "--wait-timeout",
       "--yes",
     ]);
