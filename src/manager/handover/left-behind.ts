@@ -173,7 +173,11 @@ function renamedService(
   return alike && view.byName("service", nameOf(alike));
 }
 
-function mayHaveFiles(view: StoreView, { before, after }: Edit, { source }: DataRecord): boolean {
+function mayHaveFiles(
+  view: StoreView,
+  { stack, before, after }: Edit,
+  { source }: DataRecord,
+): boolean {
   const [name = ""] = source.split("/");
   const isFilled = [...view.all("node")].some((node) =>
     name === ""
@@ -188,7 +192,10 @@ function mayHaveFiles(view: StoreView, { before, after }: Edit, { source }: Data
     (marksIn(mount.volume?.labels).kind ?? "volume") !== "volume" ||
     Boolean(mount.volume?.driverOptions["device"]) ||
     !["", "local"].includes(mount.volume?.driver ?? "");
-  return isFilled || usesOf(before).some(isNear) || writers.some(bringsFiles);
+  // A node's answer that a folder is empty may be older than a release that has written there.
+  const served = name === "" ? releasesOf(view, stack).filter(hasSucceeded) : [];
+  const earlier = served.flatMap(({ steps }) => steps.flatMap(({ spec }) => spec ?? []));
+  return isFilled || usesOf([...before, ...earlier]).some(isNear) || writers.some(bringsFiles);
 }
 
 function wayBack(

@@ -40,6 +40,12 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     { edits: [mount("/host/new")], failing: "app" },
     deploy(mount("/host/new")),
   ],
+  "a rollback to a path of the host that was empty at first is taken back": [
+    deploy(mount("")),
+    deploy(mount("/host/all")),
+    { edits: [mount("")] },
+    { commands: ["stack rollback shop"], regrets: true },
+  ],
   "the project changes files that the service has written": [
     deploy(files),
     { edits: [{ filesVersion: 2 }], failing: "app" },
