@@ -1,6 +1,6 @@
-import { isDeepStrictEqual } from "node:util";
 import type { Task } from "../gen/skep/Task.ts";
 import { hasClaim } from "../model/claim.ts";
+import { asksTheSame, sameEndpoint } from "../model/specs/same-specs.ts";
 import { atLeast } from "../model/task-state.ts";
 import { type NodeInfo, type NodeLoad, usageOf } from "./node-info.ts";
 import { nodeWithout } from "./node-without.ts";
@@ -157,7 +157,8 @@ export class Successors {
     // A task that is only being moved gains nothing from a restart in the same place.
     const isMove =
       old?.moving &&
-      isDeepStrictEqual([old.spec, old.endpoint?.spec], [task.spec, task.endpoint?.spec]);
+      asksTheSame(old.spec, task.spec) &&
+      sameEndpoint(old.endpoint?.spec, task.endpoint?.spec);
     return isMove ? undefined : old;
   }
 

@@ -1,8 +1,8 @@
 import { withAddress } from "../syntax/port-addresses/address-text.ts";
 import type { ServiceSpecJson } from "../wire/service.ts";
 
-/** Fields in which false differs from absent. Elsewhere zero, false and empty values mean the same as absent ones. */
-const optionalBooleans = ["Init"];
+/** Fields in which false or zero differs from absent. Elsewhere such values, and empty ones, mean the same as none. */
+const setWhenEmpty = /\.(Init|StopGracePeriod|RestartPolicy\.Delay)$/;
 
 /** The keys by which the items of these lists are compared. Other lists are compared as a whole. */
 const identities: Readonly<Record<string, (item: Fields) => unknown>> = {
@@ -17,7 +17,7 @@ const identities: Readonly<Record<string, (item: Fields) => unknown>> = {
   Networks: (item) => item["Target"],
   Ulimits: (item) => item["Name"],
 };
-const unorderedLists = ["Constraints", "Hosts", "CapabilityAdd", "CapabilityDrop", "Groups"];
+const unorderedLists = ["Constraints", "CapabilityAdd", "CapabilityDrop", "Groups"];
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -68,7 +68,7 @@ function flatten(
       if (hasUserKeys(path)) flat.set(`${path}[${key}]`, JSON.stringify(field));
       else flatten(field, path === "" ? key : `${path}.${key}`, flat, fieldText);
     }
-  } else if (!isEmpty(value) || optionalBooleans.includes(lastName(path))) {
+  } else if (!isEmpty(value) || setWhenEmpty.test(path)) {
     if (value !== undefined && value !== null) flat.set(path, fieldText(lastName(path), value));
   }
 }
@@ -97,6 +97,10 @@ function flattenList(
       flat.set(itemPath, "(present)");
       flatten(item, itemPath, flat, fieldText);
     }
+  } else if (name === "Hosts") {
+    // The order counts only among the addresses of one name.
+    const hostOf = (line: unknown) => String(line).trim().split(/\s+/)[1] ?? "";
+    flat.set(path, JSON.stringify(items.toSorted((a, b) => byText(hostOf(a), hostOf(b)))));
   } else {
     const texts = unorderedLists.includes(name) ? items.map(String).sort(byText) : items;
     flat.set(path, JSON.stringify(texts.map(canonical)));

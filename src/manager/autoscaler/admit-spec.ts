@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { type AutoscalePolicy, autoscaleLabel } from "../../api/syntax/autoscale/policy.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -10,6 +9,7 @@ import {
   withAutoscaledReplicas,
 } from "../../model/autoscale.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
+import { sameServiceSpec } from "../../model/specs/same-specs.ts";
 import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { noPrometheus } from "./query-poller.ts";
@@ -37,7 +37,7 @@ export function admitSpec(
   const message = `service ${spec.annotations?.name} is autoscaled, so its replicas stay at ${kept} instead of ${requested}; change min and max, or turn autoscaling off with --label-rm ${autoscaleLabel}`;
   // `docker stack deploy` with an unchanged file sends the same request as `docker service scale`, and must not fail.
   const isOfStack = spec.annotations?.labels[stackLabel] !== undefined;
-  if (!isOfStack && isDeepStrictEqual(spec, existing?.spec)) {
+  if (!isOfStack && sameServiceSpec(spec, existing?.spec)) {
     throw new ClusterError("FAILED_PRECONDITION", message);
   }
   return { spec, warnings: [...warnings, message] };

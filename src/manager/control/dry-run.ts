@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../base/errors.ts";
 import { Budget } from "../../base/template/budget.ts";
 import type { DryRunResponse } from "../../gen/skep/DryRunResponse.ts";
@@ -9,11 +8,11 @@ import type { SecretSpec } from "../../gen/skep/SecretSpec.ts";
 import type { Service, ServiceInput } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { scheduleOf } from "../../model/job-schedule.ts";
+import { withStoredLogin } from "../../model/images/stored-login.ts";
 import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
 import { templateLimits } from "../../model/placeholder.ts";
 import { privilegeWarnings } from "../../model/privileges/withheld-keys.ts";
-import { isJob } from "../../model/service-mode.ts";
+import { sameServiceSpec } from "../../model/specs/same-specs.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
@@ -26,7 +25,7 @@ import { checkServiceEdit } from "../handover/check-edit.ts";
 import type { DecisionContext } from "../orchestrator/new-task.ts";
 import { reconcileService } from "../orchestrator/reconcile-service.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
-import { dirtyTest } from "../orchestrator/updates/dirty.ts";
+import { stayingTasks } from "../orchestrator/updates/staying-tasks.ts";
 import { checkRouteClaims } from "../routes/claims.ts";
 import { routeWarnings } from "../routes/route-warnings.ts";
 import { checkChangedDrivers } from "../volumes/changed-drivers.ts";
@@ -118,7 +117,7 @@ function previewOf(
   const nothing = { name, warnings: [], kept: [], waiting: [], stopping: [] };
   const refusal = refusalOf(view, requested, existing?.id ?? "", templates);
   if (refusal !== "") return { ...nothing, refusal };
-  const spec = withNetworkIds(view, requested);
+  const spec = withStoredLogin(withNetworkIds(view, requested), existing?.spec ?? null);
   const nodes = nodesOf(view);
   const tasks = existing === undefined ? [] : view.tasksOfService(existing.id);
   const live = tasks.filter(({ desiredState }) => !atLeast(desiredState, "SHUTDOWN"));
@@ -133,17 +132,16 @@ function previewOf(
     ...trafficWarnings(spec),
   ];
   const facts = { name, refusal, service: changed, warnings };
-  const isSame = isDeepStrictEqual(withoutLogin(spec), withoutLogin(existing?.spec));
-  // Each change starts a job again. A service without one stays as it is, even in a paused update.
-  const runsAgain = isJob(changed) && scheduleOf(changed) === undefined;
-  if (existing !== undefined && (isSame || !(runsAgain || live.some(dirtyTest(changed, nodes))))) {
-    const { specVersion, updateStatus } = existing;
-    const unchanged = { ...changed, specVersion, ...(isSame ? { updateStatus } : {}) };
+  // A service without a change stays as it is, even in a paused update.
+  if (existing !== undefined && sameServiceSpec(spec, existing.spec)) {
+    const { specVersion, updateStatus, previousSpec } = existing;
+    const unchanged = { ...changed, specVersion, updateStatus, previousSpec };
     return { ...facts, ...steps(unchanged, tasks, nodes, context) };
   }
-  const replacement = steps(changed, [], nodes, context);
-  const replaced = live.map(({ id }) => id);
-  return { ...facts, ...replacement, stopping: replaced };
+  const staying = stayingTasks(changed, tasks, nodes);
+  const next = steps(changed, [...staying], nodes, context);
+  const replaced = live.filter((task) => !staying.has(task)).map(({ id }) => id);
+  return { ...facts, ...next, stopping: [...next.stopping, ...replaced] };
 }
 
 function steps(
@@ -196,7 +194,14 @@ function serviceOf(
   if (existing !== undefined) {
     // A scheduled job is shown as it will be in its next run.
     const jobStatus = existing.jobStatus && { ...existing.jobStatus, startedAs: null };
-    return { ...existing, spec, specVersion, updateStatus: null, jobStatus };
+    return {
+      ...existing,
+      spec,
+      previousSpec: existing.spec,
+      specVersion,
+      updateStatus: null,
+      jobStatus,
+    };
   }
   const jobStatus = { jobIteration: { index: 0 } };
   return codec.decode(codec.encode({ id: context.newId(), spec, specVersion, jobStatus }));
@@ -230,12 +235,6 @@ function withFileIds(spec: ServiceSpec): ServiceSpec {
     configId: ref.configId || "new",
   }));
   return { ...spec, task: { ...task, container: { ...task.container, secrets, configs } } };
-}
-
-// A dry run gets no credentials, and an update keeps those that the service has.
-function withoutLogin(spec: ServiceSpec | null | undefined): object {
-  const container = { ...spec?.task?.container, registryAuth: "" };
-  return { ...spec, task: { ...spec?.task, container } };
 }
 
 // Uses ids for existing networks, as the store does.

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { programOf } from "../../api/syntax/image-program.ts";
 import { marksIn } from "../../api/syntax/project-files/marks.ts";
 import { anySlot, describeStorage, overlapsAny } from "../../api/syntax/storage-path.ts";
@@ -14,6 +13,7 @@ import { dataOwnerNamed, isStored, recordedSlotsOf, recordsOf } from "../../mode
 import { allNodesCopy } from "../../model/kept/shared-copies.ts";
 import { hasSucceeded, releasesOf } from "../../model/releases.ts";
 import { isGlobal } from "../../model/service-mode.ts";
+import { sameServiceSpec } from "../../model/specs/same-specs.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { copiesOn } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -143,7 +143,7 @@ function isContested(pairs: readonly Pair[], own: Pair, { source }: DataRecord):
 function pairsOf(view: StoreView, edit: Edit, spec: ServiceSpec, gained: readonly Use[]): Pair[] {
   const own = dataOwnerNamed(view, nameOf(spec));
   const old = own ?? renamedService(view, edit, spec);
-  if (old === undefined || isDeepStrictEqual(old.spec, spec)) return [];
+  if (old === undefined || sameServiceSpec(old.spec, spec)) return [];
   // A volume that goes to another service no longer stands in for a VOLUME.
   const given = gained.flatMap(({ path }) =>
     overlapsAny(path, pathsOf(writerOf(old.spec))) ? path : [],

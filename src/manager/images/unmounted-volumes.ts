@@ -1,5 +1,4 @@
 import { posix } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -10,6 +9,7 @@ import { keeperOf, keptFoldersOf } from "../../model/kept/paths.ts";
 import { projectPathsOf } from "../../model/project-files.ts";
 import { withReason } from "../../model/reasons.ts";
 import { isJob } from "../../model/service-mode.ts";
+import { sameTaskSpec } from "../../model/specs/same-specs.ts";
 import { timestampMs } from "../../model/time.ts";
 import { type TaskOfSlot, taskOfSlot } from "../../model/volumes/task-volumes.ts";
 import { listOf } from "../../model/volumes/volume-notes.ts";
@@ -27,7 +27,7 @@ export function unmountedVolumeWarnings(
   service: Service,
 ): string[] {
   const { spec, previousSpec } = service;
-  if (isJob(service) || isDeepStrictEqual(spec?.task, previousSpec?.task)) return [];
+  if (isJob(service) || sameTaskSpec(spec?.task, previousSpec?.task)) return [];
   return warningsOf(taskOfSlot(service, 1), [...view.all("node")], holdings);
 }
 

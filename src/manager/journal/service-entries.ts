@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../gen/skep/Service.ts";
 import { type Entry, type Fact, removalId, specEntryId } from "../../model/journal/entry.ts";
 import { failureKey } from "../../model/memory-kills.ts";
+import { sameServiceSpec } from "../../model/specs/same-specs.ts";
 import { timestampMs } from "../../model/time.ts";
 import { versionOf } from "../../store/objects.ts";
 import { specVersionOf } from "../orchestrator/task-facts.ts";
@@ -52,7 +53,7 @@ export function writeEntries(
   if (hasUpdateFailed(service, before))
     return entry(id, { type: "update-failed", message: service.updateStatus?.message ?? "" });
   if (specVersionOf(service) === specVersionOf(before)) return [];
-  if (isDeepStrictEqual(service.spec, before.spec)) return [];
+  if (sameServiceSpec(service.spec, before.spec)) return [];
   const changes = Object.entries(mainFields)
     .map(([field, read]) => [field, read(before), read(service)] as const)
     .filter(([, from, to]) => from !== to);

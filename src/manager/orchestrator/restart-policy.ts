@@ -20,7 +20,7 @@ import {
   shouldRun,
   specVersionOf,
 } from "./task-facts.ts";
-import { sameTaskSpec } from "./updates/dirty.ts";
+import { haveSameSpec } from "./updates/dirty.ts";
 
 /** How long a node may take to stop a task, besides the task's own drain and grace periods. */
 const stopSlackMs = 60_000;
@@ -110,7 +110,7 @@ export function promotionTimeMs(
     last !== undefined &&
     endedByItself(last) &&
     !isOnLostNode(last, nodes) &&
-    sameTaskSpec(last, waiting);
+    haveSameSpec(last, waiting);
   if (!isRestart) return startMs;
   return Math.max(startMs, observedAtMs(last) + restartDelayMs(waiting, before));
 }

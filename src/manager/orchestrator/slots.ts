@@ -1,7 +1,10 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { restartPolicyOf } from "../../model/defaults.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
+import { isRouted } from "../../model/routes/service-routes.ts";
 import { isGlobal, isGlobalJob, isJob } from "../../model/service-mode.ts";
+import { runsAlike } from "../../model/specs/same-specs.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { SlotKey } from "./new-task.ts";
 import { mayRestart } from "./restart-policy.ts";
@@ -130,10 +133,26 @@ function describeSlot(
     finished:
       clean.length + dirty.length === 0 &&
       newest !== undefined &&
-      // A newer spec always gets a new task. But a scheduled job waits for its next run.
-      (specVersionOf(newest) === specVersionOf(service) || scheduleOf(service) !== undefined) &&
+      !isDueAgain(service, newest, isDirty) &&
       !getsSuccessor(service, newest, tasks),
   };
+}
+
+// An update runs a job again unless it has a schedule, and retries what has failed. Other work is repeated only for
+// another container. The previous spec counts too, because an undone deploy takes back a spec without a run.
+function isDueAgain(service: Service, newest: Task, isDirty: (task: Task) => boolean): boolean {
+  if (specVersionOf(newest) === specVersionOf(service)) return false;
+  if (isJob(service)) return scheduleOf(service) === undefined;
+  if (
+    observedState(newest) !== "COMPLETE" ||
+    restartPolicyOf(newest.spec).condition === "RESTART_ANY"
+  )
+    return true;
+  return (
+    isRouted(service.spec) ||
+    isDirty(newest) ||
+    !runsAlike(service.previousSpec?.task, service.spec?.task)
+  );
 }
 
 // A stop is no failure: whatever the restart policy says, a start brings back all that has not done its work.

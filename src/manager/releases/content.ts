@@ -7,6 +7,7 @@ import type { ReleaseOrigin } from "../../gen/skep/ReleaseOrigin.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hasSucceeded, stackOfSpec } from "../../model/releases.ts";
+import { normalService } from "../../model/specs/normal-form.ts";
 import type { FileTable } from "../file-versions/references.ts";
 import type { FileSpec } from "../file-versions/versions.ts";
 import { inputsOf, withFormerInputs } from "../variables/release-inputs.ts";
@@ -56,10 +57,8 @@ export function contentOf(request: CreateReleaseRequest, releases: readonly Rele
 /** Pure: whether two releases have the same services, and the same versions of secrets and configs. */
 export function haveSameContent(a: Release, b: Release): boolean {
   // A restart counts up `forceUpdate`, which is no setting.
-  const settingsOf = (spec: ServiceSpec | null) => ({
-    ...spec,
-    task: { ...spec?.task, forceUpdate: 0 },
-  });
+  const settingsOf = (spec: ServiceSpec | null) =>
+    normalService(spec && { ...spec, task: spec.task && { ...spec.task, forceUpdate: 0 } });
   const comparable = ({ steps, files }: Release) => [
     new Map(
       steps

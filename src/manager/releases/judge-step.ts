@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -9,6 +8,7 @@ import { scheduleOf } from "../../model/job-schedule.ts";
 import { updateReasonOf } from "../../model/reasons.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
 import { isJob } from "../../model/service-mode.ts";
+import { sameEndpoint, sameTaskSpec } from "../../model/specs/same-specs.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { hasFailed } from "../failures/task-failure.ts";
@@ -67,10 +67,7 @@ export function runsOnce(steps: readonly ReleaseStep[], step: ReleaseStep): bool
 
 /** Whether the service has the tasks of this spec. The autoscaler or a user may have changed their number. */
 export function hasSpec({ spec }: Service, wanted: ServiceSpec | null): boolean {
-  return (
-    isDeepStrictEqual(spec?.task, wanted?.task) &&
-    isDeepStrictEqual(spec?.endpoint, wanted?.endpoint)
-  );
+  return sameTaskSpec(spec?.task, wanted?.task) && sameEndpoint(spec?.endpoint, wanted?.endpoint);
 }
 
 /** Pure: judges a step that has given its service a spec. */

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { must } from "../../base/assert.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../gen/skep/CreateReleaseRequest.ts";
@@ -11,6 +10,7 @@ import { withAutoscaledReplicas } from "../../model/autoscale.ts";
 import { withStoredLogin } from "../../model/images/stored-login.ts";
 import { hasSucceeded, stackOfSpec } from "../../model/releases.ts";
 import { desiredReplicas, serviceModeOf } from "../../model/service-mode.ts";
+import { sameServiceSpec } from "../../model/specs/same-specs.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { filesOf, fileTables } from "../file-versions/references.ts";
@@ -161,7 +161,7 @@ function actionFor(
     const message = `service ${name} cannot change its mode; remove it first with \`skep service rm ${name}\``;
     throw new ClusterError("FAILED_PRECONDITION", message);
   }
-  const isSame = isDeepStrictEqual(spec, service.spec);
+  const isSame = sameServiceSpec(spec, service.spec);
   if (isOnce && isRollback) return isSame && !service.stopped ? "STEP_KEEP" : "STEP_RECORD";
   if (!isSame) return "STEP_UPDATE";
   const { failed, givenUp, completed, wanted } = lastRunOf(view, service);

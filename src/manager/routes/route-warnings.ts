@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { routeName } from "../../api/syntax/routes/route-text.ts";
 import type { ListedProxy } from "../../gen/skep/ListedProxy.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -8,6 +7,7 @@ import { stopsAllAtOnce } from "../../model/networks/proxy-gap.ts";
 import { hasNewerSettings, isProxyNode, proxySettingsOf } from "../../model/routes/proxy-nodes.ts";
 import { hasNewerOptions, limitOptionsOf } from "../../model/routes/route-options.ts";
 import { isRouted, routesOf } from "../../model/routes/service-routes.ts";
+import { sameTaskSpec } from "../../model/specs/same-specs.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { lostOptionWarnings } from "./lost-options.ts";
 
@@ -123,7 +123,7 @@ function usesBounds(view: StoreView): boolean {
 
 function gapWarnings(spec: ServiceSpec, before: ServiceSpec | null): string[] {
   const hadGap = before !== null && isRouted(before) && stopsAllAtOnce(before);
-  if (!stopsAllAtOnce(spec) || (hadGap && isDeepStrictEqual(before.task, spec.task))) return [];
+  if (!stopsAllAtOnce(spec) || (hadGap && sameTaskSpec(before.task, spec.task))) return [];
   return [
     `an update of service ${spec.annotations?.name} stops all its tasks before new ones run, and its routes answer 503 meanwhile; use the update order start-first, or more replicas than an update replaces at a time`,
   ];

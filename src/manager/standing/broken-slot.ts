@@ -9,7 +9,7 @@ import {
   observedAtMs,
   runningAtMs,
 } from "../orchestrator/task-facts.ts";
-import { sameTaskSpec } from "../orchestrator/updates/dirty.ts";
+import { haveSameSpec } from "../orchestrator/updates/dirty.ts";
 import { isUp, judgeSlot } from "./judge-slot.ts";
 
 /** Tasks that have run for longer have worked, however they have ended. */
@@ -29,7 +29,7 @@ export function isBroken(view: StoreView, service: Service, slot: Slot, nowMs: n
   const up = live.find((task) => isUp(task, view));
   const current = up ?? live.at(-1) ?? slot.tasks.at(-1);
   if (current === undefined) return false;
-  const ended = slot.tasks.filter((task) => endedByItself(task) && sameTaskSpec(task, current));
+  const ended = slot.tasks.filter((task) => endedByItself(task) && haveSameSpec(task, current));
   const [first, last] = ended.slice(-2);
   if (!first || !last || !hasFailed(first) || !hasFailed(last)) return false;
   const lifeMs = Math.max(lifeOf(first), lifeOf(last));

@@ -1,10 +1,10 @@
-import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { awaitsFirstRun } from "../../model/job-schedule.ts";
 import { updateReasonOf } from "../../model/reasons.ts";
 import { releasesOf, stackOfSpec } from "../../model/releases.ts";
 import { isJob } from "../../model/service-mode.ts";
+import { sameTaskSpec } from "../../model/specs/same-specs.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { failedForGood } from "../orchestrator/modes/job-failure.ts";
 import { nodesOf } from "../orchestrator/service-reconciler.ts";
@@ -221,7 +221,7 @@ function wasTakenBack(view: StoreView, service: Service): boolean {
     .tasksOfService(service.id)
     .filter((task) => specVersionOf(task) === specVersionOf(service));
   if (tasks.length === 0 || !tasks.every(hasEnded)) return false;
-  if (isDeepStrictEqual(tasks[0]?.spec, service.spec?.task)) return false;
+  if (sameTaskSpec(tasks[0]?.spec, service.spec?.task)) return false;
   const releases = releasesOf(view, stackOfSpec(service.spec));
   return releases.some(({ failure }) => tasks.some(({ id }) => id === failure?.taskId));
 }

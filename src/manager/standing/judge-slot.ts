@@ -13,7 +13,7 @@ import {
   observedState,
   runningAtMs,
 } from "../orchestrator/task-facts.ts";
-import { sameTaskSpec } from "../orchestrator/updates/dirty.ts";
+import { haveSameSpec } from "../orchestrator/updates/dirty.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
 import { withVolumeNote } from "../volumes/task-notes.ts";
 import type { Cause } from "./fault.ts";
@@ -66,7 +66,7 @@ export function crashOf(slot: Slot, nowMs: number): Task | undefined {
   if (first === undefined || last === undefined || !ended.every(hasFailed)) return undefined;
   const current = slot.clean.at(-1) ?? slot.dirty.at(-1) ?? last;
   if (observedAtMs(last) - observedAtMs(first) > loopWindowMs) return undefined;
-  if (!ended.every((task) => sameTaskSpec(task, current))) return undefined;
+  if (!ended.every((task) => haveSameSpec(task, current))) return undefined;
   if (observedState(current) !== "RUNNING") return getsMoreTime(current) ? undefined : last;
   const lives = ended.map((task) => observedAtMs(task) - (runningAtMs(task) ?? observedAtMs(task)));
   const hasRunMs = nowMs - (runningAtMs(current) ?? nowMs);

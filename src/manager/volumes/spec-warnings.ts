@@ -1,5 +1,5 @@
-import { isDeepStrictEqual } from "node:util";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { sameTaskSpec } from "../../model/specs/same-specs.ts";
 import { nodesWithoutInventory } from "../../model/volumes/home-state.ts";
 import { isSingle, type VolumeService } from "../../model/volumes/sharing.ts";
 import { taskOfSlot } from "../../model/volumes/task-volumes.ts";
@@ -18,10 +18,9 @@ export function volumeWarnings(
   service: VolumeService,
   before: ServiceSpec | null,
 ): string[] {
-  const isSame = isDeepStrictEqual(
-    [before?.task, before?.update?.order],
-    [service.spec?.task, service.spec?.update?.order],
-  );
+  const isSame =
+    sameTaskSpec(before?.task, service.spec?.task) &&
+    before?.update?.order === service.spec?.update?.order;
   return [
     ...replicaWarnings(view, service, before),
     ...(isSame ? [] : twoWriters(view, service)),

@@ -1,7 +1,7 @@
-import { isDeepStrictEqual } from "node:util";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { replacesAllAtOnce, updateConfigOf } from "../defaults.ts";
 import { isJob } from "../service-mode.ts";
+import { sameTaskSpec } from "../specs/same-specs.ts";
 import { traefikSendsToTasks } from "./balancer-labels.ts";
 
 /**
@@ -9,7 +9,7 @@ import { traefikSendsToTasks } from "./balancer-labels.ts";
  * that gap, and at each update that replaces the tasks.
  */
 export function proxyGapWarnings(spec: ServiceSpec, before: ServiceSpec | null): string[] {
-  const isKnown = before !== null && hasGap(before) && isDeepStrictEqual(before.task, spec.task);
+  const isKnown = before !== null && hasGap(before) && sameTaskSpec(before.task, spec.task);
   if (!hasGap(spec) || isKnown) return [];
   return [
     `service ${spec.annotations?.name} has Traefik's labels, and an update stops all its tasks before new ones run, so requests fail until Traefik's next poll, up to 15 s after that; use the update order start-first, or more replicas than an update replaces at a time`,

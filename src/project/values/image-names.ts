@@ -1,3 +1,4 @@
+import { shortReference } from "../../api/syntax/image-reference.ts";
 import { invalid } from "./values.ts";
 
 /** Splits "host:5000/name:tag" into name and tag. A digest is returned as the tag. */
@@ -12,9 +13,7 @@ export function splitReference(text: string): [string, string] {
 
 /** Whether two references differ at most in naming the defaults, which are Docker Hub and the tag "latest". */
 export function isSameReference(a: string, b: string): boolean {
-  const short = (text: string) =>
-    text.replace(/^((index\.)?docker\.io\/)?(library\/)?/, "").replace(/:latest(?=@|$)/, "");
-  return short(a) === short(b);
+  return shortReference(a) === shortReference(b);
 }
 
 /** Checks the form of `--platform`. The daemon knows which names exist. Throws INVALID_ARGUMENT. */

@@ -16,7 +16,7 @@ import {
   observedState,
   shouldRun,
 } from "../task-facts.ts";
-import { isTaskDirty, sameTaskSpec } from "../updates/dirty.ts";
+import { haveSameSpec, isTaskDirty } from "../updates/dirty.ts";
 import { isSoleWriter } from "./replacement-wait.ts";
 
 /**
@@ -82,7 +82,7 @@ function planTask(
   if (atMs > nowMs) return [...actions, { kind: "wakeAt", atMs }];
   if (isReplaced && !isReported) return giveUp;
   // The successors of an update stay, and take over in the update's order.
-  return [adoption(task, isOutdated ? later.filter((one) => sameTaskSpec(one, task)) : later)];
+  return [adoption(task, isOutdated ? later.filter((one) => haveSameSpec(one, task)) : later)];
 }
 
 /** Whether the task would have been stopped by now, had it been reachable, and could do harm if it served on. */

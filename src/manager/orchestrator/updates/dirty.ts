@@ -1,11 +1,15 @@
-import { isDeepStrictEqual } from "node:util";
 import { routesIn } from "../../../api/syntax/service-labels.ts";
-import type { EndpointSpec } from "../../../gen/skep/EndpointSpec.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../../gen/skep/TaskSpec.ts";
 import { type Constraint, matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
 import { routedPorts } from "../../../model/routes/service-routes.ts";
+import {
+  asksTheSame,
+  runsAlike,
+  sameEndpoint,
+  samePlacement,
+} from "../../../model/specs/same-specs.ts";
 import { taskStateOrder } from "../../../model/task-state.ts";
 import { type NodeLookup, observedState, specVersionOf } from "../task-facts.ts";
 
@@ -40,7 +44,8 @@ export function dirtyTest(service: Service, nodes: NodeLookup): (task: Task) => 
       difference.inOthers ||
       (difference.inPlacement && !placementFits(task)) ||
       (difference.inCredentials && !hasImage(task)) ||
-      !sameEndpoint(service.spec?.endpoint ?? null, task) ||
+      // Before the allocation a task has no endpoint, and it will get the current one.
+      (task.endpoint !== null && !sameEndpoint(service.spec?.endpoint, task.endpoint.spec)) ||
       lacksRoutedPort(service, task)
     );
   };
@@ -54,20 +59,16 @@ interface Difference {
 }
 
 function differenceOf(wanted: TaskSpec | null, spec: TaskSpec | null): Difference {
-  if (wanted === null || spec === null) {
-    return { inPlacement: false, inCredentials: false, inOthers: wanted !== spec };
-  }
-  const like = withCredentialsOf({ ...spec, placement: wanted.placement }, wanted);
   return {
-    inPlacement: !isDeepStrictEqual(wanted.placement, spec.placement),
-    inCredentials: wanted.container?.registryAuth !== spec.container?.registryAuth,
-    inOthers: !isDeepStrictEqual(wanted, like),
+    inPlacement: !samePlacement(wanted?.placement, spec?.placement),
+    inCredentials: wanted?.container?.registryAuth !== spec?.container?.registryAuth,
+    inOthers: !runsAlike(wanted, spec),
   };
 }
 
 /** Whether two tasks were created from equal specs, even if the service's version differs. */
-export function sameTaskSpec(a: Task, b: Task): boolean {
-  return specVersionOf(a) === specVersionOf(b) || isDeepStrictEqual(a.spec, b.spec);
+export function haveSameSpec(a: Task, b: Task): boolean {
+  return specVersionOf(a) === specVersionOf(b) || asksTheSame(a.spec, b.spec);
 }
 
 // A task opens to the proxy only the ports that had routes when it was created.
@@ -78,25 +79,7 @@ function lacksRoutedPort({ spec }: Service, { serviceAnnotations }: Task): boole
   return routedPorts(wanted).some((port) => !open.includes(port));
 }
 
-function sameEndpoint(wanted: EndpointSpec | null, task: Task): boolean {
-  // Before the allocation a task has no endpoint, and it will get the current one.
-  if (task.endpoint === null) return true;
-  return isDeepStrictEqual(withDefaults(wanted), withDefaults(task.endpoint.spec));
-}
-
-function withDefaults(spec: EndpointSpec | null): EndpointSpec {
-  return spec ?? { mode: "VIP", ports: [] };
-}
-
 function hasImage(task: Task): boolean {
   const order = taskStateOrder(observedState(task));
   return order >= taskStateOrder("READY") && order <= taskStateOrder("RUNNING");
-}
-
-function withCredentialsOf(spec: TaskSpec, wanted: TaskSpec): TaskSpec {
-  if (spec.container === null || wanted.container === null) return spec;
-  return {
-    ...spec,
-    container: { ...spec.container, registryAuth: wanted.container.registryAuth },
-  };
 }

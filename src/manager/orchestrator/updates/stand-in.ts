@@ -1,9 +1,9 @@
-import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isBarred } from "../../../model/handover/bars.ts";
 import { isJob } from "../../../model/service-mode.ts";
+import { asksTheSame } from "../../../model/specs/same-specs.ts";
 import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { mayRestart } from "../restart-policy.ts";
@@ -37,7 +37,7 @@ export function fallbackOf(service: Service, slot: Slot): Task | undefined {
     (task) => runningAtMs(task) !== undefined || (!startFirst && wasStarted(task)),
   );
   if (started === undefined || specVersionOf(started) === version) return undefined;
-  if (isDeepStrictEqual(started.spec, service.spec?.task)) return undefined;
+  if (asksTheSame(started.spec, service.spec?.task)) return undefined;
   const last = slot.tasks.findLast((task) => specVersionOf(task) === specVersionOf(started));
   // A node that has had no task of a global service for several updates must not return to what it ran then.
   const writtenAt = last?.meta?.version?.index ?? 0;

@@ -7,6 +7,7 @@ import type { UpdateState } from "../../../gen/skep/UpdateState.ts";
 import type { UpdateTraffic } from "../../../gen/skep/UpdateTraffic.ts";
 import { updateReasonOf, updateState } from "../../../model/reasons.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
+import { asksTheSame } from "../../../model/specs/same-specs.ts";
 import { timestampMs, toTimestamp } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
 import { specVersionOf } from "../task-facts.ts";
@@ -93,8 +94,7 @@ export function failUpdate(
     return setStatus(service, "ROLLBACK_PAUSED", cause, { startedAtMs: startedAtMs(service) });
   }
   // After `service scale` amid the update, a rollback would spread the failing tasks' spec, and nothing would judge it.
-  const isFutile =
-    failure !== "" && isDeepStrictEqual(service.previousSpec?.task, service.spec?.task);
+  const isFutile = failure !== "" && asksTheSame(service.previousSpec?.task, service.spec?.task);
   if (action === "ROLLBACK_UPDATE" && service.previousSpec !== null && !isFutile) {
     return {
       kind: "rollBack",
