@@ -14,6 +14,18 @@ export interface Problem {
   readonly kind?: "missing-file";
 }
 
+/** A value that Skep 0.5.0 has read differently from Compose. It is undefined where a reading does not set it. */
+export interface Correction {
+  readonly location: SourceLocation;
+  readonly name: string;
+  readonly value: string | undefined;
+  readonly former: string | undefined;
+  /** Why Compose's reading may not be what the author has meant, with a way out. */
+  readonly doubt: string | undefined;
+  /** The service that gets it from `env_file`. */
+  readonly service?: string | undefined;
+}
+
 /** Formats a location as "compose.yml:3:5". */
 function locationText({ file, line, column }: SourceLocation): string {
   return `${file}:${line}:${column}`;
@@ -23,6 +35,9 @@ function locationText({ file, line, column }: SourceLocation): string {
 export class Problems {
   readonly #errors: Problem[] = [];
   #warnings: Problem[] = [];
+
+  /** They become errors or warnings once they are compared with what runs. */
+  corrections: Correction[] = [];
 
   /** Whether the files are read for `skep deploy`. */
   readonly isUp: boolean;
@@ -41,6 +56,7 @@ export class Problems {
 
   /** Forgets the warnings about values that do not count, and those that repeat an earlier one in another place. */
   dropWarningsAt(locations: ReadonlySet<SourceLocation>): void {
+    this.corrections = this.corrections.filter(({ location }) => !locations.has(location));
     const seen = new Set<string>();
     this.#warnings = this.#warnings.filter(
       ({ location, message }) =>

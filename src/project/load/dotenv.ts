@@ -1,10 +1,13 @@
-import { SubstitutionError, substitute, type Variables } from "./substitute.ts";
+import { expand } from "./expand.ts";
+import { SubstitutionError, type Variables } from "./substitute.ts";
 
 /** A line of an env file. `value` is undefined when the line has only a name. */
 export interface Assignment {
   readonly name: string;
   readonly value: string | undefined;
   readonly line: number;
+  /** Why the value may not be what its author has meant, with a way out. */
+  readonly doubt?: string;
 }
 
 /** An error or warning about a line of an env file. It never quotes the line, which may have a password. */
@@ -22,23 +25,32 @@ export interface Dotenv {
   readonly warnings: readonly DotenvProblem[];
 }
 
-const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
+interface DotenvOptions {
+  /** Whether all variables are given, so that one which is not set is empty. Otherwise its reference stays. */
+  readonly knowsAll?: boolean;
+  /** Whether the user would not expect that `overrides` hides a line of this name. */
+  readonly isOwn?: (name: string) => boolean;
+  /** `A=#fff` keeps its value in any case. */
+  readonly keepsHash?: true;
+}
+
+const escapes = new Map(
+  Object.entries({ a: "\x07", b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v" }),
+);
+const keepDollars = "put the value in single quotes to keep every $";
 
 /**
- * Pure: parses the `NAME=value` and `NAME: value` lines of an env file (Compose specification, "env_file").
- * `export` is skipped, and `#`
- * after a blank starts a comment. Text in single quotes is literal; double quotes allow escapes and variables. Quoted
- * values may span lines. A `$` without a variable that is set stays unchanged, with a warning: other tools treat it
- * differently, and passwords contain it. A variable is looked up in `overrides`, the lines above, and `variables`.
- * `A=#fff` is empty unless `keepsHash` is set, because stacks run with that meaning, which is not Compose's.
+ * Pure: parses the `NAME=value` and `NAME: value` lines of an env file as Compose does. Text in single quotes is
+ * literal but for `\'`; double quotes allow escapes and variables. Quoted values may span lines. A variable is looked up
+ * in `overrides`, the lines above, and `variables`. A value that Compose refuses is taken as text, with a warning.
  */
 export function parseDotenv(
   text: string,
   variables: Variables,
   overrides?: Variables,
-  { keepsHash = false } = {},
+  options: DotenvOptions = {},
 ): Dotenv {
-  const reader = new DotenvReader(text.replaceAll(/\r\n?/g, "\n"), variables, keepsHash, overrides);
+  const reader = new DotenvReader(text.replaceAll(/\r\n?/g, "\n"), variables, options, overrides);
   while (reader.next());
   return reader;
 }
@@ -48,67 +60,87 @@ class DotenvReader implements Dotenv {
   readonly written: string[] = [];
   readonly problems: DotenvProblem[] = [];
   readonly warnings: DotenvProblem[] = [];
-  readonly #own = new Map<string, string>();
+  readonly #own = new Map<string, Assignment>();
   readonly #text: string;
   readonly #variables: Variables;
-  readonly #keepsHash: boolean;
+  readonly #overrides: Variables | undefined;
+  readonly #options: DotenvOptions;
+  /** The warnings about the present assignment. */
+  readonly #remarks = new Set<string>();
+  #doubt: string | undefined;
   #offset = 0;
   #line = 1;
 
-  constructor(text: string, variables: Variables, keepsHash: boolean, overrides?: Variables) {
-    this.#keepsHash = keepsHash;
+  constructor(text: string, variables: Variables, options: DotenvOptions, overrides?: Variables) {
     this.#text = text;
-    this.#variables = (name) => overrides?.(name) ?? this.#own.get(name) ?? variables(name);
+    this.#variables = variables;
+    this.#overrides = overrides;
+    this.#options = options;
   }
 
   /** Parses one assignment, comment or empty line. Returns false at the end of the text. */
   next(): boolean {
     if (this.#offset >= this.#text.length) return false;
     const [line, start] = [this.#line, this.#offset];
-    const [, name, equals] =
-      this.#take(
-        /[^\S\n]*(?:export[^\S\n]+)?(?:([^\s=#]+(?==)|[A-Za-z_][\w.-]*)[^\S\n]*(=[^\S\n]*|:[^\S\n]+)?)?/y,
-      ) ?? [];
-    const value = equals === undefined ? undefined : this.#value(line);
-    const rest = this.#restOfLine().trim();
-    this.#offset += 1;
-    this.#line += 1;
-    if (rest !== "" && !rest.startsWith("#")) {
+    this.#take(/[^\S\n]*(?:export[^\S\n]+)?/y);
+    const name = this.#take(/[\p{L}\p{N}_.[\]-]+(?=[\s=:#]|$)|[^\s=#]+(?==)/uy);
+    if (name && this.#sees(/:[\w.:-]+=/y))
+      this.#suspect("the name ends at the colon; give the file format: raw, or write NAME=value");
+    const value = name && this.#take(/[^\S\n]*[=:][^\S\n]*/y) ? this.#value() : undefined;
+    const endsLine = this.#sees(/[^\S\n]*(#|\n|$)/y);
+    if (endsLine || value === undefined) this.#take(/[^\n]*/y);
+    else this.#suspect("the value ends at its closing quote; put all of it in one pair of quotes");
+    const written = this.#text.slice(start, this.#offset);
+    if (!endsLine && value === undefined)
       this.problems.push({ line, message: "this line is not NAME=value" });
-    } else if (name !== undefined) {
-      if (value !== undefined) this.#own.set(name, value);
-      this.assignments.push({ name, value, line });
-      this.written.push(this.#text.slice(start, this.#offset - 1));
-    }
+    else if (name) this.#add({ name, value, line }, written);
+    this.#line += (written + this.#take(/\n/y)).split("\n").length - 1;
     return true;
   }
 
-  #value(line: number): string {
+  #add(plain: Assignment, written: string): void {
+    const { name, value, line } = plain;
+    const assignment = this.#doubt ? { ...plain, doubt: this.#doubt } : plain;
+    if (value !== undefined) this.#own.set(name, assignment);
+    this.assignments.push(assignment);
+    this.written.push(written);
+    for (const remark of this.#remarks) this.warnings.push({ line, message: `${name}: ${remark}` });
+    this.#remarks.clear();
+    this.#doubt = undefined;
+  }
+
+  #value(): string {
     const quote = this.#text.charAt(this.#offset);
-    const end = quote === "'" || quote === '"' ? this.#closing(quote) : -1;
-    // In `"a" b` the quotes are a part of the value.
-    const lineEnd = /[^\S\n]*(#|\n|$)/y;
-    lineEnd.lastIndex = end + 1;
-    if (end < 0 || !lineEnd.test(this.#text)) {
-      const hasHash = this.#text.startsWith("=#", this.#offset - 1);
-      const message =
-        "this # begins a comment, so the value is empty; put the value in quotes to keep it, as Compose does, or a blank before the #";
-      if (hasHash && !this.#keepsHash) this.warnings.push({ line, message });
-      const blank = hasHash && this.#keepsHash ? "" : " ";
-      return this.#filled(withoutComment(blank + this.#restOfLine()), line);
-    }
+    if (quote !== "'" && quote !== '"') return this.#unquoted();
+    const end = this.#closing(quote);
     const inside = this.#text.slice(this.#offset + 1, end);
+    const isClosed = end > 0 && this.#sees(/[^\S\n]*(#|\n|$)/y, end + 1);
+    // A path of Windows may end in a backslash.
+    const path = isClosed ? "" : this.#take(/'[^']*'(?=[^\S\n]*(#|\n|$))/y);
+    if (path) {
+      this.#remarks.add("Compose takes \\' for a quote in the value; use double quotes and \\\\");
+      return path.slice(1, -1);
+    }
+    const nextName = /[^\S\n]*[\p{L}\p{N}_.[\]-]+[^\S\n]*([=:\n]|$)/uy;
+    if (!isClosed && !(end > 0 && this.#sees(nextName, end + 1))) {
+      this.#remarks.add("the quotes do not enclose the whole value, so they are a part of it");
+      return this.#unquoted();
+    }
     this.#offset = end + 1;
-    this.#line += inside.split("\n").length - 1;
-    if (quote === "'") return inside;
-    if (!inside.includes("\\")) return this.#filled(inside, line);
-    const typed = unescaped(inside, "$");
-    return this.#filled(unescaped(inside, "$$"), line, typed);
+    if (quote === "'") return inside.replaceAll("\\'", "'");
+    return this.#filled(unescaped(inside, "$$"), unescaped(inside, "$"));
+  }
+
+  #unquoted(): string {
+    const before = this.#text.charAt(this.#offset - 1);
+    const [text = ""] = this.#take(/[^\n]*/y).split(" #", 1);
+    if (/\s#/.test(before + text))
+      this.#suspect("the # is a part of the value; move the comment away, or quote the value");
+    return this.#filled(text.trimEnd());
   }
 
   // The offset of the closing quote; -1 when the quote is not closed.
   #closing(quote: string): number {
-    if (quote === "'") return this.#text.indexOf(quote, this.#offset + 1);
     for (let index = this.#offset + 1; index < this.#text.length; index += 1) {
       if (this.#text[index] === "\\") index += 1;
       else if (this.#text[index] === quote) return index;
@@ -116,52 +148,65 @@ class DotenvReader implements Dotenv {
     return -1;
   }
 
-  #filled(text: string, line: number, typed = text): string {
-    const warn = (problem: string): void => {
-      const hint = "put the value in single quotes to keep every $";
-      this.warnings.push({ line, message: `${problem}; ${hint}` });
-    };
-    if (typed.includes("$$")) warn("$$ is read as one $");
-    const unsetNames = new Set<string>();
+  #filled(text: string, typed = text): string {
+    if (typed.includes("$$")) this.#remarks.add(`$$ is read as one $; ${keepDollars}`);
     try {
-      return substitute(text, this.#variables, (_, whole) => {
-        // Without braces it is usually the rest of a password.
-        unsetNames.add(whole.endsWith("}") ? whole : "a $name in this value");
-        return whole;
-      });
+      const value = expand(
+        text,
+        (name) => this.#lookUp(name),
+        (_, reference) => this.#unset(reference),
+      );
+      if (value !== undefined) return value;
+      this.#suspect(`a \${ begins no variable, so the value stays unchanged; ${keepDollars}`);
     } catch (error) {
       if (!(error instanceof SubstitutionError)) throw error;
-      if (error.isRequired) this.problems.push({ line, message: error.message });
-      else warn("a $ here is not part of a variable name, so the value stays unchanged");
-      return typed;
-    } finally {
-      const names = [...unsetNames].join(", ");
-      if (unsetNames.size > 0) warn(`no variable is set for ${names}, so the text stays unchanged`);
+      this.problems.push({ line: this.#line, message: error.message });
     }
+    return typed;
   }
 
-  #restOfLine(): string {
-    const end = this.#text.indexOf("\n", this.#offset);
-    const rest = this.#text.slice(this.#offset, end < 0 ? undefined : end);
-    this.#offset += rest.length;
-    return rest;
+  #lookUp(name: string): string | undefined {
+    const [outer, own] = [this.#overrides?.(name), this.#own.get(name)];
+    if (outer === undefined || outer === own?.value) this.#doubt ??= own?.doubt;
+    else if (own && this.#options.isOwn?.(name))
+      this.#suspect(
+        `it takes ${name} from the shell, .env or environment, and not from line ${own.line}; rename one of the two, or write the value out`,
+      );
+    return outer ?? own?.value ?? this.#variables(name);
   }
 
-  #take(pattern: RegExp): RegExpExecArray | null {
-    pattern.lastIndex = this.#offset;
-    const match = pattern.exec(this.#text);
-    this.#offset += match?.[0].length ?? 0;
-    return match;
+  #unset(reference: string): string {
+    const { knowsAll } = this.#options;
+    const result = `${knowsAll ? "it is left out" : "the text stays unchanged"}; ${keepDollars}`;
+    if (reference.endsWith("}"))
+      this.#remarks.add(`no variable is set for ${reference}, so ${result}`);
+    // Without braces it is usually the rest of a password.
+    else this.#suspect(`no variable is set for a $name in this value, so ${result}`);
+    return knowsAll ? "" : reference;
+  }
+
+  #suspect(doubt: string): void {
+    this.#doubt = doubt;
+    this.#remarks.add(doubt);
+  }
+
+  #sees(pattern: RegExp, offset = this.#offset): boolean {
+    pattern.lastIndex = offset;
+    return pattern.test(this.#text);
+  }
+
+  #take(pattern: RegExp): string {
+    const start = this.#offset;
+    if (this.#sees(pattern)) this.#offset = pattern.lastIndex;
+    return this.#text.slice(start, this.#offset);
   }
 }
 
+// `\0101` is an octal code. Compose drops the zero of any other `\0`.
 function unescaped(text: string, dollar: string): string {
-  return text.replaceAll(/\\([\s\S])/g, (_, char: string) =>
-    char === "$" ? dollar : (escapes[char] ?? char),
-  );
-}
-
-function withoutComment(text: string): string {
-  const comment = /\s#/.exec(text);
-  return (comment === null ? text : text.slice(0, comment.index)).trim();
+  return text.replaceAll(/\\(0[0-3][0-7]{2}|[0abfnrtv$"\\])/g, (_, code: string) => {
+    if (code.length > 1) return String.fromCharCode(Number.parseInt(code, 8));
+    if (code === "0") return "\\";
+    return code === "$" ? dollar : (escapes.get(code) ?? code);
+  });
 }

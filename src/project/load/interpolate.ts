@@ -1,4 +1,5 @@
-import { Problems } from "../problems.ts";
+import { Problems, type SourceLocation } from "../problems.ts";
+import { expand } from "./expand.ts";
 import { SubstitutionError, substitute, type Variables } from "./substitute.ts";
 import type { Entry, MapTree, Tree } from "./tree.ts";
 
@@ -38,18 +39,9 @@ function filled(tree: Tree, variables: Variables, problems: Problems, hasUserKey
     case "scalar": {
       if (typeof tree.value !== "string" || !tree.value.includes("$")) return tree;
       try {
-        const text = substitute(
-          tree.value,
-          variables,
-          (name, typed, isKept) => {
-            const result = isKept
-              ? `${typed} stays in the default`
-              : "it is replaced by an empty string";
-            problems.warn(tree.location, `variable ${name} is not set, so ${result}`);
-            return "";
-          },
-          problems.isUp,
-        );
+        const text =
+          (problems.isUp ? asCompose(tree.value, tree.location, variables, problems) : undefined) ??
+          substitute(tree.value, variables, warnOfUnset(tree.location, problems), problems.isUp);
         return { ...tree, value: text, text };
       } catch (error) {
         if (!(error instanceof SubstitutionError)) throw error;
@@ -57,5 +49,44 @@ function filled(tree: Tree, variables: Variables, problems: Problems, hasUserKey
         return tree;
       }
     }
+  }
+}
+
+function warnOfUnset(location: SourceLocation, problems: Problems) {
+  return (name: string, typed: string, isKept = false): string => {
+    const result = isKept ? `${typed} stays in the default` : "it is replaced by an empty string";
+    problems.warn(location, `variable ${name} is not set, so ${result}`);
+    return "";
+  };
+}
+
+function asCompose(
+  text: string,
+  location: SourceLocation,
+  variables: Variables,
+  problems: Problems,
+): string | undefined {
+  const value = expand(text, variables, warnOfUnset(location, problems));
+  const former = formerValue(text, variables) ?? value;
+  if (value === undefined && former !== undefined)
+    problems.warn(location, "Compose refuses a default in this text; move it into .env");
+  if (value === undefined || former === undefined || former === value) return value;
+  // The readings differ only in defaults.
+  const names = new Set(text.match(/(?<=\$\{)\w+(?=:?[-?+])/g));
+  const name = `the text with ${[...names].join(", ")}`;
+  const doubt =
+    former.split("$").length > value.split("$").length
+      ? `a $ in a default is no longer kept; write $$ for each dollar sign, and \${NAME} for a variable`
+      : undefined;
+  problems.corrections.push({ location, name, value, former, doubt });
+  return value;
+}
+
+function formerValue(text: string, variables: Variables): string | undefined {
+  try {
+    return substitute(text, variables, undefined, true);
+  } catch (error) {
+    if (error instanceof SubstitutionError) return undefined;
+    throw error;
   }
 }

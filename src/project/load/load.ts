@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import type { Problems, SourceLocation } from "../problems.ts";
-import { type Assignment, parseDotenv } from "./dotenv.ts";
+import { envVariables } from "./env-layers.ts";
 import { type OpenFile, resolveExtends } from "./extend.ts";
 import { interpolate } from "./interpolate.ts";
 import { absolute, toLongForms } from "./long-forms.ts";
@@ -8,6 +8,8 @@ import { mergeFiles, withoutResets } from "./merge.ts";
 import { parseFile } from "./parse.ts";
 import type { Variables } from "./substitute.ts";
 import { child, list, type MapTree, map, type Tree, textOf, withChild } from "./tree.ts";
+
+export { envVariables };
 
 /** Access to text files. */
 export interface Files {
@@ -53,25 +55,6 @@ export function loadTree(
   }
   const tree = withoutResets(merged);
   return { tree: tree.kind === "map" ? tree : merged, variables };
-}
-
-/** The environment takes precedence over env files, and a later file over an earlier one, whose variables it may use. */
-export function envVariables(
-  envFiles: readonly ComposeSource[],
-  environment: Variables,
-  problems: Problems,
-): Variables {
-  const values = new Map<string, string>();
-  const variables: Variables = (name) => environment(name) ?? values.get(name);
-  // For Compose, `TAG=2` in the environment also changes a line `IMAGE=web:$TAG` below `TAG=1`.
-  const overrides = problems.isUp ? environment : undefined;
-  for (const { file, text, isFallback } of envFiles) {
-    const fixed = new Set(isFallback ? values.keys() : []);
-    const first = isFallback ? variables : overrides;
-    for (const { name, value } of assignmentsOf(text, file, variables, problems, first))
-      if (value !== undefined && !fixed.has(name)) values.set(name, value);
-  }
-  return variables;
 }
 
 interface OpenedFile extends ComposeSource {
@@ -269,24 +252,6 @@ class Loader {
       this.#problems.error(location, `there is no file ${path}`, "missing-file");
     return text;
   }
-}
-
-/** Parses the assignments of an env file, and reports its errors and warnings with their lines. */
-export function assignmentsOf(
-  text: string,
-  file: string,
-  variables: Variables,
-  problems: Problems,
-  overrides?: Variables,
-): readonly Assignment[] {
-  const parsed = parseDotenv(text, variables, overrides);
-  for (const { line, message } of parsed.problems) {
-    problems.error({ file, line, column: 1 }, message);
-  }
-  for (const { line, message } of parsed.warnings) {
-    problems.warn({ file, line, column: 1 }, message);
-  }
-  return parsed.assignments;
 }
 
 function textsOf(

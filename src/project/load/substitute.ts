@@ -16,6 +16,11 @@ export class SubstitutionError extends Error {
     super(message);
     this.isRequired = isRequired;
   }
+
+  static required(name: string, reason: string): SubstitutionError {
+    const message = `required variable ${name} is missing a value${reason && `: ${reason}`}`;
+    return new SubstitutionError(message, true);
+  }
 }
 
 const depthMax = 20;
@@ -115,12 +120,7 @@ class Substitution {
     }
     this.#offset += 1;
     if (!isUsed) return "";
-    if (action === "?" && !isSet) {
-      throw new SubstitutionError(
-        `required variable ${name} is missing a value${word === "" ? "" : `: ${word}`}`,
-        true,
-      );
-    }
+    if (action === "?" && !isSet) throw SubstitutionError.required(name, word);
     if (usesWord) return word;
     return action === "+" ? "" : (value ?? "");
   }

@@ -2,7 +2,8 @@ import { must } from "../../base/assert.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { defined } from "../../base/defined.ts";
 import { errorMessage } from "../../base/errors.ts";
-import { assignmentsOf, type ComposeSource, type Files, loadTree } from "../load/load.ts";
+import { layeredValues } from "../load/env-layers.ts";
+import { type ComposeSource, type Files, loadTree } from "../load/load.ts";
 import type { Variables } from "../load/substitute.ts";
 import { objectName } from "../names.ts";
 import { Problems } from "../problems.ts";
@@ -16,6 +17,7 @@ import type { StackFile, StackModel } from "../schema/stack-model.ts";
 import { seccompFileOf, seccompOption } from "../values/security-options.ts";
 import type { Surroundings } from "./container.ts";
 import { noContext, type UpContext } from "./draft.ts";
+import { reportCorrections } from "./older-values.ts";
 import { decodeUpProject, finishUpModel } from "./up-project.ts";
 
 /** Access to files. */
@@ -76,6 +78,7 @@ export function readStack(
     secrets: reader.contents("secret", named(project.secrets), project, context),
     configs: reader.contents("config", named(project.configs), project, context),
   };
+  reportCorrections(model, context, problems);
   return { model: up ? finishUpModel(model, context) : model, problems, variables };
 }
 
@@ -111,9 +114,7 @@ class ContentReader {
       assignments: (path) => {
         const text = textOf(this.#files, path);
         if (text === undefined) return undefined;
-        return Object.fromEntries(
-          this.#dotenv(text, path).map(([name, value = ""]) => [name, value]),
-        );
+        return layeredValues([{ file: path, text }], this.#environment, this.#problems);
       },
     };
   }
@@ -121,31 +122,28 @@ class ContentReader {
   // The service's `environment` takes precedence over env files. Names without a value get the client's value.
   service(service: ProjectService, project: Project): StackModel["services"][number] {
     const { environment: ownVariables, env_file: envFiles = [], ...fields } = service.fields;
-    const environment: Record<string, string | null> = {};
     const stored =
       envFiles.length > 0 ? this.#files.storedFor?.(service, project.services) : undefined;
-    for (const { path = "", required = true, format } of envFiles) {
+    const layers = envFiles.flatMap(({ path = "", required = true, format }) => {
       const text = textOf(this.#files, path, "env_file");
-      if (text === undefined) {
-        if (required) {
-          const location = locationOf(service, "env_file");
-          this.#problems.error(
-            location,
-            `services.${service.name}.env_file: there is no file ${path}`,
-            "missing-file",
-          );
-        }
-        continue;
-      }
-      for (const [name, value] of format === "raw"
-        ? rawLines(text)
-        : this.#dotenv(text, path, stored)) {
-        const resolved = value ?? this.#environment(name);
-        if (resolved !== undefined) environment[name] = resolved;
-      }
-    }
+      if (text !== undefined) return { file: path, text, isRaw: format === "raw" };
+      const message = `services.${service.name}.env_file: there is no file ${path}`;
+      if (required) this.#problems.error(locationOf(service, "env_file"), message, "missing-file");
+      return [];
+    });
+    const own = new Map(Object.entries(ownVariables ?? {}));
+    const environment: Record<string, string | null> = layeredValues(
+      layers,
+      this.#environment,
+      this.#problems,
+      {
+        name: service.name,
+        stored: (name) => stored?.get(name),
+        environment: (name) => own.get(name) ?? undefined,
+      },
+    );
     for (const [name, value] of stored ?? []) environment[name] = value;
-    for (const [name, value] of Object.entries(ownVariables ?? {})) {
+    for (const [name, value] of own) {
       environment[name] = value ?? this.#environment(name) ?? null;
     }
     return {
@@ -238,35 +236,12 @@ class ContentReader {
       return [];
     }
   }
-
-  #dotenv(
-    text: string,
-    path: string,
-    stored?: ReadonlyMap<string, string>,
-  ): [string, string | undefined][] {
-    const assignments = assignmentsOf(text, path, this.#environment, this.#problems, (name) =>
-      stored?.get(name),
-    );
-    return assignments.map(({ name, value }) => [name, value]);
-  }
 }
 
 function textOf(files: StackFiles, path: string, use?: EnvUse): string | undefined {
   if (files.readText) return files.readText(path, use);
   const bytes = files.readBytes(path);
   return bytes === undefined ? undefined : decodeText(bytes, path);
-}
-
-// Docker's format "raw": everything after the first "=" is the value.
-function rawLines(text: string): [string, string | undefined][] {
-  return text.split("\n").flatMap((line): [string, string | undefined][] => {
-    const trimmed = line.trimStart();
-    if (trimmed === "" || trimmed.startsWith("#")) return [];
-    const index = trimmed.indexOf("=");
-    return index < 0
-      ? [[trimmed.trim(), undefined]]
-      : [[trimmed.slice(0, index), trimmed.slice(index + 1)]];
-  });
 }
 
 // An external object without a name is named after its key.

@@ -146,7 +146,7 @@ describe("env files", () => {
     },
     { given: "$apr1$x$SET", want: "$apr1$xset", warns: /for a \$name in this value, so the text/ },
     { given: '"a${NONE}\\t"', want: "a${NONE}\t", warns: /for \$\{NONE\}/ },
-    { given: "cost $5", want: "cost $5", warns: /is not part of a variable name/ },
+    { given: "cost ${5", want: "cost ${5", warns: /begins no variable/ },
     { given: "a$$b", want: "a$b", warns: /\$\$ is read as one \$; put the value in single quotes/ },
   ];
   for (const { given, want, warns } of dollars) {

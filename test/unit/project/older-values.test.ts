@@ -1,0 +1,100 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the variables of compose files look like this
+import assert from "node:assert/strict";
+import type { ServiceSpecJson } from "../../../src/api/wire/service.ts";
+import { noContext } from "../../../src/project/meaning/draft.ts";
+import { readStack } from "../../../src/project/meaning/read-stack.ts";
+import { type Problem, problemLine } from "../../../src/project/problems.ts";
+
+type Given = Partial<Record<".env" | "a.env" | "b.env" | "keys", string>>;
+
+describe("values that Skep 0.5.0 has read differently", () => {
+  const keys = "environment: { V: 'x/${W}' }";
+  const table: { given: Given; former: string; want: string; names?: string; stops?: RegExp }[] = [
+    { given: { "b.env": "V=#fff" }, former: "", want: "#fff" },
+    { given: { "b.env": 'V="\\d+"' }, former: "d+", want: "\\d+" },
+    { given: { "b.env": "V='it\\'s'" }, former: "'it\\'s'", want: "it's" },
+    { given: { "b.env": "V=u:${NONE}@" }, former: "u:${NONE}@", want: "u:@" },
+    { given: { "a.env": "P=pw", "b.env": "V=u:$P" }, former: "u:$P", want: "u:pw" },
+    { given: { ".env": "W=#fff", keys }, former: "x/", want: "x/#fff", names: "/p/.env:1:1: W " },
+    { given: { "b.env": "V=pw1$ss" }, former: "pw1$ss", want: "pw1", stops: /single quotes/ },
+    { given: { "b.env": "V= # none" }, former: "", want: "# none", stops: /move the comment/ },
+    { given: { "b.env": 'V="x1" y' }, former: '"x1" y', want: "x1", stops: /one pair of quotes/ },
+    {
+      given: { ".env": "P=dev", "b.env": "P=prod\nV=u:$P" },
+      former: "u:prod",
+      want: "u:dev",
+      names: "/p/b.env:2:1: V ",
+      stops: /not from line 1/,
+    },
+    {
+      given: { ".env": "P=pw1$ss\nW=$P", keys },
+      former: "x/pw1$ss",
+      want: "x/pw1",
+      names: "/p/.env:2:1: W ",
+      stops: /single quotes/,
+    },
+    {
+      given: { keys: "environment: { V: '${H:-$2y$05$abc}' }" },
+      former: "$2y$05$abc",
+      want: "$2y$05",
+      names: "compose.yaml:5:23: the text with H ",
+      stops: /write \$\$/,
+    },
+  ];
+  for (const { given, former, want, names = "/p/b.env:1:1: V ", stops } of table) {
+    it(`${stops ? "stop the deploy" : "are named"} while they run: ${JSON.stringify(given)}`, () => {
+      const { errors, warnings } = read(given, `V=${former}`);
+      assert.deepEqual([errors.length, warnings.length], stops ? [1, 0] : [0, 1]);
+      const [line = ""] = [...errors, ...warnings];
+      assert.ok(line.startsWith(names) && !line.includes(want), line);
+      if (stops) assert.match(line, stops);
+      const silent = { value: want, errors: [], warnings: [] };
+      assert.deepEqual(read(given, `V=${want}`), silent);
+      assert.deepEqual(read(given), silent);
+      assert.deepEqual(read(given, `V=${former}`, "deploy"), { ...silent, value: former });
+    });
+  }
+
+  it("are not named if nothing uses them", () => {
+    const given = {
+      ".env": "U=#f",
+      "a.env": "V=#f\nW=#f",
+      "b.env": "V=1",
+      keys: "environment: [W=1]",
+    };
+    assert.deepEqual(read(given, "V=1"), { value: "1", errors: [], warnings: [] });
+  });
+
+  it("do not take a name with a colon from a service", () => {
+    const { errors } = read({ "b.env": "Log:Level=1" }, "Log:Level=1");
+    assert.match(errors.join(), /Log:Level is read as .* format: raw/);
+  });
+
+  it("do not shorten a secret, which no spec shows", () => {
+    const given = { ".env": "W=p$ss", keys: "secrets: [s]\nsecrets: { s: { environment: W } }" };
+    assert.match(read(given, "V=1").errors.join(), /W is read as .* single quotes/);
+  });
+});
+
+function read(given: Given, running?: string, purpose: "up" | "deploy" = "up") {
+  const text = `services:\n  web:\n    image: web\n    env_file: [a.env, b.env]\n    ${given.keys ?? ""}`;
+  const readBytes = (path: string) => Buffer.from(given[path.slice(3) as keyof Given] ?? "");
+  const spec = { Name: "p_web", TaskTemplate: { ContainerSpec: { Image: "web", Env: [running] } } };
+  const present = running ? [spec as unknown as ServiceSpecJson] : [];
+  const context = { ...noContext, stack: "p", present };
+  const sources = [{ file: "compose.yaml", text }];
+  const { model, problems } = readStack(
+    sources,
+    "/p",
+    () => undefined,
+    { readBytes },
+    purpose,
+    context,
+  );
+  const isCorrection = ({ message }: Problem) => message.includes("0.5.0");
+  return {
+    value: model.services[0]?.fields.environment?.["V"],
+    errors: problems.errors.map(problemLine),
+    warnings: problems.warnings.filter(isCorrection).map(problemLine),
+  };
+}
