@@ -28,7 +28,7 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
     },
     {
       words: { rollback: "Return the project's stack to an earlier release" },
-      load: async () => (await import("./deploy/stack-releases.ts")).addRollback,
+      load: async () => (await import("./deploy/rollback.ts")).addRollback,
     },
     {
       words: { env: "Manage the variables that the cluster keeps for a stack" },

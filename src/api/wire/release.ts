@@ -17,6 +17,8 @@ export interface ReleaseOptionsJson {
   readonly RequestID?: string;
   /** Who says that they deploy, such as "ann@laptop". It is recorded only where the daemon knows no name. */
   readonly Client?: string;
+  /** As the stack's values had it before the plan was made. The request fails if the stack has changed since. */
+  readonly Revision?: string | undefined;
   /** How long a service may go without progress, in nanoseconds. The default is 10 minutes. */
   readonly Timeout?: number;
   /** Which other services of the stack are removed. The default is those of the present release. */
@@ -183,6 +185,8 @@ export interface ReleaseCreatedJson {
   readonly Warnings: readonly string[];
   /** The warnings which say that a service no longer finds its data. */
   readonly DataChanges?: readonly string[];
+  /** In the dry run of a rollback: what the earlier release was made from. */
+  readonly Inputs?: InputsJson;
 }
 
 export function isUnderWay({ State }: ReleaseJson): boolean {

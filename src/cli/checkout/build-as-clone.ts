@@ -29,9 +29,10 @@ export async function buildAsClone(
 ): Promise<Result> {
   const { checkout, releases } = files.turn;
   const wasInGit = releases.some(({ Place }) => Place?.Checkout?.CommitTime);
-  if (!checkout.hasGit && !wasInGit) return await send(call);
+  if (!checkout.hasGit && !wasInGit && !files.turn.isPreview) return await send(call);
   const image = call.query.get("t") ?? "";
   const hidden = new Set<string>();
+  const isWithheld = (path: string) => !files.lacked.has(path) && files.turn.isWithheld(path);
   const clean: ContextView = {
     name: "clean",
     added: files.lacked,
@@ -41,7 +42,7 @@ export async function buildAsClone(
       // In dist/vendor, a bundler has put what shall be served.
       const isMade = isLitter(name) || (isInstalled(name) && !checkout.isIgnored(dirname(path)));
       if (name === ".git" || (isMade && checkout.isIgnored(path))) hidden.add(path);
-      return hidden.has(path);
+      return hidden.has(path) || isWithheld(path);
     },
   };
   const query = new URLSearchParams(call.query);
@@ -66,11 +67,14 @@ export async function buildAsClone(
   if (found.ID !== "" && ![...hidden].some((path) => isFreshInstall(files.turn, path)))
     return needsTag ? await send({ ...call, view: clean }) : found;
   // Before 0.5.0, keys were made of the files as they are.
-  const mayBeFormer = kept.length === 0 && (found.HasFormerKey || found.BuildKey === undefined);
+  const mayBeFormer =
+    kept.length === 0 &&
+    !files.turn.isPreview &&
+    (found.HasFormerKey || found.BuildKey === undefined);
   const former = mayBeFormer ? await send({ ...call, query }) : undefined;
   if (former?.ID) return withInputsOf(found, former);
   for (const { directory } of reads.keys()) files.noteNewImage(image, directory);
-  const view = hidden.size > 0 ? { ...clean, name: "whole", isHidden: () => false } : clean;
+  const view = hidden.size > 0 ? { ...clean, name: "whole", isHidden: isWithheld } : clean;
   return withInputsOf(found, await send({ ...call, view }));
 }
 

@@ -47,10 +47,11 @@ export class BuildFiles {
   constructor(stack: string, turn: Turn, stored: readonly StoredFile[]) {
     const { checkout } = turn;
     const at = (path: string) => join(checkout.top, path);
+    const exists = (path: string) => existsSync(at(path)) && !turn.isWithheld(at(path));
     [this.turn, this.#stack, this.#before] = [turn, stack, archiveOf(stored)];
     const wanted = stored.filter(({ path }) => !checkout.isDropped(at(path)));
     const own = [...new Set(wanted.flatMap(({ path }) => [path, ...parentsOf(path)]))]
-      .filter((path) => existsSync(at(path)))
+      .filter((path) => exists(path))
       .map((path) => ({
         path,
         type: lstatSync(at(path)).isDirectory() ? ("folder" as const) : ("file" as const),
@@ -62,7 +63,7 @@ export class BuildFiles {
     const isPrivate = (path: string) =>
       absent.has(path) || !checkout.hasGit || checkout.isIgnored(at(path));
     const staying = wanted.filter(
-      ({ path }) => isPrivate(path) && (absent.has(path) || existsSync(at(path))),
+      ({ path }) => isPrivate(path) && (absent.has(path) || exists(path)),
     );
     this.#files = new Map(staying.map((file) => [file.path, file]));
     // A deployer can write the secret, and must not add other files to an administrator's build.
@@ -70,9 +71,7 @@ export class BuildFiles {
     const lacked = staying.filter(({ path, content }) => absent.has(path) && content !== tooLarge);
     const ignored = checkout.wouldIgnore(lacked.map(asked));
     const given = lacked.filter((file) => !checkout.hasGit || ignored.has(asked(file)));
-    const parents = given
-      .flatMap(({ path }) => parentsOf(path))
-      .filter((path) => !existsSync(at(path)));
+    const parents = given.flatMap(({ path }) => parentsOf(path)).filter((path) => !exists(path));
     const all = [...parents.map((path) => ({ ...blank, path })), ...given];
     this.lacked = new Map(all.map((file) => [at(file.path), file]));
     this.#missing = [...absent].map(at).filter((path) => !this.lacked.has(path));

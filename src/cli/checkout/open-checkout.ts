@@ -6,6 +6,7 @@ import type { Checkout } from "../../project/checkout/checkout.ts";
 import { gitIgnored, gitWouldIgnore } from "../../project/checkout/git-ignored.ts";
 import { isWithin } from "../../project/schema/project-paths.ts";
 import type { Finding } from "../../project/undoing/finding.ts";
+import type { Preview } from "../project/preview.ts";
 
 /** One deploy from a checkout. Its steps add what they find. */
 export interface Turn {
@@ -13,6 +14,9 @@ export interface Turn {
   readonly place: ProjectPlaceJson;
   /** Newest first. */
   readonly releases: readonly ReleaseJson[];
+  readonly isPreview: boolean;
+  /** Whether a preview does not get this path of the repository. */
+  readonly isWithheld: (path: string) => boolean;
   readonly findings: Finding[];
   readonly pathLabels: Record<string, string>;
   /** The paths of `--drop-file` at which the cluster has had nothing so far. */
@@ -24,6 +28,7 @@ export function openTurn(
   folder: string,
   place: ProjectPlaceJson,
   releases: readonly ReleaseJson[],
+  preview: Preview,
   drops: readonly string[] = [],
 ): Turn {
   const isIgnored = gitIgnored(folder);
@@ -50,5 +55,15 @@ export function openTurn(
       return named.length > 0;
     },
   };
-  return { checkout, place, releases, findings: [], pathLabels: {}, unusedDrops };
+  const isWithheld = (path: string) => isWithin(path, top) && preview.isWithheld(path);
+  return {
+    checkout,
+    place,
+    releases,
+    isPreview: preview.kind !== undefined,
+    isWithheld,
+    findings: [],
+    pathLabels: {},
+    unusedDrops,
+  };
 }

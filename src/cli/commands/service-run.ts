@@ -3,14 +3,15 @@ import { ClusterError } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { resolveChoices } from "../../project/plan/resolve-images.ts";
 import { invalid, parseChoice } from "../../project/values/values.ts";
+import { deploy } from "../deploy/pipeline.ts";
 import { withTool } from "../deploy/run-tool.ts";
-import { defaultTimeout } from "../deploy/stack-releases.ts";
+import { defaultTimeout } from "../deploy/submit.ts";
 import type { ProjectFlags } from "../project/open-project.ts";
 import { attendRun, processOf, refused } from "../relay/attend-run.ts";
 import { checkExecOptions, type ExecOptions } from "../relay/exec.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
-import { deploy, withImageFlags } from "./deploy.ts";
+import { withImageFlags } from "./deploy.ts";
 
 interface RunOptions extends ExecOptions, ProjectFlags {
   entrypoint?: string;

@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { hiddenValue } from "../../api/syntax/diff-values.ts";
 import { maskJson } from "../../api/syntax/variables/mask.ts";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -10,18 +11,17 @@ import { hasChanges, type StackPlan } from "../../project/plan/plan-stack.ts";
 import { diffText, placementText } from "../../project/plan/print-diff.ts";
 import { resolveChoices } from "../../project/plan/resolve-images.ts";
 import { parseChoice, parseDuration } from "../../project/values/values.ts";
-import { withDropFlag } from "../checkout/guard-release.ts";
+import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
+import { withDropFlag } from "../checkout/undo-guard.ts";
 import { buildImages } from "../deploy/build-images.ts";
 import { type DiffSession, diffSession } from "../deploy/diff-json.ts";
+import { deploy as deployProject } from "../deploy/pipeline.ts";
 import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-values.ts";
-import {
-  addStackReleases,
-  changesExitCode,
-  diffReleases,
-  type ReleaseFlags,
-} from "../deploy/stack-releases.ts";
+import { addStackReleases, diffReleases } from "../deploy/stack-releases.ts";
 import { addStackRemoval } from "../deploy/stack-removal.ts";
 import { addStopAndStart } from "../deploy/stop-and-start.ts";
+import type { ReleaseFlags } from "../deploy/submit.ts";
+import { changesExitCode } from "../deploy/submit.ts";
 import { addStackLogs } from "../logs/stack-logs.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { dryRun, tryDryRun } from "../plan/dry-run.ts";
@@ -40,9 +40,10 @@ import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
 import { deployStack } from "../rollout/deploy-stack.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 import { checkNoneUnderWay, listReleases } from "../stacks/release-calls.ts";
+import { servicesOf } from "../stacks/stack-state.ts";
 import { hideStored } from "../stacks/stored-values.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
-import { deploy as deployProject, withBuildFlags, withImageFlags } from "./deploy.ts";
+import { withBuildFlags, withImageFlags } from "./deploy.ts";
 import { addStackLists } from "./stack-lists.ts";
 
 interface FileOptions extends ProjectFlags, UpFlags {
@@ -138,18 +139,28 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       );
     },
   );
-  withUpFlags(withProjectFlags(stack.command("config")))
+  withValueFlag(withUpFlags(withProjectFlags(stack.command("config"))))
     .description("Print the merged compose files with variables replaced, in long syntax")
     .argument("[service...]", "print only these services, and those that they depend on")
     .option(composeFileFlag, `${composeFileHelp}; ${readingsHelp}`, collect)
     .addOption(jsonOption())
     .action(
-      async (named: string[], options: FileOptions & { json?: boolean }, command: Command) => {
+      async (
+        named: string[],
+        options: FileOptions & ValueFlags & { json?: boolean },
+        command: Command,
+      ) => {
         if (options.composeFile) refuseDeployFlags(command, "-c", named);
         const { model, warnings, mask }: ShownConfig = options.composeFile
           ? readModel(await filesOf(options), "print")
           : await shownConfig(open, await openProject(options), options, named);
-        const content = mask ? maskJson(configOf(model), mask) : configOf(model);
+        const shown =
+          mask && !options.showValues ? maskJson(configOf(model), mask) : configOf(model);
+        // As with Compose, the output means the same when it is read again.
+        const content =
+          options.composeFile || options.json
+            ? shown
+            : maskJson(shown, (text) => text.replaceAll("$", "$$$$"));
         for (const warning of warnings)
           process.stderr.write(`WARNING: ${escapeControlInLines(warning)}\n`);
         process.stdout.write(
@@ -272,6 +283,11 @@ async function planOf(
   checkStackName(name);
   const when = parseChoice("--resolve-image", options.resolveImage, resolveChoices);
   const files = await filesOf(options);
+  if (files.sources.some(({ text }) => text.includes(hiddenValue)))
+    checkNothingHidden(
+      files.sources,
+      (await servicesOf(session, name)).map(({ Spec }) => Spec),
+    );
   const { model, warnings } = readModel(files, options.build ? "build" : "deploy");
   for (const warning of warnings) session.warn(warning);
   if (await hideStored(session, name))

@@ -138,7 +138,7 @@ function contextsOf(
   return new Map(entries);
 }
 
-async function dockerfileOf({ settings }: PlannedBuild): Promise<Buffer> {
+export async function dockerfileOf({ settings }: Pick<PlannedBuild, "settings">): Promise<Buffer> {
   const { context = ".", dockerfile = "Dockerfile", dockerfile_inline: inline } = settings;
   return inline
     ? Buffer.from(inline)

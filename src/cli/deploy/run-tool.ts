@@ -20,6 +20,7 @@ import { problemText, type Session } from "../session.ts";
 import { listReleases } from "../stacks/release-calls.ts";
 import { readState, servicesOf } from "../stacks/stack-state.ts";
 import { buildImages } from "./build-images.ts";
+import { withOwnImages } from "./preview-images.ts";
 
 /**
  * Calls `run` with the name of a service. If `name` is a *tool*, a service of the project that is not deployed, the cluster
@@ -93,7 +94,8 @@ async function missingDependencies(session: Session, project: Project, key: stri
 
 async function planTool(session: Session, project: Project, key: string): Promise<StackPlan> {
   const { stack } = project;
-  const { model } = await readUp(session, project, {}, [key]);
+  const { model: written, preview } = await readUp(session, project, {}, [key]);
+  const model = preview.kind ? await withOwnImages(stack, written) : written;
   const state = await readState(session, stack);
   const isTool = ({ name }: { readonly name: string }) => name === fittedKey(stack, key);
   const { fields } = must(model.services.find(isTool), "the tool");
@@ -101,6 +103,7 @@ async function planTool(session: Session, project: Project, key: string): Promis
     project.folder,
     await placeOf(project.folder),
     await listReleases(session, stack),
+    preview,
   );
   // Other services decide with the tool what a folder becomes, and one of them may build its image.
   const placed = await placeFolders(session, stack, model, { quiet: true, turn });

@@ -14,7 +14,7 @@ import { hasEnded, isJob } from "../rollout/judge.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
-import { timeoutOf } from "./stack-releases.ts";
+import { timeoutOf } from "./submit.ts";
 
 type Verb = "stop" | "start";
 

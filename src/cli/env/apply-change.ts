@@ -1,23 +1,21 @@
-import { checkVariables } from "../../api/syntax/variables/limits.ts";
-import type { ServiceJson } from "../../api/wire/service.ts";
-import type { InputsJson, StackValuesJson, VariableChangeJson } from "../../api/wire/variables.ts";
+import { isDeepStrictEqual } from "node:util";
+import { checkEnvTexts, checkVariables } from "../../api/syntax/variables/limits.ts";
+import type { StackValuesJson, VariableChangeJson } from "../../api/wire/variables.ts";
 import { clientName } from "../../client/connection/client-name.ts";
-import { noContext } from "../../project/meaning/draft.ts";
-import { releasedText } from "../../project/plan/release-request.ts";
-import { imageOf } from "../../project/plan/resolve-images.ts";
-import { isEnvFile, valuesIn } from "../../project/variables/env-texts.ts";
 import {
-  type ChangePlan,
-  changedInputs,
-  changedValues,
-  planChange,
-} from "../../project/variables/plan-change.ts";
-import { carryOut, type ReleaseFlags, timeoutOf } from "../deploy/stack-releases.ts";
-import { resolveImages } from "../plan/make-plan.ts";
-import { nodesOf } from "../project/read-up.ts";
-import type { Session } from "../session.ts";
-import { createRelease } from "../stacks/release-calls.ts";
-import { servicesOf } from "../stacks/stack-state.ts";
+  type EnvCommand,
+  edited,
+  editedInputs,
+  editOf,
+} from "../../project/variables/edit-stored.ts";
+import { differingNames, noInputs, settledInputs } from "../../project/variables/plan-change.ts";
+import { secretValues, storedEntries } from "../../project/variables/stored-files.ts";
+import type { DiffSession } from "../deploy/diff-json.ts";
+import { listStanding } from "../deploy/serving.ts";
+import type { ReleaseFlags } from "../deploy/submit.ts";
+import { carryOut, changesExitCode, submit } from "../deploy/submit.ts";
+import { changedContent, planValues } from "../plan/plan-values.ts";
+import { doneText, editNotes, planNotes } from "./change-texts.ts";
 
 export interface ChangeFlags extends ReleaseFlags {
   /** False for `--no-deploy`. */
@@ -32,111 +30,112 @@ export interface Target {
 
 /** Changes the variables of a stack by a release, or else stores them and says why no service changes. */
 export async function applyChange(
-  session: Session,
+  session: DiffSession,
   target: Target,
-  change: VariableChangeJson,
+  command: EnvCommand,
   flags: ChangeFlags,
 ): Promise<void> {
-  const {
+  const { stack, values } = target;
+  const { from, to, next, change, isNew } = planEdit(target, command);
+  const texts = [
     stack,
-    values: { Stored, Inputs: from, Release, Hidden },
-  } = target;
-  checkVariables(changedValues(Stored, change));
-  const to = from && { ...changedInputs(stack, from, Stored, change), BasedOn: Release };
-  const secret = Object.entries(change.Set).filter(
-    ([name, value]) => !to?.PublicNames.includes(name) && !stack.includes(value),
-  );
-  session.hide?.([...Hidden, ...secret.map(([, value]) => value)]);
-  const [services, nodes] = await Promise.all([servicesOf(session, stack), nodesOf(session)]);
-  if (!flags.deploy || services.length === 0) return await storeOnly(session, target, change);
-  if (!from || !to)
-    return await storeOnly(
-      session,
-      target,
-      change,
-      "the stack's last deploy has not recorded its compose files",
-    );
-  const context = { ...noContext, ...nodes, stack, present: services.map(({ Spec }) => Spec) };
-  const plan = planChange(from, to, services, context);
-  if ("obstacle" in plan) return await storeOnly(session, target, change, plan.obstacle);
-  if (plan.unused.length > 0)
-    session.warn(
-      `no service gets ${plan.unused.join(", ")}; for that, the compose file must use the variable, or give a service an env_file`,
-    );
-  const request = {
-    ...(await contentOf(session, plan, services)),
-    Inputs: to,
-    Timeout: timeoutOf(flags),
+    ...from.Files.flatMap(({ Kind, Text }) => (Kind === "compose" ? Text : [])),
+  ];
+  session.hide?.([...values.Hidden, ...secretValues(next, texts)]);
+  const services = await listStanding(session, stack);
+  const plan =
+    flags.deploy && services.length > 0
+      ? await planValues(session, stack, { from, to }, services)
+      : undefined;
+  const notes = () => {
+    for (const text of editNotes(command, next, to.Files)) session.warn(text);
   };
-  const created = await createRelease(session, stack, request, { isDryRun: false });
-  if (created.Unchanged) session.print(`${doneText(stack, change)} No service changes.`);
-  else {
-    session.print(
-      `The change of ${to.Changed.join(", ")} is stored if release ${created.Release.Number} succeeds.`,
-    );
-    await carryOut(session, created, flags, { untouched: request.Untouched });
-  }
-  for (const [name, path] of keptNames(to))
-    if (change.Unset.includes(name))
-      session.print(
-        `${name} has its value of ${path} again; unset it once more to remove that too.`,
+  const done = doneText(stack, command, flags.dryRun ?? false);
+  if (plan === undefined || "obstacle" in plan) {
+    checkStorable(command, values, plan?.obstacle);
+    if (!flags.dryRun)
+      await session.client.variables.change(stack, { ...change, Client: clientName() });
+    session.print(`${done} The next \`skep deploy\` applies that.`);
+    if (plan)
+      session.warn(
+        `no release ${flags.dryRun ? "would be" : "was"} made, because ${plan.obstacle}; run \`skep deploy\` in the project's folder`,
       );
+    notes();
+    session.printJson?.([]);
+  } else {
+    for (const text of planNotes(plan)) session.warn(text);
+    notes();
+    const untouched = services
+      .map(({ Spec }) => Spec.Name)
+      .filter((name) => !plan.specs.some(({ Name }) => Name === name));
+    const Changed = [...new Set([...to.Changed, ...Object.keys(change.Set), ...change.Unset])];
+    const request = {
+      ...(await changedContent(session, plan, services)),
+      Inputs: { ...to, Changed, NextImports: change.Imports },
+      Untouched: untouched,
+      Prune: "none" as const,
+      Revision: values.Revision,
+    };
+    const created = await submit(session, stack, request, flags);
+    if (created.Unchanged) {
+      session.setUnfinished?.(undefined);
+      session.print(`${done} No service changes.`);
+      session.printJson?.([]);
+    } else {
+      session.print(
+        flags.dryRun
+          ? done
+          : `The change${to.Changed.length > 0 ? ` of ${to.Changed.join(", ")}` : ""} is stored if release ${created.Release.Number} succeeds.`,
+      );
+      await carryOut(session, created, flags, { untouched });
+    }
+  }
+  if (flags.dryRun && isNew) process.exitCode = changesExitCode;
 }
 
-/** Pure: the variables of a release's env files, each with its file. */
-export function keptNames(inputs: InputsJson | undefined): Map<string, string> {
-  return new Map(
-    inputs?.Files.filter(isEnvFile).flatMap(({ Path, Text }) =>
-      [...valuesIn(Text).keys()].map((name) => [name, Path] as const),
-    ),
-  );
-}
-
-async function contentOf(session: Session, plan: ChangePlan, services: readonly ServiceJson[]) {
-  const retagged = plan.specs.filter(
-    (spec) =>
-      !services.some(({ Spec }) => Spec.Name === spec.Name && imageOf(Spec) === imageOf(spec)),
-  );
-  const pinned = await resolveImages(session, retagged, services, "always");
-  return {
-    Services: plan.specs.map((spec) => ({
-      Spec: pinned.find(({ Name }) => Name === spec.Name) ?? spec,
-    })),
-    Untouched: services.flatMap(({ Spec }) =>
-      plan.specs.some(({ Name }) => Name === Spec.Name) ? [] : Spec.Name,
-    ),
-    Secrets: plan.secrets,
-    Configs: plan.configs,
-    Compose: releasedText(plan.model),
-    Prune: "none" as const,
+// What the command makes of the stored variables, and of the inputs of the present release. Throws past a limit.
+function planEdit({ stack, values }: Target, command: EnvCommand) {
+  const { Stored, Imports, Inputs: from = noInputs, Release, Revision } = values;
+  const edit = editOf(command, values, from.Files);
+  const [next, inputs] = [edited(values, edit), editedInputs(from, edit)];
+  checkVariables(Object.fromEntries(storedEntries(next)));
+  checkEnvTexts(next.Imports?.Files.map(({ Path, Text }) => Path + Text) ?? []);
+  const asked = [...edit.names.keys()];
+  // An import asks only for the values that it changes, so the others may stay as somebody has set them by hand.
+  const Changed =
+    command.kind === "import"
+      ? differingNames(from, inputs).filter((name) => asked.includes(name))
+      : asked;
+  const to = {
+    ...settledInputs(stack, inputs, Changed),
+    Imports: Imports && inputs.Imports,
+    Changed,
+    BasedOn: Release,
   };
+  const change: VariableChangeJson = {
+    Set: Object.fromEntries(
+      Object.entries(next.Stored).filter(([name, value]) => Stored[name] !== value),
+    ),
+    Unset: Object.keys(Stored).filter((name) => !Object.hasOwn(next.Stored, name)),
+    Imports: Imports && next.Imports,
+    Revision,
+  };
+  const isNew = !isDeepStrictEqual([Stored, Imports], [next.Stored, change.Imports]);
+  return { from, to, next, change, isNew };
 }
 
-async function storeOnly(
-  session: Session,
-  { stack, values }: Target,
-  change: VariableChangeJson,
-  obstacle?: string,
-): Promise<void> {
-  const kept = [...keptNames(values.Inputs)].filter(([name]) => change.Unset.includes(name));
-  const stays = ([name, path]: [string, string]) =>
-    `${name} stays in the release's copy of ${path}; to remove it, deploy with a ${path} that lacks it`;
-  const onlyKept = kept.filter(([name]) => !Object.hasOwn(values.Stored, name));
-  if (onlyKept.length > 0)
+// Managers before 0.6.0 can take a variable out of a file only by a release.
+function checkStorable(
+  command: EnvCommand,
+  { Imports, Stored }: StackValuesJson,
+  obstacle = "no release is made",
+): void {
+  const names =
+    command.kind === "unset" && !Imports
+      ? command.names.filter((name) => !Object.hasOwn(Stored, name))
+      : [];
+  if (names.length > 0)
     throw new Error(
-      `nothing was changed: ${[obstacle ?? [], onlyKept.map(stays)].flat().join("\n")}`,
+      `nothing was changed, because ${obstacle}; deploy with env files that lack ${names.join(", ")}`,
     );
-  await session.client.variables.change(stack, { ...change, Client: clientName() });
-  session.print(`${doneText(stack, change)} The next \`skep deploy\` applies that.`);
-  for (const one of kept) session.warn(stays(one));
-  if (obstacle !== undefined)
-    session.warn(
-      `no release was made, because ${obstacle}; run \`skep deploy\` in the project's folder`,
-    );
-}
-
-function doneText(stack: string, change: VariableChangeJson): string {
-  return change.Unset.length > 0
-    ? `Removed ${change.Unset.join(", ")} from stack ${stack}.`
-    : `Stored ${Object.keys(change.Set).join(", ")} for stack ${stack}.`;
 }

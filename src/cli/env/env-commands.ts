@@ -1,8 +1,15 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
+import { byText, stackLabel } from "../../project/names.ts";
+import { someOf } from "../../project/undoing/finding.ts";
 import { invalid } from "../../project/values/values.ts";
-import { defaultTimeout, timeoutOf } from "../deploy/stack-releases.ts";
-import { readBounded, readFlagBytes } from "../input/flag-file.ts";
+import type { EnvCommand } from "../../project/variables/edit-stored.ts";
+import { isEnvFile, valuesIn } from "../../project/variables/env-texts.ts";
+import { noInputs } from "../../project/variables/plan-change.ts";
+import { storedNames } from "../../project/variables/stored-files.ts";
+import { diffSession } from "../deploy/diff-json.ts";
+import { replanning, timeoutOf, withReleaseFlags } from "../deploy/submit.ts";
+import { confirm } from "../input/confirm.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
 import {
@@ -14,15 +21,23 @@ import {
 } from "../session.ts";
 import { lacksReleases } from "../stacks/release-calls.ts";
 import { type Column, checkFormat, formatHelp } from "../text/list.ts";
-import { applyChange, type ChangeFlags, keptNames, type Target } from "./apply-change.ts";
-import { valuesOfFile, valuesOfWords } from "./given-values.ts";
+import { applyChange, type ChangeFlags, type Target } from "./apply-change.ts";
+import { valuesOfWords } from "./given-values.ts";
+import type { ImportFlags } from "./import-file.ts";
+import { readGivenFile } from "./import-file.ts";
 
 type Flags = ChangeFlags & ProjectFlags;
+
+interface UnsetFlags {
+  readonly all?: boolean;
+  readonly fromFiles?: boolean;
+}
 
 const columns: readonly Column[] = [
   ["NAME", "Name"],
   ["UPDATED", "Updated"],
   ["BY", "User"],
+  ["FILES", "Files"],
   ["UPDATED AT", "UpdatedAt", "hidden"],
 ];
 
@@ -35,19 +50,32 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
     .description("Store variables, and give them to the running services")
     .argument("<variable...>", "KEY=VALUE, or a single KEY whose value comes from standard input")
     .action(async (words: string[], flags: Flags) => {
-      const session = open();
-      const [target, values] = [await targetOf(session, flags), await valuesOfWords(words)];
-      await applyChange(session, target, { Set: values, Unset: [] }, flags);
+      const [session, stack] = [diffSession(open(), flags), await stackOf(flags)];
+      const values = await valuesOfWords(words);
+      await change(session, stack, flags, () => ({ kind: "set", values }));
     });
   withChangeFlags(env.command("import"))
-    .description("Store the variables of an env file; other variables stay")
+    .description(
+      "Store an env file, which then counts before that file of any checkout; other variables stay",
+    )
     .argument("<file>", "such as .env, or - for standard input")
-    .action((file: string, flags: Flags) => importFile(open(), file, flags));
+    .option("--as <path>", "the name under which the project reads this file")
+    .action(async (file: string, flags: Flags & ImportFlags) => {
+      const session = diffSession(open(), flags);
+      timeoutOf(flags);
+      const { projectName, commandFor } = await readGivenFile(session, file, flags);
+      await change(session, await stackOf({ ...flags, projectName }), flags, commandFor);
+    });
   withChangeFlags(env.command("unset"))
     .description("Remove variables, also from the running services")
     .argument("[key...]")
     .option("--all", "remove all stored variables of the stack")
-    .action((names: string[], flags: Flags) => unset(open(), names, flags));
+    .option("--from-files", "remove a variable that overrides an env file from that file too")
+    .action(async (names: string[], flags: Flags & UnsetFlags) =>
+      change(diffSession(open(), flags), await stackOf(flags), flags, (target) =>
+        unsetCommand(target, names, flags),
+      ),
+    );
   withProjectFlags(env.command("ls"))
     .alias("list")
     .description("List the names of the stored variables")
@@ -58,50 +86,67 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
 }
 
 function withChangeFlags(command: Command): Command {
-  return withProjectFlags(command)
-    .option("--no-deploy", "only store the change, for the next deploy")
-    .option("-d, --detach", "do not wait for the outcome")
-    .option("-q, --quiet", "show only the outcome")
-    .option(
-      "--wait-timeout <duration>",
-      "go back if a service makes no progress for this time",
-      defaultTimeout,
-    );
+  return withReleaseFlags(
+    withProjectFlags(command).option("--no-deploy", "only store the change, for the next deploy"),
+  );
 }
 
-async function importFile(session: Session, file: string, flags: Flags): Promise<void> {
-  const target = await targetOf(session, flags);
-  const name = file === "-" ? "standard input" : file;
-  const bytes = await (file === "-"
-    ? readBounded(process.stdin, name)
-    : readFlagBytes("<file>", file));
-  const { values, warnings } = valuesOfFile(bytes, name);
-  for (const warning of warnings) session.warn(warning);
-  await applyChange(session, target, { Set: values, Unset: [] }, flags);
-}
-
-async function unset(
+async function change(
   session: Session,
-  names: readonly string[],
-  flags: Flags & { readonly all?: boolean },
+  stack: string,
+  flags: Flags,
+  commandFor: (target: Target) => EnvCommand,
 ): Promise<void> {
-  const target = await targetOf(session, flags);
-  if (names.length > 0 === Boolean(flags.all) || names.some((name) => name.includes("=")))
+  timeoutOf(flags);
+  await replanning(session, stack, async () => {
+    const target = await targetOf(session, stack);
+    const { values } = target;
+    const command = commandFor(target);
+    const isEmpty =
+      storedNames(values).length + Object.keys(values.Imports?.Marks ?? {}).length === 0;
+    if (command.kind === "clear" && isEmpty)
+      return session.print(`Stack ${stack} has no stored variables.`);
+    if (flags.projectName && isEmpty && values.Release === 0)
+      await confirmNewStack(session, stack, flags);
+    await applyChange(session, target, command, flags);
+  });
+}
+
+// Variables may come before their stack, so a mistyped name cannot be refused.
+async function confirmNewStack(session: Session, stack: string, flags: Flags): Promise<void> {
+  const stacks = new Set(
+    (await session.client.services.list()).flatMap(({ Spec }) => Spec.Labels[stackLabel] ?? []),
+  );
+  if (stacks.has(stack) || stacks.size === 0) return;
+  session.warn(
+    `there is no stack ${stack}, so no service gets these variables; the stacks are ${someOf([...stacks].sort(byText))}. If the name is mistyped, \`skep env unset --all -p ${stack}\` takes them back`,
+  );
+  if (!flags.dryRun) await confirm(`Store them for a future stack ${stack}?`, flags);
+}
+
+function unsetCommand(
+  { stack, values }: Target,
+  names: readonly string[],
+  { all = false, fromFiles = false }: UnsetFlags,
+): EnvCommand {
+  if (names.length > 0 === all || names.some((name) => name.includes("=")))
     throw new ClusterError(
       "INVALID_ARGUMENT",
       "give either the names of variables, without values, or --all",
     );
-  const [stored, kept] = [Object.keys(target.values.Stored), keptNames(target.values.Inputs)];
-  // After a rollback, the services may have a variable that is no longer stored.
-  const known = [...stored, ...kept.keys(), ...Object.keys(target.values.Inputs?.Stored ?? {})];
+  if (all)
+    return fromFiles ? { kind: "unset", names: storedNames(values), fromFiles } : { kind: "clear" };
+  const { Inputs = noInputs, Imports } = values;
+  const known = [
+    // After a rollback, the services may have a variable that is no longer stored.
+    ...[values, Inputs].flatMap(storedNames),
+    ...Object.keys(Imports?.Marks ?? {}),
+    ...Inputs.Files.filter(isEnvFile).flatMap(({ Text }) => [...valuesIn(Text).keys()]),
+  ];
   const unknown = names.filter((name) => !known.includes(name));
   if (unknown.length > 0)
-    throw new Error(
-      `stack ${target.stack} has no variable ${unknown.join(", ")}, so nothing was changed`,
-    );
-  const Unset = flags.all ? stored : [...new Set(names)];
-  if (Unset.length === 0) session.print(`Stack ${target.stack} has no stored variables.`);
-  else await applyChange(session, target, { Set: {}, Unset }, flags);
+    throw new Error(`stack ${stack} has no variable ${unknown.join(", ")}, so nothing was changed`);
+  return { kind: "unset", names: [...new Set(names)], fromFiles };
 }
 
 async function list(session: Session, flags: ListingFlags & ProjectFlags): Promise<void> {
@@ -115,18 +160,17 @@ async function list(session: Session, flags: ListingFlags & ProjectFlags): Promi
     .catch(explainOldSwarm);
   const rows = variables
     .filter(({ Name }) => starts.some((start) => Name.startsWith(start)))
-    .map(({ Name, UpdatedAt, User }) => [
+    .map(({ Name, UpdatedAt, User, Files = [] }) => [
       Name,
       formatAge(session.now() - parseTime(UpdatedAt)),
       User,
+      Files.join(", "),
       UpdatedAt,
     ]);
   printList(session, columns, rows, flags);
 }
 
-async function targetOf(session: Session, flags: Flags): Promise<Target> {
-  timeoutOf(flags);
-  const stack = await stackOf(flags);
+async function targetOf(session: Session, stack: string): Promise<Target> {
   // The right to read the values is not enough, and this request names the one that is.
   const [rights, values] = [
     session.client.releases.list(stack),

@@ -29,13 +29,15 @@ export async function valuesOfWords(
 export function valuesOfFile(
   bytes: Uint8Array,
   file: string,
-): { readonly values: ValuesJson; readonly warnings: string[] } {
-  const parsed = parseDotenv(decodeText(bytes, file), () => undefined, undefined, {
-    keepsHash: true,
-  });
+): { readonly values: ValuesJson; readonly warnings: string[]; readonly text: string } {
+  const text = decodeText(bytes, file);
+  const parsed = parseDotenv(text, (name) =>
+    name === "COMPOSE_PROJECT_NAME" ? "STACK" : undefined,
+  );
   const [problems, warnings] = [[...parsed.problems], [...parsed.warnings]];
   const values = new Map<string, string>();
   for (const [at, { name, value, line }] of parsed.assignments.entries()) {
+    if (name === "COMPOSE_PROJECT_NAME") continue;
     if (isClientSetting(name))
       warnings.push({ line, message: `${name} is left out, because it chooses the project` });
     else if (value === undefined)
@@ -55,7 +57,7 @@ export function valuesOfFile(
       .map(({ line, message }) => `${file}:${line}: ${message}`);
   if (problems.length > 0) throw refusal(texts(problems).slice(0, 20).join("\n"));
   if (values.size === 0) throw refusal(`${file} has no variables to store`);
-  return { values: Object.fromEntries(values), warnings: texts(warnings) };
+  return { values: Object.fromEntries(values), warnings: texts(warnings), text };
 }
 
 async function readValue(name: string, input: SecretInput): Promise<string> {

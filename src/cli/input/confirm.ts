@@ -2,16 +2,28 @@ import { createInterface } from "node:readline";
 import { ClusterError } from "../../base/errors.ts";
 import { escapeControl } from "../text/escape-control.ts";
 
-/** Asks only in a terminal, and not with `--yes`. Throws CANCELLED unless the answer is yes. */
-export async function confirm(
-  question: string,
-  { yes }: { readonly yes?: boolean },
-): Promise<void> {
-  if (yes || !process.stdin.isTTY || !process.stderr.isTTY) return;
+interface AnswerFlags {
+  readonly yes?: boolean;
+}
+
+/** Commands ask only in a terminal, and not with `--yes`. */
+export function mayAsk({ yes }: AnswerFlags): boolean {
+  return !yes && process.stdin.isTTY === true && process.stderr.isTTY === true;
+}
+
+/** Asks if it may. Throws CANCELLED unless the answer is yes. */
+export async function confirm(question: string, flags: AnswerFlags): Promise<void> {
+  if (mayAsk(flags)) await choose(`${question} [y/N]`, ["yes"]);
+}
+
+/** Resolves with the word that the user types, or its first letter stands for. Throws CANCELLED for any other answer. */
+export async function choose<T extends string>(question: string, words: readonly T[]): Promise<T> {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   const answer = await new Promise<string>((resolve) => {
-    lines.on("close", () => resolve("")).question(`${escapeControl(question)} [y/N] `, resolve);
+    lines.on("close", () => resolve("")).question(`${escapeControl(question)} `, resolve);
   });
   lines.close();
-  if (!/^y(es)?$/i.test(answer.trim())) throw new ClusterError("CANCELLED", "Cancelled.");
+  const chosen = words.find((word) => [word, word[0]].includes(answer.trim().toLowerCase()));
+  if (chosen === undefined) throw new ClusterError("CANCELLED", "Cancelled.");
+  return chosen;
 }

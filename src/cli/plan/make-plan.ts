@@ -62,7 +62,7 @@ export async function makePlan(
 export async function resolveImages(
   session: Session,
   specs: readonly ServiceSpecJson[],
-  services: readonly ServiceJson[],
+  services: readonly Pick<ServiceJson, "Spec">[],
   choice: ResolveImage | ((spec: ServiceSpecJson) => ResolveImage),
   built: ReadonlyMap<string, BuiltImage> = new Map(),
   unchecked = new Set<string>(),

@@ -52,7 +52,7 @@ export async function placeFolders(
     fields.volumes?.some(({ type }) => type === "bind"),
   );
   if (paths === undefined || !hasBinds) return model;
-  const { disk = localDisk(paths.folder), quiet, dryRun, turn } = options;
+  const { quiet, dryRun, turn, disk = localDisk(paths.folder, turn?.isWithheld) } = options;
   const print = (line: string) => quiet || session.print(escapeControlInLines(line));
   const facts = await patiently(session, () => readFacts(session, stack));
   const memory = memoryOf(stack, paths, { ...facts, here: turn?.place });

@@ -7,20 +7,22 @@ import { type UpNotes, upNotes } from "../../project/plan/present-services.ts";
 import { problemLine } from "../../project/problems.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { checkoutNotes } from "../../project/variables/checkout-notes.ts";
+import { checkNothingHidden } from "../../project/variables/hidden-texts.ts";
 import { type ReplacedFile, readCheckout } from "../../project/variables/read-checkout.ts";
 import { collect, type Session } from "../session.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
 import { keepingLacked } from "./lacked-files.ts";
 import type { Project } from "./open-project.ts";
+import type { Preview, PreviewFlags } from "./preview.ts";
+import { openPreview } from "./preview.ts";
 import { readModel } from "./read-files.ts";
 import { checkoutOf, deployValues } from "./read-variables.ts";
 
-export interface UpFlags {
+export interface UpFlags extends PreviewFlags {
   readonly profile?: readonly string[];
   readonly asCompose?: boolean;
   readonly deps?: boolean;
   readonly prune?: boolean;
-  readonly envFrom?: string;
 }
 
 /** A project as a deploy reads it. */
@@ -28,6 +30,8 @@ export interface UpReading extends UpNotes, Pick<Project, "setting"> {
   readonly model: StackModel;
   /** Undefined if the swarm keeps none. */
   readonly inputs: InputsJson | undefined;
+  readonly revision: string | undefined;
+  readonly preview: Preview;
   readonly replaced: readonly ReplacedFile[];
 }
 
@@ -73,13 +77,15 @@ export async function readUp(
       `choosing services needs Skep 0.4.0; upgrade ${nodes.oldManagers.join(", ")} first`,
     );
   }
-  const checkout = checkoutOf(project);
+  const preview = await openPreview(session, project, flags, values);
+  const checkout = checkoutOf(project, preview.isWithheld);
   const reading = readCheckout(
     checkout,
     values ?? { Stored: {}, Release: 0, Hidden: [] },
     (setting) => ({ ...context, profiles: profilesOf(setting, flags) }),
   );
   const { model, problems, setting, inputs, replaced } = reading;
+  checkNothingHidden(project.sources, context.present);
   problems.check();
   const [notes, ofValues] = [
     upNotes(model, reading.context, flags),
@@ -90,7 +96,9 @@ export async function readUp(
     model,
     setting,
     replaced,
-    inputs: values && { ...inputs, Changed: copied },
+    preview,
+    revision: values?.Revision,
+    inputs: values && { ...inputs, ...copied, Preview: preview.kind },
     lines: [...lines, ...ofValues.lines, ...notes.lines, ...kept],
     warnings: [...problems.warnings.map(problemLine), ...ofValues.warnings, ...notes.warnings],
   };

@@ -1,11 +1,12 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import type { StackValuesJson } from "../../api/wire/variables.ts";
+import type { InputsJson, StackValuesJson } from "../../api/wire/variables.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { checkoutName } from "../../client/connection/client-name.ts";
 import { checkStackName } from "../../project/names.ts";
+import { copiedStored } from "../../project/variables/edit-stored.ts";
 import type { Checkout } from "../../project/variables/read-checkout.ts";
-import { publicNames } from "../../project/variables/read-inputs.ts";
+import { secretValues, storedNames } from "../../project/variables/stored-files.ts";
 import type { Session } from "../session.ts";
 import { readOwnValues, readValues } from "../stacks/stored-values.ts";
 import type { Project } from "./open-project.ts";
@@ -15,8 +16,8 @@ import { readBytes } from "./read-files.ts";
 export interface DeployValues {
   /** Undefined if the swarm keeps no variables. */
   readonly values: StackValuesJson | undefined;
-  /** The names of the variables that the stack takes from another one. */
-  readonly copied: readonly string[];
+  /** What the release stores of another stack's variables. */
+  readonly copied?: Pick<InputsJson, "Changed" | "NextImports">;
   readonly lines: readonly string[];
 }
 
@@ -29,26 +30,23 @@ export async function deployValues(
   if (from !== undefined) checkStackName(from);
   const own = await readOwnValues(session, stack);
   session.hide?.(own?.Hidden ?? []);
-  if (from === undefined || own?.Release) return { values: own, copied: [], lines: [] };
+  if (from === undefined || own?.Release) return { values: own, lines: [] };
   const other = await readValues(session, from);
   if (other === undefined)
     throw new Error("--env-from needs Skep 0.5.0; upgrade the managers first");
-  const { Stored, Inputs, Compose, Release } = other;
-  if (Release === 0 && Object.keys(Stored).length === 0)
+  const { Inputs, Compose, Release } = other;
+  if (Release === 0 && storedNames(other).length === 0)
     throw new Error(
       `--env-from: stack ${from} has neither variables nor a release; \`skep env set -p ${from} KEY=VALUE\` gives it a variable`,
     );
-  const known = publicNames(
-    stack,
-    sources.map(({ text }) => text),
-    Stored,
-  );
-  session.hide?.(
-    Object.entries(Stored).flatMap(([name, value]) => (known.includes(name) ? [] : value)),
-  );
-  const copied = Object.keys(Stored).filter((name) => !Object.hasOwn(own?.Stored ?? {}, name));
+  session.hide?.(secretValues(other, [stack, ...sources.map(({ text }) => text)]));
+  const { Stored, Imports } = copiedStored(own ?? { Stored: {} }, other);
+  const ownNames = own ? storedNames(own) : [];
+  const names = storedNames(other).filter((name) => !ownNames.includes(name));
   const values = {
-    Stored: { ...Stored, ...own?.Stored },
+    Stored,
+    Imports: other.Imports && Imports,
+    Revision: own?.Revision,
     Release: 0,
     Hidden: [],
     ...(Compose && { Compose }),
@@ -57,28 +55,35 @@ export async function deployValues(
       Inputs: { ...Inputs, Files: Inputs.Files.map((file) => ({ ...file, Owner: "" })) },
     }),
   };
-  const line = `Stack ${stack} starts with the variables of stack ${from}: ${copied.join(", ") || "none is stored"}`;
-  return { values, copied, lines: [line] };
+  const line = `Stack ${stack} starts with the variables of stack ${from}: ${names.join(", ") || "none is stored"}`;
+  return { values, copied: { Changed: names, NextImports: values.Imports }, lines: [line] };
 }
 
 /** The project with the environment and the files of this machine. */
-export function checkoutOf({ sources, folder, envFiles = [], variables }: Project): Checkout {
+export function checkoutOf(
+  { sources, folder, envFiles = [], variables }: Project,
+  isWithheld = (_: string) => false,
+): Checkout {
+  const given = envFiles.map((one) =>
+    one.text !== "" && isWithheld(one.file) ? { ...one, text: "" } : one,
+  );
   const shell = new Map(Object.entries({ ...process.env, ...variables }));
   const root = repositoryOf(folder) ?? folder;
   return {
     sources,
     folder,
-    envFiles,
-    readBytes,
+    envFiles: given,
+    readBytes: (path) => (isWithheld(path) ? undefined : readBytes(path)),
     shell: (name) => shell.get(name),
-    readText(path) {
-      const bytes = readBytes(path);
+    readText(path, isEnvFile) {
+      const bytes = isEnvFile && isWithheld(path) ? undefined : readBytes(path);
       return bytes && decodeText(bytes, path);
     },
     lacksDotenv:
       envFiles.length > 0 &&
-      envFiles.every(
-        ({ file, text }) => text === "" && (!existsSync(file) || existsSync(`${file}/`)),
+      given.every(
+        ({ file, text }) =>
+          text === "" && (!existsSync(file) || existsSync(`${file}/`) || isWithheld(file)),
       ),
     folderInRepository: relative(root, folder),
     owner: checkoutName(root),

@@ -5,6 +5,7 @@ import { noContext } from "../../project/meaning/draft.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { readInputs } from "../../project/variables/read-inputs.ts";
+import { storedNames } from "../../project/variables/stored-files.ts";
 import type { OpenSession } from "../session.ts";
 import { lacksReleases } from "../stacks/release-calls.ts";
 import type { Project } from "./open-project.ts";
@@ -30,7 +31,7 @@ export async function shownConfig(
 ): Promise<ShownConfig> {
   const { stack } = project;
   const { session, values, warning } = mayNeedCluster(project) ? await ask(open, stack) : {};
-  if (!session || !values || (values.Release === 0 && Object.keys(values.Stored).length === 0)) {
+  if (!session || !values || (values.Release === 0 && storedNames(values).length === 0)) {
     const { model, warnings } = readUpOffline(project, flags, named);
     return { model, warnings: warnings.concat(warning ?? []) };
   }
@@ -44,7 +45,12 @@ export async function shownConfig(
 
 function mayNeedCluster(project: Project): boolean {
   const context = { ...noContext, stack: project.stack, profiles: ["*"] };
-  const { asked, users, problems } = readInputs(checkoutOf(project), {}, context, false);
+  const { asked, users, problems } = readInputs(
+    checkoutOf(project),
+    { Stored: {} },
+    context,
+    false,
+  );
   const variables = [...asked].filter((name) => !/^(COMPOSE_|PWD$|HOME$)/.test(name));
   return variables.length + users.length + problems.errors.length > 0;
 }

@@ -39,19 +39,19 @@ export async function createRelease(
   session: Session,
   stack: string,
   request: ReleaseRequestJson | ReleaseOptionsJson,
-  { isDryRun, to }: { readonly isDryRun: boolean; readonly to?: number },
+  { isDryRun, to }: { readonly isDryRun: boolean; readonly to?: number | undefined },
 ): Promise<ReleaseCreatedJson> {
   const { deploy, tryDeploy, rollBack, tryRollBack } = session.client.releases;
   const body = { ...request, RequestID: randomUUID(), Client: clientName() };
   if (!isDryRun && (await hasRegistryLogins())) {
     const images =
-      "Services" in body
+      to === undefined && "Services" in body
         ? body.Services.flatMap(({ Spec, BuildKey }) => (BuildKey ? [] : imageOf(Spec)))
         : imagesOf((await patiently(session, () => tryRollBack(stack, body, { to }))).Release);
     await lendLogins(session, stack, images);
   }
   return await patiently(session, () =>
-    "Services" in body
+    to === undefined && "Services" in body
       ? (isDryRun ? tryDeploy : deploy)(stack, body)
       : (isDryRun ? tryRollBack : rollBack)(stack, body, { to }),
   );

@@ -1,6 +1,7 @@
 import { type Mask, maskOf } from "../../api/syntax/variables/mask.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
+import { storedNames } from "../../project/variables/stored-files.ts";
 import type { Session } from "../session.ts";
 import { lacksReleases } from "./release-calls.ts";
 
@@ -34,7 +35,7 @@ export async function readMask(session: Pick<Session, "client">, stack: string):
 export async function hideStored(session: Session, stack: string): Promise<boolean> {
   const values = await readOwnValues(session, stack);
   session.hide?.(values?.Hidden ?? []);
-  return Object.keys(values?.Stored ?? {}).length > 0;
+  return values !== undefined && storedNames(values).length > 0;
 }
 
 /** What `stack rm` says of the variables, which stay like the data whose passwords they are. */

@@ -1,7 +1,9 @@
 import { ClusterError } from "../../base/errors.ts";
+import { isFeatureAvailable } from "../../model/features/availability.ts";
 import { hasSucceeded, isUnderWay, releasesOf } from "../../model/releases.ts";
 import { hiddenOf, listHidden } from "../variables/hidden.ts";
-import { checkChange, writeChange } from "../variables/stored.ts";
+import { checkRevision, revisionOf } from "../variables/revision.ts";
+import { admitChange, storedImports, writeChange } from "../variables/stored.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 type VariableMethods = Pick<
@@ -18,6 +20,8 @@ export function variableMethods({ store, readBarrier, clock }: ControlDeps): Var
       const { number = 0, origin } = releasesOf(view, stack).find(hasSucceeded) ?? {};
       return {
         variables: view.get("variables", stack)?.variables ?? [],
+        ...(isFeatureAvailable(view, "env-files") && { imports: storedImports(view, stack) }),
+        revision: revisionOf(view, stack),
         release: number,
         inputs: origin?.inputs ?? null,
         compose: origin?.inputs ? "" : (origin?.compose ?? ""),
@@ -31,7 +35,8 @@ export function variableMethods({ store, readBarrier, clock }: ControlDeps): Var
           const message = `stack ${change.stack} is being deployed; try again when that has ended`;
           throw new ClusterError("FAILED_PRECONDITION", message);
         }
-        checkChange(tx, change);
+        checkRevision(tx, change);
+        admitChange(tx, change);
         writeChange(tx, change, clock.now());
       });
       return {};

@@ -17,6 +17,7 @@ import { checkStackEdit } from "../handover/check-edit.ts";
 import { withRenewals } from "../kept/renewals.ts";
 import { withPresentContent } from "../variables/based-request.ts";
 import { admitInputs, storeChanged, withInputsOf } from "../variables/release-inputs.ts";
+import { checkRevision } from "../variables/revision.ts";
 import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
 import { carriedChanges } from "./by-hand.ts";
 import { contentOf, haveSameContent } from "./content.ts";
@@ -25,6 +26,7 @@ import { assertRelease } from "./invariants.ts";
 import { dropSurplus } from "./kept.ts";
 import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
 import { encryptionWarnings, putObjects } from "./put-objects.ts";
+import { withGivenValues } from "./rollback-values.ts";
 import { formerFilesWarnings, withUntouched } from "./untouched.ts";
 
 /** A release must fit into one entry of the log. */
@@ -61,8 +63,9 @@ export function acceptRelease(
     };
   const [newest] = releases;
   if (newest !== undefined && isUnderWay(newest)) throw oneAtATime(newest);
+  checkRevision(tx, request);
 
-  const content = contentOf(request, releases);
+  const content = withGivenValues(contentOf(request, releases), request);
   const ids = new Map<string, string>();
   const idOf = (key: string) => ids.set(key, ids.get(key) ?? context.newId()).get(key) ?? "";
   const put = (into: Transaction) => putObjects(into, content, { ...context, stack, idOf });

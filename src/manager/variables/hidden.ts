@@ -1,11 +1,12 @@
 import { type Mask, maskOf } from "../../api/syntax/variables/mask.ts";
 import type { HiddenValues } from "../../gen/skep/HiddenValues.ts";
 import type { Release } from "../../gen/skep/Release.ts";
+import type { ReleaseInputs } from "../../gen/skep/ReleaseInputs.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import { releasesOf, stackOfSpec } from "../../model/releases.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { storedValues } from "./stored.ts";
+import { importedValues, storedImports, storedValues } from "./stored.ts";
 
 /** Pure: the stored variables of a stack, and those of its kept releases. */
 export function hiddenOf(
@@ -16,11 +17,13 @@ export function hiddenOf(
   const inputs = releases.flatMap(({ origin }) => origin?.inputs ?? []);
   const all = [
     ...storedValues(view, stack),
-    ...inputs.flatMap(({ stored }) => Object.entries(stored)),
+    ...importedValues(storedImports(view, stack)),
+    ...inputs.flatMap(({ stored, imports }) => [
+      ...Object.entries(stored),
+      ...importedValues(imports),
+    ]),
   ];
-  const known = new Set(
-    inputs.flatMap(({ publicNames, stored }) => publicNames.map((name) => stored[name])),
-  );
+  const known = new Set(inputs.flatMap(publicValues));
   return {
     stack,
     names: [...new Set(all.map(([name]) => name))],
@@ -63,7 +66,28 @@ export function maskedRelease(release: Release, mask: Mask): Release {
     origin: origin && {
       ...origin,
       compose: mask(origin.compose),
-      ...(origin.inputs && { inputs: { ...origin.inputs, stored: {}, shell: {}, files: [] } }),
+      ...(origin.inputs && {
+        inputs: {
+          ...origin.inputs,
+          stored: {},
+          shell: {},
+          files: [],
+          imports: null,
+          nextImports: null,
+        },
+      }),
     },
   };
+}
+
+// What the compose files spell out is no secret.
+function publicValues({ publicNames, stored, imports, files }: ReleaseInputs): string[] {
+  const isWritten = (value: string) =>
+    files.some(({ kind, text }) => kind === "compose" && text.includes(value));
+  return [
+    ...publicNames.flatMap((name) => stored[name] ?? []),
+    ...importedValues(imports)
+      .map(([, value]) => value)
+      .filter(isWritten),
+  ];
 }

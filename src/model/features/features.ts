@@ -179,6 +179,7 @@ const rows = {
   "shared-copies": { title: "copies of kept data by other services", since: "0.6.0" },
   "homes-elsewhere": { title: "warnings of volumes on other nodes", since: "0.6.0" },
   variables: { title: "variables of stacks", since: "0.5.0", table: "variables" },
+  "env-files": { title: "stored env files", since: "0.6.0" },
   "log-search": { title: "searches of logs", since: "0.5.0" },
   debug: { title: "service debug", since: "0.5.0" },
   relays: { title: "service forward and volume cp", since: "0.4.0" },

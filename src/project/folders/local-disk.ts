@@ -30,12 +30,18 @@ const scratch = Buffer.alloc(chunkBytes);
 /** A copy of a volume has the ledger of the nodes. */
 const neverSent = /^(\.git|\.DS_Store|\.skep-files)$/;
 
-/** The files of this machine, for the project in `folder`. */
-export function localDisk(folder: string): Disk {
+/** The files of this machine, for the project in `folder`. What is withheld counts as missing. */
+export function localDisk(folder: string, isWithheld = (_: string) => false): Disk {
   let git: { isIgnored: ReturnType<typeof gitIgnored> } | undefined;
   function scan(path: string, options: ScanOptions): Scan {
     if (options.onlyOwn) git ??= { isIgnored: gitIgnored(folder) };
-    const found = new Scanner(folder, path, options, git?.isIgnored ?? (() => false)).run();
+    const found = new Scanner(
+      folder,
+      path,
+      options,
+      git?.isIgnored ?? (() => false),
+      isWithheld,
+    ).run();
     if (git?.isIgnored || !options.onlyOwn || options.withIgnored || found.problem) return found;
     const files = found.entries
       .filter(({ size }) => size > 0)
@@ -43,7 +49,12 @@ export function localDisk(folder: string): Disk {
     const first = firstDoubtful(files, (file) => headOf(join(folder, file)).includes(0));
     return { ...found, doubtful: first && join(folder, first) };
   }
-  return { typeOf, read, scan, isPrivate: (path) => gitCannotBring(folder, path) };
+  return {
+    typeOf: (path) => (isWithheld(path) ? "missing" : typeOf(path)),
+    read,
+    scan,
+    isPrivate: (path) => gitCannotBring(folder, path),
+  };
 }
 
 function typeOf(path: string): ReturnType<Disk["typeOf"]> {
@@ -89,6 +100,7 @@ class Scanner {
   readonly #top: string;
   readonly #options: ScanOptions;
   readonly #isIgnored: (path: string) => boolean;
+  readonly #isWithheld: (path: string) => boolean;
   /** The real paths that links may lead to. */
   readonly #bounds: string[] = [];
   /** Those who stand for "the developer", whose files go to the container's user. */
@@ -100,7 +112,9 @@ class Scanner {
     top: string,
     options: ScanOptions,
     isIgnored: (path: string) => boolean,
+    isWithheld: (path: string) => boolean,
   ) {
+    this.#isWithheld = isWithheld;
     this.#folder = folder;
     this.#top = top;
     this.#options = options;
@@ -167,7 +181,9 @@ class Scanner {
   #namesIn(path: string): string[] | undefined {
     const { onlyOwn } = this.#options;
     try {
-      const names = readdirSync(path).filter((name) => !neverSent.test(name));
+      const names = readdirSync(path).filter(
+        (name) => !neverSent.test(name) && !this.#isWithheld(join(path, name)),
+      );
       return onlyOwn && isDatabaseFolder(names) ? undefined : names.sort(byText);
     } catch (error) {
       if (onlyOwn && errnoCode(error) === "EACCES") return undefined;

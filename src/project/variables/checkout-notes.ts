@@ -3,29 +3,58 @@ import { isClientSetting } from "../../api/syntax/variables/limits.ts";
 import type { InputFileJson } from "../../api/wire/variables.ts";
 import { valuesIn } from "./env-texts.ts";
 import type { Checkout, CheckoutReading } from "./read-checkout.ts";
+import {
+  importedAt,
+  overridesOf,
+  removedNames,
+  storedNames,
+  storedNamesAt,
+} from "./stored-files.ts";
 
 /** Pure: where the values of a deploy come from, if not from the checkout's files. It names no value. */
 export function checkoutNotes(
   { shell, folder, sources }: Checkout,
   reading: CheckoutReading,
 ): { readonly lines: string[]; readonly warnings: string[] } {
-  const stored = new Map(Object.entries(reading.inputs.Stored));
-  const isOverridden = (name: string, value: string) => (stored.get(name) ?? value) !== value;
+  const { inputs, context, own, kept, asked } = reading;
+  const overrides = overridesOf(inputs, context.stack);
+  const storedAt = (path: string) =>
+    new Map(Object.entries({ ...importedAt(inputs, path)?.Values, ...overrides }));
+  const removed = new Set(removedNames(inputs));
+  const overridden = namesByFile(own, ({ Path }) => {
+    const stored = storedAt(Path);
+    return (name, value) => (stored.get(name) ?? value) !== value;
+  });
+  const onlyKept = namesByFile(kept, ({ Path }) => {
+    const stored = storedNamesAt(inputs, Path);
+    return (name) => !stored.has(name) && !isClientSetting(name);
+  });
   const lines = [
-    ...namesByFile(reading.own, isOverridden).map(
-      ([path, names]) => `The stored variables override ${names} of ${path}`,
-    ),
-    ...namesByFile(reading.kept, (name) => !stored.has(name) && !isClientSetting(name)).map(
+    ...overridden.map(
       ([path, names]) =>
-        `This checkout has no ${path}, so the stack keeps its values of ${names}; to remove them, deploy with an empty ${path}, or use \`skep env unset\``,
+        `The stored variables override ${names} of ${path}; \`skep env set\` and \`skep env import\` change them`,
     ),
-    ...(stored.size > 0 ? [...reading.missing] : []).map(
+    ...namesByFile(own, () => (name) => removed.has(name)).map(
+      ([path, names]) =>
+        `\`skep env unset\` has removed ${names} of ${path}; \`skep env set\` and \`skep env import\` undo that`,
+    ),
+    ...onlyKept.map(([path, names]) => {
+      // An `--env-file` of the last deploy stands in for `.env` now.
+      const lacked = kept.some(({ Kind, Path }) => Kind === "env" && Path === path) ? path : ".env";
+      return `This checkout has no ${lacked}, so the stack keeps its values of ${names}; to remove them, deploy with an empty ${lacked}, or use \`skep env unset\``;
+    }),
+    ...(storedNames(inputs).length > 0 ? [...reading.missing] : []).map(
       (path) => `The stored variables stand in for ${relative(folder, path)}`,
     ),
   ];
   const warnings: string[] = [];
+  const stored = new Map(
+    reading.envFiles
+      .flatMap(({ file }) => [...storedAt(relative(folder, file))])
+      .concat(Object.entries(overrides)),
+  );
   const ofShell = [...stored].flatMap(([name, value]) =>
-    reading.asked.has(name) && (shell(name) ?? value) !== value ? name : [],
+    asked.has(name) && (shell(name) ?? value) !== value ? name : [],
   );
   if (ofShell.length > 0)
     warnings.push(
@@ -46,11 +75,13 @@ export function checkoutNotes(
 // `.env` is often an `env_file` too.
 function namesByFile(
   files: readonly InputFileJson[],
-  isWanted: (name: string, value: string) => boolean,
+  filterOf: (file: InputFileJson) => (name: string, value: string) => boolean,
 ): [string, string][] {
   const names = new Map<string, Set<string>>();
-  for (const { Path, Text } of files)
+  for (const file of files) {
+    const [{ Path, Text }, isWanted] = [file, filterOf(file)];
     for (const [name, value] of valuesIn(Text))
       if (isWanted(name, value)) names.set(Path, (names.get(Path) ?? new Set<string>()).add(name));
+  }
   return [...names].map(([path, some]) => [path, [...some].join(", ")]);
 }

@@ -6,6 +6,7 @@ import { configOf } from "../export/print-config.ts";
 import type { UpContext } from "../meaning/draft.ts";
 import { envText, valuesIn } from "./env-texts.ts";
 import { type ProjectSource, pathsOf, type Reading, readInputs } from "./read-inputs.ts";
+import { storedNames } from "./stored-files.ts";
 
 /** Marks count up from here. As numbers of ports, they are valid in most fields. */
 const firstMark = 61_234;
@@ -24,7 +25,7 @@ export function inferFiles(
   const document = parseDocument(Compose, { version: "1.1" });
   if (document.errors.length > 0) return { files: [], unknown: [] };
   const released: unknown = document.toJS({ maxAliasCount: 10_000 });
-  const plain = readInputs(source, Stored, context, true);
+  const plain = readInputs(source, { Stored }, context, true);
   const files = [...plain.missing].flatMap((path) =>
     envFileOf(path, plain, released, source.folder),
   );
@@ -36,7 +37,7 @@ export function inferFiles(
   const text = envText([...marks].map(([mark, name]) => [name, mark]));
   const marked = readInputs(
     { ...source, envFiles: [{ file: join(source.folder, ".env"), text }] },
-    Stored,
+    { Stored },
     context,
     true,
   );
@@ -73,13 +74,14 @@ export function differingFiles(
   const readText = (path: string, isEnv: boolean) =>
     isEnv ? undefined : source.readText(path, isEnv);
   const { files } = inferFiles({ ...source, envFiles: [], readText }, true, cluster, context);
+  const stored = storedNames(cluster);
   return own.flatMap(({ Kind, Path, Text }) => {
     const old = valuesIn(
       files.find((one) => one.Kind === Kind && (Kind === "dotenv" || one.Path === Path))?.Text ??
         "",
     );
     const names = [...valuesIn(Text)].flatMap(([name, value]) =>
-      (old.get(name) ?? value) === value || Object.hasOwn(cluster.Stored, name) ? [] : name,
+      (old.get(name) ?? value) === value || stored.includes(name) ? [] : name,
     );
     return names.length === 0 ? [] : { path: Path, owner: "", names };
   });

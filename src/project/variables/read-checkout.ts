@@ -5,9 +5,10 @@ import { envVariables } from "../load/load.ts";
 import type { Variables } from "../load/substitute.ts";
 import type { UpContext } from "../meaning/draft.ts";
 import { Problems } from "../problems.ts";
-import { isEnvFile, joinedText, onlyAssignments, valuesIn } from "./env-texts.ts";
+import { dotenvsOf, isEnvFile, joinedText, onlyAssignments, valuesIn } from "./env-texts.ts";
 import { differingFiles, inferFiles } from "./infer-files.ts";
 import { type ProjectSource, publicNames, type Reading, readInputs } from "./read-inputs.ts";
+import { overridesOf, storedDotenvs, storedNames, storedNamesAt } from "./stored-files.ts";
 
 /** Larger compose files are not recorded, so `skep env` then needs their folder. */
 const recordedLengthMax = 512 * 1024;
@@ -48,15 +49,21 @@ export function readCheckout(
   cluster: StackValuesJson,
   contextOf: (setting: Variables) => UpContext,
 ): CheckoutReading {
-  const { folder, shell, owner } = checkout;
-  const stored = new Map(Object.entries(cluster.Stored));
+  const { folder, shell } = checkout;
+  const overrides = new Map(
+    Object.entries(overridesOf(cluster, shell("COMPOSE_PROJECT_NAME") ?? "")),
+  );
   const settingOf = (files: Checkout["envFiles"]) =>
-    envVariables(files, (name) => shell(name) ?? stored.get(name), new Problems(true));
+    envVariables(
+      storedDotenvs(cluster, folder, files),
+      (name) => shell(name) ?? overrides.get(name),
+      new Problems(true),
+    );
   const { files: former, unknown } = cluster.Compose
     ? inferFiles(checkout, checkout.lacksDotenv, cluster, contextOf(settingOf(checkout.envFiles)))
     : { files: cluster.Inputs?.Files.filter(isEnvFile) ?? [], unknown: [] };
   // The compose file may have moved to another folder.
-  const formerOf = (kind: string, path: string) => {
+  const formerOf: FormerOf = (kind, path) => {
     const files = former.filter(({ Kind }) => Kind === kind);
     const whole = join(checkout.folderInRepository, path);
     return (
@@ -64,56 +71,87 @@ export function readCheckout(
       files.find(({ Path }) => Path === path || kind === "dotenv")
     );
   };
-  const dotenv = formerOf("dotenv", "");
-  // It may have come from `--env-file`, but it stands in for `.env` now.
-  const keptDotenv = checkout.lacksDotenv && dotenv ? { ...dotenv, Path: ".env" } : undefined;
-  const kept = keptDotenv ? [keptDotenv] : [];
-  const envFiles = keptDotenv
-    ? [{ file: resolve(folder, keptDotenv.Path), text: keptDotenv.Text }]
-    : checkout.envFiles;
+  const kept = checkout.lacksDotenv ? dotenvsOf(former) : [];
+  const own = (checkout.lacksDotenv ? [] : checkout.envFiles).map(({ file, text }) =>
+    inputFile("dotenv", relative(folder, file), text),
+  );
+  const envFiles =
+    kept.length > 0
+      ? kept.map(({ Path, Text }) => ({ file: resolve(folder, Path), text: Text }))
+      : checkout.envFiles;
   const readText = (path: string, isEnv: boolean) => {
     const [text, Path] = [checkout.readText(path, isEnv), relative(folder, path)];
-    const file = text === undefined && isEnv ? formerOf("env", Path) : undefined;
-    if (file !== undefined) kept.push({ ...file, Path });
+    const file = isEnv ? formerOf("env", Path) : undefined;
+    if (isEnv && text !== undefined) own.push(inputFile("env", Path, text));
+    else if (file !== undefined) kept.push({ ...file, Path });
     return text ?? file?.Text;
   };
   const setting = settingOf(envFiles);
   const context = contextOf(setting);
-  const reading = readInputs(
-    { ...checkout, envFiles, readText },
-    cluster.Stored,
-    context,
-    stored.size > 0,
-  );
+  const source = { ...checkout, envFiles, readText, otherFiles: former };
+  const reading = readInputs(source, cluster, context, storedNames(cluster).length > 0);
+  const { files, replaced } = withOwners(checkout, cluster, { ...reading, own }, formerOf);
+  // The services of other profiles still need their files.
+  const idle = reading.model.up?.inactive.size
+    ? former.filter((file) => file.Kind === "env" && !files.some((one) => isSame(one, file)))
+    : [];
+  const texts = checkout.sources.map(({ text }) => text);
+  const inputs: InputsJson = {
+    Stored: cluster.Stored,
+    Imports: cluster.Imports,
+    Changed: [],
+    BasedOn: 0,
+    PublicNames: publicNames(context.stack, texts, cluster.Stored),
+    Shell: shellValues(reading, shell),
+    Folder: folder,
+    FolderInRepository: checkout.folderInRepository,
+    Profiles: context.profiles,
+    Files: [...composeFiles(checkout, reading), ...files, ...idle],
+  };
+  if (cluster.Compose)
+    replaced.push(
+      ...differingFiles(
+        checkout,
+        files.filter(({ Owner }) => Owner),
+        cluster,
+        context,
+      ),
+    );
+  return { ...reading, context, setting, inputs, own, kept, replaced, unknown };
+}
+
+type FormerOf = (kind: string, path: string) => InputFileJson | undefined;
+
+// The env files that the release records, each with the checkout that gave it its values.
+function withOwners(
+  { folder, shell, owner, lacksDotenv }: Checkout,
+  cluster: StackValuesJson,
+  reading: Reading & Pick<CheckoutReading, "own">,
+  formerOf: FormerOf,
+): { readonly files: InputFileJson[]; readonly replaced: ReplacedFile[] } {
   // A checkout that is a commit behind must not make the cluster forget a newer variable.
-  const recorded = valuesIn(dotenv?.Text ?? "");
+  const recorded = valuesIn(formerOf("dotenv", "")?.Text ?? "");
   const isUsed = (name: string) =>
     reading.asked.has(name) || recorded.has(name) || name.startsWith("COMPOSE_");
-  const own = reading.files.filter(
-    (file) => isEnvFile(file) && !kept.some((one) => isSame(one, file)),
-  );
-  if (!checkout.lacksDotenv) {
-    const Path = relative(
-      folder,
-      envFiles.findLast(({ text }) => text !== "")?.file ?? join(folder, ".env"),
+  const dotenvOf = (kind: string, some: Checkout["envFiles"]) =>
+    inputFile(
+      kind,
+      relative(folder, some.at(-1)?.file ?? join(folder, ".env")),
+      onlyAssignments(joinedText(some), isUsed),
     );
-    own.unshift({
-      Kind: "dotenv",
-      Path,
-      Text: onlyAssignments(joinedText(envFiles), isUsed),
-      Owner: "",
-    });
-  }
-  const replaced: ReplacedFile[] = cluster.Compose
-    ? differingFiles(checkout, own, cluster, context)
-    : [];
+  const filled = reading.envFiles.filter(({ text }) => text !== "");
+  const parts = filled.length > 1 && !filled.some(({ isFallback }) => isFallback) ? filled : [];
+  const dotenv = lacksDotenv && filled.length === 0 ? [] : [dotenvOf("dotenv", filled)];
   // Of a variable that this commit is the first to use, nobody knows what the other `.env` has.
   const wasUsed = (name: string) =>
     recorded.has(name) || cluster.Inputs?.Files.some(({ Text }) => Text.includes(name));
-  const owned = own.map((file) => {
+  const replaced: ReplacedFile[] = [];
+  const files = [...dotenv, ...reading.files.filter(isEnvFile)].map((file) => {
     const before = formerOf(file.Kind, file.Path);
-    const now = valuesIn(file.Text);
-    const old = valuesIn(before?.Text ?? "");
+    const isOwn = file.Kind === "env" ? reading.own.some((one) => isSame(one, file)) : !lacksDotenv;
+    if (!isOwn) return { ...file, Owner: before?.Owner ?? "" };
+    const [now, old] = [valuesIn(file.Text), valuesIn(before?.Text ?? "")];
+    const stored = storedNamesAt(cluster, file.Path);
     const counts = (name: string) =>
       file.Kind === "env" ||
       (reading.asked.has(name) && shell(name) === undefined && wasUsed(name));
@@ -124,25 +162,11 @@ export function readCheckout(
       replaced.push({ path: file.Path, owner: before.Owner, names });
     return { ...file, Owner: (names.length === 0 && before?.Owner) || owner };
   });
-  // The services of other profiles still need their files.
-  const idle = reading.model.up?.inactive.size
-    ? former.filter(
-        (file) => file.Kind === "env" && !reading.files.some((one) => isSame(one, file)),
-      )
-    : [];
-  const texts = checkout.sources.map(({ text }) => text);
-  const inputs: InputsJson = {
-    Stored: cluster.Stored,
-    Changed: [],
-    BasedOn: 0,
-    PublicNames: publicNames(context.stack, texts, cluster.Stored),
-    Shell: shellValues(reading, shell),
-    Folder: folder,
-    FolderInRepository: checkout.folderInRepository,
-    Profiles: context.profiles,
-    Files: [...composeFiles(checkout, reading), ...owned, ...kept, ...idle],
-  };
-  return { ...reading, context, setting, inputs, own, kept, replaced, unknown };
+  return { files: [...files, ...parts.map((one) => dotenvOf("dotenv-part", [one]))], replaced };
+}
+
+function inputFile(Kind: string, Path: string, Text: string): InputFileJson {
+  return { Kind, Path, Text, Owner: "" };
 }
 
 function isSame(a: InputFileJson, b: InputFileJson): boolean {

@@ -18,7 +18,7 @@ import {
 } from "../http/request.ts";
 import { readConfigSpec } from "../translate/cluster/config.ts";
 import { expiryJson, readLifetime } from "../translate/cluster/expiry.ts";
-import { readInputs } from "../translate/cluster/inputs.ts";
+import { inputsJson, readInputs } from "../translate/cluster/inputs.ts";
 import {
   progressJson,
   readReleaseOptions,
@@ -92,8 +92,11 @@ async function inspect(request: RestRequest, { backend }: RestContext): Promise<
 }
 
 async function deploy(request: RestRequest, context: RestContext): Promise<Reply> {
-  const { backend, identity } = context;
-  const body = new JsonObject(await readJson(request));
+  const { wanted, warnings } = await readRelease(new JsonObject(await readJson(request)), context);
+  return await create(request, context, wanted, warnings);
+}
+
+async function readRelease(body: JsonObject, { backend, identity }: RestContext) {
   const services: ReleaseStepInput[] = [];
   const warnings: string[] = [];
   for (const { item, json } of body.list("Services", readItem)) {
@@ -128,17 +131,17 @@ async function deploy(request: RestRequest, context: RestContext): Promise<Reply
       409,
       `network ${taken.annotations?.name} exists as a local network of this node; remove it, or rename yours`,
     );
-  return await create(request, context, { ...options, origin, ...content }, warnings);
+  return { wanted: { ...options, origin, ...content }, warnings };
 }
 
 async function rollback(request: RestRequest, context: RestContext): Promise<Reply> {
   const rollbackTo = queryInteger(request.query, "to", 0);
   if (rollbackTo < 0) throw badRequest(`"${rollbackTo}" is not the number of a release`);
-  const options = readReleaseOptions(
-    new JsonObject((await readOptionalJson(request)) ?? {}),
-    context.identity,
-  );
-  return await create(request, context, { ...options, isRollback: true, rollbackTo }, []);
+  const body = new JsonObject((await readOptionalJson(request)) ?? {});
+  const wanted = body.has("Inputs")
+    ? (await readRelease(body, context)).wanted
+    : readReleaseOptions(body, context.identity);
+  return await create(request, context, { ...wanted, isRollback: true, rollbackTo }, []);
 }
 
 async function create(
@@ -163,11 +166,13 @@ async function create(
     ? []
     : portsOf("spec").filter((port) => !before.has(port.publishedPort));
   const held = (await backend.node.portWarnings?.(added)) ?? [];
+  const inputs = isDryRun && wanted.isRollback && release.origin?.inputs;
   const json: ReleaseCreatedJson = {
     Release: releaseJson(release),
     Unchanged: answer.isUnchanged,
     Warnings: [...new Set([...warnings, ...answer.warnings, ...held])],
     ...(answer.dataChanges?.texts.length ? { DataChanges: answer.dataChanges.texts } : {}),
+    ...(inputs && { Inputs: inputsJson(inputs) }),
   };
   return isDryRun || answer.isUnchanged ? ok(json) : created(json);
 }

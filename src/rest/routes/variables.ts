@@ -2,7 +2,13 @@ import type { StackValuesJson, VariableJson } from "../../api/wire/variables.ts"
 import { readJson } from "../http/body.ts";
 import { empty, ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
-import { inputsJson, readNames, readValues } from "../translate/cluster/inputs.ts";
+import {
+  importsJson,
+  inputsJson,
+  readImports,
+  readNames,
+  readValues,
+} from "../translate/cluster/inputs.ts";
 import { readReleaseOptions } from "../translate/cluster/release.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { timestampJson } from "../translate/fields/time.ts";
@@ -20,15 +26,22 @@ export const variableRoutes: readonly Route[] = [
 }));
 
 async function list(request: RestRequest, { backend }: RestContext): Promise<Reply> {
-  const { variables } = await backend.cluster.getVariables({ stack: stackOf(request) });
-  return ok(
-    variables.map(
-      ({ name, user, at }): VariableJson => ({
-        Name: name,
-        User: user,
-        UpdatedAt: timestampJson(at),
-      }),
+  const { variables, imports } = await backend.cluster.getVariables({ stack: stackOf(request) });
+  const sources = [
+    ...variables.map((one) => ({ ...one, path: "" })),
+    ...(imports?.files ?? []).flatMap((file) =>
+      Object.keys(file.values).map((name) => ({ ...file, name })),
     ),
+  ];
+  const names = [...new Set(sources.map(({ name }) => name))].sort((a, b) => (a < b ? -1 : 1));
+  return ok(
+    names.map((Name): VariableJson => {
+      const own = sources.filter(({ name }) => name === Name);
+      const override = own.find(({ path }) => path === "");
+      const { user = "", at = null } = override ?? own.at(-1) ?? {};
+      const Files = own.map(({ path }) => path);
+      return { Name, User: user, UpdatedAt: timestampJson(at), ...(!override && { Files }) };
+    }),
   );
 }
 
@@ -36,6 +49,8 @@ async function values(request: RestRequest, { backend }: RestContext): Promise<R
   const answer = await backend.cluster.getVariables({ stack: stackOf(request) });
   const json: StackValuesJson = {
     Stored: Object.fromEntries(answer.variables.map(({ name, value }) => [name, value])),
+    ...(answer.imports && { Imports: importsJson(answer.imports) }),
+    ...(answer.revision && { Revision: answer.revision }),
     Release: answer.release,
     ...(answer.inputs && { Inputs: inputsJson(answer.inputs) }),
     ...(answer.compose && { Compose: answer.compose }),
@@ -46,11 +61,17 @@ async function values(request: RestRequest, { backend }: RestContext): Promise<R
 
 async function change(request: RestRequest, { backend, identity }: RestContext): Promise<Reply> {
   const body = new JsonObject(await readJson(request));
+  const [{ origin, revision = "" }, imports] = [
+    readReleaseOptions(body, identity),
+    body.object("Imports"),
+  ];
   await backend.cluster.changeVariables({
     stack: stackOf(request),
     values: readValues(body, "Set"),
     removed: readNames(body, "Unset"),
-    user: readReleaseOptions(body, identity).origin?.user ?? "",
+    ...(imports && { imports: readImports(imports) }),
+    user: origin?.user ?? "",
+    revision,
   });
   return empty(204);
 }

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import type { SecretJson } from "../../../src/api/wire/secret.ts";
-import { runCommand } from "../../../src/base/command.ts";
+import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { getJson, skep, TestCluster } from "../../support/cluster/test-cluster.ts";
-import { binaries } from "../../support/cluster/test-daemon.ts";
+import { binaries, projectRoot } from "../../support/cluster/test-daemon.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
 
 const compose = (top: string) => `
@@ -92,6 +94,35 @@ describe("deploys from several checkouts", function () {
     );
     await sh(ann, "git pull -q ../bob");
     assert.match(await ann.skep("deploy"), /No changes/);
+  });
+
+  it("gives a preview by the guide's command only the private files that it names", async () => {
+    const guide = readFileSync(join(projectRoot, "docs/guides/team.md"), "utf8");
+    const [store = "", deploy = "", remove = ""] =
+      guide.match(/(?<=^skep )(env|deploy|stack) .*shop-pr.*/gm) ?? [];
+    const run = (line: string) =>
+      tryCommand(
+        "env",
+        ["CI=", binaries.skep, "-H", `unix://${cluster.first.socket}`, ...line.split(" ")],
+        { cwd: ann.folder, timeoutMs: 240_000 },
+      );
+    ann.write({ "previews.env": "MODE=test", "src/other.key": "e" });
+    await ann.skep(store);
+    assert.match(
+      (await run(deploy)).stderr,
+      /--with-file \.\/token.key sends it.*there is no file/s,
+    );
+    const { exitCode, stderr } = await run(
+      `${deploy} --with-file token.key --with-file src/.env --with-file htpasswd`,
+    );
+    assert.equal(exitCode, 0, stderr);
+    const script = "echo $MODE; cat /run/secrets/token /env; find /conf /app -name '*.key'";
+    assert.equal(
+      await skep(cluster.first, "service", "exec", "shop-pr-7_app", "sh", "-c", script),
+      "test\ncd",
+    );
+    await ann.skep(remove);
+    await sh(ann, "rm previews.env src/other.key");
   });
 
   // Effect of compose: x-skep-on-undo

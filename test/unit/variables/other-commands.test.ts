@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { runCommand } from "../../../src/base/command.ts";
 import { withTool } from "../../../src/cli/deploy/run-tool.ts";
@@ -15,23 +16,32 @@ const fileOf = (flags: string) => flags.split(" ")[1] ?? "";
 describe("a clone without env files", function () {
   this.timeout(60_000);
   let shop: VariableStack;
-  let [ann, clone, output] = ["", "", ""];
-  const config = async (host: string, file: string) =>
-    (await runCommand(process.execPath, [main, "-H", host, "stack", "config", "-f", file])).stdout;
+  let [ann, clone] = ["", ""];
+  const config = async (host: string, file: string, ...flags: string[]) =>
+    (
+      await runCommand(process.execPath, [
+        main,
+        "-H",
+        host,
+        "stack",
+        "config",
+        "-f",
+        file,
+        ...flags,
+      ])
+    ).stdout;
 
   before(async () => {
     shop = new VariableStack(await ControlDaemon.start());
-    ann = checkout(compose, { ".env": "PW=local", "web.env": "COLOUR=#fff\nMODE=kept" });
+    ann = checkout(compose, {
+      ".env": "PW=local",
+      "web.env": "COLOUR=#fff\nHASH='a$b'\nMODE=kept",
+    });
     clone = fileOf(checkout(compose));
     await shop.env("set PW=hunter1");
-    output = await shop.skep(`deploy ${ann}`);
+    await shop.skep(`deploy ${ann}`);
   });
   after(() => shop.stop());
-
-  it("follows a deploy that reads A=#fff as 0.4.0 did, with a warning", () => {
-    assert.match(output, /web\.env:1.*begins a comment.*quotes/);
-    assert.ok(shop.container()?.env.includes("COLOUR="));
-  });
 
   it("has no diff", async () => {
     assert.match(await shop.skep(`stack diff -f ${clone} --resolve-image never`), /No changes/);
@@ -42,6 +52,14 @@ describe("a clone without env files", function () {
     assert.match(await config(`${shop.daemon.address}-none`, fileOf(ann)), /PW: local/);
   });
 
+  it("deploys that output only if it has the values, and then changes nothing", async () => {
+    const deploy = `deploy -f ${clone}.printed --dry-run --resolve-image never`;
+    writeFileSync(`${clone}.printed`, await config(shop.daemon.address, clone));
+    assert.match(await shop.skep(deploy, 125), /printed:\d+: \(hidden\) stands for.*--show-values/);
+    writeFileSync(`${clone}.printed`, await config(shop.daemon.address, clone, "--show-values"));
+    assert.match(await shop.skep(deploy), /No changes/);
+  });
+
   it("runs a service that is not deployed with the stack's values", async () => {
     const session = aSession({ client: new ApiClient(shop.daemon.address) });
     const env = await withTool(
@@ -50,6 +68,6 @@ describe("a clone without env files", function () {
       { file: [clone] },
       async (name) => shop.container(name)?.env,
     );
-    assert.deepEqual(env, ["COLOUR=", "MODE=kept", "PW=hunter1"]);
+    assert.deepEqual(env, ["COLOUR=#fff", "HASH=a$b", "MODE=kept", "PW=hunter1"]);
   });
 });

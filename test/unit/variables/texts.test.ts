@@ -19,7 +19,7 @@ describe("a file of variables", () => {
         A: "#fff",
         B: "x $y",
         C: "one\ntwo\n",
-        D: "",
+        D: "# none",
         E: "grüß=#1",
       });
     });

@@ -19,6 +19,11 @@ export function checkout(compose: string, files: Readonly<Record<string, string>
   return `-f ${join(folder, "compose.yaml")} --resolve-image never -d`;
 }
 
+/** The path of a file in the checkout that has these flags. */
+export function fileIn(flags: string, name: string): string {
+  return join(flags.split(" ")[1] ?? "", "..", name);
+}
+
 /** Commands against a leader in memory. No output may have a value that begins with "hunter". */
 export class VariableStack {
   readonly daemon: ControlDaemon;

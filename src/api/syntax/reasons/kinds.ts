@@ -44,6 +44,7 @@ export type ErrorReason =
   | "no-address"
   | "no-volume"
   | "out-of-date"
+  | "stack-changed"
   | "in-use";
 
 /** The header of a response that has its ErrorReason. The body stays as Docker's. */

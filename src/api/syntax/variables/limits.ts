@@ -5,6 +5,8 @@ export const variablesMax = 1_000;
 const valueBytesMax = 64 * 1024;
 /** A service may get all of them, and each release has a copy. */
 const totalBytesMax = 256 * 1024;
+const filesMax = 100;
+const textBytesMax = 1024 * 1024;
 
 /** Such variables choose the files and the stack, so they are read before the cluster is asked. */
 export function isClientSetting(name: string): boolean {
@@ -32,4 +34,11 @@ export function checkVariables(values: Readonly<Record<string, string>>): void {
   if (Buffer.byteLength(entries.flat().join("")) > totalBytesMax)
     problems.push("the variables of the stack would be larger than the limit of 256 KiB in all");
   if (problems[0] !== undefined) throw new ClusterError("INVALID_ARGUMENT", problems[0]);
+}
+
+/** Throws INVALID_ARGUMENT unless one stack may have env files with these texts. */
+export function checkEnvTexts(texts: readonly string[]): void {
+  if (texts.length <= filesMax && Buffer.byteLength(texts.join("")) <= textBytesMax) return;
+  const message = `a stack may have ${filesMax} stored env files with 1 MiB in all; \`skep env unset\` removes variables from them`;
+  throw new ClusterError("INVALID_ARGUMENT", message);
 }

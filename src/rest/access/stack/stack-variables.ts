@@ -9,12 +9,19 @@ export function stackVariables(cluster: ClusterApi, deployer: Deployer): Partial
       deployer.require([
         { right: `env=${stack}`, action: `read the variables of the stack ${stack}` },
       ]);
-      const { inputs, variables, release } = await cluster.getVariables({ stack });
-      const files = inputs?.files.filter(({ kind }) => kind === "dotenv" || kind === "env") ?? [];
+      const { inputs, ...answer } = await cluster.getVariables({ stack });
+      const files =
+        inputs?.files.filter(({ kind }) => kind.startsWith("dotenv") || kind === "env") ?? [];
       return {
-        variables,
-        release,
-        inputs: inputs && { ...inputs, files, stored: {}, shell: {} },
+        ...answer,
+        inputs: inputs && {
+          ...inputs,
+          files,
+          stored: {},
+          shell: {},
+          imports: null,
+          nextImports: null,
+        },
         compose: "",
         hidden: [],
       };

@@ -66,7 +66,9 @@ export function releaseJson(release: Release): ReleaseJson {
     }),
     Files: origin?.files ?? [],
     ...(origin?.compose && { Compose: origin.compose }),
-    ...(origin?.inputs?.basedOn ? { ChangedVariables: origin.inputs.changed } : {}),
+    ...(origin?.inputs?.basedOn && origin.inputs.changed.length > 0
+      ? { ChangedVariables: origin.inputs.changed }
+      : {}),
     ...(rollbackTo > 0 && { RollbackTo: rollbackTo }),
     ...(release.ignoresTraffic && { IgnoresTraffic: true }),
     ...(release.byHand && {
@@ -128,6 +130,7 @@ export function readReleaseOptions(
         },
       }),
     },
+    revision: shortText(body, "Revision"),
     untouchedServices: body.texts("Untouched"),
     ignoresTraffic: body.flag("IgnoreTraffic"),
     renewsVolumes: body.flag("RenewVolumes"),

@@ -320,6 +320,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
       ],
       "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
       "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse")],
+      "--with-file": { none: "it needs a project: see test/unit/variables/previews.test.ts" },
       "--drop-file": { none: "only the cluster knows which files it keeps" },
       "--expires": ["", "3", "0", "0d", "3 days", "366d"].map((text) =>
         bad("--expires", text, "between 1s and 365d"),
@@ -340,7 +341,10 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
   },
   "env import": {
     rest: [".env"],
-    rows: { "--wait-timeout": [bad("--wait-timeout", "soon", duration)] },
+    rows: {
+      "--as": ["", "/etc/a", "a/"].map((text) => bad("--as", text, "the path of an env file")),
+      "--wait-timeout": [bad("--wait-timeout", "soon", duration)],
+    },
   },
   "env ls": { rest: [], rows: list },
   "stack history": {
@@ -379,6 +383,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rows: {
       "--profile": { none: "only the compose files say which profiles there are" },
       "--service": { none: "only the compose files say which services there are" },
+      "--with-file": { none: "it needs a project: see test/unit/variables/previews.test.ts" },
       "--drop-file": { none: "only the cluster knows which files it keeps" },
       "--env-from": { none: "it needs a project: see test/unit/variables/commands.test.ts" },
       "--compose-file": [bad("--compose-file", "/does/not/exist", file)],

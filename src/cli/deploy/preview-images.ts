@@ -1,0 +1,43 @@
+import { imageContextPrefix } from "../../api/wire/build-session.ts";
+import { baseNames, buildsImage } from "../../project/plan/build-order.ts";
+import { planBuilds, withImageNames } from "../../project/plan/plan-builds.ts";
+import type { StackModel } from "../../project/schema/stack-model.ts";
+import { dockerfileOf } from "./build-images.ts";
+
+/** The model in which all built images are named after the stack, so that its builds move no tag of another one. */
+export async function withOwnImages(stack: string, model: StackModel): Promise<StackModel> {
+  const builds = planBuilds(stack, model);
+  const builderOf = (image = "") => builds.find((one) => buildsImage(one, image))?.services[0];
+  const unnamed = model.services.map(({ fields: { image: _, ...fields }, ...rest }) => ({
+    ...rest,
+    fields,
+  }));
+  const ownNames = new Map(
+    withImageNames(stack, { ...model, services: unnamed }).services.map(({ name, fields }) => [
+      name,
+      fields.image,
+    ]),
+  );
+  const services = model.services.map(async (service) => {
+    const { name, fields, build } = service;
+    const image = ownNames.get(build ? name : (builderOf(fields.image) ?? ""));
+    const renamed = image === undefined ? service : { ...service, fields: { ...fields, image } };
+    if (build === undefined) return renamed;
+    // The build itself reports a missing Dockerfile.
+    const text = await dockerfileOf({ settings: build }).then(String, () => "");
+    const bases = [
+      ...baseNames(text, build.args).map((base) => [base, imageContextPrefix + base]),
+      ...Object.entries(build.additional_contexts ?? {}),
+    ];
+    const contexts = bases.flatMap(([key = "", value = ""]) => {
+      const builder = builderOf(value.split(imageContextPrefix)[1]);
+      if (builder !== undefined && builder !== name) return [[key, `service:${builder}`]];
+      return build.additional_contexts?.[key] === value ? [[key, value]] : [];
+    });
+    return {
+      ...renamed,
+      build: { ...build, tags: [], additional_contexts: Object.fromEntries(contexts) },
+    };
+  });
+  return { ...model, services: await Promise.all(services) };
+}

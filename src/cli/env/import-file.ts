@@ -1,0 +1,105 @@
+import { normalize, relative, resolve } from "node:path";
+import { noContext } from "../../project/meaning/draft.ts";
+import { invalid } from "../../project/values/values.ts";
+import type { EnvCommand } from "../../project/variables/edit-stored.ts";
+import { isEnvFile, valuesIn } from "../../project/variables/env-texts.ts";
+import type { FileRole } from "../../project/variables/import-role.ts";
+import { roleOf } from "../../project/variables/import-role.ts";
+import { readInputs } from "../../project/variables/read-inputs.ts";
+import { importedFile } from "../../project/variables/stored-files.ts";
+import { readBounded, readFlagBytes } from "../input/flag-file.ts";
+import { openProject, type ProjectFlags } from "../project/open-project.ts";
+import { checkoutOf } from "../project/read-variables.ts";
+import type { Session } from "../session.ts";
+import type { Target } from "./apply-change.ts";
+import { valuesOfFile } from "./given-values.ts";
+
+export interface ImportFlags extends ProjectFlags {
+  readonly as?: string;
+}
+
+/** A file that `env import` has read. */
+export interface GivenFile {
+  /** The stack that the command or the file names, if any does. */
+  readonly projectName: string | undefined;
+  commandFor(target: Target): EnvCommand;
+}
+
+/** Throws INVALID_ARGUMENT. */
+export async function readGivenFile(
+  session: Session,
+  file: string,
+  flags: ImportFlags,
+): Promise<GivenFile> {
+  if (flags.as !== undefined && !/^[^/\0][^\0]{0,254}(?<![/.])$/.test(flags.as))
+    throw invalid("--as", flags.as, "the path of an env file, relative to the compose file");
+  const shown = file === "-" ? "standard input" : file;
+  const bytes = await (file === "-"
+    ? readBounded(process.stdin, shown)
+    : readFlagBytes("<file>", file));
+  const { values, warnings, text } = valuesOfFile(bytes, shown);
+  for (const warning of warnings) session.warn(warning);
+  const named = valuesIn(text).get("COMPOSE_PROJECT_NAME") || undefined;
+  const projectName = flags.projectName ?? (process.env["COMPOSE_PROJECT_NAME"] || named);
+  if (named !== undefined && named !== projectName)
+    session.warn(
+      `${shown} names the stack ${named}, but it goes to ${projectName}, as this command says`,
+    );
+  const local = await localFiles({ ...flags, projectName });
+  const path = flags.as ? normalize(flags.as) : relative(local.folder, resolve(file));
+  // A file that names its stack is one for `--env-file`.
+  const asDotenv =
+    named !== undefined && named === projectName && file !== "-"
+      ? [{ Kind: "dotenv", Path: path }]
+      : [];
+  return {
+    projectName,
+    commandFor({ values: { Imports, Inputs } }) {
+      if (Imports === undefined) {
+        session.warn(
+          "until all managers run Skep 0.6.0, these values override all env files of the stack",
+        );
+        return { kind: "set", values };
+      }
+      const ofCluster = [...(Inputs?.Files.filter(isEnvFile) ?? []), ...Imports.Files];
+      const known = [...ofCluster, ...local.files];
+      const { Kind, Path } = roleOf(
+        path,
+        [...known, ...(known.some((one) => one.Kind === "dotenv") ? [] : asDotenv)],
+        flags.as !== undefined,
+      );
+      if (
+        Kind === "env" &&
+        Inputs &&
+        ![...Inputs.Files, ...local.files].some((one) => one.Path === Path)
+      )
+        session.warn(
+          `the stack does not read ${Path}, so these values count only when a deploy names that file`,
+        );
+      return { kind: "import", file: importedFile(Kind, Path, text) };
+    },
+  };
+}
+
+// The env files that the project in this folder names, whether or not they exist. The command also works without one.
+async function localFiles(flags: ProjectFlags): Promise<{ folder: string; files: FileRole[] }> {
+  const project = await openProject(flags).catch(() => undefined);
+  if (project === undefined) return { folder: process.cwd(), files: [] };
+  const { folder, stack } = project;
+  const { files, missing } = readInputs(
+    checkoutOf(project),
+    { Stored: {} },
+    { ...noContext, stack, profiles: ["*"] },
+    true,
+  );
+  const roles = (Kind: string, paths: Iterable<string>) =>
+    [...paths].map((path) => ({ Kind, Path: relative(folder, resolve(path)) }));
+  return {
+    folder,
+    files: [
+      ...files.filter(isEnvFile),
+      ...roles("env", missing),
+      ...roles("dotenv", flags.envFile ?? []),
+    ],
+  };
+}
