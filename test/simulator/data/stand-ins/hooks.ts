@@ -9,9 +9,14 @@ const standIns = {
   "/src/cli/pause.js": "./pause.js",
 };
 
-export const resolve: ResolveHook = async (specifier, context, next) => {
-  const found = await next(specifier, context);
-  const [, file] = Object.entries(standIns).find(([end]) => found.url.endsWith(end)) ?? [];
-  if (file === undefined || !context.parentURL?.includes("/dist/src/")) return found;
-  return { url: new URL(file, import.meta.url).href, shortCircuit: true };
-};
+export const resolve = replacing(standIns, import.meta.url);
+
+/** A hook that gives the product these files, relative to `base`, in place of its modules. */
+export function replacing(files: Readonly<Record<string, string>>, base: string): ResolveHook {
+  return async (specifier, context, next) => {
+    const found = await next(specifier, context);
+    const [, file] = Object.entries(files).find(([end]) => found.url.endsWith(end)) ?? [];
+    if (file === undefined || !context.parentURL?.includes("/dist/src/")) return found;
+    return { url: new URL(file, base).href, shortCircuit: true };
+  };
+}

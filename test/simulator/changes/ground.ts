@@ -1,0 +1,138 @@
+import { join } from "node:path";
+import { setTimeout as realSleep, setImmediate as turn } from "node:timers/promises";
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
+import { sleep } from "../../../src/base/clock.ts";
+import { errorMessage } from "../../../src/base/errors.ts";
+import { makeProgram } from "../../../src/cli/program.ts";
+import type { CallOptions } from "../../../src/client/connection/client.ts";
+import type { Answer, Ground } from "../../support/changes/ground.ts";
+import type { Play } from "../../support/changes/play.ts";
+import type { User } from "../../support/changes/steps.ts";
+import { aSession } from "../../support/fakes/session.ts";
+import { writeFiles } from "../../support/folders.ts";
+import { seededRandom } from "../../support/seeded-random.ts";
+import { SimLeader } from "../data/manager.ts";
+import { commandTime } from "../data/stand-ins/pause.ts";
+import { HostClock } from "../world/sim-clock.ts";
+import { Timeline } from "../world/sim-timeline.ts";
+import { builtCodes } from "./stand-ins/builder.ts";
+import { heads } from "./stand-ins/git.ts";
+import { startWorker } from "./worker.ts";
+
+const timeMaxMs = 3_600_000;
+
+class HoldingLeader extends SimLeader {
+  /** The next request for a release waits for this. */
+  hold: (() => Promise<void>) | undefined;
+
+  override async post<T>(path: string, options?: CallOptions): Promise<T> {
+    const hold = path.includes("/releases") ? this.hold : undefined;
+    if (hold) this.hold = undefined;
+    await hold?.();
+    return await super.post(path, options);
+  }
+}
+
+/** The product's command line, REST API and leader in this process, in simulated time. */
+export class SimGround implements Ground {
+  readonly #folder: string;
+  readonly #timeline = new Timeline();
+  readonly #clock = new HostClock(this.#timeline).of({
+    name: "world",
+    isAlive: true,
+    pausedUntilMs: 0,
+  });
+  readonly #leader = new HoldingLeader(this.#clock, seededRandom(1));
+  readonly #commits: Readonly<Record<string, string>>[] = [];
+  /** Time passes only while somebody waits for it, and not while a command loads a module. */
+  #sleepers = 1;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+    builtCodes.clear();
+    commandTime.sleep = (ms) => this.sleep(ms);
+  }
+
+  /** Resolves with the failure, if there is one. */
+  async run(play: Play): Promise<string | undefined> {
+    const { leadership, errors } = this.#leader;
+    let outcome: { failure: string | undefined } | undefined;
+    leadership.start();
+    void leadership.started().then(async () => {
+      await startWorker(this.#leader, this.#clock);
+      this.#sleepers -= 1;
+      outcome = { failure: await play.run() };
+    });
+    while (outcome === undefined && this.#timeline.nowMs < timeMaxMs) {
+      await turn();
+      if (this.#sleepers + this.#leader.openCalls > 0) this.#timeline.step();
+      else await realSleep(1);
+    }
+    void leadership.stop();
+    return outcome ? (outcome.failure ?? errors[0]) : "a command never ends";
+  }
+
+  folderOf(user: User): string {
+    return join(this.#folder, user);
+  }
+
+  async commit(files: Readonly<Record<string, string>>): Promise<void> {
+    this.#commits.push(files);
+  }
+
+  async pull(user: User): Promise<void> {
+    heads.set(this.folderOf(user), this.#commits.length - 1);
+    writeFiles(this.folderOf(user), this.#commits.at(-1) ?? {});
+  }
+
+  async skep(user: User, line: string, meanwhile?: () => Promise<void>): Promise<Answer> {
+    const lines: string[] = [];
+    const print = (text: string) => void lines.push(text);
+    const session = aSession({
+      client: this.#leader,
+      print,
+      warn: print,
+      now: () => this.#clock.now(),
+    });
+    const [words, outer = ""] = [["-H", this.#leader.host, ...line.split(" ")], process.env["CI"]];
+    process.env["CI"] = user === "ci" ? "true" : "";
+    this.#leader.hold = meanwhile;
+    const program = await makeProgram(words, () => session);
+    await program.parseAsync(words, { from: "user" }).catch((error: unknown) => {
+      print(errorMessage(error));
+      process.exitCode = 1;
+    });
+    const exitCode = Number(process.exitCode ?? 0);
+    [process.exitCode, process.env["CI"]] = [0, outer];
+    return { exitCode, output: lines.join("\n") };
+  }
+
+  // Like Docker's client, it sends the spec back with empty objects.
+  async dockerUpdate(service: string, flag: string, value: string): Promise<void> {
+    const { ID, Spec, Version } = await this.get<ServiceJson>(`/services/${service}`);
+    const [task, [name = "", text = ""]] = [Spec.TaskTemplate, value.split("=")];
+    const others = task.ContainerSpec?.Env?.filter((one) => !one.startsWith(`${name}=`)) ?? [];
+    task.Resources = { Limits: {}, Reservations: {} };
+    if (flag === "--force") task.ForceUpdate = (task.ForceUpdate ?? 0) + 1;
+    else if (flag === "--label-add") Spec.Labels[name] = text;
+    else task.ContainerSpec = { ...task.ContainerSpec, Env: [...others, value] };
+    await this.#leader.post(`/services/${ID}/update`, {
+      query: { version: Version.Index },
+      body: Spec,
+    });
+  }
+
+  get<T>(path: string): Promise<T> {
+    return this.#leader.get(path);
+  }
+
+  async codeOf(image: string): Promise<string | undefined> {
+    return builtCodes.get(image.replace(/.*@/, ""));
+  }
+
+  async sleep(ms: number): Promise<void> {
+    this.#sleepers += 1;
+    await sleep(this.#clock, ms);
+    this.#sleepers -= 1;
+  }
+}

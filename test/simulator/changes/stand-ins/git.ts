@@ -1,0 +1,32 @@
+import { basename } from "node:path";
+import type * as commits from "../../../../src/cli/project/git-commit.ts";
+import type * as files from "../../../../src/project/checkout/git-ignored.ts";
+import { privateFiles } from "../../../support/changes/project.ts";
+
+/** The number of the commit in each checkout, by its folder. There is one branch. */
+export const heads = new Map<string, number>();
+
+const isPrivate = (path: string) => privateFiles.includes(basename(path));
+const hashIn = (folder: string) => String(heads.get(folder)).padStart(8, "0").repeat(5);
+
+export const gitIgnored: typeof files.gitIgnored = () => isPrivate;
+export const gitWouldIgnore: typeof files.gitWouldIgnore = (_, paths) =>
+  new Set(paths.filter(isPrivate));
+export const gitTopOf: typeof files.gitTopOf = (folder) => folder;
+export const gitCannotBring: typeof files.gitCannotBring = (_, path) => isPrivate(path);
+export const gitTracks: typeof files.gitTracks = (_, path) => !isPrivate(path);
+export const gitCommitOf: typeof commits.gitCommitOf = async (folder) => hashIn(folder);
+
+export const placeOf: typeof commits.placeOf = async (Folder) => ({
+  Folder,
+  RepositoryMarks: ["root:0"],
+  FolderInRepository: "",
+});
+
+export const lineageOf: typeof commits.lineageOf = async (folder, running) => ({
+  head: hashIn(folder),
+  time: 1 + (heads.get(folder) ?? 0),
+  ancestors: [],
+  isShallow: false,
+  running: running <= hashIn(folder) ? "before" : "apart",
+});

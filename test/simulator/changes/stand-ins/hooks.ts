@@ -1,0 +1,13 @@
+import type { ResolveHook } from "node:module";
+import { replacing } from "../../data/stand-ins/hooks.ts";
+
+/** The product's modules that would take real time, by the ends of their names. */
+const standIns = {
+  "node:fs/promises": "../../data/stand-ins/files.js",
+  "/src/cli/pause.js": "../../data/stand-ins/pause.js",
+  "/src/cli/build/send-build.js": "./builder.js",
+  "/src/cli/project/git-commit.js": "./git.js",
+  "/src/project/checkout/git-ignored.js": "./git.js",
+};
+
+export const resolve: ResolveHook = replacing(standIns, import.meta.url);

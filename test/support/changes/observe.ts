@@ -1,0 +1,74 @@
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
+import type { TaskJson } from "../../../src/api/wire/task.ts";
+import type { StackValuesJson } from "../../../src/api/wire/variables.ts";
+import type { Ground } from "./ground.ts";
+import { daemons, sharedTag, type Values } from "./project.ts";
+
+const pollsMax = 600;
+
+export interface SeenService {
+  /** Of the task that runs, or else of the spec. The image adds CODE. */
+  readonly env: Values;
+  readonly labels: Values;
+  readonly newestTask: string;
+  readonly spec: string;
+}
+
+export interface Seen {
+  /** By their full names. */
+  readonly services: Readonly<Record<string, SeenService>>;
+  readonly production: Pick<StackValuesJson, "Stored" | "Imports" | "Release">;
+  readonly taggedCode: string | undefined;
+}
+
+/** Waits until no task is about to start or stop, and returns what runs. */
+export async function observe(ground: Ground): Promise<Seen> {
+  for (let polls = 0; polls < pollsMax; polls += 1) {
+    await ground.sleep(200);
+    const [services, tasks] = [
+      await ground.get<ServiceJson[]>("/services"),
+      await ground.get<TaskJson[]>("/tasks"),
+    ];
+    const isBusy = ({ Status: { State = "new" }, DesiredState, Spec }: TaskJson) =>
+      State === "running"
+        ? DesiredState !== "running" || Spec.ContainerSpec?.Args?.[0] === "true"
+        : !["complete", "shutdown"].includes(State);
+    if (
+      tasks.some(isBusy) ||
+      services.some(({ UpdateStatus }) => UpdateStatus?.State === "updating")
+    )
+      continue;
+    const seen: Record<string, SeenService> = {};
+    for (const service of services) seen[service.Spec.Name] = await see(ground, service, tasks);
+    const { Stored, Imports, Release } = await ground.get<StackValuesJson>(
+      "/stacks/shop/variables/values",
+    );
+    return {
+      services: seen,
+      production: { Stored, Imports, Release },
+      taggedCode: await ground.codeOf(sharedTag),
+    };
+  }
+  throw new Error("the cluster does not come to rest");
+}
+
+async function see(
+  ground: Ground,
+  { ID, Spec }: ServiceJson,
+  all: readonly TaskJson[],
+): Promise<SeenService> {
+  const tasks = all
+    .filter(({ ServiceID }) => ServiceID === ID)
+    .sort((a, b) => Date.parse(b.CreatedAt) - Date.parse(a.CreatedAt));
+  const running = tasks.find(({ Status }) => Status.State === "running");
+  if (!running && daemons.includes(Spec.Name.replace(/.*_/, "")))
+    throw new Error(`${Spec.Name} does not run`);
+  const { Env = [], Image = "" } = (running?.Spec ?? Spec.TaskTemplate).ContainerSpec ?? {};
+  const CODE = await ground.codeOf(Image);
+  return {
+    env: { ...Object.fromEntries(Env.map((text) => text.split("="))), ...(CODE && { CODE }) },
+    labels: Spec.Labels,
+    newestTask: tasks[0]?.ID ?? "",
+    spec: JSON.stringify(Spec),
+  };
+}
