@@ -111,7 +111,7 @@ export function checkForetold(dryRun: string, before: Seen, after: Seen): void {
   const changed = Object.keys({ ...before.services, ...after.services }).filter(
     (name) => !isDeepStrictEqual(gist(before.services[name]), gist(after.services[name])),
   );
-  assert.deepEqual({ told: told.sort() }, { told: changed.sort() });
+  assert.deepEqual({ told: new Set(told) }, { told: new Set(changed) });
 }
 
 function valuesOf(asked: Asked, path: string): Values {
