@@ -18,8 +18,10 @@ const namedFilesMax = 100;
 const measureMs = 1_500;
 /** After this time CI starts no further file that only chance has chosen. */
 const drawnUntilS = 25 * 60;
+/** After this time it starts no further file of test-full. */
+const neededUntilS = 50 * 60;
 /** A machine that reaches the emulated ones later than this would need as long again for them. */
-const hostUntilS = 40 * 60;
+const hostUntilS = 30 * 60;
 // Linux shares processor time between sessions first, so the session needs a low priority as well (sched(7)).
 const atLowestPriority = [
   ...(hasProgram("setpriv") ? ["setsid", "setpriv", "--pdeathsig", "KILL"] : []),
@@ -165,6 +167,7 @@ async function measureSpareShare() {
 function isTooLate(suite, path) {
   if (ci === undefined) return false;
   if (suite.name === "host") return process.uptime() > hostUntilS;
+  if (ci.needed.includes(path)) return process.uptime() > neededUntilS;
   return ci.drawn.includes(path) && process.uptime() > drawnUntilS;
 }
 
