@@ -23,7 +23,7 @@ import { buildImage } from "./build-image.ts";
 import { BuildCache } from "./cache/build-cache.ts";
 import { BuildInputs } from "./context/build-inputs.ts";
 import { BuildFiles } from "./files/build-files.ts";
-import { buildNetworkOpener } from "./run/build-network.ts";
+import { BuildNetworks } from "./run/build-network.ts";
 import { StepTurns } from "./run/step-turns.ts";
 import { Workspace } from "./run/workspace.ts";
 
@@ -113,15 +113,15 @@ export class NodeBuilder implements Builder {
     source: BuildSource,
     caller: BuildCaller,
   ): Promise<string> {
-    const { config, host, swarm } = this.#deps;
+    const { config, host, swarm, random } = this.#deps;
     const workspace = new Workspace(id, config, host.runtime);
     const { images, localNetworks } = host;
-    const open = buildNetworkOpener(id, request, localNetworks);
+    const networks = new BuildNetworks(request, localNetworks, () => newContainerId(random));
     const [ended, failed] = [new AbortController(), new AbortController()];
     const signal = anySignal(caller.signal, failed.signal, ended.signal);
-    let [opened, closed]: (Promise<unknown> | undefined)[] = [];
+    let closed: Promise<void> | undefined;
     const closeNetwork = async () => {
-      closed ??= opened?.then(() => this.#cleanUp(() => localNetworks.close(id)));
+      closed ??= this.#cleanUp(() => networks.close());
       await closed;
     };
     const renewal = { buildId: id, hashes: new Set<string>() };
@@ -155,11 +155,7 @@ export class NodeBuilder implements Builder {
         runtime: host.runtime,
         findInSwarm: swarmBases(() => swarm.member(), images, request.isSent),
         ended: ended.signal,
-        network: (ofStep) => {
-          const network = open(ofStep);
-          opened = Promise.allSettled([opened, network]);
-          return network;
-        },
+        networks,
         onStepsDone: () => void closeNetwork(),
         cancel: (reason) => failed.abort(reason),
       });

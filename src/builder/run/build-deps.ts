@@ -6,7 +6,7 @@ import type { BuildCache } from "../cache/build-cache.ts";
 import type { Renewal } from "../cache/cache-mounts.ts";
 import type { BuildInputs } from "../context/build-inputs.ts";
 import type { FileOperations } from "../files/file-operations.ts";
-import type { buildNetworkOpener } from "./build-network.ts";
+import type { BuildNetworks } from "./build-network.ts";
 import type { StepTurns } from "./step-turns.ts";
 import type { Workspace } from "./workspace.ts";
 
@@ -25,7 +25,7 @@ export interface BuildDeps
   readonly renewal: Renewal;
   /** Aborts when the build no longer needs its images and layers. */
   readonly ended: AbortSignal;
-  readonly network: ReturnType<typeof buildNetworkOpener>;
+  readonly networks: Pick<BuildNetworks, "prepare" | "with">;
   /** Called when no step needs the network any more. */
   readonly onStepsDone: () => void;
   /** Aborts `signal`, to end the other steps when one has failed. */

@@ -7,7 +7,7 @@ import type { ContainerNetworks } from "../../worker/containers/container-networ
 import { networkKind } from "../../worker/containers/launch-network.ts";
 import type { RunAction } from "../dockerfile/plan.ts";
 
-type Networks = Pick<ContainerNetworks, "find" | "open" | "hostGatewayIps">;
+type Networks = Pick<ContainerNetworks, "find" | "open" | "close" | "hostGatewayIps">;
 
 /** The hostname that RUN instructions see. */
 export const buildHostname = "skep-build";
@@ -22,44 +22,81 @@ export interface BuildNetwork {
 }
 
 /**
- * Returns the function that gives a step its network. The first step that needs it connects the build, as a
- * standalone container with this id would be. The caller closes the sandbox. Throws NOT_FOUND for an unknown network.
+ * The networks of one build. Steps that run at the same time have a sandbox each, so that they do not share localhost.
+ * A sandbox is connected like a standalone container, which takes time, so later steps use it again.
  */
-export function buildNetworkOpener(
-  id: string,
-  { networkMode, extraHosts: given }: BuildRequest,
-  networks: Networks,
-): (ofStep: RunAction["network"]) => Promise<BuildNetwork> {
-  const extraHosts = withHostGateway(given, networks.hostGatewayIps);
-  const kind = networkKind(networkMode);
-  const name = `build-${id.slice(0, 12)}`;
-  if (kind === "container") {
-    const message = "a build cannot join the network of a container; name a network instead";
-    throw new ClusterError("INVALID_ARGUMENT", message);
+export class BuildNetworks {
+  readonly #networks: Networks;
+  readonly #newId: () => string;
+  readonly #extraHosts: readonly string[];
+  /** Undefined for the host's network. */
+  readonly #networkIds: readonly string[] | undefined;
+  readonly #sandboxes = new Map<string, Promise<BuildNetwork>>();
+  readonly #idle: Promise<BuildNetwork>[] = [];
+
+  /** Throws NOT_FOUND for an unknown network. */
+  constructor(
+    { networkMode, extraHosts }: Pick<BuildRequest, "networkMode" | "extraHosts">,
+    networks: Networks,
+    newId: () => string,
+  ) {
+    this.#networks = networks;
+    this.#newId = newId;
+    this.#extraHosts = withHostGateway(extraHosts, networks.hostGatewayIps);
+    const kind = networkKind(networkMode);
+    if (kind === "container") {
+      const message = "a build cannot join the network of a container; name a network instead";
+      throw new ClusterError("INVALID_ARGUMENT", message);
+    }
+    const name = ["", "default"].includes(networkMode) ? "bridge" : networkMode;
+    if (kind !== "host") this.#networkIds = kind === "none" ? [] : [networks.find(name).id];
   }
-  const hosts = hostsText(buildHostname, [{ address: "127.0.0.1" }], extraHosts, "127.0.0.1");
-  const network =
-    kind === "host"
-      ? undefined
-      : networks.find(["", "default"].includes(networkMode) ? "bridge" : networkMode);
-  let sandbox: ReturnType<Networks["open"]> | undefined;
-  return async (ofStep) => {
-    if (ofStep === "none") return { isHost: false, hosts, resolvConf: "" };
-    if (ofStep === "host" || network === undefined) return await hostNetwork(hosts);
-    sandbox ??= networks.open({
+
+  /** Begins to make the first sandbox. The step that needs it gets its error. */
+  prepare(): void {
+    if (this.#networkIds && this.#sandboxes.size === 0)
+      this.#idle.push(this.#open(this.#networkIds));
+  }
+
+  async with<T>(
+    ofStep: RunAction["network"],
+    run: (network: BuildNetwork) => Promise<T>,
+  ): Promise<T> {
+    const hosts = hostsText(
+      buildHostname,
+      [{ address: "127.0.0.1" }],
+      this.#extraHosts,
+      "127.0.0.1",
+    );
+    if (ofStep === "none") return await run({ isHost: false, hosts, resolvConf: "" });
+    if (ofStep === "host" || !this.#networkIds) return await run(await hostNetwork(hosts));
+    const sandbox = this.#idle.pop() ?? this.#open(this.#networkIds);
+    return await run(await sandbox).finally(() => this.#idle.push(sandbox));
+  }
+
+  async close(): Promise<void> {
+    await Promise.allSettled(this.#sandboxes.values());
+    await Promise.all([...this.#sandboxes.keys()].map((id) => this.#networks.close(id)));
+  }
+
+  #open(networkIds: readonly string[]): Promise<BuildNetwork> {
+    const id = this.#newId();
+    const opened = this.#networks.open({
       id,
-      name,
+      name: `build-${id.slice(0, 12)}`,
       hostname: buildHostname,
-      extraHosts,
-      endpoints: kind === "none" ? [] : [{ network: network.id, aliases: [], ip: "", mac: "" }],
+      extraHosts: this.#extraHosts,
+      endpoints: networkIds.map((network) => ({ network, aliases: [], ip: "", mac: "" })),
       ports: [],
       dns: [],
       dnsSearch: [],
       dnsOptions: [],
     });
-    const opened = await sandbox;
-    return { ...opened, namespacePath: opened.netnsPath, isHost: false };
-  };
+    const sandbox = opened.then((one) => ({ ...one, namespacePath: one.netnsPath, isHost: false }));
+    sandbox.catch(() => {}); // It may fail before a step waits for it.
+    this.#sandboxes.set(id, sandbox);
+    return sandbox;
+  }
 }
 
 async function hostNetwork(hosts: string): Promise<BuildNetwork> {

@@ -69,10 +69,11 @@ async function runInTurn(
   const { rootfs, mounts, removeMountPoints } = await (remap === undefined
     ? mountAll(undefined)
     : withIdmappedMounts(join(folder.path, "idmapped"), remap.mountMapPath, mountAll));
-  const network = await deps.network(action.network);
-  const spec = runSpec(folder.name, action, mounts, network, request.limits);
   const onOutput = (output: AsyncIterable<string>) => writeLines(output, section);
-  const exitCode = await runtime.steps.run(spec, { bundle: folder.path, rootfs, onOutput, signal });
+  const exitCode = await deps.networks.with(action.network, (network) => {
+    const spec = runSpec(folder.name, action, mounts, network, request.limits);
+    return runtime.steps.run(spec, { bundle: folder.path, rootfs, onOutput, signal });
+  });
   if (exitCode === "out of memory") throw await outOfMemory(place.turn, deps);
   if (exitCode !== 0) {
     const message = `The command '${action.argv.join(" ")}' returned a non-zero code: ${exitCode}`;

@@ -100,8 +100,8 @@ class StageRun {
       parent: this.#layersOf(tree),
       sourceOf: (root: Root) => must(sources.get(root), "the source of a step"),
       usesCache: !noCache && !isRenewed,
-      // The network is made while files are copied. The step that needs it gets its error.
-      onMiss: () => void (needsNetwork && deps.network("default").catch(() => {})),
+      // The network is made while files are copied.
+      onMiss: () => void (needsNetwork && deps.networks.prepare()),
     };
     return await this.#limiter.run(async () => {
       deps.signal.throwIfAborted();

@@ -300,6 +300,16 @@ describe("the results of builds", function () {
     assert.match((await printed(lines)).join(), /^(a,a met,b,b met|b,b met,a,a met)$/);
   });
 
+  it("gives stages that run side by side a localhost each", async () => {
+    const meet = (own: string, other: string) =>
+      `touch /meet/${own}; until [ -e /meet/${other} ]; do sleep 0.1; done`;
+    const serve = (own: string, other: string) =>
+      `RUN --mount=type=cache,id=pages,target=/meet echo ${own} > /www/index.html; httpd -h /www; ${meet(own, other)}; ` +
+      `echo = $(printf 'GET / HTTP/1.0\\n\\n' | nc 127.0.0.1 80 | tail -1); ${meet(`${own}2`, `${other}2`)}`;
+    const lines = [from, serve("a", "b"), from, serve("b", "a"), "COPY --from=0 /www /other"];
+    assert.deepEqual(new Set(await printed(lines)), new Set(["a", "b"]));
+  });
+
   it("ends the other stages when a step fails, and shows that step last", async () => {
     const lines = [from, "RUN sleep 1000", from, "RUN echo why; exit 3", "COPY --from=0 /etc /e"];
     const { output, error } = await postBuild(daemon, lines);
