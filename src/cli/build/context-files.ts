@@ -1,5 +1,5 @@
-import { createReadStream, lstatSync, readdirSync, readlinkSync } from "node:fs";
-import { join } from "node:path";
+import { createReadStream, existsSync, lstatSync, readdirSync, readlinkSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { EntryJson } from "../../api/wire/build-session.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
@@ -19,6 +19,12 @@ export interface LocalContext {
   readonly view?: ContextView | undefined;
   /** Is told which files the daemon asks for. */
   readonly onList?: ((context: LocalContext, wanted?: WantedFiles) => void) | undefined;
+}
+
+/** As with Docker, a file named "dockerfile" stands in for a missing "Dockerfile". */
+export function findDockerfile(path: string): string {
+  const other = join(dirname(path), "dockerfile");
+  return basename(path) === "Dockerfile" && !existsSync(path) && existsSync(other) ? other : path;
 }
 
 /** As with BuildKit, the rules beside a Dockerfile replace those of the context. Throws INVALID_ARGUMENT. */

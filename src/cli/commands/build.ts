@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { formatBytes } from "../../base/size.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type BuildOptions, buildHeaders, buildQuery, namedContexts } from "../build/build-call.ts";
+import { findDockerfile } from "../build/context-files.ts";
 import { sendBuild } from "../build/send-build.ts";
 import { readBounded, readFlagBytes } from "../input/flag-file.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -58,7 +59,7 @@ async function build(session: Session, directory: string, options: BuildOptions)
   if ((await stat(directory).catch(() => undefined))?.isDirectory() !== true) {
     throw invalid("<directory>", directory, "a directory");
   }
-  const { file = join(directory, "Dockerfile") } = options;
+  const file = findDockerfile(options.file ?? join(directory, "Dockerfile"));
   const dockerfile = await (file === "-"
     ? readBounded(process.stdin, "the Dockerfile")
     : readFlagBytes("--file", file));

@@ -60,6 +60,12 @@ describe("readTar", () => {
     });
   }
 
+  it("takes a last file without padding, but not one that is cut off", async () => {
+    const archive = await packTar([{ name: "f", content: "text" }]);
+    assert.equal((await entriesOf(archive.subarray(0, 516)))[0]?.text, "text");
+    await assert.rejects(entriesOf(archive.subarray(0, 515)), /ends too early/);
+  });
+
   for (const size of ["-1", "1.5", "x", "1e30"]) {
     it(`refuses the size ${size}`, async () => {
       await assert.rejects(
