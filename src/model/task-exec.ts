@@ -1,4 +1,4 @@
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, errorMessage, isClusterError } from "../base/errors.ts";
 import type { Task } from "../gen/skep/Task.ts";
 
 /** Whether the action of a `VolumeFilesRequest` changes the volume. */
@@ -17,4 +17,19 @@ export function checkTakesCommands({ id, serviceId, status }: Task): void {
   if (state === "RUNNING" || state === "STARTING") return;
   const text = `task ${id} is not running: its state is ${state.toLowerCase()}`;
   throw new ClusterError("FAILED_PRECONDITION", text);
+}
+
+/** The exit code of a command whose connection was lost, as in ssh. */
+export const lostExitCode = 255;
+
+/** Whether a command may have reached its node, although the call that starts it has failed with `error`. */
+export function mayHaveStarted(error: unknown): boolean {
+  const isCut = isClusterError(error, "UNAVAILABLE", "CANCELLED", "DEADLINE_EXCEEDED", "INTERNAL");
+  return isCut && error.details["sent"] !== "no";
+}
+
+/** The error for the user in that case. */
+export function unknownOutcome(cause: unknown): ClusterError {
+  const text = `${errorMessage(cause)}; the command may have run, so check before you repeat it`;
+  return new ClusterError("UNAVAILABLE", text, { cause });
 }

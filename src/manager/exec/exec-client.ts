@@ -4,11 +4,9 @@ import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { ExecCommandInput } from "../../gen/skep/ExecCommand.ts";
 import type { ExecInputInput } from "../../gen/skep/ExecInput.ts";
 import type { ExecOutput } from "../../gen/skep/ExecOutput.ts";
+import { lostExitCode } from "../../model/task-exec.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { notLeader } from "../common/not-leader.ts";
-
-/** The exit code after a lost connection, as in ssh. */
-const lostExitCode = 255;
 
 /** A command for a task. Without `stdin` it has no input. */
 export type TaskCommand = Omit<ExecCommandInput, "openStdin"> & {
@@ -51,12 +49,10 @@ export async function execInTask(
     { signal },
   );
   const { value: first } = await outputs.next();
-  if (first?.error !== "") {
+  if (!first) throw lostConnection();
+  if (first.error !== "") {
     await outputs.return();
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      first?.error ?? "the node did not start the command",
-    );
+    throw new ClusterError("FAILED_PRECONDITION", first.error);
   }
   const upload = channels.upload<ExecInputInput, object>(leader, "TaskExec", "SendInput", {
     signal,
@@ -108,5 +104,9 @@ async function copyOutput(
     }
     if (typeof output.exitCode === "number") return output.exitCode;
   }
-  throw new ClusterError("UNAVAILABLE", "the connection to its node was lost");
+  throw lostConnection();
+}
+
+function lostConnection(): ClusterError {
+  return new ClusterError("UNAVAILABLE", "the connection to its node was lost");
 }

@@ -154,8 +154,9 @@ export class ExecRelay {
 }
 
 /** Has no effect on a command that has ended. */
-function fail({ ended }: Relayed, why: string): void {
-  ended.abort(new ClusterError("UNAVAILABLE", why));
+function fail({ ended, toNode }: Relayed, why: string): void {
+  const details = { sent: toNode === undefined ? "no" : "unknown" };
+  ended.abort(new ClusterError("UNAVAILABLE", why, { details }));
 }
 
 function unknown(id: string): ClusterError {

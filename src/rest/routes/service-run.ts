@@ -1,6 +1,7 @@
 import { must } from "../../base/assert.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
+import { lostExitCode, mayHaveStarted, unknownOutcome } from "../../model/task-exec.ts";
 import type { StartRun } from "../backend/runs.ts";
 import { readJson } from "../http/body.ts";
 import { clusterGet, HttpError, notFound } from "../http/http-error.ts";
@@ -12,9 +13,6 @@ import { readConsoleSize } from "../translate/containers/console-size.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { terminalSize } from "./containers/container-streams.ts";
 import { serveStdio } from "./containers/serve-stdio.ts";
-
-/** As after a lost connection of ssh. */
-const lostExitCode = 255;
 
 /** One-off tasks, which are not part of Docker's API. The paths below /runs are like those below /exec. */
 export const serviceRunRoutes: readonly Route[] = [
@@ -77,8 +75,9 @@ async function start(request: RestRequest, context: RestContext): Promise<Reply>
         record.session = await startRun(stdin, signal);
         return record.session;
       } catch (error) {
-        record.exitCode = notStartedExitCode(errorMessage(error));
-        throw error;
+        const isUnknown = mayHaveStarted(error);
+        record.exitCode = isUnknown ? lostExitCode : notStartedExitCode(errorMessage(error));
+        throw isUnknown ? unknownOutcome(error) : error;
       }
     },
     async ended() {

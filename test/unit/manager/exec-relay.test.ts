@@ -5,6 +5,7 @@ import type { ExecOutput } from "../../../src/gen/skep/ExecOutput.ts";
 import type { Node } from "../../../src/gen/skep/Node.ts";
 import { ExecRelay } from "../../../src/manager/exec/exec-relay.ts";
 import { Handoff } from "../../../src/manager/logs/handoff.ts";
+import { mayHaveStarted } from "../../../src/model/task-exec.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import { aNode, aTask } from "../../support/fakes/builders.ts";
 import { settle } from "../../support/fakes/fake-clock.ts";
@@ -79,6 +80,15 @@ describe("the relay of commands in tasks", () => {
     relay.stop();
     await assert.rejects(ran, /leader changed/);
   });
+
+  for (const isTaken of [true, false]) {
+    it(`says at an election that a command ${isTaken ? "may have" : "has not"} started`, async () => {
+      const { relay, ran, take } = started();
+      if (isTaken) void take("node1");
+      relay.stop();
+      assert.equal(await ran.catch(mayHaveStarted), isTaken);
+    });
+  }
 
   it("withdraws a command that the node does not take", async () => {
     const { relay, clock, ran } = started();

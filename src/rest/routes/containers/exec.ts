@@ -1,5 +1,10 @@
 import { newContainerId } from "../../../base/ids.ts";
-import { checkTakesCommands } from "../../../model/task-exec.ts";
+import {
+  checkTakesCommands,
+  lostExitCode,
+  mayHaveStarted,
+  unknownOutcome,
+} from "../../../model/task-exec.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import type { ExecOptions, StdioSession } from "../../backend/containers.ts";
 import type { ExecRecord } from "../../exec-registry.ts";
@@ -213,11 +218,12 @@ async function startExec(
   try {
     const session = await open();
     record.session = session;
-    record.ended = session.wait().then(note, () => note(255));
+    record.ended = session.wait().then(note, () => note(lostExitCode));
     return session;
   } catch (error) {
+    const isUnknown = record.taskId !== undefined && mayHaveStarted(error);
     // 126 is the exit code of shells for a command that cannot be executed.
-    note(126);
-    throw error;
+    note(isUnknown ? lostExitCode : 126);
+    throw isUnknown ? unknownOutcome(error) : error;
   }
 }
