@@ -6,6 +6,7 @@ import type { ListFilters } from "../../gen/skep/ListFilters.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { UpdateConfigRequest } from "../../gen/skep/UpdateConfigRequest.ts";
 import type { UpdateSecretRequest } from "../../gen/skep/UpdateSecretRequest.ts";
+import { isFeatureAvailable } from "../../model/features/availability.ts";
 import { validateConfigSpec } from "../../model/validate/config.ts";
 import { validateSecretSpec } from "../../model/validate/secret.ts";
 import type { InputOf, ObjectOf } from "../../store/objects.ts";
@@ -15,7 +16,7 @@ import { checkNotServed } from "../certificates/secret-in-use.ts";
 import { checkVersion, nameConflict, required, resolve } from "../common/resolve.ts";
 import { type FileTable, usesFile } from "../file-versions/references.ts";
 import { servicesRouting } from "../file-versions/route-files.ts";
-import { type FileObject, fileName, versionsOf } from "../file-versions/versions.ts";
+import { type FileObject, fileName, supersede, versionsOf } from "../file-versions/versions.ts";
 import { servicesThatNeed, type User } from "../orchestrator/needed-objects.ts";
 import { noteByHand } from "../releases/by-hand.ts";
 import { checkNotForRepository } from "../repository/spec.ts";
@@ -67,18 +68,30 @@ export function configMethods(deps: ControlDeps): ConfigMethods {
   };
 }
 
-/** Removes a secret or config with its earlier versions, or one of those. Throws if it is in use. */
+/**
+ * Removes a secret or config with its earlier versions, or one of those. Throws if it is in use. Tools such as OpenTofu
+ * remove one as soon as no spec names it, so what an unfinished update needs stays as an earlier version.
+ */
 export function removeFile(tx: Transaction, table: FileTable, ref: string, nowMs: number): void {
   const object: FileObject = resolve(tx, table, ref);
   const name = fileName(object);
-  const ids = (object.superseded ? [object] : versionsOf(tx, table, name)).map(({ id }) => id);
-  checkUnused(table, name, usersOf(tx, table, ids));
+  const versions = object.superseded ? [object] : versionsOf(tx, table, name);
+  const users = usersOf(
+    tx,
+    table,
+    versions.map(({ id }) => id),
+  );
+  const maySetAside = !object.superseded && isFeatureAvailable(tx, "file-versions");
+  checkUnused(table, name, maySetAside ? users.filter(({ note }) => note === "") : users);
   if (!object.superseded) checkUnused(table, name, servicesRouting(tx, { kind: table, name }));
   if (table === "secret" && !object.superseded) {
     checkNotForRepository(tx, name);
     checkNotServed(tx, name, nowMs);
   }
-  for (const id of ids) tx.remove(table, id);
+  for (const version of versions) {
+    if (usersOf(tx, table, [version.id]).length === 0) tx.remove(table, version.id);
+    else if (!version.superseded) supersede(tx, table, version, nowMs);
+  }
 }
 
 type SpecOf<T extends FileTable> = NonNullable<ObjectOf[T]["spec"]>;

@@ -78,9 +78,10 @@ export function earlierVersionWarnings(view: StoreView, spec: ServiceSpec | null
   return fileTables.flatMap((table) =>
     [...new Map(filesOf(spec?.task, table))]
       .filter(([id]) => view.get(table, id)?.superseded)
-      .map(
-        ([, name]) =>
-          `service ${spec?.annotations?.name} has an earlier version of ${table} ${name} now; to give that content to all users of the name, run "skep ${table} update ${name} FILE"`,
+      .map(([, name]) =>
+        view.byName(table, name) === undefined
+          ? `service ${spec?.annotations?.name} has the content of the removed ${table} ${name} now`
+          : `service ${spec?.annotations?.name} has an earlier version of ${table} ${name} now; to give that content to all users of the name, run "skep ${table} update ${name} FILE"`,
       ),
   );
 }

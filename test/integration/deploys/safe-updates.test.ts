@@ -184,14 +184,19 @@ describe("updates that cannot make things worse", function () {
     const update = "service update -q --no-resolve-image user";
     const rotate = "--secret-rm old --secret-add new --config-rm old --network-rm old";
     await refused(`${update} ${rotate} --image ${missingImage}`);
-    const kinds = ["secret", "config", "network"];
-    for (const kind of kinds)
-      assert.match(await refused(`${kind} rm old`), /in use by .*may be rolled back/);
+    assert.match(await refused("network rm old"), /in use by .*may be rolled back/);
+    const files: string[] = [];
+    for (const kind of ["secret", "config"]) {
+      files.push(`${kind} rm ${(await run(`${kind} inspect -f {{.ID}} old`)).trim()}`);
+      await run(`${kind} rm old`);
+      assert.doesNotMatch(await run(`${kind} ls`), /\bold\b/);
+    }
+    for (const line of files) assert.match(await refused(line), /in use by .*may be rolled back/);
     await refused(`${update} --env-add A=1`);
-    for (const kind of kinds)
-      assert.match(await refused(`${kind} rm old`), /in use by .*older task/);
+    for (const line of [...files, "network rm old"])
+      assert.match(await refused(line), /in use by .*older task/);
     await run(`${update} --image ${image}`);
-    for (const kind of kinds) await run(`${kind} rm old`);
+    await run("network rm old");
     await run("service rm user");
   });
 
