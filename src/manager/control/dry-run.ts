@@ -32,6 +32,7 @@ import { checkChangedDrivers } from "../volumes/changed-drivers.ts";
 import { pinForPreview, previewNotes, previewService } from "../volumes/preview.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { limitWarnings } from "./limit-warnings.ts";
+import { logWarnings } from "./log-warnings.ts";
 import { checkPublishedPorts } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
 import { checkFileNames } from "./service-references.ts";
@@ -129,6 +130,7 @@ function previewOf(
     ...privilegeWarnings(spec, view.all("node")),
     ...proxyGapWarnings(spec, existing?.spec ?? null),
     ...routeWarnings(view, changed, existing?.spec ?? null),
+    ...logWarnings(spec),
     ...trafficWarnings(spec),
   ];
   const facts = { name, refusal, service: changed, warnings };

@@ -22,6 +22,7 @@ import { checkRouteClaims } from "../routes/claims.ts";
 import { appliedVolumesOf, checkChangedDrivers } from "../volumes/changed-drivers.ts";
 import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { limitWarnings } from "./limit-warnings.ts";
+import { logWarnings } from "./log-warnings.ts";
 import { boundPortWarnings, checkPublishedPorts, hostModeWarnings } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
 import { checkFileNames, resolveReferences } from "./service-references.ts";
@@ -57,7 +58,13 @@ export function writeNewService(
     ...origin,
     ...inheritedState(tx, resolved.annotations?.name ?? ""),
   });
-  return [...warnings, ...ofVolumes, ...limitWarnings(tx, resolved), ...trafficWarnings(resolved)];
+  return [
+    ...warnings,
+    ...ofVolumes,
+    ...limitWarnings(tx, resolved),
+    ...logWarnings(resolved),
+    ...trafficWarnings(resolved),
+  ];
 }
 
 /** Without a spec, the service is rolled back. */
@@ -75,7 +82,13 @@ export function writeUpdate(
   const ofVolumes = volumeWarnings(tx, updated, service.spec);
   tx.update("service", { ...updated, ...taken, ...appliedVolumesOf(updated.spec, service) });
   const ofLimits = limitWarnings(tx, updated.spec);
-  return [...warnings, ...ofVolumes, ...ofLimits, ...trafficWarnings(updated.spec)];
+  return [
+    ...warnings,
+    ...ofVolumes,
+    ...ofLimits,
+    ...logWarnings(updated.spec),
+    ...trafficWarnings(updated.spec),
+  ];
 }
 
 /** The orchestrator removes the tasks and then the service. The name can be used again immediately. */
