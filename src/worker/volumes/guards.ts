@@ -20,7 +20,7 @@ export function checkRemoval(name: string, { containerIds, services, isHeld }: R
   if (containerIds.length > 0) message += ` - [${containerIds.join(", ")}]`;
   if (services.length > 0) {
     const whose = `${services.length === 1 ? "service" : "services"} ${services.join(", ")}`;
-    message += `; it has the data of ${whose}: remove the service or its mount first`;
+    message += `; it has the data of ${whose}: remove the service or its mount first, or set the data aside with "skep volume use ${name} NODE --empty"`;
   } else if (isHeld) message += "; it is being moved or backed up: try again later";
   throw new ClusterError("FAILED_PRECONDITION", message);
 }

@@ -93,6 +93,20 @@ describe("a node that has the volume of a service", function () {
     await untilLog("start end start end start");
   });
 
+  it("begins without the data by the command that the refusal names", async () => {
+    await scale(0);
+    await skep(
+      cluster.first,
+      "volume",
+      "use",
+      "data",
+      worker.host.name.replace(/^.*-/, ""),
+      "--empty",
+    );
+    await scale(1);
+    await untilLog("start");
+  });
+
   it("lets the user remove it after the node has left the swarm", async () => {
     await skep(worker, "swarm", "leave");
     await docker(worker, "volume", "rm", "data");
