@@ -65,12 +65,28 @@ async function init(request: RestRequest, { backend }: RestContext): Promise<Rep
     throw alreadyMember(backend);
   }
   const nodeId = await swarmCall(backend.node.initSwarm(options));
+  if (forceNewCluster && options.spec.encryption?.autoLockManagers)
+    await clusterCall(turnOnAutolock(backend));
   return {
     kind: "json",
     status: 200,
     body: nodeId,
     headers: warnings(backend.node.swarmWarnings()),
   };
+}
+
+// A forced cluster keeps its stored settings, but clients tell the user that this one applies.
+async function turnOnAutolock(backend: RestContext["backend"], retries = 5): Promise<void> {
+  const { cluster } = await backend.cluster.getCluster({});
+  const spec = { ...cluster?.spec, encryption: { autoLockManagers: true } };
+  const version = cluster?.meta?.version ?? null;
+  try {
+    await backend.cluster.updateCluster({ clusterId: cluster?.id ?? "", version, spec });
+  } catch (error) {
+    // A new leader writes to the same object.
+    if (!isClusterError(error, "OUT_OF_DATE") || retries === 0) throw error;
+    await turnOnAutolock(backend, retries - 1);
+  }
 }
 
 // Docker's range. Lower ports are privileged, and higher ones are ephemeral.

@@ -113,4 +113,9 @@ describe("what Docker and its tools ask of a node", function () {
     await worker.start();
     await create("after", []);
   });
+
+  it("turns autolock on when a forced cluster is told to", async () => {
+    const printed = await skep(manager, "swarm", "init", "--force-new-cluster", "--autolock");
+    assert.match(printed, /SWMKEY-1-/);
+  });
 });
