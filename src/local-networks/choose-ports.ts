@@ -1,5 +1,6 @@
 import { addressesOverlap } from "../api/syntax/port-addresses/port-address.ts";
 import { formatHostPort } from "../base/ip.ts";
+import { ephemeralPorts } from "../network/ports/port-check.ts";
 import { type BoundPort, bindingsOf } from "./local-state.ts";
 
 /** A port to publish; a free host port is chosen if `hostPort` is absent or 0. */
@@ -9,9 +10,6 @@ export interface PortRequest {
   readonly hostIp?: string | undefined;
   readonly hostPort?: number | undefined;
 }
-
-/** The range of ephemeral ports, Linux' default, as dockerd uses it. */
-export const ephemeralPorts = { first: 32_768, last: 60_999 } as const;
 
 /** Pure: whether two published ports conflict. */
 export function portsClash(a: BoundPort, b: BoundPort): boolean {

@@ -94,6 +94,7 @@ export function createParts(options: OverlayOptions, hooks: OverlayHooks): Overl
     forwarders: hooks.forwarders,
     ingressPorts: hooks.ingressPorts,
     reconcile: hooks.reconcile,
+    isPublished: hooks.isPublished,
     isPortHeld: options.isPortHeld ?? (() => false),
     log,
   });

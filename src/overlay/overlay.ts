@@ -1,6 +1,7 @@
 import { mkdirSync, readdirSync } from "node:fs";
 import { portsOverlap } from "../api/syntax/port-addresses/port-uses.ts";
 import { throwCombined } from "../base/async/for-each-limited.ts";
+import { defined } from "../base/defined.ts";
 import type { Listener } from "../network/ports/listeners.ts";
 import type { PortProtocol } from "../network/ports/port-protocol.ts";
 import { RepairTimer } from "../network/repair-timer.ts";
@@ -14,6 +15,7 @@ import type {
   AttachedContainer,
   Attachment,
   ContainerAttachment,
+  HostPort,
   NetworkState,
   OverlayEndpoint,
   SandboxOptions,
@@ -208,6 +210,15 @@ export class Overlay {
       path,
       bridgeAddress: record.bridgeAddress,
     }));
+  }
+
+  /** The ports with host mode that lead to a container now, in the order in which they were asked for. */
+  hostPortsOf(containerId: string): HostPort[] {
+    const sandbox = this.#parts.sandboxes
+      .all()
+      .find(({ record }) => record.containerId === containerId);
+    const usual = defined({ hostIp: this.#defaultHostIp });
+    return sandbox?.record.hostPorts.map((port) => ({ ...usual, ...port })) ?? [];
   }
 
   /** Whether a service or a task publishes this port of the node, on `hostIp` if that is given. */

@@ -31,6 +31,7 @@ import { startContainer } from "./container/start-container.ts";
 import {
   killForRemoval,
   type StopDeps,
+  type StopOptions,
   signalContainer,
   stopContainer,
 } from "./container/stop-container.ts";
@@ -223,10 +224,7 @@ export class ContainerRuntime {
   }
 
   /** Sends the stop signal and, after the grace period, SIGKILL. Succeeds for a container that has exited. */
-  async stop(
-    id: string,
-    options: { readonly signal?: string; readonly graceMs: number },
-  ): Promise<ExitStatus> {
+  async stop(id: string, options: StopOptions): Promise<ExitStatus> {
     return await stopContainer(this.#get(id), options, this.#stopDeps);
   }
 

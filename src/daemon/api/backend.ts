@@ -114,6 +114,7 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     runtime: host.runtime,
     images: host.images,
     networks: host.localNetworks,
+    overlay: host.overlay,
     standalone: deps.standalone,
     copies: host.volumes.copies,
     worker: () => swarm.member()?.worker(),

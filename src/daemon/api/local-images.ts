@@ -73,13 +73,16 @@ export class NodeImages implements LocalImages {
 
   async pull(reference: string, options: PullOptions): Promise<ImageData> {
     const image = await this.#images.pull(reference, options);
-    this.#events.emit("image", "pull", reference, { name: reference });
+    const name = shortName(reference);
+    this.#events.emit("image", "pull", name, { name });
     return image;
   }
 
   async tag(reference: string, target: string): Promise<void> {
     await this.#images.tag(reference, target);
-    this.#events.emit("image", "tag", this.#images.find(target)?.id ?? reference, { name: target });
+    this.#events.emit("image", "tag", this.#images.find(target)?.id ?? reference, {
+      name: shortName(target),
+    });
   }
 
   async remove(
@@ -117,4 +120,9 @@ export class NodeImages implements LocalImages {
   #emit(action: string, image: Image): void {
     this.#events.emit("image", action, image.id, { name: image.repoTags[0] ?? image.id });
   }
+}
+
+// Newer clients send the full name, but users filter events by the one that they typed.
+function shortName(reference: string): string {
+  return reference.replace(/^docker\.io\/(library\/)?/, "");
 }

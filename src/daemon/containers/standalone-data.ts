@@ -12,7 +12,7 @@ import type { MountSpec } from "../../runtime/container-spec.ts";
 import type { ContainerNetworks } from "../../worker/containers/container-networks.ts";
 import { argsOf } from "../../worker/containers/resolve-config.ts";
 import type { StandaloneContainer } from "../../worker/containers/standalone-container.ts";
-import { propagationOf } from "./task-data.ts";
+import { propagationOf, withExposedPorts } from "./task-data.ts";
 
 export interface StandaloneDataDeps {
   readonly runtime: ContainerRuntime;
@@ -160,14 +160,5 @@ function portsOf(
     publishedPort: port.hostPort,
     hostAddress: port.hostIp,
   }));
-  const exposed = config.exposedPorts.flatMap((text): ContainerPortData[] => {
-    const [port = "", protocol] = text.split("/");
-    if (protocol !== "tcp" && protocol !== "udp" && protocol !== "sctp") return [];
-    const targetPort = Number(port);
-    const isPublished = published.some(
-      (other) => other.targetPort === targetPort && other.protocol === protocol,
-    );
-    return isPublished ? [] : [{ targetPort, protocol, publishedPort: 0, hostAddress: "" }];
-  });
-  return [...published, ...exposed];
+  return withExposedPorts(published, config.exposedPorts);
 }

@@ -8,10 +8,11 @@ import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { connectInput, openAttachOutput } from "../../worker/containers/attach-session.ts";
 import type { ContainerNetworks } from "../../worker/containers/container-networks.ts";
 import { isStandalone } from "../../worker/containers/plan-launch.ts";
+import { ContainerEvents, type OnContainer } from "../../worker/executor/container-events.ts";
 import type { Worker } from "../../worker/worker.ts";
 import type { LocalEvents } from "../api/local-events.ts";
 import type { AttachedOutput, ContainerAdapter } from "./container-adapter.ts";
-import { defaultStopMs, taskContainerData } from "./task-data.ts";
+import { defaultStopMs, type TaskDataSources, taskContainerData } from "./task-data.ts";
 
 export interface TaskAdapterDeps {
   readonly runtime: ContainerRuntime;
@@ -19,6 +20,7 @@ export interface TaskAdapterDeps {
   /** Undefined while the node runs in no swarm. */
   readonly worker: () => Worker | undefined;
   readonly networks: Pick<ContainerNetworks, "inspect">;
+  readonly overlay: TaskDataSources["overlay"];
   readonly events: LocalEvents;
   readonly clock: Clock;
   readonly log: Logger;
@@ -32,33 +34,33 @@ type WaitCondition = Parameters<ContainerAdapter["wait"]>[1];
 /** Containers of the swarm's tasks. Only their service can change them; a stopped one is replaced by a new task. */
 export class TaskAdapter implements ContainerAdapter {
   readonly #deps: TaskAdapterDeps;
+  readonly #events: ContainerEvents;
 
   constructor(deps: TaskAdapterDeps) {
     this.#deps = deps;
+    const onContainer: OnContainer = (...event) => deps.events.emit("container", ...event);
+    this.#events = new ContainerEvents({ ...deps, onContainer });
   }
 
   async list(): Promise<readonly ContainerData[]> {
-    const { runtime, images, worker } = this.#deps;
+    const { runtime, worker } = this.#deps;
     return runtime
       .list()
       .filter(({ labels }) => !isStandalone(labels))
       .map((info) =>
-        taskContainerData(info, runtime.spec(info.id), {
-          images,
-          networks: this.#deps.networks,
-          worker: worker(),
-        }),
+        taskContainerData(info, runtime.spec(info.id), { ...this.#deps, worker: worker() }),
       );
   }
 
   async start(id: string): Promise<void> {
     await this.#deps.runtime.start(id);
-    this.#emit("start", id);
+    this.#events.emit("start", id);
   }
 
   async stop(id: string, { signal, graceMs = defaultStopMs }: StopOptions): Promise<void> {
-    await this.#deps.runtime.stop(id, { ...(signal === "" ? {} : { signal }), graceMs });
-    this.#emit("stop", id);
+    const onSignal = (sent: number) => this.#events.emit("kill", id, { signal: String(sent) });
+    await this.#deps.runtime.stop(id, { ...(signal === "" ? {} : { signal }), graceMs, onSignal });
+    this.#events.emit("stop", id);
   }
 
   /** A task runs only once, so its service gets a new one. */
@@ -78,13 +80,14 @@ export class TaskAdapter implements ContainerAdapter {
 
   async kill(id: string, signal: string): Promise<void> {
     await this.#deps.runtime.kill(id, signal);
-    this.#emit("kill", id, { signal });
+    this.#events.emit("kill", id, { signal: String(signalNumber(signal)) });
     if (isKillSignal(signal)) await this.#deps.runtime.stop(id, { graceMs: 0 });
   }
 
   async remove(id: string, { force }: { readonly force: boolean }): Promise<void> {
+    const attributes = this.#events.attributes(id);
     await this.#deps.runtime.remove(id, { force });
-    this.#deps.events.emit("container", "destroy", id);
+    this.#deps.events.emit("container", "destroy", id, attributes);
   }
 
   async wait(
@@ -134,12 +137,6 @@ export class TaskAdapter implements ContainerAdapter {
       connectInput(stdin, () => runtime.attachInput(id));
     }
     return { stdout, stderr, wait: async () => (await ended).exitCode };
-  }
-
-  #emit(action: string, id: string, extra: Readonly<Record<string, string>> = {}): void {
-    const info = this.#deps.runtime.find(id);
-    if (info === undefined) throw new ClusterError("NOT_FOUND", `No such container: ${id}`);
-    this.#deps.events.emit("container", action, id, { ...info.labels, name: info.name, ...extra });
   }
 }
 

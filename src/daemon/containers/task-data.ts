@@ -1,12 +1,19 @@
 import { defined } from "../../base/defined.ts";
 import { addressOf, macOf } from "../../base/ip.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import type { ImageStore } from "../../image/image-store.ts";
 import { hostNetwork, usesHostNetwork } from "../../model/networks/host-network.ts";
 import { durationMs } from "../../model/time.ts";
-import type { ContainerData, ContainerNetworkData } from "../../rest/backend/containers.ts";
+import type { Overlay } from "../../overlay/overlay.ts";
+import type { HostPort } from "../../overlay/state/network-state.ts";
+import type {
+  ContainerData,
+  ContainerNetworkData,
+  ContainerPortData,
+} from "../../rest/backend/containers.ts";
+import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ContainerInfo, ContainerSpec, MountSpec } from "../../runtime/container-spec.ts";
 import type { ContainerNetworks, Endpoint } from "../../worker/containers/container-networks.ts";
+import { type ImageFinder, imageOfContainer } from "../../worker/executor/container-image.ts";
 import { mergedHealthcheck } from "../../worker/executor/health-check.ts";
 import type { Worker } from "../../worker/worker.ts";
 
@@ -14,9 +21,11 @@ import type { Worker } from "../../worker/worker.ts";
 export const defaultStopMs = 10_000;
 
 export interface TaskDataSources {
-  readonly images: Pick<ImageStore, "find">;
+  readonly images: ImageFinder;
+  readonly runtime: Pick<ContainerRuntime, "logPath" | "reusable">;
   /** Knows the addresses that the node assigns itself, as on macvlan networks. */
   readonly networks: Pick<ContainerNetworks, "inspect">;
+  readonly overlay: Pick<Overlay, "hostPortsOf">;
   /** Undefined while the node runs in no swarm; the container is then described without its task. */
   readonly worker: Pick<Worker, "assigned" | "healthOf"> | undefined;
 }
@@ -25,22 +34,25 @@ export interface TaskDataSources {
 export function taskContainerData(
   info: ContainerInfo,
   spec: Omit<ContainerSpec, "files">,
-  { images, networks, worker }: TaskDataSources,
+  { images, runtime, networks, overlay, worker }: TaskDataSources,
 ): ContainerData {
   const task = worker?.assigned().task.get(info.labels["com.docker.swarm.task.id"] ?? "");
   const container = task?.spec?.container;
-  const image = images.find(container?.image ?? "");
+  const image = imageOfContainer(spec, images);
   const health = worker?.healthOf(info.id);
   return {
     id: info.id,
     name: info.name,
-    image: container?.image ?? image?.repoTags[0] ?? "",
-    imageId: image?.id ?? "",
+    image: container?.image ?? spec.log?.image ?? image?.repoTags[0] ?? "",
+    imageId: spec.imageId ?? image?.id ?? "",
     args: spec.args,
     entrypoint: container?.command.length ? container.command : (image?.config.entrypoint ?? []),
-    cmd: container?.args.length ? container.args : (image?.config.cmd ?? []),
+    cmd:
+      container?.args.length || container?.command.length
+        ? container.args
+        : (image?.config.cmd ?? []),
     env: spec.env,
-    labels: info.labels,
+    labels: { ...image?.config.labels, ...info.labels },
     workingDir: spec.cwd,
     user: spec.user,
     hostname: spec.hostname,
@@ -72,10 +84,15 @@ export function taskContainerData(
       propagation: propagationOf(mount),
     })),
     networks: networksOf(task, worker, networks.inspect(info.id)),
-    ports: (image?.config.exposedPorts ?? []).map((text) => exposedPort(text)),
+    ports: withExposedPorts(
+      overlay.hostPortsOf(info.id).map(portData),
+      image?.config.exposedPorts ?? [],
+    ),
     sandboxPath: spec.networkNamespacePath ?? "",
-    logPath: "",
+    logPath: runtime.logPath(info.id),
+    etcFolder: runtime.reusable.etcFolder(info.id),
     memoryBytes: spec.resources.memoryBytes ?? 0,
+    memorySwapBytes: spec.resources.memorySwapBytes,
     nanoCpus: spec.resources.nanoCpus ?? 0,
     pidsLimit: spec.resources.pids ?? 0,
     capabilityAdd: spec.capabilities.add,
@@ -138,6 +155,7 @@ function networksOf(
       networkName: assignedNetworks?.get(networkId)?.name ?? networkId,
       endpointId: "",
       address,
+      fixedIp: local || address === "" ? "" : addressOf(address),
       address6,
       gateway: local?.gateway ?? assignedNetworks?.get(networkId)?.gateway ?? "",
       macAddress: address === "" ? "" : macOf(addressOf(address)),
@@ -152,12 +170,28 @@ function extraHostsOf(line: string): string[] {
   return names.map((name) => `${name}:${address}`);
 }
 
-function exposedPort(text: string): ContainerData["ports"][number] {
-  const [port, protocol] = text.split("/");
-  return {
-    targetPort: Number(port),
-    protocol: protocol === "udp" || protocol === "sctp" ? protocol : "tcp",
-    publishedPort: 0,
-    hostAddress: "",
-  };
+function portData({
+  target,
+  protocol,
+  published,
+  hostIp = "0.0.0.0",
+}: HostPort): ContainerPortData {
+  return { targetPort: target, protocol, publishedPort: published, hostAddress: addressOf(hostIp) };
+}
+
+/** Pure: the published ports of a container, and those of `exposed`, such as "80/tcp", that are not among them. */
+export function withExposedPorts(
+  published: readonly ContainerPortData[],
+  exposed: readonly string[],
+): ContainerPortData[] {
+  const others = exposed.flatMap((text): ContainerPortData[] => {
+    const [port, protocol = "tcp"] = text.split("/");
+    if (protocol !== "tcp" && protocol !== "udp" && protocol !== "sctp") return [];
+    const targetPort = Number(port);
+    const isPublished = published.some(
+      (other) => other.targetPort === targetPort && other.protocol === protocol,
+    );
+    return isPublished ? [] : [{ targetPort, protocol, publishedPort: 0, hostAddress: "" }];
+  });
+  return [...published, ...others];
 }

@@ -51,17 +51,10 @@ export function boundPortWarnings(view: StoreView, spec: ServiceSpec | null): st
 /** Pure: a warning if a port with host mode will not be served as it is written. */
 export function hostModeWarnings(spec: ServiceSpec | null): string[] {
   const ports = spec?.endpoint?.ports.filter(({ publishMode }) => publishMode === "HOST") ?? [];
-  if (usesHostNetwork(spec?.task)) {
-    const bound = ports.find(isBound);
-    if (bound === undefined) return [];
-    return [
-      `the address ${bound.hostIp} of target port ${bound.targetPort} closes nothing on the host's network: let the program itself listen on that address only`,
-    ];
-  }
-  const unnumbered = ports.find(({ publishedPort }) => publishedPort === 0);
-  if (unnumbered === undefined) return [];
+  const bound = ports.find(isBound);
+  if (bound === undefined || !usesHostNetwork(spec?.task)) return [];
   return [
-    `target port ${unnumbered.targetPort} is not published, because nodes choose no port with mode=host: give it a published port`,
+    `the address ${bound.hostIp} of target port ${bound.targetPort} closes nothing on the host's network: let the program itself listen on that address only`,
   ];
 }
 

@@ -4,6 +4,9 @@ import { errnoCode } from "../../base/errors.ts";
 import { hostAddresses, socketAddresses } from "./own-addresses.ts";
 import type { PortProtocol } from "./port-protocol.ts";
 
+/** The range of ephemeral ports, Linux' default, as dockerd uses it. */
+export const ephemeralPorts = { first: 32_768, last: 60_999 } as const;
+
 /**
  * Whether another program of this node uses the port on an address of `hostIp`, which may be a subnet. Always false for
  * SCTP, which Node.js cannot bind.

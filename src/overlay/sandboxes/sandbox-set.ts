@@ -18,7 +18,7 @@ import {
 import { loweredMtu } from "../../network/kernel/outward-mtu.ts";
 import { type HostNames, networkPort } from "../../network/names.ts";
 import { hostListeners, useOf } from "../../network/ports/listeners.ts";
-import { portIsTaken } from "../../network/ports/port-check.ts";
+import { ephemeralPorts, portIsTaken } from "../../network/ports/port-check.ts";
 import type { PortProtocol } from "../../network/ports/port-protocol.ts";
 import type { SourceGuard } from "../../network/walls/source-guard.ts";
 import type { NetworkSet } from "../networks/network-set.ts";
@@ -27,6 +27,7 @@ import { backendOffset } from "../state/backends.ts";
 import { bridgeGateway, lastBridgeAddress, nextBridgeAddress } from "../state/bridge-addresses.ts";
 import type {
   Attachment,
+  HostPort,
   OverlayEndpoint,
   SandboxOptions,
   SandboxRecord,
@@ -62,6 +63,8 @@ export interface SandboxSetOptions {
   readonly reconcile: () => Promise<void>;
   /** Whether a standalone container has published this port of the node. */
   readonly isPortHeld: (protocol: PortProtocol, port: number, hostIp?: string) => boolean;
+  /** Whether a service or a task has. */
+  readonly isPublished: SandboxSetOptions["isPortHeld"];
   /** Path of the user namespace that owns the sandboxes; the host's when absent. */
   readonly userNamespace?: string | undefined;
   readonly log: Logger;
@@ -73,6 +76,7 @@ export class SandboxSet {
   readonly #store: SandboxStore<SandboxRecord>;
   readonly #mutex = new KeyedMutex();
   readonly #sandboxes = new Map<string, Sandbox>();
+  #portsTried = 0;
 
   constructor(options: SandboxSetOptions) {
     this.#options = options;
@@ -131,9 +135,10 @@ export class SandboxSet {
       }
       await this.#check(attachments, options);
       await this.removeVacant((record) => sharesAddress(record.attachments, attachments));
-      const { hostPorts, external } = options;
+      const { external } = options;
+      const hostPorts = await Promise.all(options.hostPorts.map((port) => this.#numbered(port)));
       // There must be no `await` from here to #add, or another sandbox could get the same address or host port.
-      this.#checkOwnPorts(options);
+      this.#checkOwnPorts(hostPorts);
       const bridgeAddress = external || hostPorts.length > 0 ? this.#nextBridgeAddress() : "";
       if (bridgeAddress !== "") this.#checkSubnets(attachments, bridgeAddress);
       const sandbox = this.#add({ containerId, attachments, hostPorts, external, bridgeAddress });
@@ -265,6 +270,21 @@ export class SandboxSet {
     }
   }
 
+  // Standalone containers take their ports from the other end of the range.
+  async #numbered(port: HostPort): Promise<HostPort> {
+    if (port.published !== 0) return port;
+    const [{ first, last }, { isPortHeld, isPublished }] = [ephemeralPorts, this.#options];
+    const count = last - first + 1;
+    for (let tried = 0; tried < count; tried += 1) {
+      const published = last - (this.#portsTried++ % count);
+      const use = [port.protocol, published, port.hostIp] as const;
+      if (isPortHeld(...use) || isPublished(...use) || (await portIsTaken(...use))) continue;
+      return { ...port, published };
+    }
+    const text = `all ports of ${first}-${last} are in use: choose a published port yourself`;
+    throw new ClusterError("RESOURCE_EXHAUSTED", text);
+  }
+
   #checkSubnets(attachments: readonly Attachment[], bridgeAddress: string): void {
     const { networks, bridgeSubnet } = this.#options;
     const overlays = attachments.map(({ networkId, address }) => {
@@ -282,7 +302,7 @@ export class SandboxSet {
     );
   }
 
-  #checkOwnPorts({ hostPorts }: SandboxOptions): void {
+  #checkOwnPorts(hostPorts: readonly HostPort[]): void {
     const usedPorts = new PortUses(this.all().flatMap(({ record }) => record.hostPorts));
     for (const port of hostPorts) {
       const isHeld = this.#options.isPortHeld(port.protocol, port.published, port.hostIp);

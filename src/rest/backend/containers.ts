@@ -110,9 +110,11 @@ export interface ContainerData {
   /** Path of the network namespace; "" when there is none. */
   readonly sandboxPath: string;
   readonly logPath: string;
-  /** Directory on the host with the container's hosts, hostname and resolv.conf. Absent for containers of tasks. */
+  /** Directory on the host with the container's hosts, hostname and resolv.conf. */
   readonly etcFolder?: string | undefined;
   readonly memoryBytes: number;
+  /** A task's limit of memory and swap together, if it has its own. */
+  readonly memorySwapBytes?: number | undefined;
   readonly nanoCpus: number;
   readonly pidsLimit: number;
   readonly capabilityAdd: readonly string[];
@@ -179,9 +181,12 @@ export interface ContainerStatsData {
   /** CPU time of the whole host. */
   readonly systemCpuNanos: number;
   readonly onlineCpus: number;
+  readonly cpuPeriods: number;
+  readonly throttledPeriods: number;
+  readonly throttledNanos: number;
   readonly memoryUsageBytes: number;
-  /** The part of the usage that is inactive file cache, which the kernel can reclaim. */
-  readonly memoryInactiveFileBytes: number;
+  /** The kernel's memory.stat, whose names depend on the version of cgroups. */
+  readonly memoryDetails: Readonly<Record<string, number>>;
   readonly memoryLimitBytes: number;
   readonly pids: number;
   /** 0 = no limit. */

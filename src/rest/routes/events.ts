@@ -118,7 +118,7 @@ async function* clusterEvents(
 }
 
 /** Whether an event passes `filters` (Docker API v1.50, /events). */
-function matchesEvent(event: EventJson, filters: Filters): boolean {
+export function matchesEvent(event: EventJson, filters: Filters): boolean {
   const { ID: id, Attributes: attributes } = event.Actor;
   const oneOf = (name: string, matches: (value: string) => boolean) => {
     const values = filterList(filters, name);
@@ -130,24 +130,11 @@ function matchesEvent(event: EventJson, filters: Filters): boolean {
     action === event.Action || event.Action.startsWith(`${action}:`);
   if (!oneOf("event", isAction)) return false;
   if (!matchesLabels(attributes, filterList(filters, "label"))) return false;
-  const kinds = objectFilters.filter((name) => filters.has(name));
-  if (kinds.length === 0) return true;
-  // Filters for different kinds of objects are alternatives: "service=a, node=b" shows both.
-  return kinds.some((name) =>
-    filterList(filters, name).some((value) => isAbout(event, name, value, id, attributes)),
-  );
-}
-
-function isAbout(
-  event: EventJson,
-  kind: string,
-  value: string,
-  id: string,
-  attributes: Readonly<Record<string, string>>,
-): boolean {
-  if (event.Type === "container" && kind === "image") return attributes["image"] === value;
-  if (event.Type !== kind) return false;
-  return (
-    id === value || attributes["name"] === value || (value.length >= 4 && id.startsWith(value))
-  );
+  const name = attributes["name"] ?? "";
+  // As in Docker, all kinds must match, and none looks at the type: "service=web" also shows the container web.1.
+  const isObject = (start: string) => id.startsWith(start) || name.startsWith(start);
+  const images = [id, event.Type === "image" ? name : (attributes["image"] ?? "")];
+  const isImage = (value: string) =>
+    images.some((image) => value === image || value === image.replace(/(:[^:/@]+)?(@.*)?$/, ""));
+  return objectFilters.every((kind) => oneOf(kind, kind === "image" ? isImage : isObject));
 }

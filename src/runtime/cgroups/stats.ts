@@ -12,11 +12,15 @@ export interface ContainerStats {
   /** Excludes inactive page cache, as in `docker stats`. */
   readonly memoryBytes: number;
   readonly memoryLimitBytes: number;
-  readonly memoryCacheBytes: number;
+  /** Includes all page cache. */
+  readonly memoryUsageBytes: number;
+  /** The content of memory.stat. */
+  readonly memoryDetails: Readonly<Record<string, number>>;
   readonly pids: number;
   readonly pidsLimit: number;
   readonly blockReadBytes: number;
   readonly blockWriteBytes: number;
+  readonly cpuPeriods: number;
   readonly throttledPeriods: number;
   readonly throttledNanos: number;
   readonly networks: Readonly<Record<string, NetworkStats>>;
@@ -132,11 +136,13 @@ async function readV1(read: CgroupReader): Promise<CgroupStats> {
     cpuSystemNanos: (ticks["system"] ?? 0) * nanosPerTick,
     memoryBytes: Math.max(0, parseLimit(usage) - inactive),
     memoryLimitBytes: parseLimit(limit),
-    memoryCacheBytes: memory["total_cache"] ?? 0,
+    memoryUsageBytes: parseLimit(usage),
+    memoryDetails: memory,
     pids: parseLimit(pids),
     pidsLimit: parseLimit(pidsMax),
     blockReadBytes: block.read,
     blockWriteBytes: block.write,
+    cpuPeriods: throttling["nr_periods"] ?? 0,
     throttledPeriods: throttling["nr_throttled"] ?? 0,
     throttledNanos: throttling["throttled_time"] ?? 0,
   };
@@ -161,11 +167,13 @@ async function readV2(read: CgroupReader): Promise<CgroupStats> {
     cpuSystemNanos: (time["system_usec"] ?? 0) * 1000,
     memoryBytes: Math.max(0, parseLimit(usage) - (memory["inactive_file"] ?? 0)),
     memoryLimitBytes: parseLimit(limit),
-    memoryCacheBytes: memory["file"] ?? 0,
+    memoryUsageBytes: parseLimit(usage),
+    memoryDetails: memory,
     pids: parseLimit(pids),
     pidsLimit: parseLimit(pidsMax),
     blockReadBytes: block.read,
     blockWriteBytes: block.write,
+    cpuPeriods: time["nr_periods"] ?? 0,
     throttledPeriods: time["nr_throttled"] ?? 0,
     throttledNanos: (time["throttled_usec"] ?? 0) * 1000,
   };

@@ -33,10 +33,17 @@ export async function signalContainer(
   process.kill(container.record.process.pid, number);
 }
 
+export interface StopOptions {
+  readonly signal?: string;
+  readonly graceMs: number;
+  /** Is told the number of each signal that was sent. */
+  readonly onSignal?: (signal: number) => void;
+}
+
 /** Sends the stop signal and, after the grace period, SIGKILL. */
 export async function stopContainer(
   container: Container,
-  options: { readonly signal?: string; readonly graceMs: number },
+  options: StopOptions,
   deps: StopDeps,
 ): Promise<ExitStatus> {
   if (container.record.exit !== undefined) return container.record.exit;
@@ -45,7 +52,7 @@ export async function stopContainer(
   // A program that has not started cannot handle a signal.
   const graceMs = container.info.state === "created" ? 0 : options.graceMs;
   if (graceMs > 0) {
-    await trySignal(container, signal, deps);
+    await trySignal(container, signal, deps, options.onSignal);
     const graceEnd = new AbortController();
     const timeout = sleep(deps.clock, graceMs, graceEnd.signal).then(
       () => undefined,
@@ -55,7 +62,7 @@ export async function stopContainer(
     graceEnd.abort();
     if (exit !== undefined) return exit;
   }
-  await trySignal(container, "SIGKILL", deps);
+  await trySignal(container, "SIGKILL", deps, options.onSignal);
   // The program or its conmon may wait for the disk, where no signal reaches them. The program will never go on.
   if (deps.disk?.isStalled) {
     const reason = "the container was killed while the disk did not answer";
@@ -71,8 +78,14 @@ export async function killForRemoval(container: Container, deps: StopDeps): Prom
   await Promise.race([container.exited, sleep(deps.clock, exitFileTimeoutMs)]);
 }
 
-async function trySignal(container: Container, signal: string, deps: StopDeps): Promise<void> {
-  await signalContainer(container, signal, deps.freezer).catch((error: unknown) => {
+async function trySignal(
+  container: Container,
+  signal: string,
+  deps: StopDeps,
+  onSignal?: StopOptions["onSignal"],
+): Promise<void> {
+  const onSent = () => onSignal?.(signalNumber(signal));
+  await signalContainer(container, signal, deps.freezer).then(onSent, (error: unknown) => {
     const fields = { containerId: container.spec.id, reason: errorMessage(error) };
     deps.log.debug(fields, "could not send a signal");
   });

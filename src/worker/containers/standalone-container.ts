@@ -62,7 +62,7 @@ export class StandaloneContainer extends ContainerRuns {
     const isStop = signalNumber(signal) === signalNumber(config.stopSignal || "SIGTERM");
     if (isStop) await this.saveRun({ stoppedByHand: true });
     await this.deps.runtime.kill(id, signal);
-    this.emit("kill", { signal });
+    this.emit("kill", { signal: String(signalNumber(signal)) });
     if (isStop) await this.#resume();
   }
 
@@ -100,7 +100,7 @@ export class StandaloneContainer extends ContainerRuns {
 
   async #stopProgram(options: StopOptions): Promise<void> {
     const { signal, graceMs } = stopRequest(options, this.record.config);
-    this.emit("kill", { signal });
+    this.emit("kill", { signal: String(signalNumber(signal)) });
     await this.#resume();
     await this.deps.runtime.stop(this.record.id, { signal, graceMs });
     await this.exitHandled;

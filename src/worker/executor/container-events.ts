@@ -1,5 +1,6 @@
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ExitStatus } from "../../runtime/container-spec.ts";
+import { type ImageFinder, imageOfContainer } from "./container-image.ts";
 import type { HealthStatus } from "./health-check.ts";
 
 /** The container events of the Docker API. */
@@ -7,7 +8,9 @@ export type ContainerAction =
   | "create"
   | "start"
   | "oom"
+  | "kill"
   | "die"
+  | "stop"
   | "destroy"
   | `health_status: ${HealthStatus}`;
 
@@ -20,6 +23,7 @@ export type OnContainer = (
 
 export interface ContainerEventsDeps {
   readonly runtime: ContainerRuntime;
+  readonly images: ImageFinder;
   readonly onContainer: OnContainer;
 }
 
@@ -44,10 +48,22 @@ export class ContainerEvents {
     this.emit("die", id, { exitCode: String(exitCode) });
   }
 
-  attributes(id: string): Record<string, string> {
+  /** Stops a container with the events "kill", "die" and "stop". One that has never started has none. */
+  async stop(id: string, options: { signal?: string; graceMs: number }): Promise<ExitStatus> {
     const { runtime } = this.#deps;
+    if (runtime.find(id)?.state === "created") return await runtime.stop(id, options);
+    const onSignal = (signal: number) => this.emit("kill", id, { signal: String(signal) });
+    const exit = await runtime.stop(id, { ...options, onSignal });
+    this.emitExit(id, exit);
+    this.emit("stop", id);
+    return exit;
+  }
+
+  attributes(id: string): Record<string, string> {
+    const { runtime, images } = this.#deps;
     if (runtime.find(id) === undefined) return { name: "" };
-    const { labels, name, log } = runtime.spec(id);
-    return { ...labels, name, image: log?.image ?? "" };
+    const spec = runtime.spec(id);
+    const ofImage = imageOfContainer(spec, images)?.config.labels;
+    return { ...ofImage, ...spec.labels, name: spec.name, image: spec.log?.image ?? "" };
   }
 }

@@ -7,6 +7,7 @@ import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
+import type { PortStatus } from "../../gen/skep/PortStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { logOwnerOf } from "../../model/log-selector.ts";
@@ -27,6 +28,7 @@ import type { PrepareMounts } from "../volumes/mount-preparer.ts";
 import type { TaskVolumes } from "../volumes/task-volumes.ts";
 import { awaitListening } from "./await-listening.ts";
 import { ContainerEvents, type OnContainer } from "./container-events.ts";
+import { imageOfContainer } from "./container-image.ts";
 import { withTimeForSetup } from "./first-setup.ts";
 import {
   type HealthCheck,
@@ -211,8 +213,7 @@ export class ContainerTasks implements TaskController, RestartableContainers {
     if (info !== undefined && info.state !== "exited") {
       const graceMs = durationMs(task.spec?.container?.stopGracePeriod ?? null, defaultGraceMs);
       const signal = task.spec?.container?.stopSignal ?? "";
-      const exit = await runtime.stop(id, { ...(signal === "" ? {} : { signal }), graceMs });
-      this.#events.emitExit(id, exit);
+      const exit = await this.#events.stop(id, { ...(signal === "" ? {} : { signal }), graceMs });
       exitCode = exit.exitCode;
     }
     return exitCode;
@@ -236,6 +237,10 @@ export class ContainerTasks implements TaskController, RestartableContainers {
       exitCode: info.exit?.exitCode ?? 0,
       ...conflicts,
     };
+  }
+
+  portStatus(task: Task): PortStatus | null {
+    return this.#deps.networking.portStatus(task);
   }
 
   /** The health of a running task's container. Undefined without a health check. */
@@ -301,7 +306,9 @@ export class ContainerTasks implements TaskController, RestartableContainers {
         host: readHostNames(task, () => networking.gateway, networking.gatewayIps),
       });
       signal.throwIfAborted();
-      await runtime.create(spec).catch((error: unknown) => blameReplacedFile(error, task, mounts));
+      await runtime
+        .create({ ...spec, imageId: image.id })
+        .catch((error: unknown) => blameReplacedFile(error, task, mounts));
     } catch (error) {
       await this.#clear(id);
       throw error;
@@ -362,7 +369,9 @@ export class ContainerTasks implements TaskController, RestartableContainers {
 
   #healthCheck(task: Task): HealthCheck | undefined {
     const container = task.spec?.container;
-    const image = this.#deps.images.find(container?.image ?? "");
+    const [{ runtime, images }, id] = [this.#deps, containerIdOf(task.id)];
+    const own = runtime.find(id) && imageOfContainer(runtime.spec(id), images);
+    const image = own ?? images.find(container?.image ?? "");
     return planHealthCheck(container?.healthcheck ?? null, image?.config.healthcheck);
   }
 

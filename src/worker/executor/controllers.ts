@@ -1,4 +1,5 @@
 import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
+import type { PortStatus } from "../../gen/skep/PortStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
 import type { DiskHealth } from "../pressure/disk-health.ts";
@@ -65,6 +66,10 @@ export class Controllers implements TaskController {
 
   containerStatus(task: Task): ContainerStatus | null {
     return this.#of(task).containerStatus(task);
+  }
+
+  portStatus(task: Task): PortStatus | null {
+    return this.#of(task).portStatus?.(task) ?? null;
   }
 
   #of(task: Task): TaskController {

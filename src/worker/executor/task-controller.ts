@@ -1,4 +1,5 @@
 import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
+import type { PortStatus } from "../../gen/skep/PortStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 
@@ -26,6 +27,7 @@ export interface TaskController {
   /** Removes the container with everything that belongs to it. */
   remove(task: Task): Promise<void>;
   containerStatus(task: Task): ContainerStatus | null;
+  portStatus?(task: Task): PortStatus | null;
 }
 
 /** A task that has run, as its supervisor sees it. */

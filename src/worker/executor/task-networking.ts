@@ -8,6 +8,7 @@ import { localNames } from "../../dns/local-names.ts";
 import { NameIndex } from "../../dns/name-index.ts";
 import type { DnsServer } from "../../dns/server.ts";
 import { makeZone, type Zone } from "../../dns/zone.ts";
+import type { PortStatus } from "../../gen/skep/PortStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskLinks } from "../../local-networks/task-links.ts";
 import { drainPeriodMs } from "../../model/networks/balancer-labels.ts";
@@ -126,6 +127,15 @@ export class TaskNetworking {
     if (links.length > 0) this.#zones.clear();
     await this.#serveNames(task, containerId, namespacePath);
     return namespacePath;
+  }
+
+  /** Null unless this node has chosen the number of a port. Managers know the others. */
+  portStatus(task: Task): PortStatus | null {
+    const wanted = task.endpoint?.ports.filter(({ publishMode }) => publishMode === "HOST") ?? [];
+    if (wanted.every(({ publishedPort }) => publishedPort !== 0)) return null;
+    const given = this.#deps.overlay.hostPortsOf(containerIdOf(task.id));
+    const ports = wanted.map((port, at) => ({ ...port, publishedPort: given[at]?.published ?? 0 }));
+    return ports.some(({ publishedPort }) => publishedPort === 0) ? null : { ports };
   }
 
   /** Restores the resolver of an existing sandbox after a restart of the daemon. */

@@ -305,7 +305,7 @@ export class TaskRunner implements RunningTask {
       err,
       container:
         container === null || exitCode === undefined ? container : { ...container, exitCode },
-      portStatus: this.#status.portStatus,
+      portStatus: this.#deps.controller.portStatus?.(this.#task) ?? null,
       runningAt: this.#status.runningAt ?? (state === "RUNNING" ? timestamp : null),
       appliedBy: "",
       appliedAt: null,

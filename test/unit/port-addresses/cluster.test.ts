@@ -85,7 +85,7 @@ describe("bound ports in a cluster", () => {
 
   const unnumbered = { ...port(""), publishedPort: 0 };
   for (const [name, given, network, want] of [
-    ["in host mode without a number", unnumbered, "web", /^target port 80 is not published/],
+    ["in host mode without a number", unnumbered, "web", /^$/],
     ["of the mesh without a number", { ...unnumbered, publishMode: "INGRESS" }, "web", /^$/],
     ["in host mode with an address", port("127.0.0.1"), "web", /^$/],
     ["with an address on the host's network", port("127.0.0.1"), "host", /closes nothing/],

@@ -157,7 +157,7 @@ describe("rest protocol", () => {
       name: "field without a flag of its own",
       body: { TaskTemplate: { ForceUpdate: -1 } },
       status: 400,
-      want: /^invalid TaskTemplate\.ForceUpdate: -1 is not a whole number from 0 to 9007199254740991$/,
+      want: /^invalid TaskTemplate\.ForceUpdate: -1 is not a whole number from 0 to \d{20}$/,
     },
     { name: "too large", body: " ".repeat(9 << 20), status: 413, want: /larger than/ },
     {

@@ -21,7 +21,9 @@ export function containerSummaryJson(
     Names: [`/${container.name}`],
     Image: container.image,
     ImageID: container.imageId,
-    Command: container.args.join(" "),
+    Command: container.args
+      .map((word, index) => (index > 0 && word.includes(" ") ? `'${word}'` : word))
+      .join(" "),
     Created: Math.floor(container.createdAtMs / 1000),
     // A stopped container publishes no ports.
     Ports: (container.pid > 0 ? container.ports : []).map((port) => ({
@@ -144,7 +146,7 @@ function hostConfigJson(container: ContainerData): object {
     ContainerIDFile: "",
     LogConfig: { Type: container.log?.driver ?? "json-file", Config: container.log?.options ?? {} },
     NetworkMode: networkMode(container),
-    PortBindings: portBindings(container.ports),
+    PortBindings: portBindings(container.ports.filter(({ publishedPort }) => publishedPort > 0)),
     RestartPolicy: { Name: "no", MaximumRetryCount: 0 },
     AutoRemove: false,
     CapAdd: orNull(container.capabilityAdd),
@@ -154,6 +156,7 @@ function hostConfigJson(container: ContainerData): object {
     Init: container.init,
     ...(container.taskSettings && commonHostConfigJson(container.taskSettings)),
     Memory: container.memoryBytes,
+    MemorySwap: container.memorySwapBytes || 2 * container.memoryBytes,
     NanoCpus: container.nanoCpus,
     PidsLimit: container.pidsLimit === 0 ? null : container.pidsLimit,
     Runtime: "runc",
@@ -167,7 +170,7 @@ function networkSettingsJson(container: ContainerData): object {
     Bridge: "",
     SandboxID: container.sandboxPath === "" ? "" : container.id,
     SandboxKey: container.sandboxPath,
-    Ports: portBindings(container.ports),
+    Ports: portBindings(container.pid > 0 ? container.ports : []),
     Gateway: first?.gateway ?? "",
     IPAddress: first?.address.split("/")[0] ?? "",
     IPPrefixLen: Number(first?.address.split("/")[1] ?? 0),

@@ -17,7 +17,7 @@ export function statsJson(
     precpu_stats: previous === undefined ? cpuJson(noStats) : cpuJson(previous),
     memory_stats: {
       usage: stats.memoryUsageBytes,
-      stats: { inactive_file: stats.memoryInactiveFileBytes },
+      stats: stats.memoryDetails,
       limit: stats.memoryLimitBytes,
     },
     pids_stats: {
@@ -49,20 +49,18 @@ export function statsJson(
   };
 }
 
-type CpuStats = Pick<
-  ContainerStatsData,
-  "cpuTotalNanos" | "cpuUserNanos" | "cpuKernelNanos" | "systemCpuNanos" | "onlineCpus"
->;
-
-const noStats: CpuStats = {
+const noStats = {
   cpuTotalNanos: 0,
   cpuUserNanos: 0,
   cpuKernelNanos: 0,
   systemCpuNanos: 0,
   onlineCpus: 0,
+  cpuPeriods: 0,
+  throttledPeriods: 0,
+  throttledNanos: 0,
 };
 
-function cpuJson(stats: CpuStats): object {
+function cpuJson(stats: typeof noStats): object {
   return {
     cpu_usage: {
       total_usage: stats.cpuTotalNanos,
@@ -71,6 +69,10 @@ function cpuJson(stats: CpuStats): object {
     },
     system_cpu_usage: stats.systemCpuNanos,
     online_cpus: stats.onlineCpus,
-    throttling_data: { periods: 0, throttled_periods: 0, throttled_time: 0 },
+    throttling_data: {
+      periods: stats.cpuPeriods,
+      throttled_periods: stats.throttledPeriods,
+      throttled_time: stats.throttledNanos,
+    },
   };
 }

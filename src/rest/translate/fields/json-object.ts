@@ -42,7 +42,7 @@ export class JsonObject {
     return value;
   }
 
-  /** Reads a whole number from `min` to `max`, which are within ±(2^53 − 1). */
+  /** Reads a whole number from `min` to `max`. One beyond ±(2^53 − 1) is rounded. */
   integer(name: string, options: { min?: number; max?: number; absent?: number } = {}): number {
     return this.optionalInteger(name, options) ?? options.absent ?? 0;
   }

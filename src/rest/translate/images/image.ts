@@ -36,6 +36,8 @@ export function imageInspectJson(image: ImageData, parentId = ""): object {
     ...omitUndefined({ Variant: image.variant }),
     Os: image.os,
     Size: image.sizeBytes,
+    // API 1.44 removed this field.
+    VirtualSize: image.sizeBytes,
     GraphDriver: { Name: "overlay2", Data: {} },
     RootFS: { Type: "layers", Layers: image.layers },
     Metadata: { LastTagTime: "0001-01-01T00:00:00Z" },

@@ -52,7 +52,7 @@ export function readTaskSpec(object: JsonObject): TaskSpec {
     placement: readPlacement(object.object("Placement")),
     logDriver: readDriver(object, "LogDriver"),
     networks: object.objects("Networks", readAttachment),
-    forceUpdate: object.integer("ForceUpdate"),
+    forceUpdate: readForceUpdate(object),
     attachment: null,
   };
 }
@@ -158,4 +158,10 @@ function readPlacement(object: JsonObject | undefined): Placement | null {
     })),
     maxReplicasPerNode: object.integer("MaxReplicas"),
   };
+}
+
+// Ansible sends the 17 digits of the time. Only a change counts, so this keeps low bits to which clients can still add 1.
+function readForceUpdate(object: JsonObject): number {
+  const value = object.integer("ForceUpdate", { max: 2 ** 64 });
+  return Number.isSafeInteger(value) ? value : value % 2 ** 52;
 }

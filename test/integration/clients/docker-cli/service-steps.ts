@@ -158,6 +158,43 @@ export const serviceSteps: readonly StepGroup[] = [
     ],
   },
   {
+    title: "a task's container, after its tag has moved",
+    steps: [
+      {
+        run: "build -q -t moving -f - .",
+        input: "FROM skep-web:1\nLABEL kind=first",
+        save: { name: "movedImage" },
+      },
+      {
+        run: `${create} --name moving --replicas 2 --constraint node.role==manager -p mode=host,target=80 moving`,
+      },
+      {
+        run: "service ps --format '{{.Ports}}' moving",
+        out: /^\*:(\d+)->80\/tcp.*\n\*:(?!\1)\d+->80\/tcp/,
+        withinMs: 60_000,
+      },
+      { run: "tag skep-web:2 moving" },
+      {
+        run: "ps -f label=kind=first --format '{{.Ports}}'",
+        out: /0\.0\.0\.0:\d+->80\/tcp/,
+        save: { name: "chosenPort", pick: /:(\d+)->/ },
+      },
+      {
+        run: "run --rm -i --network host skep-web:1 nc @firstIp@ @chosenPort@",
+        input: "GET / HTTP/1.0\r\n\r\n",
+        out: /^1$/m,
+      },
+      { run: "rmi @movedImage@", exit: 1, err: /being used by running container/ },
+      { run: "service rm moving" },
+      {
+        run: "events --since 10m --until 0s -f label=kind=first --format '{{.Action}}'",
+        out: /^kill$.*^die$.*^stop$/ms,
+        withinMs: 30_000,
+      },
+      { run: "rmi moving" },
+    ],
+  },
+  {
     title: "wrong flags of service create",
     steps: [
       { run: `${create} --replicas -1 skep-web:1`, exit: 125, err: /invalid argument "-1"/ },

@@ -60,7 +60,7 @@ describe("a standalone container", () => {
     await container.start();
     await container.restart({ signal: "" });
     assert.equal(saved.includes("gone"), false);
-    assert.deepEqual(events, ["start", "kill SIGTERM", "die 143 0", "stop", "start", "restart"]);
+    assert.deepEqual(events, ["start", "kill 15", "die 143 0", "stop", "start", "restart"]);
   });
 
   it("is restarted by its policy, with growing delays, until the user stops it", async () => {
