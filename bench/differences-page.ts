@@ -18,7 +18,7 @@ interface Difference {
 
 const heading = "## Commands of the docker CLI";
 
-/** Pure: the page with its last section, which begins at the heading, replaced. */
+/** Pure: the page with all from the heading on replaced. */
 export function withSection(page: string, section: string): string {
   const start = page.indexOf(`${heading}\n`);
   return `${start < 0 ? page : page.slice(0, start)}${section}`;

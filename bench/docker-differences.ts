@@ -19,11 +19,14 @@ import {
   StepRunner,
 } from "../test/support/programs/command-steps.ts";
 import { testdataFolder } from "../test/support/testdata.ts";
+import { probeImages, Questions } from "./answers/ask-daemon.ts";
+import type { Answers } from "./answers/compare-fields.ts";
+import { fieldsPage } from "./answers/fields-page.ts";
 import { differencesPage, type Outcome, withSection } from "./differences-page.ts";
 import { installPeer } from "./install-peer.ts";
 
-// Runs the commands of the compatibility suite with a real dockerd and with skepd, and writes the differences to
-// docs/reference/compatibility.md.
+// Runs the commands of the compatibility suite with a real dockerd and with skepd, compares their answers field by
+// field, and writes the differences to docs/reference/compatibility.md. It fails if a field differs for no known reason.
 
 const groups = [
   ...swarmSteps,
@@ -38,12 +41,28 @@ const groups = [
 
 const missing = await installPeer();
 if (missing !== undefined) throw new Error(`there is no dockerd to compare with: ${missing}`);
+const images = await probeImages();
+const fields = fieldsPage(await answersOf("dockerd"), await answersOf("skepd"));
+for (const difference of fields.unexplained) console.error(JSON.stringify(difference));
 const theirs = await outcomesOf("dockerd");
 const ours = await outcomesOf("skepd");
 const page = differencesPage(groups, theirs, ours);
 const file = process.argv[2] ?? "docs/reference/compatibility.md";
-writeFileSync(file, withSection(readFileSync(file, "utf8"), page.text));
-console.log(page.summary);
+writeFileSync(file, withSection(readFileSync(file, "utf8"), `${page.text}\n${fields.text}`));
+console.log(`${page.summary}\n${fields.summary}`);
+if (fields.unexplained.length > 0) process.exitCode = 1;
+
+async function answersOf(kind: DaemonKind): Promise<Answers> {
+  console.log(`collecting the answers of ${kind}`);
+  const network = await createHosts(1);
+  try {
+    const daemon = new TestDaemon(must(network.hosts[0], "host"), kind);
+    await daemon.start();
+    return await new Questions(daemon).ask(images);
+  } finally {
+    await network.destroy();
+  }
+}
 
 /** The outcome of each command on two hosts with daemons of this kind. */
 async function outcomesOf(kind: DaemonKind): Promise<Map<Step, Outcome>> {

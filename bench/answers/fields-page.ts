@@ -1,0 +1,29 @@
+import { type Answers, compareFields, type FieldDifference } from "./compare-fields.ts";
+import { fieldReasons } from "./field-reasons.ts";
+
+/** Pure: the section about the fields that two daemons answered differently. */
+export function fieldsPage(theirs: Answers, ours: Answers) {
+  const { count, differences } = compareFields(theirs, ours);
+  const reasonOf = (one: FieldDifference) =>
+    fieldReasons.find(({ path, fits }) => path.test(one.path) && (fits?.(one) ?? true));
+  const found = new Set(differences.map(reasonOf));
+  const unexplained = differences.filter((one) => reasonOf(one) === undefined);
+  const summary = `${count} fields, ${differences.length} different, ${unexplained.length} of them unexplained`;
+  const text = [
+    "## Answers, field by field",
+    "",
+    "`make compatibility` also makes an object of each kind on one node of both, and compares the answers of API 1.41, the events,",
+    "and what runs: the image, user, variables, capabilities, limits, mounts and secrets that a container and a task see. An",
+    "absent field counts as an empty one. Of ids, addresses, times and counters it only matters that they are there.",
+    "",
+    `${summary}.`,
+    "",
+    "| fields | in Skep |",
+    "| --- | --- |",
+    ...fieldReasons
+      .filter((one) => found.has(one))
+      .map((one) => `| ${one.fields} | ${one.inSkep} |`),
+    "",
+  ].join("\n");
+  return { text, summary, unexplained };
+}
