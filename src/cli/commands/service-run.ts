@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { resolveChoices } from "../../project/plan/resolve-images.ts";
+import { shellWords } from "../../project/values/shell-words.ts";
 import { invalid, parseChoice } from "../../project/values/values.ts";
 import { deploy } from "../deploy/pipeline.ts";
 import { withTool } from "../deploy/run-tool.ts";
@@ -28,7 +29,7 @@ export function addServiceRun(service: Command, open: OpenSession): void {
     )
     .argument("<service>", "the service, or a slot such as db.2 for its volumes")
     .argument("[command...]", "follows the image's entrypoint (default: the service's command)")
-    .option("--entrypoint <program>", 'replace the entrypoint; "" runs the command by itself')
+    .option("--entrypoint <command>", 'replace the entrypoint; "" runs the command by itself')
     .option("-e, --env <variable>", "set an environment variable, NAME=value", collect)
     .option("-i, --interactive", "connect standard input (the default)")
     .option("--no-interactive", "give the command no input")
@@ -49,7 +50,13 @@ export function addServiceRun(service: Command, open: OpenSession): void {
       if (options.entrypoint === "" && command.length === 0) {
         throw invalid("--entrypoint", "", "a program, or empty with a command after the service");
       }
-      const given = options.entrypoint === undefined ? [] : [options.entrypoint];
+      const given = shellWords(options.entrypoint ?? "");
+      if (given === undefined || (options.entrypoint && !given[0]))
+        throw invalid(
+          "--entrypoint",
+          options.entrypoint ?? "",
+          "a program and its arguments, with all quotes closed",
+        );
       const [entrypoint, args] = options.entrypoint === "" ? [command, []] : [given, command];
       const session = open();
       process.exitCode = await withTool(

@@ -559,7 +559,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     ...exec,
     rows: {
       ...exec.rows,
-      "--entrypoint": { none: "any program may be named" },
+      "--entrypoint": [bad("--entrypoint", '"sh -c', "all quotes closed")],
       "--resolve-image": [bad("--resolve-image", "often", "always, changed, never")],
     },
   },
