@@ -1,5 +1,6 @@
+import { canonicalIp } from "../../base/ip.ts";
 import { type Namespace, tryIn } from "../kernel/commands.ts";
-import { deleteFlows, hasFlows } from "../kernel/conntrack.ts";
+import { deleteFlows, listFewFlows } from "../kernel/conntrack.ts";
 
 /** Up to this many ports are listed one by one, which keeps the listings of a busy host short. */
 const listingsMax = 8;
@@ -19,7 +20,9 @@ export async function forgetUdpFlows(
   isStale: (flow: UdpFlow) => boolean,
   ports?: readonly number[],
 ): Promise<void> {
-  if (!hasFlows(namespace)) return;
+  // A new service has every container of its networks searched, and its tasks wait for that. Usually nothing is stale.
+  const few = (await listFewFlows(namespace))?.filter((entry) => entry.includes(" udp "));
+  if (few !== undefined && !parseUdpFlows(few.join("\n")).some(isStale)) return;
   const filters =
     ports === undefined || ports.length > listingsMax
       ? [[]]
@@ -34,10 +37,14 @@ export async function forgetUdpFlows(
   await deleteFlows(namespace, [...stale]);
 }
 
-/** Pure: reads the output of `conntrack -L`, in which the original direction comes before that of replies. */
+/** Pure: reads the kernel's listing or that of `conntrack -L`, in which the original direction comes before that of replies. */
 export function parseUdpFlows(listing: string): UdpFlow[] {
   return Array.from(
     listing.matchAll(/ dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) /g),
-    ([, address = "", port, receiver = ""]) => ({ address, port: Number(port), receiver }),
+    ([, address = "", port, receiver = ""]) => ({
+      address: canonicalIp(address) ?? address,
+      port: Number(port),
+      receiver: canonicalIp(receiver) ?? receiver,
+    }),
   );
 }
