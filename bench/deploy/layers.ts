@@ -9,14 +9,16 @@ import { buildTestImage } from "../../test/support/images/test-image.ts";
 import { DeployProject } from "../../test/support/projects/deploy-project.ts";
 import { makeCluster, timed } from "../client-script.ts";
 import { installPeer } from "../install-peer.ts";
+import { median } from "../median.ts";
 import { runBench } from "../run-bench.ts";
 
 // Compares `skep deploy` with `docker compose up --wait` on one host, for eight services in three layers.
-// Usage: layers [--interval 2s]... [--only skepd|dockerd] [--timeline]
+// Usage: layers [--interval 2s]... [--rounds 1] [--only skepd|dockerd] [--timeline]
 
 const { values: options } = parseArgs({
   options: {
-    interval: { type: "string", multiple: true, default: ["2s", "5s"] },
+    interval: { type: "string", multiple: true, default: ["1s", "2s", "5s"] },
+    rounds: { type: "string", default: "1" },
     only: { type: "string" },
     timeline: { type: "boolean" },
   },
@@ -32,32 +34,48 @@ const services = {
   web: { seconds: 0, after: ["api", "auth"] },
   admin: { seconds: 0, after: ["api"] },
 };
-const works = [
-  { name: "first start", ratioMax: 1 },
-  { name: "a changed variable", ratioMax: 1.5 },
-];
+const works = ["first start", "a changed variable"];
 let network: TestNetwork | undefined;
 await runBench(main, () => network?.destroy());
 
 async function main(): Promise<void> {
   if (![undefined, "skepd", "dockerd"].includes(options.only))
     throw new Error("--only must be skepd or dockerd");
+  const rounds = Number(options.rounds);
+  if (!Number.isInteger(rounds) || rounds < 1 || rounds > 20)
+    throw new Error("--rounds must be from 1 to 20");
   const missing = options.only === "skepd" ? "only skepd was asked for" : await whyNoCompose();
   if (missing !== undefined) console.log(`Compose is not run: ${missing}`);
-  console.log(`load average before the start ${loadavg()[0]?.toFixed(1)}\n`);
-  console.log("| work | health check every | Compose | Skep | ratio | target |");
-  console.log("| --- | --- | --- | --- | --- | --- |");
-  for (const interval of options.interval) {
-    const ours = options.only === "dockerd" ? [] : await run("skepd", interval);
-    const peer = missing === undefined ? await run("dockerd", interval) : [];
-    for (const [at, { name, ratioMax }] of works.entries()) {
-      const [compose, skep] = [peer[at], ours[at]];
-      const times = [compose, skep].map((one) => (one ? `${one.toFixed(1)} s` : "not run"));
-      const ratio = compose && skep ? `${(skep / compose).toFixed(2)} ×` : "";
-      const cells = [name, interval, ...times, ratio, `≤ ${ratioMax.toFixed(1)} ×`];
-      console.log(`| ${cells.join(" | ")} |`);
+  const kinds = (["skepd", "dockerd"] as const).filter((kind) =>
+    kind === "skepd" ? options.only !== "dockerd" : missing === undefined,
+  );
+  const rows: string[] = [];
+  for (const interval of options.interval) rows.push(...(await compare(kinds, interval, rounds)));
+  console.log("\n| work | health check every | Compose | Skep | ratio | target |");
+  console.log(["| --- | --- | --- | --- | --- | --- |", ...rows].join("\n"));
+}
+
+/** A row of medians for each work. The programs take turns, so that a changing load hits both. */
+async function compare(kinds: DaemonKind[], interval: string, rounds: number): Promise<string[]> {
+  const runs: Record<DaemonKind, number[][]> = { skepd: [], dockerd: [] };
+  for (let round = 0; round < rounds; round += 1) {
+    for (const kind of round % 2 === 0 ? kinds : kinds.toReversed()) {
+      const times = await run(kind, interval);
+      runs[kind].push(times);
+      console.log(`${kind}: ${times.map(shown).join(", ")}; load ${loadavg()[0]?.toFixed(1)}`);
     }
   }
+  return works.map((name, at) => {
+    const [compose, skep] = [runs.dockerd, runs.skepd].map((all) =>
+      all.length > 0 ? median(all.flatMap((times) => times[at] ?? [])) : undefined,
+    );
+    const ratio = compose && skep ? `${(skep / compose).toFixed(2)} ×` : "";
+    return `| ${[name, interval, shown(compose), shown(skep), ratio, "≤ 1.0 ×"].join(" | ")} |`;
+  });
+}
+
+function shown(seconds: number | undefined): string {
+  return seconds === undefined ? "not run" : `${seconds.toFixed(1)} s`;
 }
 
 async function whyNoCompose(): Promise<string | undefined> {
@@ -74,7 +92,7 @@ async function run(kind: DaemonKind, interval: string): Promise<number[]> {
   const project = new DeployProject(daemon, "layers", {});
   const deploy = await commandFor(project);
   const times: number[] = [];
-  for (const { name } of works) {
+  for (const name of works) {
     project.write({ "compose.yaml": composeFile(interval, name) });
     const startMs = Date.now();
     times.push(await timed(deploy));
