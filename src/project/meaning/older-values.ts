@@ -15,12 +15,15 @@ export function reportCorrections(model: StackModel, context: UpContext, problem
   const text = textsIn(context.present).join(" ");
   const variables = new Set(context.present.flatMap(variablesOf));
   const unseen = valuesOutsideSpecs(model);
+  const changed = model.services
+    .flatMap(({ fields }) => Object.entries(fields.environment ?? {}))
+    .flatMap(([name, value]) => (value === null || variables.has(`${name}=${value}`) ? [] : value));
   for (const correction of problems.corrections) {
     const { location, name, value, doubt, service } = correction;
     const isUnseen = service === undefined && value !== undefined && unseen.has(value);
     const running =
       service === undefined
-        ? inStack(correction, variables, text)
+        ? inStack(correction, variables, text, changed)
         : inService(correction, presentSpec(context, service));
     const change = `${name} is read as Compose reads it, which gives another value than up to Skep 0.5.0`;
     if (doubt && (running === "former" || isUnseen))
@@ -43,12 +46,15 @@ function inStack(
   { name, value = "", former = "" }: Correction,
   variables: ReadonlySet<string>,
   text: string,
+  changed: readonly string[],
 ): Running {
   if (variables.has(`${name}=${value}`)) return "corrected";
   if (variables.has(`${name}=${former}`)) return "former";
   const rest = value.includes(former) ? text.replaceAll(value, "") : text;
   if (former.includes("$") && rest.includes(former)) return "former";
-  const mayHaveFormer = !value.includes(former) && text.includes(former);
+  const mayHaveFormer =
+    (!value.includes(former) && text.includes(former)) ||
+    changed.some((one) => one.includes(value));
   return text.includes(value) && !mayHaveFormer ? "corrected" : "unknown";
 }
 

@@ -65,6 +65,10 @@ describe("values that Skep 0.5.0 has read differently", () => {
     assert.deepEqual(read(given, "V=1"), { value: "1", errors: [], warnings: [] });
   });
 
+  it("are named if the new value is only by chance a part of a spec", () => {
+    assert.match(read({ ".env": "W=#f", keys }, "OTHER=#fff").warnings.join(), /W is read as/);
+  });
+
   it("do not take a name with a colon from a service", () => {
     const { errors } = read({ "b.env": "Log:Level=1" }, "Log:Level=1");
     assert.match(errors.join(), /Log:Level is read as .* format: raw/);
