@@ -31,7 +31,7 @@ import type { BuildFlags } from "./build-images.ts";
 import { buildImages } from "./build-images.ts";
 import type { DiffSession } from "./diff-json.ts";
 import { printCluster } from "./first-deploy.ts";
-import { withOwnImages } from "./preview-images.ts";
+import { previewModel } from "./preview-model.ts";
 import { endReadingAhead, readAhead } from "./read-ahead.ts";
 import { carryOut, type ReleaseFlags, replanning, submit, timeoutOf } from "./submit.ts";
 
@@ -101,7 +101,7 @@ async function read({ session, flags, project, named }: Deploy) {
   readAhead(session, stack); // Not earlier: that check may wait for the stack to be removed.
   const reading = await readUp(session, project, flags, named);
   const { warnings, lines, preview } = reading;
-  const model = preview.kind ? await withOwnImages(stack, reading.model) : reading.model;
+  const model = preview.kind ? await previewModel(stack, reading.model) : reading.model;
   printLines(session, flags, lines);
   for (const warning of warnings) session.warn(warning);
   if (unreadOverride)

@@ -20,7 +20,7 @@ import { problemText, type Session } from "../session.ts";
 import { listReleases } from "../stacks/release-calls.ts";
 import { readState, servicesOf } from "../stacks/stack-state.ts";
 import { buildImages } from "./build-images.ts";
-import { withOwnImages } from "./preview-images.ts";
+import { previewModel } from "./preview-model.ts";
 
 /**
  * Calls `run` with the name of a service. If `name` is a *tool*, a service of the project that is not deployed, the cluster
@@ -95,7 +95,7 @@ async function missingDependencies(session: Session, project: Project, key: stri
 async function planTool(session: Session, project: Project, key: string): Promise<StackPlan> {
   const { stack } = project;
   const { model: written, preview } = await readUp(session, project, {}, [key]);
-  const model = preview.kind ? await withOwnImages(stack, written) : written;
+  const model = preview.kind ? await previewModel(stack, written) : written;
   const state = await readState(session, stack);
   const isTool = ({ name }: { readonly name: string }) => name === fittedKey(stack, key);
   const { fields } = must(model.services.find(isTool), "the tool");

@@ -50,7 +50,10 @@ export async function applyChange(
   const notes = () => {
     for (const text of editNotes(command, next, to.Files)) session.warn(text);
   };
-  const done = doneText(stack, command, flags.dryRun ?? false);
+  const done =
+    command.kind === "unset" && !isNew && differingNames(from, to).length === 0
+      ? `Stack ${stack} has ${command.names.join(", ")} unset already.`
+      : doneText(stack, command, flags.dryRun ?? false);
   if (plan === undefined || "obstacle" in plan) {
     checkStorable(command, values, plan?.obstacle);
     if (!flags.dryRun)

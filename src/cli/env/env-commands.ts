@@ -119,9 +119,9 @@ async function confirmNewStack(session: Session, stack: string, flags: Flags): P
   );
   if (stacks.has(stack) || stacks.size === 0) return;
   session.warn(
-    `there is no stack ${stack}, so no service gets these variables; the stacks are ${someOf([...stacks].sort(byText))}. If the name is mistyped, \`skep env unset --all -p ${stack}\` takes them back`,
+    `there is no stack ${stack}, so only its first deploy and --env-from get these variables; the stacks are ${someOf([...stacks].sort(byText))}. If the name is mistyped, \`skep env unset --all -p ${stack}\` takes them back`,
   );
-  if (!flags.dryRun) await confirm(`Store them for a future stack ${stack}?`, flags);
+  if (!flags.dryRun) await confirm(`Store them under the name ${stack}?`, flags);
 }
 
 function unsetCommand(

@@ -86,7 +86,7 @@ export async function openPreview(
       const shown = shownPath(folder, path);
       if (!withheld.has(path) && withheld.add(path).size <= namedMax)
         session.warn(
-          `the preview ${stack} does not get ${shown}, which is not in git and may belong to another stack; --with-file ${shown} sends it`,
+          `the preview ${stack} does not get this checkout's ${shown}, which is not in git and may belong to another stack; --with-file ${shown} sends it`,
         );
       return true;
     },

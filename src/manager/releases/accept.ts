@@ -131,9 +131,10 @@ export function acceptRelease(
     ...formerFilesWarnings(tx, release),
     ...outsiderWarnings(tx, release, context),
   );
-  const present = newest && withRenewedKeys(withInputsOf(newest, request), release);
+  const last = request.origin?.inputs?.basedOn ? serving : newest;
+  const present = last && withRenewedKeys(withInputsOf(last, request), release);
   if (present !== undefined && changesNothing(release, present)) {
-    if (present !== newest) {
+    if (present !== last) {
       checkSize(present);
       tx.update("release", present);
     }
@@ -235,14 +236,14 @@ function withRenewedKeys(stored: Release, wanted: Release): Release {
   return steps.every((step, at) => step === stored.steps[at]) ? stored : { ...stored, steps };
 }
 
-// A stack that was changed by other means gets a release, so that a later rollback returns to what really ran.
+// A stack that was changed by other means gets a release at a deploy, so that a later rollback returns to what really ran.
 function changesNothing(release: Release, newest: Release): boolean {
   return (
     hasSucceeded(newest) &&
     release.steps.every(({ action }) => action === "STEP_KEEP") &&
     release.files.every(({ outcome }) => outcome === "unchanged") &&
     !release.networks.some(({ isNew, getsEncrypted }) => isNew || getsEncrypted) &&
-    haveSameContent(release, newest)
+    (Boolean(release.origin?.inputs?.basedOn) || haveSameContent(release, newest))
   );
 }
 

@@ -3,13 +3,7 @@ import { isClientSetting } from "../../api/syntax/variables/limits.ts";
 import type { InputFileJson } from "../../api/wire/variables.ts";
 import { valuesIn } from "./env-texts.ts";
 import type { Checkout, CheckoutReading } from "./read-checkout.ts";
-import {
-  importedAt,
-  overridesOf,
-  removedNames,
-  storedNames,
-  storedNamesAt,
-} from "./stored-files.ts";
+import { importedAt, overridesOf, removedNames, storedNamesAt } from "./stored-files.ts";
 
 /** Pure: where the values of a deploy come from, if not from the checkout's files. It names no value. */
 export function checkoutNotes(
@@ -29,6 +23,10 @@ export function checkoutNotes(
     const stored = storedNamesAt(inputs, Path);
     return (name) => !stored.has(name) && !isClientSetting(name);
   });
+  const isRequired = (path: string) =>
+    reading.users.some(({ fields }) =>
+      fields.env_file?.some((one) => one.path === path && one.required !== false),
+    );
   const lines = [
     ...overridden.map(
       ([path, names]) =>
@@ -43,9 +41,9 @@ export function checkoutNotes(
       const lacked = kept.some(({ Kind, Path }) => Kind === "env" && Path === path) ? path : ".env";
       return `This checkout has no ${lacked}, so the stack keeps its values of ${names}; to remove them, deploy with an empty ${lacked}, or use \`skep env unset\``;
     }),
-    ...(storedNames(inputs).length > 0 ? [...reading.missing] : []).map(
-      (path) => `The stored variables stand in for ${relative(folder, path)}`,
-    ),
+    ...[...reading.missing]
+      .filter(isRequired)
+      .map((path) => `The stored variables stand in for ${relative(folder, path)}`),
   ];
   const warnings: string[] = [];
   const stored = new Map(

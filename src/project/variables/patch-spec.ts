@@ -2,6 +2,8 @@ import { isDeepStrictEqual } from "node:util";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { field } from "../../base/json-field.ts";
 import { byText } from "../names.ts";
+import { imageOf } from "../plan/resolve-images.ts";
+import { isSameReference } from "../values/image-names.ts";
 
 /**
  * Pure: the spec that runs, with what differs between `before` and `after`. Its built image, its folders and changes by
@@ -20,6 +22,13 @@ export function patchSpec(
   const spec = structuredClone(patched(running, before, after)) as ServiceSpecJson;
   const container = spec.TaskTemplate.ContainerSpec;
   if (container) container.Env = [...env.values()].sort(byText);
+  // A tag that stays keeps its digest.
+  if (
+    container &&
+    isSameReference(imageOf(running).replace(/@.*/, ""), imageOf(spec)) &&
+    !imageOf(before).includes("@")
+  )
+    container.Image = imageOf(running);
   return spec;
 }
 

@@ -116,18 +116,17 @@ export function planChange(
     return fileRequests(stack, model[kind]).filter((one, at) => !isDeepStrictEqual(one, old[at]));
   };
   const files = { secrets: changedFiles("secrets"), configs: changedFiles("configs") };
+  const probes = probeOf(to, after, context);
   const specs: ServiceSpecJson[] = [];
   const skipped: string[] = [];
   for (const service of model.services) {
     const running = services.find(({ Spec }) => Spec.Name === scopedName(stack, service.name));
-    const old = before.model.services.find(({ name }) => name === service.name);
-    if (running === undefined || old === undefined) continue;
-    const spec = patchSpec(
-      running.Spec,
-      serviceSpecOf(stack, old, before.model, noIds),
-      serviceSpecOf(stack, service, model, noIds),
-      to.Changed,
-    );
+    if (running === undefined) continue;
+    const wanted = serviceSpecOf(stack, service, model, noIds);
+    const spec = [before.model, ...probes].reduce((patched, other) => {
+      const same = other.services.find(({ name }) => name === service.name) ?? service;
+      return patchSpec(patched, serviceSpecOf(stack, same, other, noIds), wanted, to.Changed);
+    }, running.Spec);
     const getsFile = (["secrets", "configs"] as const).some((kind) =>
       service.fields[kind]?.some(({ source = "" }) =>
         files[kind].some(
@@ -149,6 +148,16 @@ export function planChange(
     (one) => to.Changed.includes(one[0]) && !isUsed(one),
   );
   return { model, specs, skipped, ...files, unused: unused.map(([name]) => name) };
+}
+
+// A variable may be set to the value that it has, while its field was changed by hand. Another value shows which fields
+// use it. A number is valid in most of them.
+function probeOf(to: InputsJson, { asked, model }: Reading, context: UpContext): StackModel[] {
+  const names = to.Changed.filter((name) => Object.hasOwn(to.Stored, name) && asked.has(name));
+  if (names.length === 0) return [];
+  const others = names.map((name) => [name, to.Stored[name] === "7" ? "8" : "7"]);
+  const probe = replay({ ...to, Stored: { ...to.Stored, ...Object.fromEntries(others) } }, context);
+  return probe.problems.errors.length > 0 || obstacleOf(probe.model, model) ? [] : [probe.model];
 }
 
 // A rollback runs no work again by itself, and its services come without a status.

@@ -12,6 +12,7 @@ export interface SeenService {
   readonly labels: Values;
   readonly newestTask: string;
   readonly spec: string;
+  readonly network: string | undefined;
 }
 
 export interface Seen {
@@ -67,6 +68,7 @@ async function see(
   const CODE = await ground.codeOf(Image);
   return {
     env: { ...Object.fromEntries(Env.map((text) => text.split("="))), ...(CODE && { CODE }) },
+    network: Spec.TaskTemplate.Networks?.[0]?.Target,
     labels: Spec.Labels,
     newestTask: tasks[0]?.ID ?? "",
     spec: JSON.stringify(Spec),

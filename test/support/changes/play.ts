@@ -92,6 +92,7 @@ export class Play {
     for (const [name, { spec }] of Object.entries(after.services))
       if (name.startsWith("pr7_"))
         assert.doesNotMatch(spec, /value-|first-\w+[1-3]/, "a preview has a value of production");
+    assert.notEqual(after.services["pr7_db"]?.network, after.services["shop_db"]?.network);
     if (!other) checkForetold(dryRun.output, before, after);
     const again = await this.#changingNothing(command);
     assert.ok(

@@ -23,8 +23,8 @@ export interface ServiceShape {
 export interface Project {
   readonly services: Readonly<Record<string, ServiceShape>>;
   readonly files: EnvFiles;
-  /** Whether the compose file names the image that it builds. */
-  readonly hasTag: boolean;
+  /** Whether the compose file names its network and the image that it builds. */
+  readonly hasFixedNames: boolean;
   readonly toolKind: "job" | "script" | "no restart";
 }
 
@@ -63,7 +63,7 @@ export function drawProject(random: Random): Project {
   return {
     services: Object.fromEntries(services),
     files: Object.fromEntries(files),
-    hasTag: oneOf(random, [true, false]),
+    hasFixedNames: oneOf(random, [true, false]),
     toolKind: oneOf(random, ["job", "script", "no restart"]),
   };
 }
@@ -76,14 +76,16 @@ export function envFileText(values: Values): string {
 
 /** The files that git has. */
 export function filesOf(
-  { services, hasTag, toolKind }: Project,
+  { services, hasFixedNames, toolKind }: Project,
   commit: Commit,
 ): Record<string, string> {
   const written = Object.entries(services).map(([name, { envFiles, uses, isBuilt }]) => {
     const isJob = name === job || (name === tool && toolKind === "job");
     const labels = { commit: String(commit.label) };
     const service = {
-      ...(isBuilt ? { build: "app", ...(hasTag && { image: sharedTag }) } : { image: "skep-test" }),
+      ...(isBuilt
+        ? { build: "app", ...(hasFixedNames && { image: sharedTag }) }
+        : { image: "skep-test" }),
       command: daemons.includes(name)
         ? ["sh", "-c", "trap exit TERM; sleep 100000 & wait"]
         : ["true"],
@@ -101,6 +103,7 @@ export function filesOf(
   return {
     "compose.yaml": JSON.stringify({
       name: "shop",
+      ...(hasFixedNames && { networks: { default: { name: "backend" } } }),
       "x-skep-on-undo": "refuse",
       services: Object.fromEntries(written),
     }),

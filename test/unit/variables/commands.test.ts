@@ -105,6 +105,14 @@ describe("the variables of a stack", function () {
     assert.ok(shop.container()?.env.includes("SIGNUPS=on"));
   });
 
+  it("return a field to its value after a change by hand, and make no empty release", async () => {
+    await shop.skep(`deploy ${oneService(`hostname: "\${NAME:-a}"`)}`);
+    await shop.skep("service update -d --hostname b shop_web");
+    assert.match(await shop.env("set OTHER=1"), /No service changes/);
+    await shop.env("set NAME=a");
+    assert.equal(shop.container()?.hostname, "a");
+  });
+
   it("give a secret other content", async () => {
     const flags = oneService(
       "secrets: [key]",

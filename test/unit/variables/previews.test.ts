@@ -41,6 +41,12 @@ describe("a preview", function () {
     });
   }
 
+  it("gets its own network, although the file fixes its name", async () => {
+    const flags = checkout(`${compose}\nnetworks: { default: { name: backend } }`);
+    await shop.skep(`deploy ${flags}`);
+    assert.match(await shop.skep(`deploy ${flags} -p pr --expires 1d`), /\+ network pr_default/);
+  });
+
   it("is refused with a file that does not exist", async () => {
     assert.match(await shop.skep(`deploy ${ann} --with-file nope`, 125), /"nope" for --with-file/);
   });

@@ -4,8 +4,16 @@ import { planBuilds, withImageNames } from "../../project/plan/plan-builds.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { dockerfileOf } from "./build-images.ts";
 
-/** The model in which all built images are named after the stack, so that its builds move no tag of another one. */
-export async function withOwnImages(stack: string, model: StackModel): Promise<StackModel> {
+/** The model whose networks and built images are named after the stack, so that it shares none with another one. */
+export async function previewModel(stack: string, model: StackModel): Promise<StackModel> {
+  const networks = Object.entries(model.networks).map(([key, network]) => {
+    const { name = "", ...unnamed } = network;
+    return [key, network.external || name.includes(stack) ? network : unnamed];
+  });
+  return { ...(await withOwnImages(stack, model)), networks: Object.fromEntries(networks) };
+}
+
+async function withOwnImages(stack: string, model: StackModel): Promise<StackModel> {
   const builds = planBuilds(stack, model);
   const builderOf = (image = "") => builds.find((one) => buildsImage(one, image))?.services[0];
   const unnamed = model.services.map(({ fields: { image: _, ...fields }, ...rest }) => ({
