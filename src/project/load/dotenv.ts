@@ -30,8 +30,6 @@ interface DotenvOptions {
   readonly knowsAll?: boolean;
   /** Whether the user would not expect that `overrides` hides a line of this name. */
   readonly isOwn?: (name: string) => boolean;
-  /** `A=#fff` keeps its value in any case. */
-  readonly keepsHash?: true;
 }
 
 const escapes = new Map(
