@@ -42,8 +42,16 @@ export class Problems {
   /** Whether the files are read for `skep deploy`. */
   readonly isUp: boolean;
 
-  constructor(isUp = false) {
+  /** The files that are read as Skep 0.5.0 has read them. */
+  readonly #formerFiles: readonly string[];
+
+  constructor(isUp = false, formerFiles: readonly string[] = []) {
+    this.#formerFiles = formerFiles;
     this.isUp = isUp;
+  }
+
+  readsAsCompose(file: string): boolean {
+    return this.isUp && !this.#formerFiles.includes(file);
   }
 
   error(location: SourceLocation, message: string, kind?: Problem["kind"]): void {

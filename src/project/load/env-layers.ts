@@ -78,7 +78,9 @@ function readings(
   problems: Problems,
   inherited?: Variables,
 ): [Values, Values] {
-  const values = merged(layers, problems.isUp ? asCompose : asBefore, inherited, problems);
+  const parse: Parse = (layer, earlier) =>
+    (problems.readsAsCompose(layer.file) ? asCompose : asBefore)(layer, earlier);
+  const values = merged(layers, parse, inherited, problems);
   return [values, problems.isUp ? merged(layers, asBefore, inherited) : values];
 }
 

@@ -40,7 +40,9 @@ function filled(tree: Tree, variables: Variables, problems: Problems, hasUserKey
       if (typeof tree.value !== "string" || !tree.value.includes("$")) return tree;
       try {
         const text =
-          (problems.isUp ? asCompose(tree.value, tree.location, variables, problems) : undefined) ??
+          (problems.readsAsCompose(tree.location.file)
+            ? asCompose(tree.value, tree.location, variables, problems)
+            : undefined) ??
           substitute(tree.value, variables, warnOfUnset(tree.location, problems), problems.isUp);
         return { ...tree, value: text, text };
       } catch (error) {

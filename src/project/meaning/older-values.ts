@@ -8,10 +8,16 @@ type Running = "former" | "corrected" | "unknown";
 
 /**
  * Names the values that Skep 0.5.0 has read differently, until the stack runs with the corrected ones. If Compose's
- * reading is in doubt, as with a password that loses its end, it is an error to replace the former value.
+ * reading is in doubt, as with a password that loses its end, it is an error to replace the former value. Returns
+ * these corrections.
  */
-export function reportCorrections(model: StackModel, context: UpContext, problems: Problems): void {
-  if (problems.corrections.length === 0) return;
+export function reportCorrections(
+  model: StackModel,
+  context: UpContext,
+  problems: Problems,
+): Correction[] {
+  const harmful: Correction[] = [];
+  if (problems.corrections.length === 0) return harmful;
   const text = textsIn(context.present).join(" ");
   const variables = new Set(context.present.flatMap(variablesOf));
   const unseen = valuesOutsideSpecs(model);
@@ -26,11 +32,13 @@ export function reportCorrections(model: StackModel, context: UpContext, problem
         ? inStack(correction, variables, text, changed)
         : inService(correction, presentSpec(context, service));
     const change = `${name} is read as Compose reads it, which gives another value than up to Skep 0.5.0`;
-    if (doubt && (running === "former" || isUnseen))
+    if (doubt && (running === "former" || isUnseen)) {
+      harmful.push(correction);
       problems.error(location, `${change}: ${doubt}`);
-    else if (context.present.length > 0 && (running !== "corrected" || isUnseen))
+    } else if (context.present.length > 0 && (running !== "corrected" || isUnseen))
       problems.warn(location, `${change}; check that it is the one that you mean`);
   }
+  return harmful;
 }
 
 function inService({ name, value, former }: Correction, spec?: ServiceSpecJson): Running {

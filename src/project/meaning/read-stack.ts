@@ -47,7 +47,41 @@ export function readStack(
   purpose: Purpose = "deploy",
   context: UpContext = noContext,
 ): { readonly model: StackModel; readonly problems: Problems; readonly variables: Variables } {
-  const problems = new Problems(purpose === "up");
+  const read = (formerFiles: readonly string[]) =>
+    readOnce(
+      { sources, folder, environment, files },
+      purpose,
+      context,
+      new Problems(purpose === "up", formerFiles),
+    );
+  const first = read([]);
+  if (first.harmful.length === 0 || context.present.length === 0) return first;
+  // A stack that runs must go on deploying, and its database keeps its password whatever Compose would read.
+  const second = read(first.harmful.map(({ location }) => location.file));
+  for (const { location, name, doubt } of first.harmful)
+    second.problems.warn(
+      location,
+      `${name} keeps its value, since this file is still read as up to Skep 0.5.0. For Compose, ${doubt}`,
+    );
+  return second;
+}
+
+function readOnce(
+  {
+    sources,
+    folder,
+    environment,
+    files,
+  }: {
+    sources: readonly ComposeSource[];
+    folder: string;
+    environment: Variables;
+    files: StackFiles;
+  },
+  purpose: Purpose,
+  context: UpContext,
+  problems: Problems,
+) {
   const texts = {
     read: (path: string, use?: EnvUse) => textOf(files, path, use),
     envFiles: files.envFiles,
@@ -78,8 +112,8 @@ export function readStack(
     secrets: reader.contents("secret", named(project.secrets), project, context),
     configs: reader.contents("config", named(project.configs), project, context),
   };
-  reportCorrections(model, context, problems);
-  return { model: up ? finishUpModel(model, context) : model, problems, variables };
+  const harmful = reportCorrections(model, context, problems);
+  return { model: up ? finishUpModel(model, context) : model, problems, variables, harmful };
 }
 
 // An argument without a value takes that of the environment, or else is left to the Dockerfile.

@@ -39,7 +39,7 @@ export function joinedText(files: readonly ComposeSource[]): string {
 /** Pure: an env file with exactly these values. */
 export function envText(values: Iterable<readonly [string, string]>, isRaw = false): string {
   const quoted = (value: string) =>
-    /['\r]/.test(value)
+    /['\r\\]/.test(value)
       ? `"${value.replace(/["\\$]/g, "\\$&").replaceAll("\r", "\\r")}"`
       : `'${value}'`;
   return [...values].map(([name, value]) => `${name}=${isRaw ? value : quoted(value)}\n`).join("");

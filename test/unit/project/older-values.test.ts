@@ -9,45 +9,45 @@ type Given = Partial<Record<".env" | "a.env" | "b.env" | "keys", string>>;
 
 describe("values that Skep 0.5.0 has read differently", () => {
   const keys = "environment: { V: 'x/${W}' }";
-  const table: { given: Given; former: string; want: string; names?: string; stops?: RegExp }[] = [
+  const table: { given: Given; former: string; want: string; names?: string; stays?: RegExp }[] = [
     { given: { "b.env": "V=#fff" }, former: "", want: "#fff" },
     { given: { "b.env": 'V="\\d+"' }, former: "d+", want: "\\d+" },
     { given: { "b.env": "V='it\\'s'" }, former: "'it\\'s'", want: "it's" },
     { given: { "b.env": "V=u:${NONE}@" }, former: "u:${NONE}@", want: "u:@" },
     { given: { "a.env": "P=pw", "b.env": "V=u:$P" }, former: "u:$P", want: "u:pw" },
     { given: { ".env": "W=#fff", keys }, former: "x/", want: "x/#fff", names: "/p/.env:1:1: W " },
-    { given: { "b.env": "V=pw1$ss" }, former: "pw1$ss", want: "pw1", stops: /single quotes/ },
-    { given: { "b.env": "V= # none" }, former: "", want: "# none", stops: /move the comment/ },
-    { given: { "b.env": 'V="x1" y' }, former: '"x1" y', want: "x1", stops: /one pair of quotes/ },
+    { given: { "b.env": "V=pw1$ss" }, former: "pw1$ss", want: "pw1", stays: /single quotes/ },
+    { given: { "b.env": "V= # none" }, former: "", want: "# none", stays: /move the comment/ },
+    { given: { "b.env": 'V="x1" y' }, former: '"x1" y', want: "x1", stays: /one pair of quotes/ },
     {
       given: { ".env": "P=dev", "b.env": "P=prod\nV=u:$P" },
       former: "u:prod",
       want: "u:dev",
       names: "/p/b.env:2:1: V ",
-      stops: /not from line 1/,
+      stays: /not from line 1/,
     },
     {
       given: { ".env": "P=pw1$ss\nW=$P", keys },
       former: "x/pw1$ss",
       want: "x/pw1",
       names: "/p/.env:2:1: W ",
-      stops: /single quotes/,
+      stays: /single quotes/,
     },
     {
       given: { keys: "environment: { V: '${H:-$2y$05$abc}' }" },
       former: "$2y$05$abc",
       want: "$2y$05",
       names: "compose.yaml:5:23: the text with H ",
-      stops: /write \$\$/,
+      stays: /write \$\$/,
     },
   ];
-  for (const { given, former, want, names = "/p/b.env:1:1: V ", stops } of table) {
-    it(`${stops ? "stop the deploy" : "are named"} while they run: ${JSON.stringify(given)}`, () => {
-      const { errors, warnings } = read(given, `V=${former}`);
-      assert.deepEqual([errors.length, warnings.length], stops ? [1, 0] : [0, 1]);
-      const [line = ""] = [...errors, ...warnings];
+  for (const { given, former, want, names = "/p/b.env:1:1: V ", stays } of table) {
+    it(`${stays ? "stay" : "are named"} while they run: ${JSON.stringify(given)}`, () => {
+      const { value, errors, warnings } = read(given, `V=${former}`);
+      assert.deepEqual([value, errors, warnings.length], [stays ? former : want, [], 1]);
+      const [line = ""] = warnings;
       assert.ok(line.startsWith(names) && !line.includes(want), line);
-      if (stops) assert.match(line, stops);
+      if (stays) assert.match(line, stays);
       const silent = { value: want, errors: [], warnings: [] };
       assert.deepEqual(read(given, `V=${want}`), silent);
       assert.deepEqual(read(given), silent);
@@ -70,13 +70,14 @@ describe("values that Skep 0.5.0 has read differently", () => {
   });
 
   it("do not take a name with a colon from a service", () => {
-    const { errors } = read({ "b.env": "Log:Level=1" }, "Log:Level=1");
-    assert.match(errors.join(), /Log:Level is read as .* format: raw/);
+    const { warnings } = read({ "b.env": "Log:Level=1" }, "Log:Level=1");
+    assert.match(warnings.join(), /Log:Level keeps .* format: raw/);
   });
 
   it("do not shorten a secret, which no spec shows", () => {
     const given = { ".env": "W=p$ss", keys: "secrets: [s]\nsecrets: { s: { environment: W } }" };
-    assert.match(read(given, "V=1").errors.join(), /W is read as .* single quotes/);
+    assert.match(read(given, "V=1").warnings.join(), /W keeps/);
+    assert.match(read(given).errors.join(), /W is read as .* single quotes/);
   });
 });
 

@@ -39,7 +39,7 @@ describe("a file of variables", () => {
 
   it("can be written for any value", () => {
     const values = new Map(
-      ["", "a'b\"$c\\n", "$$ #\n", "\r"].map((value, at) => [`V${at}`, value]),
+      ["", "a'b\"$c\\n", "$$ #\n", "\r", "a\\"].map((value, at) => [`V${at}`, value]),
     );
     assert.deepEqual(valuesIn(envText(values)), values);
   });
