@@ -14,6 +14,7 @@ import {
 import type { BuiltImage, BuiltStack } from "../../project/plan/resolve-images.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { secretsHeaders } from "../build/build-call.ts";
+import { findDockerfile } from "../build/context-files.ts";
 import { type BuildCall, sendBuild } from "../build/send-build.ts";
 import { buildAsClone } from "../checkout/build-as-clone.ts";
 import type { BuildFiles } from "../checkout/build-files.ts";
@@ -142,7 +143,7 @@ export async function dockerfileOf({ settings }: Pick<PlannedBuild, "settings">)
   const { context = ".", dockerfile = "Dockerfile", dockerfile_inline: inline } = settings;
   return inline
     ? Buffer.from(inline)
-    : await readFlagBytes("dockerfile", resolve(context, dockerfile));
+    : await readFlagBytes("dockerfile", findDockerfile(resolve(context, dockerfile)));
 }
 
 async function buildOne(
@@ -165,7 +166,7 @@ async function buildOne(
     query: buildQueryOf(stack, planned, flags),
     headers: await secretsHeaders(contents),
     directory: context,
-    dockerfilePath: inline ? undefined : resolve(context, dockerfile),
+    dockerfilePath: inline ? undefined : findDockerfile(resolve(context, dockerfile)),
     dockerfile: await dockerfileOf(planned),
     contexts: planned.contexts,
     ssh: Object.entries(planned.settings.ssh ?? {}).map(([id, path]) =>

@@ -40,7 +40,7 @@ describe("deploys from several checkouts", function () {
     await cluster.heartbeatEvery("60s");
     ann = new DeployProject(cluster.first, "ann", {
       "compose.yaml": compose("."),
-      Dockerfile: "FROM skep-test\nCOPY . /app\nCOPY src/.env /env\n",
+      dockerfile: "FROM skep-test\nCOPY . /app\nCOPY src/.env /env\n",
       ".dockerignore": "compose.yaml\ndeploy\nconf\n*.key\nhtpasswd\n",
       ".gitignore": "*.key\nhtpasswd\n.env\nnode_modules/\n",
       "conf/large": "x".repeat(100_000),
