@@ -89,7 +89,7 @@ const createOnly: readonly FlagRow[] = [
 const updateOnly: readonly FlagRow[] = [
   ["--image <image>", "replace the image"],
   ["--args <command>", "replace the arguments of the command"],
-  ["--force", "replace all tasks even if nothing changed"],
+  ["--force", "replace all tasks even if nothing changed, and resolve an unpinned tag again"],
   ["--rollback", "restore the spec from before the last update"],
 ];
 

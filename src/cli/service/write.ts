@@ -1,3 +1,4 @@
+import { resolveHeader } from "../../api/wire/resolve-header.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -165,7 +166,10 @@ async function putSpec(
   const { Warnings } = await session.client.services.update(service.ID, spec, {
     version: service.Version.Index,
     registryAuthFrom: "spec",
-    headers: flags.withRegistryAuth === true ? auth : {},
+    headers: {
+      ...(flags.withRegistryAuth && auth),
+      ...(flags.resolveImage !== false && { [resolveHeader]: "true" }),
+    },
   });
   for (const warning of Warnings ?? []) session.warn(warning);
   return service;

@@ -49,7 +49,7 @@ export function ChangeImage(props: Props & { readonly onWarnings: (texts: string
   );
 }
 
-/** Does what `service update --force` does. */
+/** Does what `service restart` does. */
 export function Restart({ service }: Props) {
   const { ID, Spec, JobStatus } = service;
   const restart = () =>

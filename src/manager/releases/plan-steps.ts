@@ -7,6 +7,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec, ServiceSpecInput } from "../../gen/skep/ServiceSpec.ts";
 import type { StepAction } from "../../gen/skep/StepAction.ts";
 import { withAutoscaledReplicas } from "../../model/autoscale.ts";
+import { withFollowedTag } from "../../model/images/followed-tag.ts";
 import { withStoredLogin } from "../../model/images/stored-login.ts";
 import { hasSucceeded, stackOfSpec } from "../../model/releases.ts";
 import { desiredReplicas, serviceModeOf } from "../../model/service-mode.ts";
@@ -175,7 +176,7 @@ function actionFor(
 // These parts of a spec are no settings of a stack. Another count of forced updates would replace all tasks.
 function withStateOf(service: Service, wanted: ServiceSpec): ServiceSpec {
   const scaled = withAutoscaledReplicas(wanted, desiredReplicas(service));
-  const spec = withStoredLogin(scaled, service.spec);
+  const spec = withStoredLogin(withFollowedTag(scaled, service.spec), service.spec);
   const forceUpdate = service.spec?.task?.forceUpdate ?? 0;
   return { ...spec, task: spec.task && { ...spec.task, forceUpdate } };
 }

@@ -85,6 +85,7 @@ function containerOf(spec: ContainerSpec): object {
     stopGracePeriod: stopGracePeriodMs(spec),
     init: spec.init === "true",
     isolation: "",
+    followsTag: false,
   };
 }
 

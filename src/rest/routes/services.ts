@@ -27,7 +27,7 @@ import { serviceJson } from "../translate/services/service.ts";
 import { withDefaults } from "../translate/services/service-defaults.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
 import { changedFields, handEdit } from "./by-hand.ts";
-import { refuseTagConflict } from "./images/resolve-name.ts";
+import { pinTag } from "./images/pin-tag.ts";
 import { serviceLogsReply } from "./service-logs.ts";
 
 /** /services and the paths below it */
@@ -75,13 +75,13 @@ async function create(
   const body = await readJson(request);
   const ignored = admitService(body);
   const requested = withRegistryAuth(request, await readSpec(body, backend));
-  const spec = requested.annotations?.name
+  const named = requested.annotations?.name
     ? requested
     : {
         ...requested,
         annotations: { labels: {}, ...requested.annotations, name: randomName(random) },
       };
-  await refuseTagConflict(request, backend, spec.task?.container?.image);
+  const { spec } = await pinTag(request, backend, named);
   const held = backend.node.portWarnings?.(spec.endpoint?.ports ?? []);
   const { service, warnings } = await backend.cluster.createService({
     spec,
@@ -141,14 +141,15 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
     rollback === "previous"
       ? { spec: body, warnings: [] }
       : keepingPrivileges(body, service.spec, request);
-  const image = body.task?.container?.image;
-  if (rollback === "none" && image !== service.spec?.task?.container?.image) {
-    await refuseTagConflict(request, context.backend, image);
-  }
+  const wanted = withRegistryAuth(request, privileged.spec);
+  const pinned =
+    rollback === "previous"
+      ? { spec: wanted, warnings: [] }
+      : await pinTag(request, context.backend, wanted, service);
   const before = new Set(service.endpoint?.ports.map(({ publishedPort }) => publishedPort));
   const added = body.endpoint?.ports.filter(({ publishedPort }) => !before.has(publishedPort));
   const held = context.backend.node.portWarnings?.(added ?? []);
-  const next = rollback === "previous" ? service.previousSpec : privileged.spec;
+  const next = rollback === "previous" ? service.previousSpec : pinned.spec;
   const changes = await changedFields(context, service.spec, next);
   const { warnings } = await context.backend.cluster.updateService({
     byHand: handEdit(
@@ -158,7 +159,7 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
     ),
     serviceId: service.id,
     version,
-    spec: withRegistryAuth(request, privileged.spec),
+    spec: pinned.spec,
     rollback: rollback === "previous",
     registryAuthFrom: registryAuthFrom === "" ? "spec" : registryAuthFrom,
     ...context.dockerDeploys.of(request),
@@ -175,6 +176,7 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
       warnings,
       kept,
       privileged.warnings,
+      pinned.warnings,
       addressLabelWarnings(body),
       await held,
     ),

@@ -65,15 +65,11 @@ describe("images that travel between nodes", function () {
   const readerFiles = (): string[] =>
     ["blobs", "outlines", "l", "tmp"].flatMap((name) => readdirSync(readerPath(name)));
 
-  /** Creates a service on one node by the API, which does not pin the image. */
-  async function create(Name: string, Image: string, on: TestDaemon, Replicas = 1): Promise<void> {
-    const TaskTemplate = {
-      ContainerSpec: { Image },
-      Placement: { Constraints: [`node.id==${await nodeIdOf(on)}`] },
-      RestartPolicy: { Condition: "none" },
-    };
-    const spec = { Name, TaskTemplate, Mode: { Replicated: { Replicas } } };
-    assert.equal((await manager.api("POST", "/services/create", spec)).status, 201);
+  /** Creates a service on one node without pinning its image. */
+  async function create(name: string, image: string, on: TestDaemon, replicas = 1): Promise<void> {
+    const flags = `-d --no-resolve-image --restart-condition=none --replicas=${replicas} --name=${name}`;
+    const place = `--constraint=node.id==${await nodeIdOf(on)}`;
+    await skep(manager, "service", "create", ...flags.split(" "), place, image);
   }
 
   /** Resolves when the reader has received 2 MB of a new image of 8 MB. */
@@ -179,6 +175,51 @@ describe("images that travel between nodes", function () {
     await docker(maker, "tag", name, name);
     await until("the swarm's image", timeoutMs, async () => (await resolved()) === first);
   });
+
+  for (const kind of ["pushed", "rebuilt"]) {
+    it(`runs a ${kind} tag's new image after a forced update, but not after a crash or restart`, async () => {
+      const name = kind === "pushed" ? `${manager.host.ip}:5000/pushed:1` : "rebuilt:1";
+      const context = join(manager.host.stateDir, kind);
+      mkdirSync(context);
+      async function publish(version: number): Promise<void> {
+        writeFileSync(join(context, "Dockerfile"), `FROM app:1\nENV VERSION=${version}\n`);
+        await skep(manager, "build", "-t", name, context);
+        if (kind === "rebuilt") return;
+        await docker(manager, "push", name);
+        await docker(manager, "rmi", name);
+      }
+      let container = "";
+      async function nextVersion(): Promise<number> {
+        container = await until("a new task", timeoutMs, async () => {
+          const id = (await running(kind))[0]?.Status.ContainerStatus?.ContainerID;
+          return id !== container && id;
+        });
+        return Number(await docker(reader, "exec", container, "sh", "-c", "echo $VERSION"));
+      }
+      const run = (cli: typeof skep, line: string) => cli(manager, "service", ...line.split(" "));
+      const flags = `--stop-signal=KILL --restart-delay=0s --update-failure-action=continue --constraint=node.id==${await nodeIdOf(reader)}`;
+      await publish(1);
+      await run(
+        docker,
+        `create -d --name=${kind} --no-resolve-image=${kind === "pushed"} ${flags} ${name}`,
+      );
+      assert.equal(await nextVersion(), 1);
+      await publish(2);
+      await docker(reader, "kill", container);
+      assert.equal(await nextVersion(), 1);
+      await run(skep, `restart -d ${kind}`);
+      assert.equal(await nextVersion(), 1);
+      await run(docker, `update -d --force ${kind}`);
+      assert.equal(await nextVersion(), 2);
+      await publish(3);
+      await run(docker, `update -d --no-resolve-image --image=${name} ${kind}`);
+      assert.equal(await nextVersion(), 3);
+      await publish(4);
+      await run(skep, `update -d --force ${kind}`);
+      assert.equal(await nextVersion(), 4);
+      await run(skep, `rm ${kind}`);
+    });
+  }
 
   it("pins a committed and an imported image in the stacks of both CLIs", async () => {
     const [files, stack] = [

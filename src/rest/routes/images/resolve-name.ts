@@ -9,9 +9,10 @@ import { HttpError } from "../../http/http-error.ts";
 import type { RestRequest } from "../../http/request.ts";
 import { withTag } from "../../translate/images/image-name.ts";
 
-/** How long a registry has to answer for a name that was made in the swarm. */
-const registryTimeoutMs = 5_000;
+/** How long a registry has to answer if there is a way to go on without it. */
+export const registryTimeoutMs = 5_000;
 
+type Asking = Pick<RestRequest, "headers" | "signal">;
 type Resolved = DistributionData & { readonly registryError?: string };
 
 /**
@@ -19,7 +20,7 @@ type Resolved = DistributionData & { readonly registryError?: string };
  * in conflict with it, and the errors of the registry.
  */
 export async function resolveName(
-  request: RestRequest,
+  request: Asking,
   backend: Backend,
   name: string,
 ): Promise<Resolved> {
@@ -35,7 +36,7 @@ export async function resolveName(
 
 /** Throws ALREADY_EXISTS for such a conflict. Docker's clients go on without a digest when `resolveName` fails. */
 export async function refuseTagConflict(
-  request: RestRequest,
+  request: Asking,
   backend: Backend,
   image = "",
 ): Promise<void> {
@@ -50,7 +51,7 @@ export async function refuseTagConflict(
 }
 
 async function preferRegistry(
-  request: RestRequest,
+  request: Asking,
   backend: Backend,
   name: string,
   made: MadeImage,
@@ -64,7 +65,7 @@ async function preferRegistry(
 }
 
 async function askRegistry(
-  { headers }: RestRequest,
+  { headers }: Asking,
   { node }: Backend,
   name: string,
   signal: AbortSignal,

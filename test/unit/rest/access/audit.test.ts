@@ -24,7 +24,7 @@ describe("a line of the audit log", () => {
       await update("rollback=previous", "ignored:1");
       assert.deepEqual(
         api.entries.map(({ name, image }) => `${name} ${image}`),
-        ["web a:1", "web a:2", "web a:1"],
+        ["web a:1", "web a:2", `web a:1@sha256:${"a".repeat(64)}`],
       );
     } finally {
       await daemon.stop();
