@@ -32,6 +32,7 @@ const rules: Record<string, Rule> = {
   "ReleaseInputs.nextImports": { feature: "env-files" },
   "ReleaseInputs.preview": { ifLost: "the preview is deployed like any stack, as with 0.5.0" },
   "StackVariables.imports": { feature: "env-files" },
+  "ReleaseStep.keepsTasks": { ifLost: "a diff does not say so, as with 0.5.0" },
   "Task.earlierRestarts": { ifLost: "a node without a leader may restart the task more often" },
   "Task.forwarding": { ifLost: "absent nodes lose their requests to the task, as with 0.5.0" },
   "Task.unreachable": { ifLost: "the task is stopped when its node returns, as with 0.5.0" },

@@ -111,6 +111,8 @@ export interface ReleaseServiceJson {
   readonly DependsOn: readonly DependencyJson[];
   /** The service was stopped, and any action but "keep" and "remove" starts it. */
   readonly WasStopped?: boolean;
+  /** The update replaces no task, and repeats no finished one. */
+  readonly KeepsTasks?: boolean;
   /** Tasks of it were broken before the release. Absent once the release has succeeded and mended them. */
   readonly WasBroken?: boolean;
   /** For a new service: the routes whose last answer to Skep's GET in this release was 5xx, or 0 for none. */

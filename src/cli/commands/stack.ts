@@ -239,8 +239,10 @@ async function checkNoRelease(session: Session, name: string): Promise<void> {
 async function diff(session: Session, name: string, options: DiffOptions): Promise<void> {
   const prune = options.prune ?? false;
   const plan = await planOf(session, name, options);
-  const preview = await tryDryRun(session, plan, prune);
-  printChanges(session, withChangedSecrets(plan, preview?.ChangedSecrets ?? []), options);
+  const first = await tryDryRun(session, withChangedSecrets(plan, []), prune);
+  const complete = withChangedSecrets(plan, first?.ChangedSecrets ?? []);
+  const result = first?.ChangedSecrets.length ? await dryRun(session, complete, prune) : first;
+  printChanges(session, complete, options, result?.Services);
 }
 
 async function showPlan(session: Session, plan: StackPlan, options: DiffOptions): Promise<void> {
@@ -263,14 +265,14 @@ async function showPlan(session: Session, plan: StackPlan, options: DiffOptions)
 function printChanges(
   session: DiffSession,
   plan: StackPlan,
-  options: DiffOptions,
+  options: DiffOptions & Pick<DeployFlags, "dryRun">,
   placement?: readonly DryRunServiceJson[],
 ): void {
   const { prune = false } = options;
   for (const warning of plan.warnings) session.warn(warning);
-  const shown = diffText(plan, prune);
+  const shown = diffText(plan, prune, placement);
   const isUnsure = shown === "" && reportUnchecked(session, plan);
-  session.printJson?.(changesOfPlan(plan, prune), placement);
+  session.printJson?.(changesOfPlan(plan, prune), options.dryRun ? placement : undefined);
   if (!isUnsure) session.print(shown === "" ? "no changes" : shownDiff(shown, options));
   if (hasChanges(plan, prune)) process.exitCode = changesExitCode;
 }

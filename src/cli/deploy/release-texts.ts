@@ -1,7 +1,7 @@
 import type { ReleaseJson, ReleaseServiceJson } from "../../api/wire/release.ts";
 import { compareSpecs, type FieldChange } from "../../project/plan/compare-specs.ts";
 import { changesBetween } from "../../project/plan/object-changes.ts";
-import { changeLine, newServiceLines } from "../../project/plan/print-diff.ts";
+import { changeLine, keptTasksLine, newServiceLines } from "../../project/plan/print-diff.ts";
 import { handChangeText } from "../../project/undoing/by-hand.ts";
 import { formatAge, parseTime } from "../output/units.ts";
 import type { Column } from "../text/list.ts";
@@ -149,7 +149,7 @@ function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boo
     case "record":
       return [`~ service ${Name}, which does not run`, ...fields];
     case "update":
-      return [`~ service ${Name}`, ...fields];
+      return [`~ service ${Name}`, ...fields, ...(service.KeepsTasks ? [keptTasksLine] : [])];
   }
 }
 

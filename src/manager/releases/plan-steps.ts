@@ -15,7 +15,10 @@ import { sameServiceSpec } from "../../model/specs/same-specs.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { filesOf, fileTables } from "../file-versions/references.ts";
+import { nodesOf } from "../orchestrator/service-reconciler.ts";
+import { stayingTasks } from "../orchestrator/updates/staying-tasks.ts";
 import { isPaused } from "../orchestrator/updates/update-status.ts";
+import { wantedSlots } from "../standing/wanted-slots.ts";
 import { jointWarnings } from "../volumes/joint-warnings.ts";
 import { type MoveContext, writeStep } from "./apply-move.ts";
 import type { Content } from "./content.ts";
@@ -60,6 +63,9 @@ export function serviceSteps(
       image,
       action,
       before,
+      ...(action === "STEP_UPDATE" &&
+        service &&
+        keepsTasks(view, service, spec) && { keepsTasks: true }),
       serviceId: service?.id ?? "",
     };
   });
@@ -171,6 +177,13 @@ function actionFor(
   if (!service.stopped) return "STEP_KEEP";
   // Work that was done before the stop is not repeated.
   return completed >= wanted ? "STEP_RECORD" : "STEP_RETRY";
+}
+
+function keepsTasks(view: StoreView, service: Service, spec: ServiceSpec): boolean {
+  const specVersion = { index: Number.MAX_SAFE_INTEGER };
+  const updated = { ...service, spec, specVersion, previousSpec: service.spec };
+  const tasks = wantedSlots(view, service).slots.flatMap((slot) => slot.tasks);
+  return tasks.length > 0 && stayingTasks(updated, tasks, nodesOf(view)).size === tasks.length;
 }
 
 // These parts of a spec are no settings of a stack. Another count of forced updates would replace all tasks.

@@ -4,14 +4,25 @@ import { byText } from "../names.ts";
 import { type FieldChange, flatFields } from "./compare-specs.ts";
 import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
 
+export const keptTasksLine = "    no task is replaced";
+
 /** Pure: lists what a deployment creates (+), changes (~, with all fields) and removes (-). Empty without changes. */
-export function diffText(plan: StackPlan, prune: boolean): string {
+export function diffText(
+  plan: StackPlan,
+  prune: boolean,
+  placement: readonly DryRunServiceJson[] = [],
+): string {
   const lines: string[] = [];
   for (const { Name, Driver } of plan.networks) lines.push(`+ network ${Name} (${Driver})`);
   for (const name of plan.toEncrypt ?? []) lines.push(`~ network ${name} gets encrypted`);
   for (const step of plan.secrets) lines.push(...fileLines("secret", step));
   for (const step of plan.configs) lines.push(...fileLines("config", step));
-  for (const step of plan.services) lines.push(...serviceLines(step));
+  for (const step of plan.services) {
+    lines.push(...serviceLines(step));
+    const { Tasks = [], Unplaced = [] } = placement.find(({ Name }) => Name === step.name) ?? {};
+    const areKept = Tasks.length > 0 && Unplaced.length === 0 && Tasks.every(({ Kept }) => Kept);
+    if (step.changes.length > 0 && areKept) lines.push(keptTasksLine);
+  }
   for (const { Spec } of plan.orphans) {
     lines.push(
       prune

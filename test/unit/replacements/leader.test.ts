@@ -94,6 +94,18 @@ describe("the leader", () => {
     assert.equal(await update({ task: { ...spec.task, forceUpdate: 1 } }), 1);
   });
 
+  it("says in a release whether it keeps the tasks", async () => {
+    const { cluster, deploy } = await deployed("db");
+    const outcome = () => [
+      cluster.releases[0]?.steps[0]?.keepsTasks === true,
+      cluster.started.length,
+    ];
+    await deploy(labelled);
+    assert.deepEqual(outcome(), [true, 1]);
+    await deploy({ task: { container: { user: "ann" } } });
+    assert.deepEqual(outcome(), [false, 2]);
+  });
+
   it("replaces only the tasks whose nodes fail a new constraint", async () => {
     const { cluster, spec, update } = await deployed("db", { replicated: { replicas: 2 } });
     const [node] = cluster.view.all("node");
