@@ -18,6 +18,7 @@ const rules: Record<string, Rule> = {
     ifLost: "a service that returns is not compared with the removed one, as with 0.5.0",
   },
   "ContainerSpec.followsTag": { ifLost: "a forced update keeps the image, as with 0.5.0" },
+  "ContainerSpec.shownImage": { ifLost: "clients read the image with its digest" },
   "ContainerStatus.conflicts": { ifLost: "deploys name these files again after the next start" },
   "Kept.superseded": { ifLost: "it is inferred again from the tasks that run" },
   "KeptVolume.isRetry": { ifLost: "an earlier copy stays in the new mount, as with 0.5.0" },

@@ -8,6 +8,7 @@ import type { SecretSpec } from "../../gen/skep/SecretSpec.ts";
 import type { Service, ServiceInput } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { withFollowedTag } from "../../model/images/followed-tag.ts";
 import { withStoredLogin } from "../../model/images/stored-login.ts";
 import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
 import { templateLimits } from "../../model/placeholder.ts";
@@ -118,7 +119,10 @@ function previewOf(
   const nothing = { name, warnings: [], kept: [], waiting: [], stopping: [] };
   const refusal = refusalOf(view, requested, existing?.id ?? "", templates);
   if (refusal !== "") return { ...nothing, refusal };
-  const spec = withStoredLogin(withNetworkIds(view, requested), existing?.spec ?? null);
+  const spec = withStoredLogin(
+    withFollowedTag(withNetworkIds(view, requested), existing?.spec ?? null),
+    existing?.spec ?? null,
+  );
   const nodes = nodesOf(view);
   const tasks = existing === undefined ? [] : view.tasksOfService(existing.id);
   const live = tasks.filter(({ desiredState }) => !atLeast(desiredState, "SHUTDOWN"));

@@ -5,6 +5,7 @@ import { ClusterError } from "../../base/errors.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
+import { shownImageOf } from "../../model/images/followed-tag.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
@@ -200,7 +201,7 @@ const updateStates = {
 
 function serviceFacts(service: Service): Record<string, string> {
   return {
-    image: service.spec?.task?.container?.image ?? "",
+    image: shownImageOf(service.spec?.task?.container),
     replicas: String(service.spec?.replicated?.replicas ?? ""),
     updatestate: updateStates[service.updateStatus?.state ?? "UPDATE_NONE"],
   };

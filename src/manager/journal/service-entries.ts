@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../gen/skep/Service.ts";
+import { shownImageOf } from "../../model/images/followed-tag.ts";
 import { type Entry, type Fact, removalId, specEntryId } from "../../model/journal/entry.ts";
 import { failureKey } from "../../model/memory-kills.ts";
 import { sameServiceSpec } from "../../model/specs/same-specs.ts";
@@ -62,7 +63,7 @@ export function writeEntries(
 }
 
 const mainFields = {
-  Image: ({ spec }: Service) => spec?.task?.container?.image ?? "",
+  Image: ({ spec }: Service) => shownImageOf(spec?.task?.container),
   Replicas: ({ spec }: Service) => String(spec?.replicated?.replicas ?? ""),
 };
 

@@ -1,4 +1,5 @@
 import { shortReference } from "../../api/syntax/image-reference.ts";
+import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { isOfCompose } from "../kept/paths.ts";
@@ -23,22 +24,39 @@ export function dueTag(spec: ServiceSpec, service: Service | undefined): DueTag 
     return { name, isPinned: false, ...(isSame(name, nameOf(before)) && { present: before }) };
   }
   if (spec.task?.forceUpdate === service?.spec?.task?.forceUpdate) return undefined;
-  const isPinned = hasDigest && !service?.spec?.task?.container?.followsTag;
+  const isPinned = hasDigest && !spec.task?.container?.followsTag;
   // The tag of a release's image may have moved to a build that has failed or was rolled back.
   if (isPinned && (service?.isReleased || isOfCompose(spec.task))) return undefined;
   return { name, isPinned, present: before };
 }
 
-/** Pure: clients do not know `followsTag`, so it stays as long as the image does. */
+/** Pure: a client that sends back the image as it has read it changes nothing of it. */
 export function withFollowedTag(spec: ServiceSpec, stored: ServiceSpec | null): ServiceSpec {
-  const isKept = stored?.task?.container?.followsTag && isSame(imageOf(spec), imageOf(stored));
-  return isKept ? withImage(spec, imageOf(spec), true) : spec;
+  const container = stored?.task?.container;
+  if (!container?.followsTag || !isSame(imageOf(spec), shownImageOf(container))) return spec;
+  return withImage(spec, container.image, true, container.shownImage);
 }
 
-export function withImage(spec: ServiceSpec, image: string, followsTag: boolean): ServiceSpec {
+export function withImage(
+  spec: ServiceSpec,
+  image: string,
+  followsTag: boolean,
+  shownImage = "",
+): ServiceSpec {
   if (!spec.task?.container) return spec;
-  const container = { ...spec.task.container, image, ...(followsTag && { followsTag }) };
+  const container = {
+    ...spec.task.container,
+    image,
+    ...(followsTag && { followsTag }),
+    ...(shownImage && { shownImage }),
+  };
   return { ...spec, task: { ...spec.task, container } };
+}
+
+/** Pure: the image as the API shows it. */
+export function shownImageOf(spec: ContainerSpec | null | undefined): string {
+  const { image = "", shownImage } = spec ?? {};
+  return shownImage && isSame(shownImage, nameOf(image)) ? shownImage : image;
 }
 
 function imageOf(spec: ServiceSpec | null | undefined): string {

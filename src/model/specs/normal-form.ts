@@ -86,6 +86,7 @@ function containerOf(spec: ContainerSpec): object {
     init: spec.init === "true",
     isolation: "",
     followsTag: false,
+    shownImage: "",
   };
 }
 

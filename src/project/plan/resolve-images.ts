@@ -44,7 +44,12 @@ export function withKnownImage(
   if (own !== undefined) {
     // The tag is not asked for, because another build may have moved it already.
     const platforms = own.architecture ? [{ os: "linux", architecture: own.architecture }] : [];
-    return own.id === "" ? spec : withDigest(spec, own.id, platforms);
+    if (own.id !== "") return withDigest(spec, own.id, platforms);
+    // A dry run has built nothing, and must not show the platforms as removed.
+    return withImageOf(spec, {
+      ...spec,
+      TaskTemplate: { ...current?.TaskTemplate, ContainerSpec: { Image: imageOf(spec) } },
+    });
   }
   const named =
     current && when === "edited" ? exportedImageOf(current) : current?.Labels[imageLabel];

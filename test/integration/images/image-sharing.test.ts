@@ -211,6 +211,7 @@ describe("images that travel between nodes", function () {
       assert.equal(await nextVersion(), 1);
       await run(docker, `update -d --force ${kind}`);
       assert.equal(await nextVersion(), 2);
+      await run(docker, `update -d --image=${name} ${kind}`);
       await publish(3);
       await run(docker, `update -d --no-resolve-image --image=${name} ${kind}`);
       assert.equal(await nextVersion(), 3);

@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { clientHeader } from "../../../src/api/wire/release.ts";
 import { resolveHeader } from "../../../src/api/wire/resolve-header.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
+import { withFollowedTag } from "../../../src/model/images/followed-tag.ts";
 import type { RestRequest } from "../../../src/rest/http/request.ts";
 import { pinTag } from "../../../src/rest/routes/images/pin-tag.ts";
+import { serviceSpecJson } from "../../../src/rest/translate/services/service-spec.ts";
 import { aService, aServiceSpec } from "../../support/fakes/builders.ts";
 import { restBench } from "./support.ts";
 
@@ -76,7 +78,7 @@ async function pinned(client: keyof typeof clients, stored: string, sent: string
   );
   const { image, followsTag } = spec.task?.container ?? {};
   const text = `${image}${followsTag ? "~" : ""}${warnings.length > 0 ? " with a warning" : ""}`;
-  return { text, logins };
+  return { text, logins, spec };
 }
 
 describe("the tag of a service's image", () => {
@@ -85,6 +87,13 @@ describe("the tag of a service's image", () => {
       assert.equal((await pinned(client, stored, sent)).text, want);
     });
   }
+
+  it("reads back as the client sent it, and keeps its digest when that is sent again", async () => {
+    const { spec } = await pinned("api", "", "a");
+    const image = serviceSpecJson(spec).TaskTemplate.ContainerSpec?.Image ?? "";
+    const again = withFollowedTag(aServiceSpec({ task: { container: { image } } }), spec);
+    assert.deepEqual([image, again.task?.container?.image], ["a", "a:latest@new"]);
+  });
 
   it("is resolved with the stored login, which no other registry gets", async () => {
     assert.match(JSON.stringify((await pinned("api", "a.test/a", "a.test/b")).logins), /ann/);

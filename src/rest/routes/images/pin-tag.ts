@@ -7,6 +7,7 @@ import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import {
   type DueTag,
   dueTag,
+  shownImageOf,
   withFollowedTag,
   withImage,
 } from "../../../model/images/followed-tag.ts";
@@ -41,6 +42,7 @@ export async function pinTag(
     if (isNew) await refuseTagConflict(request, backend, image);
     return { spec, warnings: [] };
   }
+  const shown = shownName(request, sent, stored);
   const login = withStoredLogin(spec, stored).task?.container?.registryAuth ?? "";
   const asking = {
     headers: { "x-registry-auth": login },
@@ -50,25 +52,41 @@ export async function pinTag(
     if (due.isPinned && !(await isOfSwarm(backend, due))) return { spec, warnings: [] };
     const { digest, registryError } = await resolveName(asking, backend, due.name);
     // What the swarm has pushed may be older than what the service runs.
-    if (registryError && due.present?.includes("@")) return unresolved(spec, due, registryError);
+    if (registryError && due.present?.includes("@"))
+      return unresolved(spec, due, shown, registryError);
     const pinned = `${withTag(due.name)}@${digest}`;
     const hasMoved = ![digest, ""].includes(imageKey(due.present ?? "").digest);
     return {
-      spec: withImage(spec, pinned, !due.isPinned),
+      spec: withImage(spec, pinned, !due.isPinned, shown),
       warnings: hasMoved ? [`the tag has moved, so the service gets the image ${pinned}`] : [],
     };
   } catch (error) {
     if (isNew && isClusterError(error, "ALREADY_EXISTS")) throw error;
     if (isNew && (await isLeftToNodes(backend, due))) return { spec, warnings: [] };
-    return unresolved(spec, due, errorMessage(error));
+    return unresolved(spec, due, shown, errorMessage(error));
   }
 }
 
 // Skep's clients also force an update for `service restart`. Those before 0.5.0 send none of these headers.
 function wantsResolved({ headers }: RestRequest, { isPinned }: DueTag): boolean {
   if (headers[resolveHeader] !== undefined) return true;
-  if (isPinned) return headers["user-agent"]?.startsWith("Docker-Client") === true;
+  if (isPinned) return isDockerCli(headers);
   return headers[clientHeader] === undefined;
+}
+
+// Docker's CLI 29 drops the digest at `--image`. It must read one again, or its next `--image` would look like no change.
+function shownName(
+  { headers }: RestRequest,
+  sent: ServiceSpec,
+  stored: ServiceSpec | null,
+): string {
+  const [image = "", before] = [sent.task?.container?.image, stored?.task?.container];
+  const hasDropped = isDockerCli(headers) && before && shownImageOf(before).includes("@");
+  return hasDropped || image.includes("@") ? "" : image;
+}
+
+function isDockerCli(headers: RestRequest["headers"]): boolean {
+  return headers["user-agent"]?.startsWith("Docker-Client") === true;
 }
 
 // With dockerd, a client gets no digest for such an image. So its user expects that a forced update runs the next build.
@@ -85,10 +103,15 @@ async function isLeftToNodes({ node }: Backend, { name }: DueTag): Promise<boole
 }
 
 // Without its digest, a service would go back to whatever each node has under the tag. A new name is left to the nodes.
-function unresolved(spec: ServiceSpec, { name, present, isPinned }: DueTag, why: string): Pinned {
+function unresolved(
+  spec: ServiceSpec,
+  { name, present, isPinned }: DueTag,
+  shown: string,
+  why: string,
+): Pinned {
   if (present === undefined) return { spec, warnings: [] };
   return {
-    spec: withImage(spec, present, !isPinned),
+    spec: withImage(spec, present, !isPinned, shown),
     warnings: [`the tag ${name} could not be resolved, so the service keeps its image (${why})`],
   };
 }

@@ -3,6 +3,7 @@ import { oomScoreRange } from "../../../base/kernel/oom-score.ts";
 import type { ContainerSpec } from "../../../gen/skep/ContainerSpec.ts";
 import type { DnsConfig } from "../../../gen/skep/DnsConfig.ts";
 import type { HealthConfig } from "../../../gen/skep/HealthConfig.ts";
+import { shownImageOf } from "../../../model/images/followed-tag.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
 import { durationJson, readDuration, readDurationOrUnset } from "../fields/time.ts";
@@ -19,7 +20,7 @@ import { privilegesJson, readPrivileges } from "./privileges.ts";
 export function containerSpecJson(spec: ContainerSpec): ContainerSpecJson {
   return {
     ...omitEmpty<ContainerSpecJson>({
-      Image: spec.image,
+      Image: shownImageOf(spec),
       Labels: spec.labels,
       Command: spec.command,
       Args: spec.args,

@@ -63,7 +63,7 @@ export const serviceSteps: readonly StepGroup[] = [
       },
       {
         run: "service inspect web --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}'",
-        out: /^skep-web:2(@|$)/m,
+        out: /^skep-web:2$/m,
       },
       {
         run: "service inspect web --format '{{.UpdateStatus.State}}'",
@@ -73,7 +73,7 @@ export const serviceSteps: readonly StepGroup[] = [
       { run: "service rollback web", out: /rollback|converged/ },
       {
         run: "service inspect web --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}'",
-        out: /^skep-web:1(@|$)/m,
+        out: /^skep-web:1$/m,
       },
       { run: "service update --env-add B=2 --env-rm A --detach web", out: /^web$/m },
       {

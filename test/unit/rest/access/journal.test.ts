@@ -66,8 +66,8 @@ describe("the journal of requests", () => {
     await daemon.skep("service", "scale", "-d", "web=3");
     await act("root", "DELETE /services/web");
     assert.deepEqual(await read("bob"), [
-      "root: Service web was created: Image set to web:1@aaaaaaaaaaaa",
-      "root: Service web was changed by hand: Image from web:1@aaaaaaaaaaaa to web:2@aaaaaaaaaaaa; Env[KEY]; Resources.Limits.MemoryBytes set to 64MiB",
+      "root: Service web was created: Image set to web:1",
+      "root: Service web was changed by hand: Image from web:1 to web:2; Env[KEY]; Resources.Limits.MemoryBytes set to 64MiB",
       "root: Node host1 was changed: Availability from active to drain",
       "root: The swarm's settings were changed: Orchestration.TaskHistoryRetentionLimit from 5 to 2",
       "root: Secret key was created",
@@ -86,7 +86,7 @@ describe("the journal of requests", () => {
     await update("/services/web", {}, "&rollback=previous");
     assert.match(
       (await read("bob")).join("\n"),
-      /hand: a forced update\n.*\n.*hand: rolled back; Image from web:2@aaaaaaaaaaaa to web:1@aaaaaaaaaaaa$/,
+      /hand: a forced update\n.*\n.*hand: rolled back; Image from web:2 to web:1$/,
     );
   });
 
@@ -100,8 +100,8 @@ describe("the journal of requests", () => {
     await act("root", "POST /swarm/users/eve/create", { Rights: ["read"] });
     assert.deepEqual(await read("ci"), [
       "ci: Variables of stack shop were changed: set TAG",
-      "ci: Service shop_web was created: Image set to web:1@aaaaaaaaaaaa",
-      "root: Service shop_web was changed by hand: Image from web:1@aaaaaaaaaaaa to web:(hidden)@aaaaaaaaaaaa",
+      "ci: Service shop_web was created: Image set to web:1",
+      "root: Service shop_web was changed by hand: Image from web:1 to web:(hidden)",
       "ci: Service shop_web was removed",
     ]);
     assert.deepEqual(await read("ci", "service=bank_web"), []);
