@@ -62,7 +62,7 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
     .option("--as <path>", "the name under which the project reads this file")
     .action(async (file: string, flags: Flags & ImportFlags) => {
       const session = diffSession(open(), flags);
-      timeoutOf(flags);
+      await projectStack(flags); // Wrong flags are reported before standard input is read.
       const { projectName, commandFor } = await readGivenFile(session, file, flags);
       await change(session, await stackOf({ ...flags, projectName }), flags, commandFor);
     });
@@ -88,7 +88,7 @@ export function addEnvCommands(program: Command, open: OpenSession): void {
 function withChangeFlags(command: Command): Command {
   return withReleaseFlags(
     withProjectFlags(command).option("--no-deploy", "only store the change, for the next deploy"),
-  );
+  ).hook("preAction", () => void timeoutOf(command.opts<Flags>()));
 }
 
 async function change(
@@ -97,7 +97,6 @@ async function change(
   flags: Flags,
   commandFor: (target: Target) => EnvCommand,
 ): Promise<void> {
-  timeoutOf(flags);
   await replanning(session, stack, async () => {
     const target = await targetOf(session, stack);
     const { values } = target;
