@@ -46,6 +46,8 @@ export interface ServiceFlags
   image?: string;
   /** False for `--no-resolve-image`. */
   resolveImage?: boolean;
+  /** For `service restart`, which keeps the image in any case. */
+  isRestart?: boolean;
   args?: string;
   force?: boolean;
   rollback?: boolean;

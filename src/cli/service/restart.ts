@@ -21,7 +21,7 @@ export function addServiceRestart(service: Command, open: OpenSession): void {
       }
       for (const name of new Set(names)) {
         if (session.interrupted.aborted) throw new Error(`interrupted: ${name} was not restarted`);
-        await changeService(session, name, { force: true, resolveImage: false, detach, quiet });
+        await changeService(session, name, { force: true, isRestart: true, detach, quiet });
       }
     });
 }

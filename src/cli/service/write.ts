@@ -168,7 +168,7 @@ async function putSpec(
     registryAuthFrom: "spec",
     headers: {
       ...(flags.withRegistryAuth && auth),
-      ...(flags.resolveImage !== false && { [resolveHeader]: "true" }),
+      ...(!flags.isRestart && { [resolveHeader]: String(flags.resolveImage !== false) }),
     },
   });
   for (const warning of Warnings ?? []) session.warn(warning);

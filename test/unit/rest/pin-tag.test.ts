@@ -13,6 +13,7 @@ const clients = {
   api: {},
   docker: { "user-agent": "Docker-Client/29.0.0" },
   skep: { [clientHeader]: "ann" },
+  declining: { [clientHeader]: "ann", [resolveHeader]: "false" },
   asking: { [clientHeader]: "ann", [resolveHeader]: "true" },
 };
 
@@ -32,6 +33,8 @@ const rows: [client: keyof typeof clients, stored: string, sent: string, want: s
   ["docker", "a:1@old", "a:1@old!", "a:1@old"],
   ["api", "a:1@old~", "a:1@old!", "a:1@new~ with a warning"],
   ["skep", "a:1@old~", "a:1@old!", "a:1@old~"],
+  ["declining", "a:1@old~", "a:1@old!", "a:1@new~ with a warning"],
+  ["declining", "a:1", "a:1!", "a:1"],
   ["asking", "a:1@old~", "a:1@old!", "a:1@new~ with a warning"],
   ["docker", "down:1@old", "down:1", "down:1@old~ with a warning"],
   ["docker", "down:1@old", "down:2", "down:2"],

@@ -38,7 +38,7 @@ export async function pinTag(
   const image = spec.task?.container?.image;
   const isNew = image !== stored?.task?.container?.image;
   const due = dueTag(spec, service);
-  if (due === undefined || !wantsResolved(request, due)) {
+  if (due === undefined || !wantsResolved(request, due, spec)) {
     if (isNew) await refuseTagConflict(request, backend, image);
     return { spec, warnings: [] };
   }
@@ -68,8 +68,13 @@ export async function pinTag(
 }
 
 // Skep's clients also force an update for `service restart`. Those before 0.5.0 send none of these headers.
-function wantsResolved({ headers }: RestRequest, { isPinned }: DueTag): boolean {
-  if (headers[resolveHeader] !== undefined) return true;
+function wantsResolved(
+  { headers }: RestRequest,
+  { isPinned }: DueTag,
+  { task }: ServiceSpec,
+): boolean {
+  if (headers[resolveHeader] !== undefined)
+    return headers[resolveHeader] === "true" || task?.container?.followsTag === true;
   if (isPinned) return isDockerCli(headers);
   return headers[clientHeader] === undefined;
 }
