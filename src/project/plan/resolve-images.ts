@@ -48,7 +48,7 @@ export function withKnownImage(
     // A dry run has built nothing, and must not show the platforms as removed.
     return withImageOf(spec, {
       ...spec,
-      TaskTemplate: { ...current?.TaskTemplate, ContainerSpec: { Image: imageOf(spec) } },
+      TaskTemplate: { ...(current ?? spec).TaskTemplate, ContainerSpec: { Image: imageOf(spec) } },
     });
   }
   const named =
