@@ -91,7 +91,7 @@ async function create(
   dockerDeploys.noteWrite(request, id);
   request.onEffect?.({
     name: spec.annotations?.name ?? "",
-    changes: [["Image", "", spec.task?.container?.image ?? ""]],
+    changes: [["Image", "", named.task?.container?.image ?? ""]],
     replaces: specEntryId(id, "created"),
   });
   return created({
