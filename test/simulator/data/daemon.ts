@@ -78,7 +78,13 @@ export class SimDaemon {
       describeAgain: () => this.#describeAgain(),
     });
     this.#reporter = new Reporter(common);
-    const networking = { async attach() {}, async detach() {}, async drain() {}, gatewayIps: [] };
+    const networking = {
+      async attach() {},
+      async detach() {},
+      async drain() {},
+      portStatus: () => null,
+      gatewayIps: [],
+    };
     const fakes = { runtime, networking, ...imageParts(folder) } as unknown as ContainerTaskDeps &
       Parameters<typeof createTaskStorage>[0];
     const deps = { ...fakes, ...common, assignments: () => host.assignments };
