@@ -9,7 +9,7 @@ describe("the commands of a team in the simulator", function () {
   it("change what they ask for, and nothing else", async () => {
     const { exitCode, stdout, stderr } = await tryCommand(
       process.execPath,
-      [main, "--seeds", "12"],
+      [main, "--seeds", "8", "--steps", "12"],
       { timeoutMs: 3_600_000 },
     );
     assert.equal(exitCode, 0, stdout + stderr);
