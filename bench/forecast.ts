@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { systemClock } from "../src/base/clock.ts";
-import { forecast } from "../src/manager/forecast/forecast.ts";
 import { featureNames } from "../src/model/features/features.ts";
+import { forecast } from "../src/platform/manager/health/forecast/forecast.ts";
 import type { StoreView } from "../src/store/store-view.ts";
 import {
   aCluster,

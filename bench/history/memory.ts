@@ -6,9 +6,9 @@ import { limitMajorCollections, shortenMinorCollections } from "../../src/base/h
 import { silentLogger } from "../../src/base/log.ts";
 import { optimizeLater } from "../../src/base/optimizer.ts";
 import { systemRandom } from "../../src/base/random.ts";
-import { CurveRecorder } from "../../src/manager/history/curves/curve-recorder.ts";
-import { queryCurves } from "../../src/manager/history/curves/query-curves.ts";
 import { usageIntervalMs } from "../../src/model/usage.ts";
+import { CurveRecorder } from "../../src/platform/manager/monitoring/history/curves/curve-recorder.ts";
+import { queryCurves } from "../../src/platform/manager/monitoring/history/curves/query-curves.ts";
 import { loneRecord } from "../../test/support/history/made-up-days.ts";
 import { median } from "../median.ts";
 import { randomReadings, subjects } from "./simulated-swarm.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Measure } from "../../src/api/syntax/measures.ts";
-import type { Reading, Subject } from "../../src/manager/metrics/reading.ts";
+import type { Reading, Subject } from "../../src/platform/manager/monitoring/metrics/reading.ts";
 
 const sums: Measure[] = [
   "cpu",

@@ -1,6 +1,6 @@
 import type { FileStep } from "../base/user-paths/file-step.ts";
+import { volumeFilesStep } from "../platform/worker/relay/volume-files.ts";
 import { readStep, statStep, writeStep } from "../worker/containers/remote-files.ts";
-import { volumeFilesStep } from "../worker/relay/volume-files.ts";
 import { volumeStep } from "../worker/volumes/use-volume.ts";
 
 /** What skepd does in a process of its own when a file server is involved. */

@@ -2,35 +2,38 @@ import type { Clock } from "../base/clock.ts";
 import type { Proxies } from "../base/http/choose-proxy.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
+import { AcmeLoop } from "../platform/manager/certificates/acme/acme-loop.ts";
+import { CertificateReconciler } from "../platform/manager/certificates/certificate-reconciler.ts";
+import { removals } from "../platform/manager/control/expiries.ts";
+import { releaseWrites } from "../platform/manager/control/release-writes.ts";
+import { backupReconciler } from "../platform/manager/data/backups/backup-reconciler.ts";
+import { verifyReconciler } from "../platform/manager/data/backups/verify/verify-reconciler.ts";
+import { volumeReconciler } from "../platform/manager/data/volumes/volume-reconciler.ts";
+import { copyReconciler } from "../platform/manager/images/copy-reconciler.ts";
+import type { LentLogins } from "../platform/manager/images/lent-logins.ts";
+import { imageRecorder } from "../platform/manager/images/saved/record-images.ts";
+import { tagUpgrader } from "../platform/manager/images/tag-records.ts";
+import {
+  type SlowVerdicts,
+  slowReconciler,
+} from "../platform/manager/monitoring/metrics/routes/slow-reconciler.ts";
+import { releaseReconciler } from "../platform/manager/releases/release-reconciler.ts";
+import { endReconciler } from "../platform/manager/stacks/expiry/end-reconciler.ts";
+import { versionCollector } from "../platform/manager/stacks/file-versions/collector.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
 import { ReconcileLoop } from "../store/reconcile-loop.ts";
 import type { Store } from "../store/store.ts";
 import { startAllocator } from "./allocator/allocator-loop.ts";
-import { backupReconciler } from "./backups/backup-reconciler.ts";
-import { verifyReconciler } from "./backups/verify/verify-reconciler.ts";
 import { rotationReconciler } from "./ca/ca-rotation.ts";
-import { AcmeLoop } from "./certificates/acme/acme-loop.ts";
-import { CertificateReconciler } from "./certificates/certificate-reconciler.ts";
 import type { RunHook } from "./common/hook.ts";
-import { removals } from "./control/expiries.ts";
 import { networkReaper } from "./control/network-reaper.ts";
-import { releaseWrites } from "./control/release-writes.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
-import { endReconciler } from "./expiry/end-reconciler.ts";
 import { featureRecorder } from "./features/record-features.ts";
-import { versionCollector } from "./file-versions/collector.ts";
-import { copyReconciler } from "./images/copy-reconciler.ts";
-import type { LentLogins } from "./images/lent-logins.ts";
-import { imageRecorder } from "./images/saved/record-images.ts";
-import { tagUpgrader } from "./images/tag-records.ts";
 import { electionRecorder } from "./membership/election-recorder.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
 import { RoleManager } from "./membership/role-manager.ts";
-import { type SlowVerdicts, slowReconciler } from "./metrics/routes/slow-reconciler.ts";
 import type { TaskAnswers } from "./orchestrator/judging/task-answers.ts";
 import { startOrchestration } from "./orchestrator/orchestration.ts";
-import { releaseReconciler } from "./releases/release-reconciler.ts";
-import { volumeReconciler } from "./volumes/volume-reconciler.ts";
 
 export interface LeaderLoopDeps {
   readonly store: Store;

@@ -1,5 +1,9 @@
 import { caHandlers, caRoles } from "../ca/issuing/ca-server.ts";
 import type { Signer } from "../ca/issuing/signer.ts";
+import {
+  type HistoryRecord,
+  historyRoles,
+} from "../platform/manager/monitoring/history/record/history-record.ts";
 import type { RpcServer } from "../rpc/server/rpc-server.ts";
 import type { Store } from "../store/store.ts";
 import { caStateOver } from "./ca/ca-state.ts";
@@ -9,7 +13,6 @@ import type { Dispatcher } from "./dispatcher/dispatcher.ts";
 import { dispatcherHandlers, dispatcherRoles } from "./dispatcher/dispatcher-server.ts";
 import type { LeaderNews } from "./dispatcher/leader-news.ts";
 import { taskExecHandlers, taskExecRoles } from "./exec/exec-server.ts";
-import { type HistoryRecord, historyRoles } from "./history/record/history-record.ts";
 import type { LogBroker } from "./logs/log-broker.ts";
 import { logBrokerHandlers, logBrokerRoles, logsHandlers, logsRoles } from "./logs/log-server.ts";
 import type { ManagerDeps } from "./manager-options.ts";

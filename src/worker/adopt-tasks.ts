@@ -1,11 +1,11 @@
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import { containerIdOf } from "../model/task-name.ts";
 import { isTerminal } from "../model/task-state.ts";
+import { adoptKeptFolders } from "../platform/worker/kept/kept-folders.ts";
 import type { AssignmentSet } from "./agent/assignment-set.ts";
 import type { Executor } from "./executor/executor.ts";
 import { planResumption } from "./executor/resume-task.ts";
 import type { TaskNetworking } from "./executor/task-networking.ts";
-import { adoptKeptFolders } from "./kept/kept-folders.ts";
 import { hasStandIn } from "./volumes/bind-source.ts";
 import type { WorkerDeps } from "./worker-options.ts";
 

@@ -1,9 +1,9 @@
 import { AnnouncingLink } from "../overlay/probes/announcing-link.ts";
+import { NodeAddresses } from "../platform/worker/floating/node-addresses.ts";
+import { NodeProxy } from "../platform/worker/proxy/node-proxy.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
-import { NodeAddresses } from "./floating/node-addresses.ts";
 import { Announcer } from "./paths/announcer.ts";
 import { watchPaths } from "./paths/watch-paths.ts";
-import { NodeProxy } from "./proxy/node-proxy.ts";
 import type { WorkerDeps, WorkerOptions } from "./worker-options.ts";
 
 /** Creates the parts of a worker that lead traffic to tasks. */

@@ -3,10 +3,10 @@ import type {
   AssignmentsMessage,
   AssignmentsMessageInput,
 } from "../gen/skep/AssignmentsMessage.ts";
+import type { NodeAddresses } from "../platform/worker/floating/node-addresses.ts";
+import type { NodeProxy } from "../platform/worker/proxy/node-proxy.ts";
 import { messageCodec } from "../rpc/load-proto.ts";
 import { type AssignmentSet, emptyAssignmentSet } from "./agent/assignment-set.ts";
-import type { NodeAddresses } from "./floating/node-addresses.ts";
-import type { NodeProxy } from "./proxy/node-proxy.ts";
 
 const codec = messageCodec<AssignmentsMessageInput, AssignmentsMessage>("AssignmentsMessage");
 const servingKinds = ["network", "endpoint", "service", "proxy", "route", "certificate"] as const;

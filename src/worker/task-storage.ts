@@ -1,7 +1,7 @@
+import { KeptFolders } from "../platform/worker/kept/kept-folders.ts";
+import type { NamingDeps } from "../platform/worker/kept/name-volume.ts";
+import { TaskFiles, type TaskFilesDeps } from "../platform/worker/project-files/task-files.ts";
 import type { ContainerTaskDeps } from "./executor/container-task.ts";
-import { KeptFolders } from "./kept/kept-folders.ts";
-import type { NamingDeps } from "./kept/name-volume.ts";
-import { TaskFiles, type TaskFilesDeps } from "./project-files/task-files.ts";
 import { TaskVolumes, type TaskVolumesDeps } from "./volumes/task-volumes.ts";
 
 /** Creates the parts that give tasks their mounts. */

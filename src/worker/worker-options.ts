@@ -11,9 +11,10 @@ import type { SessionMessage } from "../gen/skep/SessionMessage.ts";
 import type { ImageStore } from "../image/image-store.ts";
 import type { TaskLinks } from "../local-networks/task-links.ts";
 import type { Overlay } from "../overlay/overlay.ts";
+import type { DockerPlace } from "../platform/worker/adoption/docker-watch.ts";
+import type { ProxyHost } from "../platform/worker/proxy/proxy-deps.ts";
 import type { ChannelPool } from "../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
-import type { DockerPlace } from "./adoption/docker-watch.ts";
 import type { ExecRunnerDeps } from "./agent/exec-runner.ts";
 import type { Refusal } from "./agent/refusal.ts";
 import type { SwarmAttachments } from "./executor/attachment-tasks.ts";
@@ -21,7 +22,6 @@ import type { OnContainer } from "./executor/container-events.ts";
 import type { ImageSharingDeps } from "./images/image-sharing.ts";
 import type { DiskHealth } from "./pressure/disk-health.ts";
 import type { PressureWatch } from "./pressure/pressure-watch.ts";
-import type { ProxyHost } from "./proxy/proxy-deps.ts";
 import type { Volumes } from "./volumes/volumes.ts";
 
 export interface WorkerOptions {

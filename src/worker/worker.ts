@@ -6,8 +6,12 @@ import type { Task } from "../gen/skep/Task.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { TaskStatusUpdateInput } from "../gen/skep/TaskStatusUpdate.ts";
 import { containerIdOf } from "../model/task-name.ts";
+import { NodeAdoption } from "../platform/worker/adoption/node-adoption.ts";
+import type { NodeAddresses } from "../platform/worker/floating/node-addresses.ts";
+import { NodeMeter } from "../platform/worker/measures/node-meter.ts";
+import type { NodeProxy } from "../platform/worker/proxy/node-proxy.ts";
+import { NodeTraffic } from "../platform/worker/traffic/node-traffic.ts";
 import { adoptTasks } from "./adopt-tasks.ts";
-import { NodeAdoption } from "./adoption/node-adoption.ts";
 import {
   type AssignmentSet,
   applyAssignments,
@@ -30,16 +34,12 @@ import type { HealthView } from "./executor/health-watch.ts";
 import { Restarter } from "./executor/restarter.ts";
 import { shutDownTasks } from "./executor/shut-down-tasks.ts";
 import type { TaskNetworking } from "./executor/task-networking.ts";
-import type { NodeAddresses } from "./floating/node-addresses.ts";
 import { ImageSharing } from "./images/image-sharing.ts";
 import { NodeLogs } from "./logs/node-logs.ts";
-import { NodeMeter } from "./measures/node-meter.ts";
 import { createNetworkParts } from "./network-parts.ts";
 import type { Announcer } from "./paths/announcer.ts";
 import type { PathWatch } from "./paths/path-watch.ts";
-import type { NodeProxy } from "./proxy/node-proxy.ts";
 import { createTaskStorage } from "./task-storage.ts";
-import { NodeTraffic } from "./traffic/node-traffic.ts";
 import { createVolumeParts } from "./volume-parts.ts";
 import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
 import { VolumeSource } from "./volumes/transfer/volume-source.ts";

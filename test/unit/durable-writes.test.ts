@@ -13,7 +13,7 @@ const exceptions: Readonly<Record<string, string>> = {
   "the files end with the boot, or are written again for each run": `
     daemon/api/api-sockets daemon/api/commit-pauses runtime/container/make-container runtime/exec/exec
     runtime/freezer/thaw-guard runtime/reusable-containers runtime/step-runner runtime/userns/idmapped-mounts
-    worker/project-files/file-mounts worker/proxy/driver worker/proxy/haproxy/folder worker/proxy/haproxy/master
+    platform/worker/project-files/file-mounts platform/worker/proxy/driver platform/worker/proxy/haproxy/folder platform/worker/proxy/haproxy/master
     worker/volumes/subpath builder/context/kept-folder builder/files/known-digests runtime/debug/mount-tools`,
   "the files are temporary, or their content does not matter": `
     base/restic/runner builder/files/download builder/files/outside-sources builder/run/mount-points
@@ -24,11 +24,11 @@ const exceptions: Readonly<Record<string, string>> = {
     builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/relay/local-files
     cli/volumes/fetch-path image/arrivals/partial-blob image/content-store image/layers/blocking-files
     image/layers/entry-files image/layers/layer-store image/layers/outline-file image/layers/outlines
-    worker/containers/archive-write worker/project-files/entry-files
-    worker/project-files/drafts worker/kept/hand-on worker/kept/kept-files worker/volumes/fill-volume`,
+    worker/containers/archive-write platform/worker/project-files/entry-files
+    platform/worker/project-files/drafts platform/worker/kept/hand-on platform/worker/kept/kept-files worker/volumes/fill-volume`,
   "logs may lose their last lines": `
     daemon/access/audit-log runtime/logs/forward/log-cursor runtime/logs/log-rotator worker/logs/kept-logs
-    daemon/api/bad-ends worker/traffic/access-log-files`,
+    daemon/api/bad-ends platform/worker/traffic/access-log-files`,
   "Raft orders its own syncs, and has checksums": `
     raft/storage/file-snapshot-store raft/storage/frozen-copy raft/storage/high-water raft/storage/segment-files`,
 };

@@ -4,6 +4,18 @@ import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { allRoutes } from "../../src/rest/routes/all-routes.ts";
 
+const belowDaemon = ["base", "api/syntax", "model", "gen", "rpc"];
+const belowManager = [...belowDaemon, "ca", "raft", "store", "scheduler"];
+const belowWorker = [
+  ...belowDaemon,
+  "image",
+  "runtime",
+  "network",
+  "overlay",
+  "local-networks",
+  "dns",
+];
+
 /**
  * What each folder of src/ may import besides itself: the table of docs/internals/architecture.md.
  * The longest path that fits counts; a file may be named too.
@@ -25,27 +37,28 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   overlay: ["base", "api/syntax", "model", "network"],
   "local-networks": ["base", "api/syntax", "model", "network"],
   dns: ["base", "api/syntax", "model"],
-  manager: ["base", "api/syntax", "model", "gen", "rpc", "ca", "raft", "store", "scheduler"],
-  worker: [
-    "base",
-    "api/syntax",
-    "model",
-    "gen",
-    "rpc",
-    "image",
-    "runtime",
-    "network",
-    "overlay",
-    "local-networks",
-    "dns",
-  ],
+  manager: [...belowManager, "platform/manager"],
+  "platform/manager": [...belowManager, "manager"],
+  platform: [],
+  "platform/worker": [...belowWorker, "worker"],
+  worker: [...belowWorker, "platform/worker"],
   builder: ["base", "api/syntax", "model", "image"],
   "builder/node-builder.ts": ["base", "model", "image", "runtime", "worker"],
   "builder/run": ["base", "model", "image", "runtime", "local-networks", "worker"],
-  "builder/bases": ["base", "model", "gen", "image", "manager", "worker"],
+  "builder/bases": ["base", "model", "gen", "image", "manager", "worker", "platform"],
   "builder/buildkit": ["base", "model", "gen", "rpc/load-proto.ts", "rpc/status.ts"],
   rest: ["base", "api", "model", "gen"],
-  disk: ["base", "model", "gen", "image", "runtime", "worker", "rest/backend", "rest/backend.ts"],
+  disk: [
+    "base",
+    "model",
+    "gen",
+    "image",
+    "runtime",
+    "worker",
+    "platform/worker",
+    "rest/backend",
+    "rest/backend.ts",
+  ],
   doctor: [
     "base",
     "api/syntax",
@@ -55,6 +68,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     "network",
     "overlay",
     "worker",
+    "platform/worker",
     "rest/backend",
   ],
   client: ["base", "api"],
@@ -76,7 +90,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   daemon: [
     ...["base", "model", "gen", "rpc", "ca", "raft", "store", "scheduler", "manager"],
     ...["image", "runtime", "network", "overlay", "local-networks", "dns", "worker", "rest"],
-    ...["api", "builder", "disk", "doctor"],
+    ...["api", "builder", "disk", "doctor", "platform"],
   ],
 };
 
@@ -93,29 +107,17 @@ const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
   manager: [
     ["common"],
     [
-      "adoption",
       "allocator",
       "ca",
-      "certificates",
       "encryption",
       "events",
+      "exec",
       "features",
       "logs",
       "membership",
-      "network-check",
       "orchestrator",
     ],
-    ["kept", "metrics", "recovery", "variables"],
-    ["autoscaler", "handover", "history", "repository"],
-    ["file-versions", "volumes"],
-    ["backups", "exec", "routes", "images"],
-    ["expiry", "one-off", "floating", "users"],
-    ["dispatcher"],
-    ["failures"],
-    ["standing"],
-    ["releases"],
-    ["problems"],
-    ["alerts", "forecast", "journal"],
+    ["recovery", "dispatcher"],
     ["control"],
   ],
   builder: [
@@ -169,7 +171,7 @@ const matchesMessage = [
 ];
 /** The first file reads older nodes and dockerd. The others read the kernel, Node, libraries and other programs. */
 const mayMatchMessages = [
-  "manager/history/record/segment-files.ts",
+  "platform/manager/monitoring/history/record/segment-files.ts",
   "api/syntax/reasons/from-texts.ts",
   "base/errors.ts",
   "project/load/parse.ts",
@@ -283,9 +285,9 @@ describe("the tidy test", () => {
     assert.equal(isAllowed("store/x.ts", "rpc/server.ts"), false);
     assert.equal(isAllowed("raft/core/raft.ts", "raft/storage/codec.ts"), false);
     assert.equal(isAllowed("raft/storage/codec.ts", "raft/core/raft.ts"), true);
-    assert.equal(runsUpward("manager/control/x.ts", "manager/volumes/a.ts"), false);
+    assert.equal(runsUpward("manager/control/x.ts", "manager/allocator/a.ts"), false);
     assert.equal(runsUpward("manager/manager.ts", "manager/control/a.ts"), false);
-    assert.equal(runsUpward("manager/volumes/x.ts", "manager/control/a.ts"), true);
+    assert.equal(runsUpward("manager/allocator/x.ts", "manager/control/a.ts"), true);
     assert.equal(runsUpward("manager/logs/x.ts", "manager/exec/a.ts"), true);
     assert.equal(runsUpward("manager/control/x.ts", "manager/manager.ts"), true);
     assert.equal(runsUpward("manager/unlisted/x.ts", "manager/common/a.ts"), true);

@@ -2,10 +2,10 @@ import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts
 import type { ResolveTagResponse } from "../../gen/skep/ResolveTagResponse.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { originOf } from "../../image/peers/tag-origin.ts";
-import { Holdings } from "../../manager/images/holdings.ts";
-import { resolveTag } from "../../manager/images/resolve-tag.ts";
 import type { Manager } from "../../manager/manager.ts";
 import { imageKey } from "../../model/images/image-key.ts";
+import { Holdings } from "../../platform/manager/images/holdings.ts";
+import { resolveTag } from "../../platform/manager/images/resolve-tag.ts";
 import type { Worker } from "../../worker/worker.ts";
 import { type FindInSwarm, mustPull } from "./base-images.ts";
 

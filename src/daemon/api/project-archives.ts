@@ -5,10 +5,10 @@ import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { createImage } from "../../image/commit/create-image.ts";
 import type { ImageStore } from "../../image/image-store.ts";
-import { canServe, Holdings } from "../../manager/images/holdings.ts";
 import { requireFeature, requireOfNodes } from "../../model/features/availability.ts";
 import { archiveImageOf } from "../../model/project-files.ts";
 import { stackOfSpec } from "../../model/releases.ts";
+import { canServe, Holdings } from "../../platform/manager/images/holdings.ts";
 import type { ProjectArchives } from "../../rest/backend/project-files.ts";
 import type { StoreView } from "../../store/store-view.ts";
 

@@ -1,7 +1,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
-import { Holdings } from "../../manager/images/holdings.ts";
-import { resolveTag } from "../../manager/images/resolve-tag.ts";
+import { Holdings } from "../../platform/manager/images/holdings.ts";
+import { resolveTag } from "../../platform/manager/images/resolve-tag.ts";
 import type { MadeImage, SwarmImages } from "../../rest/backend/swarm-images.ts";
 import type { NodeRunner } from "../cluster/node-runner.ts";
 

@@ -2,8 +2,8 @@ import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom
 import type { Clock } from "../../base/clock.ts";
 import type { Meter } from "../../base/meter.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
-import type { ClusterMetrics } from "../../manager/metrics/cluster-metrics.ts";
 import { taskStates } from "../../model/task-state.ts";
+import type { ClusterMetrics } from "../../platform/manager/monitoring/metrics/cluster-metrics.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { clusterSeries } from "./cluster-series.ts";

@@ -1,10 +1,13 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import type { Counts } from "../../manager/metrics/counters.ts";
-import { histogramBoundsMs, type RouteTotals } from "../../manager/metrics/routes/route-record.ts";
-import type { Totals } from "../../manager/metrics/tally.ts";
-import type { TrafficTotals } from "../../manager/metrics/traffic-records.ts";
 import { killsOf, memoryLimitOf } from "../../model/memory-kills.ts";
+import type { Counts } from "../../platform/manager/monitoring/metrics/counters.ts";
+import {
+  histogramBoundsMs,
+  type RouteTotals,
+} from "../../platform/manager/monitoring/metrics/routes/route-record.ts";
+import type { Totals } from "../../platform/manager/monitoring/metrics/tally.ts";
+import type { TrafficTotals } from "../../platform/manager/monitoring/metrics/traffic-records.ts";
 import type { Family, Row } from "./exposition.ts";
 
 // Users' rules and dashboards have these names, so they never change.

@@ -1,10 +1,10 @@
 import { ClusterError } from "../../base/errors.ts";
 import type { Restic } from "../../base/restic/restic.ts";
-import { repositoryAccess } from "../../manager/repository/access.ts";
-import { noRepository } from "../../manager/repository/no-repository.ts";
-import { listVolumes } from "../../manager/volumes/list-volumes.ts";
 import { seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";
 import { snapshotsToForget } from "../../model/backups/expiry.ts";
+import { repositoryAccess } from "../../platform/manager/data/repository/access.ts";
+import { noRepository } from "../../platform/manager/data/repository/no-repository.ts";
+import { listVolumes } from "../../platform/manager/data/volumes/list-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
 interface ForgetDeps {

@@ -7,22 +7,22 @@ import type { CheckOrder } from "../../gen/skep/CheckOrder.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { Manager } from "../../manager/manager.ts";
-import { imageSummary } from "../../manager/problems/image-problems.ts";
-import { repositoryAccess } from "../../manager/repository/access.ts";
+import { backupsAmong, seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";
+import { requireFeature } from "../../model/features/availability.ts";
+import type { IsShown } from "../../model/shown.ts";
+import { repositoryAccess } from "../../platform/manager/data/repository/access.ts";
 import {
   type ClusterSnapshot,
   chooseSnapshot,
   clusterFile,
   clusterSnapshots,
   clusterTag,
-} from "../../manager/repository/cluster-snapshots.ts";
-import { noRepository } from "../../manager/repository/no-repository.ts";
-import { clusterBackupKey } from "../../manager/repository/passwords.ts";
-import { repositoryWarnings } from "../../manager/repository/schedule.ts";
-import { checkAccess } from "../../manager/repository/spec.ts";
-import { backupsAmong, seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";
-import { requireFeature } from "../../model/features/availability.ts";
-import type { IsShown } from "../../model/shown.ts";
+} from "../../platform/manager/data/repository/cluster-snapshots.ts";
+import { noRepository } from "../../platform/manager/data/repository/no-repository.ts";
+import { clusterBackupKey } from "../../platform/manager/data/repository/passwords.ts";
+import { repositoryWarnings } from "../../platform/manager/data/repository/schedule.ts";
+import { checkAccess } from "../../platform/manager/data/repository/spec.ts";
+import { imageSummary } from "../../platform/manager/health/problems/image-problems.ts";
 import type {
   BackupFile,
   RepositoryData,

@@ -8,10 +8,10 @@ import type { Restic } from "../../base/restic/restic.ts";
 import { pathAnswers } from "../../base/user-paths/path-answers.ts";
 import type { RepositorySpec } from "../../gen/skep/RepositorySpec.ts";
 import type { Manager } from "../../manager/manager.ts";
-import { ownerAccess } from "../../manager/repository/access.ts";
-import { nodePassword } from "../../manager/repository/passwords.ts";
-import { checkAccess, completeSpec } from "../../manager/repository/spec.ts";
 import { requireFeature } from "../../model/features/availability.ts";
+import { ownerAccess } from "../../platform/manager/data/repository/access.ts";
+import { nodePassword } from "../../platform/manager/data/repository/passwords.ts";
+import { checkAccess, completeSpec } from "../../platform/manager/data/repository/spec.ts";
 import { catchUp } from "../cluster/backup.ts";
 
 export interface SetDeps {

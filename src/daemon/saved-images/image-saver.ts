@@ -8,18 +8,21 @@ import type { Restic } from "../../base/restic/restic.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { SavedImage } from "../../gen/skep/SavedImage.ts";
-import { canServe, Holdings, hostnameOf } from "../../manager/images/holdings.ts";
-import { changeSavedImages, markImages } from "../../manager/images/saved/record-images.ts";
-import { backgroundAccess } from "../../manager/repository/access.ts";
+import { isFeatureAvailable } from "../../model/features/availability.ts";
+import { archiveImageOf } from "../../model/project-files.ts";
+import { backgroundAccess } from "../../platform/manager/data/repository/access.ts";
 import {
   imageFile,
   imageTag,
   imageTags,
   savedImagesOf,
   snapshotsOfImage,
-} from "../../manager/repository/image-snapshots.ts";
-import { isFeatureAvailable } from "../../model/features/availability.ts";
-import { archiveImageOf } from "../../model/project-files.ts";
+} from "../../platform/manager/data/repository/image-snapshots.ts";
+import { canServe, Holdings, hostnameOf } from "../../platform/manager/images/holdings.ts";
+import {
+  changeSavedImages,
+  markImages,
+} from "../../platform/manager/images/saved/record-images.ts";
 import { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../rpc/credentials.ts";
 import type { Store } from "../../store/store.ts";

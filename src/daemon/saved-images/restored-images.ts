@@ -10,11 +10,15 @@ import { streamChunkBytes } from "../../base/young-garbage.ts";
 import type { DescribeImageRequest } from "../../gen/skep/DescribeImageRequest.ts";
 import type { ImageOffer } from "../../image/peers/image-offer.ts";
 import { isDigest } from "../../image/reference.ts";
-import { markImages } from "../../manager/images/saved/record-images.ts";
-import { repositoryAccess } from "../../manager/repository/access.ts";
-import { imageFile, imageTags, savedImagesOf } from "../../manager/repository/image-snapshots.ts";
-import { noRepository } from "../../manager/repository/no-repository.ts";
 import { imageKey } from "../../model/images/image-key.ts";
+import { repositoryAccess } from "../../platform/manager/data/repository/access.ts";
+import {
+  imageFile,
+  imageTags,
+  savedImagesOf,
+} from "../../platform/manager/data/repository/image-snapshots.ts";
+import { noRepository } from "../../platform/manager/data/repository/no-repository.ts";
+import { markImages } from "../../platform/manager/images/saved/record-images.ts";
 import { Limiter } from "../../runtime/limiter.ts";
 import type { Store } from "../../store/store.ts";
 import type { OpenImage } from "../../worker/images/image-source.ts";

@@ -1,31 +1,31 @@
 import { must } from "../../base/assert.ts";
+import { addressMethods } from "../../platform/manager/control/addresses.ts";
+import { adoptionMethods } from "../../platform/manager/control/adoption.ts";
+import { certificateMethods } from "../../platform/manager/control/certificates.ts";
+import { diskMethods } from "../../platform/manager/control/disks.ts";
+import { dryRunMethods } from "../../platform/manager/control/dry-run-control.ts";
+import { expiryMethods } from "../../platform/manager/control/expiries.ts";
+import { forecastMethods } from "../../platform/manager/control/forecast.ts";
+import { metricsMethods } from "../../platform/manager/control/metrics.ts";
+import { networkCheckMethods } from "../../platform/manager/control/network-check.ts";
+import { problemMethods } from "../../platform/manager/control/problems.ts";
+import { releaseMethods } from "../../platform/manager/control/releases.ts";
+import { repositoryMethods } from "../../platform/manager/control/repository.ts";
+import { routeMethods } from "../../platform/manager/control/routes.ts";
+import { userMethods } from "../../platform/manager/control/users.ts";
+import { variableMethods } from "../../platform/manager/control/variables.ts";
+import { volumeMethods } from "../../platform/manager/control/volumes.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
-import { addressMethods } from "./addresses.ts";
-import { adoptionMethods } from "./adoption.ts";
-import { certificateMethods } from "./certificates.ts";
 import { clusterMethods } from "./clusters.ts";
-import { diskMethods } from "./disks.ts";
-import { dryRunMethods } from "./dry-run-control.ts";
-import { expiryMethods } from "./expiries.ts";
-import { forecastMethods } from "./forecast.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { metricsMethods } from "./metrics.ts";
-import { networkCheckMethods } from "./network-check.ts";
 import { networkMethods } from "./networks.ts";
 import { nodeMethods } from "./nodes.ts";
 import { pauseUpdateMethods } from "./pause-update.ts";
-import { problemMethods } from "./problems.ts";
-import { releaseMethods } from "./releases.ts";
-import { repositoryMethods } from "./repository.ts";
-import { routeMethods } from "./routes.ts";
 import { configMethods, secretMethods } from "./secrets-and-configs.ts";
 import { withServiceNotes } from "./service-notes.ts";
 import { serviceMethods } from "./services.ts";
 import { stopServiceMethods } from "./stop-service.ts";
 import { taskMethods } from "./tasks.ts";
-import { userMethods } from "./users.ts";
-import { variableMethods } from "./variables.ts";
-import { volumeMethods } from "./volumes.ts";
 
 /** Creates the control methods on this manager's store. Only the leader's results are current. */
 export function createControl(deps: ControlDeps): ControlMethods {

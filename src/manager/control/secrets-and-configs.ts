@@ -9,18 +9,26 @@ import type { UpdateSecretRequest } from "../../gen/skep/UpdateSecretRequest.ts"
 import { isFeatureAvailable } from "../../model/features/availability.ts";
 import { validateConfigSpec } from "../../model/validate/config.ts";
 import { validateSecretSpec } from "../../model/validate/secret.ts";
+import { checkOwnCertificate } from "../../platform/manager/certificates/own-certificates.ts";
+import { checkNotServed } from "../../platform/manager/certificates/secret-in-use.ts";
+import { changeFile } from "../../platform/manager/control/change-file.ts";
+import { checkNotForRepository } from "../../platform/manager/data/repository/spec.ts";
+import { noteByHand } from "../../platform/manager/releases/by-hand.ts";
+import {
+  type FileTable,
+  usesFile,
+} from "../../platform/manager/stacks/file-versions/references.ts";
+import { servicesRouting } from "../../platform/manager/stacks/file-versions/route-files.ts";
+import {
+  type FileObject,
+  fileName,
+  supersede,
+  versionsOf,
+} from "../../platform/manager/stacks/file-versions/versions.ts";
 import type { InputOf, ObjectOf } from "../../store/objects.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
-import { checkOwnCertificate } from "../certificates/own-certificates.ts";
-import { checkNotServed } from "../certificates/secret-in-use.ts";
 import { checkVersion, nameConflict, required, resolve } from "../common/resolve.ts";
-import { type FileTable, usesFile } from "../file-versions/references.ts";
-import { servicesRouting } from "../file-versions/route-files.ts";
-import { type FileObject, fileName, supersede, versionsOf } from "../file-versions/versions.ts";
 import { servicesThatNeed, type User } from "../orchestrator/needed-objects.ts";
-import { noteByHand } from "../releases/by-hand.ts";
-import { checkNotForRepository } from "../repository/spec.ts";
-import { changeFile } from "./change-file.ts";
 import { withDataUpTo } from "./config-lists.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";

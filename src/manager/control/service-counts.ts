@@ -4,9 +4,9 @@ import type { ServiceStanding } from "../../gen/skep/ServiceStanding.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { desiredReplicas, isGlobal, isGlobalJob, isJob } from "../../model/service-mode.ts";
 import { isUpOn, shownTask } from "../../model/unreachable.ts";
+import { judgeService } from "../../platform/manager/standing/judge-service.ts";
+import { faultText } from "../../platform/manager/standing/texts.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { judgeService } from "../standing/judge-service.ts";
-import { faultText } from "../standing/texts.ts";
 
 /**
  * Counts the desired and running tasks of a service, and the completed tasks of a job's current run. Tasks on nodes

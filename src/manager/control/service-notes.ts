@@ -3,11 +3,11 @@ import { idleSettingWarnings } from "../../model/idle-settings.ts";
 import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
 import { privilegeWarnings } from "../../model/privileges/withheld-keys.ts";
 import { rollbackWarnings } from "../../model/rollback-settings.ts";
+import { awaitRouteWarnings } from "../../platform/manager/control/routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { hiddenRouteWarnings } from "../allocator/hidden-routes.ts";
 import { withJobFailure } from "../orchestrator/modes/job-failure.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { awaitRouteWarnings } from "./routes.ts";
 
 type NotedMethods = Pick<
   ControlMethods,

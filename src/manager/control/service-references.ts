@@ -3,14 +3,14 @@ import { variableOf } from "../../api/syntax/secret-variable.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
-import type { StoreView } from "../../store/store-view.ts";
-import { tryResolve } from "../common/resolve.ts";
 import {
   type FileReference,
   type FileTable,
   filesOf,
   fileTables,
-} from "../file-versions/references.ts";
+} from "../../platform/manager/stacks/file-versions/references.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { tryResolve } from "../common/resolve.ts";
 
 /**
  * Replaces the names of networks by their ids. Throws NOT_FOUND for unknown networks, and INVALID_ARGUMENT for the

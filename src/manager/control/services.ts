@@ -5,13 +5,16 @@ import { stackOfSpec } from "../../model/releases.ts";
 import { isReplicated } from "../../model/service-mode.ts";
 import { withStopped } from "../../model/stopped-service.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
+import {
+  checkRollback,
+  checkServiceEdit,
+} from "../../platform/manager/data/handover/check-edit.ts";
+import { endHolds, holdBack } from "../../platform/manager/data/handover/hold-back.ts";
+import { Holdings } from "../../platform/manager/images/holdings.ts";
+import { noteByHand } from "../../platform/manager/releases/by-hand.ts";
+import { admitRemoval, admitService } from "../../platform/manager/stacks/expiry/admit.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { checkVersion, isPendingDelete, required, resolve } from "../common/resolve.ts";
-import { admitRemoval, admitService } from "../expiry/admit.ts";
-import { checkRollback, checkServiceEdit } from "../handover/check-edit.ts";
-import { endHolds, holdBack } from "../handover/hold-back.ts";
-import { Holdings } from "../images/holdings.ts";
-import { noteByHand } from "../releases/by-hand.ts";
 import { matchesService } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { countTasks } from "./service-counts.ts";

@@ -10,17 +10,23 @@ import { onRequest, updateState } from "../../model/reasons.ts";
 import { accessLogWarnings } from "../../model/routes/service-routes.ts";
 import { desiredReplicas, isJob, serviceModeOf } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
+import { takeOverAlone } from "../../platform/manager/data/handover/take-over.ts";
+import {
+  inheritedState,
+  rememberRemoval,
+} from "../../platform/manager/data/kept/removed-services.ts";
+import {
+  appliedVolumesOf,
+  checkChangedDrivers,
+} from "../../platform/manager/data/volumes/changed-drivers.ts";
+import { volumeWarnings } from "../../platform/manager/data/volumes/spec-warnings.ts";
+import type { TagContext } from "../../platform/manager/images/tag-claims.ts";
+import { tagWarnings } from "../../platform/manager/images/tag-warnings.ts";
+import { unmountedVolumeWarnings } from "../../platform/manager/images/unmounted-volumes.ts";
+import { admitSpec } from "../../platform/manager/monitoring/autoscaler/admit-spec.ts";
+import { checkRouteClaims } from "../../platform/manager/routes/claims.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
-import { admitSpec } from "../autoscaler/admit-spec.ts";
 import { admitService } from "../features/admit.ts";
-import { takeOverAlone } from "../handover/take-over.ts";
-import type { TagContext } from "../images/tag-claims.ts";
-import { tagWarnings } from "../images/tag-warnings.ts";
-import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
-import { inheritedState, rememberRemoval } from "../kept/removed-services.ts";
-import { checkRouteClaims } from "../routes/claims.ts";
-import { appliedVolumesOf, checkChangedDrivers } from "../volumes/changed-drivers.ts";
-import { volumeWarnings } from "../volumes/spec-warnings.ts";
 import { limitWarnings } from "./limit-warnings.ts";
 import { logWarnings } from "./log-warnings.ts";
 import { boundPortWarnings, checkPublishedPorts, hostModeWarnings } from "./published-ports.ts";

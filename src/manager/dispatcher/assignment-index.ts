@@ -7,11 +7,11 @@ import type { ServiceAssignment } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { canaryPercentOf } from "../../model/canary.ts";
 import { probeMtuOf } from "../../model/networks/probe-mtu.ts";
+import { reorderedVolumes } from "../../platform/manager/data/volumes/orders.ts";
+import { routeAssignment, routesConcerned } from "../../platform/manager/routes/route-extras.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { rekeyedNetworks, TunnelAssignments } from "../encryption/tunnel-assignments.ts";
-import { routeAssignment, routesConcerned } from "../routes/route-extras.ts";
-import { reorderedVolumes } from "../volumes/orders.ts";
 import {
   endpointsOfNode,
   endpointsOfTask,

@@ -3,9 +3,13 @@ import type { AssignmentChange } from "../../gen/skep/AssignmentChange.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasFeature } from "../../model/features/features.ts";
 import { featuresOfNetwork } from "../../model/features/uses.ts";
+import { assignmentFor } from "../../platform/manager/data/volumes/orders.ts";
+import {
+  certificateItem,
+  getsRoutes,
+  proxyItem,
+} from "../../platform/manager/routes/route-items.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { certificateItem, getsRoutes, proxyItem } from "../routes/route-items.ts";
-import { assignmentFor } from "../volumes/orders.ts";
 import { type AssignmentIndex, proxyKey, type Scope } from "./assignment-index.ts";
 import {
   type ItemKey,

@@ -1,5 +1,5 @@
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
-import { AdoptionOrders } from "../adoption/adoption-orders.ts";
+import { AdoptionOrders } from "../../platform/manager/data/adoption/adoption-orders.ts";
 import { DiskOrders, type DiskOrdersDeps } from "./disk-orders.ts";
 import { HostOrders } from "./host-orders.ts";
 import { RouteTopOrders } from "./route-top-orders.ts";

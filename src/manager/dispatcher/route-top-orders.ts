@@ -8,9 +8,9 @@ import { hasFeature } from "../../model/features/features.ts";
 import { RequestRows, rankedMax } from "../../model/routes/request-rows.ts";
 import { timestampMs } from "../../model/time.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
+import { getsRoutes } from "../../platform/manager/routes/route-items.ts";
 import type { Store } from "../../store/store.ts";
 import { PolledOrders } from "../common/polled-orders.ts";
-import { getsRoutes } from "../routes/route-items.ts";
 
 const kind = { workMs: 10_000, activity: "the requests of routes are being collected" };
 const failures = {

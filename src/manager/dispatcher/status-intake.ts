@@ -12,8 +12,8 @@ import { reasonOf, withReason } from "../../model/reasons.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { triedTaskId } from "../../model/trial.ts";
+import { maskedStatus } from "../../platform/manager/stacks/variables/hidden.ts";
 import type { Store } from "../../store/store.ts";
-import { maskedStatus } from "../variables/hidden.ts";
 import { boundedStatus } from "./check-description.ts";
 import { afterTrial } from "./trials.ts";
 

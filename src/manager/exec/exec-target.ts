@@ -4,9 +4,9 @@ import type { VolumeFilesRequest } from "../../gen/skep/VolumeFilesRequest.ts";
 import { requireOfNodes } from "../../model/features/availability.ts";
 import { checkTakesCommands, isWriting } from "../../model/task-exec.ts";
 import { inventoryOf } from "../../model/volumes/copies.ts";
+import { listVolumes } from "../../platform/manager/data/volumes/list-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { resolve } from "../common/resolve.ts";
-import { listVolumes } from "../volumes/list-volumes.ts";
 
 /** Pure: the node that carries out a command, and the command as it gets it. Throws if there is none. */
 export function targetOf(

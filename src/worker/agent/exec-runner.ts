@@ -6,13 +6,13 @@ import type { ExecInput } from "../../gen/skep/ExecInput.ts";
 import type { ExecOutputInput } from "../../gen/skep/ExecOutput.ts";
 import type { SentBuild } from "../../gen/skep/SentBuild.ts";
 import { containerIdOf } from "../../model/task-name.ts";
+import { type DebugDeps, debugSession } from "../../platform/worker/relay/debug-session.ts";
+import { forwardPort } from "../../platform/worker/relay/forward-port.ts";
+import { type Pipes, pipedSession } from "../../platform/worker/relay/piped-session.ts";
+import { serveVolumeFiles } from "../../platform/worker/relay/volume-files.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ExecSession } from "../../runtime/exec/exec.ts";
-import { type DebugDeps, debugSession } from "../relay/debug-session.ts";
-import { forwardPort } from "../relay/forward-port.ts";
-import { type Pipes, pipedSession } from "../relay/piped-session.ts";
-import { serveVolumeFiles } from "../relay/volume-files.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 
 /** Keeps each message below the size that managers accept from workers. */

@@ -5,7 +5,7 @@ import type { ProbeOrder } from "../../gen/skep/ProbeOrder.ts";
 import type { RouteTopOrder } from "../../gen/skep/RouteTopOrder.ts";
 import type { RouteTopReport } from "../../gen/skep/RouteTopReport.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
-import type { NodeAdoption } from "../adoption/node-adoption.ts";
+import type { NodeAdoption } from "../../platform/worker/adoption/node-adoption.ts";
 import type { WorkerDeps } from "../worker-options.ts";
 import { OrderRunner } from "./order-runner.ts";
 import { Prober } from "./prober.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { queryCurves } from "../../../src/manager/history/curves/query-curves.ts";
+import { queryCurves } from "../../../src/platform/manager/monitoring/history/curves/query-curves.ts";
 import { settle } from "../../support/fakes/fake-clock.ts";
 import { fillHistory } from "../../support/history/made-up-days.ts";
 import {

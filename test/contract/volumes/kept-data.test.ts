@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { endHanding, forgetHanding, handOn } from "../../../src/worker/kept/hand-on.ts";
+import { endHanding, forgetHanding, handOn } from "../../../src/platform/worker/kept/hand-on.ts";
 import {
   giveFiles,
   isUntouched,

@@ -5,9 +5,13 @@ import { userInfo } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { entryLine, readArchive } from "../../../src/api/syntax/project-files/archive.ts";
+import {
+  type Files,
+  importFiles,
+  layFiles,
+} from "../../../src/platform/worker/project-files/lay-files.ts";
 import { localDisk } from "../../../src/project/folders/local-disk.ts";
 import { pack } from "../../../src/project/folders/pack.ts";
-import { type Files, importFiles, layFiles } from "../../../src/worker/project-files/lay-files.ts";
 import { tempFolder } from "../../support/folders.ts";
 
 // Each row begins with a project that has the files a and d/b. Then a task and the developer run their scripts.

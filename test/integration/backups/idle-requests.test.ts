@@ -9,16 +9,22 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom as random } from "../../../src/base/random.ts";
 import { Restic } from "../../../src/base/restic/restic.ts";
 import { ImageSaver } from "../../../src/daemon/saved-images/image-saver.ts";
-import { HealthLoop } from "../../../src/manager/backups/health/health-loop.ts";
-import { noBackups } from "../../../src/manager/backups/plan-backup.ts";
+import { toDuration, toTimestamp } from "../../../src/model/time.ts";
+import { HealthLoop } from "../../../src/platform/manager/data/backups/health/health-loop.ts";
+import { noBackups } from "../../../src/platform/manager/data/backups/plan-backup.ts";
+import {
+  ownerAccess,
+  repositoryAccess,
+} from "../../../src/platform/manager/data/repository/access.ts";
+import {
+  imageFile,
+  imageTags,
+} from "../../../src/platform/manager/data/repository/image-snapshots.ts";
+import { RepositoryLoop } from "../../../src/platform/manager/data/repository/repository-loop.ts";
 import {
   repositoryProblems,
   swarmBackupProblems,
-} from "../../../src/manager/problems/backup-problems.ts";
-import { ownerAccess, repositoryAccess } from "../../../src/manager/repository/access.ts";
-import { imageFile, imageTags } from "../../../src/manager/repository/image-snapshots.ts";
-import { RepositoryLoop } from "../../../src/manager/repository/repository-loop.ts";
-import { toDuration, toTimestamp } from "../../../src/model/time.ts";
+} from "../../../src/platform/manager/health/problems/backup-problems.ts";
 import { backUp } from "../../../src/worker/volumes/backups/back-up.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { aCluster } from "../../support/fakes/builders.ts";

@@ -5,8 +5,12 @@ import { buffer, text } from "node:stream/consumers";
 import { createGunzip, gunzipSync } from "node:zlib";
 import { must } from "../../../src/base/assert.ts";
 import { bindInNamespace } from "../../../src/base/kernel/namespace-socket.ts";
-import { ask } from "../../../src/worker/proxy/haproxy/ask.ts";
-import { countsCommand, readCounts, readRows } from "../../../src/worker/traffic/read-counts.ts";
+import { ask } from "../../../src/platform/worker/proxy/haproxy/ask.ts";
+import {
+  countsCommand,
+  readCounts,
+  readRows,
+} from "../../../src/platform/worker/traffic/read-counts.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { haproxyVersions } from "../../support/routes/haproxy-programs.ts";
 import { type PlainProxy, startPlainProxy } from "../../support/routes/plain-proxy.ts";

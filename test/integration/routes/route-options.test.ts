@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
-import { ask } from "../../../src/worker/proxy/haproxy/ask.ts";
+import { ask } from "../../../src/platform/worker/proxy/haproxy/ask.ts";
 import { failed, getJson, joinSwarm, TestCluster } from "../../support/cluster/test-cluster.ts";
 import { proxyFolderOf, type TestHost } from "../../support/cluster/test-hosts.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";

@@ -168,7 +168,7 @@ export class TestDaemon {
         ...["--data-root", join(stateDir, "d"), "--exec-root", join(stateDir, "x")],
         ...["--pidfile", join(stateDir, "pid"), "--cgroup-parent", cgroup],
         // Never the Docker of this machine. Versions that cannot adopt do not have these flags.
-        ...(existsSync(join(this.build, "src/worker/adoption"))
+        ...(hasWorkerPart(this.build, "adoption")
           ? [
               "--docker-socket",
               join(stateDir, "k/s.sock"),
@@ -176,7 +176,7 @@ export class TestDaemon {
               join(stateDir, "k/d"),
             ]
           : []),
-        ...(existsSync(join(this.build, "src/worker/measures"))
+        ...(hasWorkerPart(this.build, "measures")
           ? this.ignoredStrains.map((kind) => `--ignore-problem=${kind}`)
           : []),
         ...this.#extraArgs,
@@ -215,4 +215,9 @@ function findProjectRoot(): string {
     folder = dirname(folder);
   }
   return folder;
+}
+
+/** Versions up to 0.5.0 have no folder for the platform. */
+function hasWorkerPart(build: string, name: string): boolean {
+  return ["src/platform", `src/worker/${name}`].some((path) => existsSync(join(build, path)));
 }

@@ -1,4 +1,4 @@
-import { noRepository } from "../../../src/manager/repository/no-repository.ts";
+import { noRepository } from "../../../src/platform/manager/data/repository/no-repository.ts";
 import type { SwarmRepository } from "../../../src/rest/backend/swarm-repository.ts";
 
 const refuse = (): Promise<never> => Promise.reject(noRepository());

@@ -1,14 +1,14 @@
 import { silentLogger } from "../../../src/base/log.ts";
 import type { WatchMessage } from "../../../src/gen/skep/WatchMessage.ts";
-import { encodeKey } from "../../../src/manager/history/record/row-source.ts";
+import type { EventRange, JournalSearch } from "../../../src/model/journal/journal-api.ts";
+import { Journal } from "../../../src/platform/manager/health/journal/journal.ts";
+import { encodeKey } from "../../../src/platform/manager/monitoring/history/record/row-source.ts";
 import type {
   HistoryTables,
   Row,
   TableName,
   TimeRange,
-} from "../../../src/manager/history/record/tables.ts";
-import { Journal } from "../../../src/manager/journal/journal.ts";
-import type { EventRange, JournalSearch } from "../../../src/model/journal/journal-api.ts";
+} from "../../../src/platform/manager/monitoring/history/record/tables.ts";
 import { entryJson } from "../../../src/rest/history/journal/entry-json.ts";
 import type { MemoryStore } from "./memory-proposer.ts";
 

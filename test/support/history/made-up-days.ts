@@ -2,13 +2,22 @@ import { systemClock } from "../../../src/base/clock.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
 import { StateDir } from "../../../src/daemon/config/state-dir.ts";
-import { CurveRecorder } from "../../../src/manager/history/curves/curve-recorder.ts";
-import { encodeFrame, entryOf } from "../../../src/manager/history/curves/frame.ts";
-import { frameId } from "../../../src/manager/history/curves/pieces.ts";
-import { stepStartMs, tiers } from "../../../src/manager/history/curves/tiers.ts";
-import { HistoryRecord } from "../../../src/manager/history/record/history-record.ts";
-import { type HistoryTables, tables } from "../../../src/manager/history/record/tables.ts";
-import type { Reading } from "../../../src/manager/metrics/reading.ts";
+import { CurveRecorder } from "../../../src/platform/manager/monitoring/history/curves/curve-recorder.ts";
+import {
+  encodeFrame,
+  entryOf,
+} from "../../../src/platform/manager/monitoring/history/curves/frame.ts";
+import { frameId } from "../../../src/platform/manager/monitoring/history/curves/pieces.ts";
+import {
+  stepStartMs,
+  tiers,
+} from "../../../src/platform/manager/monitoring/history/curves/tiers.ts";
+import { HistoryRecord } from "../../../src/platform/manager/monitoring/history/record/history-record.ts";
+import {
+  type HistoryTables,
+  tables,
+} from "../../../src/platform/manager/monitoring/history/record/tables.ts";
+import type { Reading } from "../../../src/platform/manager/monitoring/metrics/reading.ts";
 
 export interface MadeUpDays {
   readonly days: number;

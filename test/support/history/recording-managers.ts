@@ -5,9 +5,9 @@ import { must } from "../../../src/base/assert.ts";
 import type { DiskRoom } from "../../../src/base/disk-room.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
-import { CurveRecorder } from "../../../src/manager/history/curves/curve-recorder.ts";
-import { HistoryRecord } from "../../../src/manager/history/record/history-record.ts";
-import type { Reading, Subject } from "../../../src/manager/metrics/reading.ts";
+import { CurveRecorder } from "../../../src/platform/manager/monitoring/history/curves/curve-recorder.ts";
+import { HistoryRecord } from "../../../src/platform/manager/monitoring/history/record/history-record.ts";
+import type { Reading, Subject } from "../../../src/platform/manager/monitoring/metrics/reading.ts";
 import { FakeClock } from "../fakes/fake-clock.ts";
 
 export const midnightMs = Date.UTC(2026, 2, 1);

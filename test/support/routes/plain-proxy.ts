@@ -16,16 +16,16 @@ import { createPlaceholder } from "../../../src/ca/issuing/placeholder.ts";
 import type { Assignment, AssignmentInput } from "../../../src/gen/skep/Assignment.ts";
 import type { ProxyAssignmentInput } from "../../../src/gen/skep/ProxyAssignment.ts";
 import type { RouteExtrasInput } from "../../../src/gen/skep/RouteExtras.ts";
+import { Driver } from "../../../src/platform/worker/proxy/driver.ts";
+import { ask } from "../../../src/platform/worker/proxy/haproxy/ask.ts";
+import { makeFolder, proxyUid } from "../../../src/platform/worker/proxy/haproxy/folder.ts";
+import { configFile } from "../../../src/platform/worker/proxy/plans/config.ts";
+import { planWanted } from "../../../src/platform/worker/proxy/plans/wanted.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import {
   type AssignmentSet,
   emptyAssignmentSet,
 } from "../../../src/worker/agent/assignment-set.ts";
-import { Driver } from "../../../src/worker/proxy/driver.ts";
-import { ask } from "../../../src/worker/proxy/haproxy/ask.ts";
-import { makeFolder, proxyUid } from "../../../src/worker/proxy/haproxy/folder.ts";
-import { configFile } from "../../../src/worker/proxy/plans/config.ts";
-import { planWanted } from "../../../src/worker/proxy/plans/wanted.ts";
 import { OutsideCa } from "../certificates/site-certificates.ts";
 import type { TestHost } from "../cluster/test-hosts.ts";
 import { until } from "../until.ts";

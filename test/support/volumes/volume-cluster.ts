@@ -9,7 +9,6 @@ import type { VolumeInventory } from "../../../src/gen/skep/VolumeInventory.ts";
 import type { VolumeOrder } from "../../../src/gen/skep/VolumeOrder.ts";
 import { startAllocator } from "../../../src/manager/allocator/allocator-loop.ts";
 import { completeRequests, createControl } from "../../../src/manager/control/local-control.ts";
-import { releaseWrites } from "../../../src/manager/control/release-writes.ts";
 import { startOrchestration } from "../../../src/manager/orchestrator/orchestration.ts";
 import {
   hasEnded,
@@ -17,12 +16,13 @@ import {
   observedState,
   shouldRun,
 } from "../../../src/manager/orchestrator/task-facts.ts";
-import { orderFor } from "../../../src/manager/volumes/orders.ts";
-import { volumeReconciler } from "../../../src/manager/volumes/volume-reconciler.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
 import { activeCopyOn, inventoryOf, isDown } from "../../../src/model/volumes/copies.ts";
 import { namedVolumesOf } from "../../../src/model/volumes/task-volumes.ts";
+import { releaseWrites } from "../../../src/platform/manager/control/release-writes.ts";
+import { orderFor } from "../../../src/platform/manager/data/volumes/orders.ts";
+import { volumeReconciler } from "../../../src/platform/manager/data/volumes/volume-reconciler.ts";
 import { SchedulerLoop } from "../../../src/scheduler/scheduler-loop.ts";
 import { ReconcileLoop } from "../../../src/store/reconcile-loop.ts";
 import { aCluster, aNode, aServiceSpec } from "../fakes/builders.ts";

@@ -5,10 +5,10 @@ import { must } from "../../../src/base/assert.ts";
 import { rollbackDiff } from "../../../src/cli/dashboard/rollback-diff.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import type { Service } from "../../../src/gen/skep/Service.ts";
-import { scaled } from "../../../src/manager/autoscaler/scale-service.ts";
 import { applyAction } from "../../../src/manager/orchestrator/apply-action.ts";
 import { failUpdate } from "../../../src/manager/orchestrator/updates/update-status.ts";
 import { desiredReplicas } from "../../../src/model/service-mode.ts";
+import { scaled } from "../../../src/platform/manager/monitoring/autoscaler/scale-service.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { tempFolder } from "../../support/folders.ts";
 

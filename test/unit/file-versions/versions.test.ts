@@ -3,11 +3,14 @@ import { systemRandom } from "../../../src/base/random.ts";
 import type { ServiceInput } from "../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { featureRecorder } from "../../../src/manager/features/record-features.ts";
-import { versionCollector } from "../../../src/manager/file-versions/collector.ts";
-import { fileTables } from "../../../src/manager/file-versions/references.ts";
-import { makeCurrent, putVersion } from "../../../src/manager/file-versions/versions.ts";
 import { readBackup, writeBackup } from "../../../src/manager/recovery/backup.ts";
 import { newBackupKey } from "../../../src/manager/recovery/backup-key.ts";
+import { versionCollector } from "../../../src/platform/manager/stacks/file-versions/collector.ts";
+import { fileTables } from "../../../src/platform/manager/stacks/file-versions/references.ts";
+import {
+  makeCurrent,
+  putVersion,
+} from "../../../src/platform/manager/stacks/file-versions/versions.ts";
 import { aCluster, aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../support/fakes/memory-proposer.ts";
 

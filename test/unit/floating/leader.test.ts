@@ -1,12 +1,15 @@
 import assert from "node:assert/strict";
 import type { NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { NodeDescriptionInput } from "../../../src/gen/skep/NodeDescription.ts";
-import { withAddress } from "../../../src/manager/floating/admit-address.ts";
-import { type Contact, planAddresses } from "../../../src/manager/floating/choose-holder.ts";
-import { writeAddresses } from "../../../src/manager/floating/write-addresses.ts";
-import { addressProblems } from "../../../src/manager/problems/address-problems.ts";
 import { takeOver } from "../../../src/manager/recovery/take-over.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
+import { withAddress } from "../../../src/platform/manager/floating/admit-address.ts";
+import {
+  type Contact,
+  planAddresses,
+} from "../../../src/platform/manager/floating/choose-holder.ts";
+import { writeAddresses } from "../../../src/platform/manager/floating/write-addresses.ts";
+import { addressProblems } from "../../../src/platform/manager/health/problems/address-problems.ts";
 import { aCluster, aNode } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 

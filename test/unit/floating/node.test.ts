@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
-import { chooseLink, noMac } from "../../../src/worker/floating/choose-link.ts";
-import { nextStep, type Situation, type Step } from "../../../src/worker/floating/next-step.ts";
-import { claimIn, packetOf } from "../../../src/worker/floating/packets.ts";
+import { chooseLink, noMac } from "../../../src/platform/worker/floating/choose-link.ts";
+import {
+  nextStep,
+  type Situation,
+  type Step,
+} from "../../../src/platform/worker/floating/next-step.ts";
+import { claimIn, packetOf } from "../../../src/platform/worker/floating/packets.ts";
 
 const mac = "02:00:00:00:00:0a";
 

@@ -7,16 +7,16 @@ import type { Snapshot } from "../../../src/base/restic/output.ts";
 import type { Upkeep } from "../../../src/base/restic/upkeep.ts";
 import type { RepositoryStatus } from "../../../src/gen/skep/RepositoryStatus.ts";
 import type { VolumeBackupsInput } from "../../../src/gen/skep/VolumeBackups.ts";
-import { nextCheck } from "../../../src/manager/backups/health/check-schedule.ts";
-import { Survey } from "../../../src/manager/backups/health/survey.ts";
-import { dueMsOf } from "../../../src/manager/backups/plan-backup.ts";
+import { dataTags } from "../../../src/model/backups/backup-series.ts";
+import { timestampMs, toTimestamp } from "../../../src/model/time.ts";
+import { nextCheck } from "../../../src/platform/manager/data/backups/health/check-schedule.ts";
+import { Survey } from "../../../src/platform/manager/data/backups/health/survey.ts";
+import { dueMsOf } from "../../../src/platform/manager/data/backups/plan-backup.ts";
+import { repositoryAccess } from "../../../src/platform/manager/data/repository/access.ts";
 import {
   repositoryProblems,
   volumeBackupProblems,
-} from "../../../src/manager/problems/backup-problems.ts";
-import { repositoryAccess } from "../../../src/manager/repository/access.ts";
-import { dataTags } from "../../../src/model/backups/backup-series.ts";
-import { timestampMs, toTimestamp } from "../../../src/model/time.ts";
+} from "../../../src/platform/manager/health/problems/backup-problems.ts";
 import { completeObject } from "../../../src/store/object-codecs.ts";
 import { aCluster } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";

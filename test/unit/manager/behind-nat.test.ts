@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { listProblems } from "../../../src/manager/problems/find-problems.ts";
+import { listProblems } from "../../../src/platform/manager/health/problems/find-problems.ts";
 import { aCluster, aNetwork, aNode, aService, aServiceSpec } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import type { Repository } from "../../../src/gen/skep/Repository.ts";
 import type { RepositoryStatus } from "../../../src/gen/skep/RepositoryStatus.ts";
+import { toDuration, toTimestamp } from "../../../src/model/time.ts";
 import {
   type ClusterSnapshot,
   chooseSnapshot,
   clusterSnapshots,
   expiredSnapshots,
   tagsOf,
-} from "../../../src/manager/repository/cluster-snapshots.ts";
-import { type Memory, nextJob } from "../../../src/manager/repository/schedule.ts";
-import { toDuration, toTimestamp } from "../../../src/model/time.ts";
+} from "../../../src/platform/manager/data/repository/cluster-snapshots.ts";
+import { type Memory, nextJob } from "../../../src/platform/manager/data/repository/schedule.ts";
 
 const nowMs = Date.UTC(2026, 2, 20, 12);
 const hourMs = 3_600_000;

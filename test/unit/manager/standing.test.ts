@@ -5,11 +5,11 @@ import { must } from "../../../src/base/assert.ts";
 import type { ServiceInput } from "../../../src/gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../../src/gen/skep/Task.ts";
 import { afterTrial } from "../../../src/manager/dispatcher/trials.ts";
-import { judgeGoal } from "../../../src/manager/releases/judge-step.ts";
-import { judgeService } from "../../../src/manager/standing/judge-service.ts";
-import { faultText } from "../../../src/manager/standing/texts.ts";
 import { hasClaim } from "../../../src/model/claim.ts";
 import { onRequest, reasonOf, updateState, waitOf } from "../../../src/model/reasons.ts";
+import { judgeGoal } from "../../../src/platform/manager/releases/judge-step.ts";
+import { judgeService } from "../../../src/platform/manager/standing/judge-service.ts";
+import { faultText } from "../../../src/platform/manager/standing/texts.ts";
 import {
   aCluster,
   aNode,

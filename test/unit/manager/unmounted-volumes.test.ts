@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import type { MountInput } from "../../../src/gen/skep/Mount.ts";
-import { Holdings } from "../../../src/manager/images/holdings.ts";
+import { toTimestamp } from "../../../src/model/time.ts";
+import { Holdings } from "../../../src/platform/manager/images/holdings.ts";
 import {
   lossWarning,
   withUnmountedVolumeNote,
-} from "../../../src/manager/images/unmounted-volumes.ts";
-import { toTimestamp } from "../../../src/model/time.ts";
+} from "../../../src/platform/manager/images/unmounted-volumes.ts";
 import { aNode, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 

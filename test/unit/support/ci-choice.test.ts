@@ -36,7 +36,7 @@ describe("the files that CI chooses", () => {
 
   const concerns = {
     "src/raft/core/step.ts": "integration/consensus-five",
-    "src/manager/volumes/orders.ts": "integration/volume-homes",
+    "src/platform/manager/data/volumes/orders.ts": "integration/volume-homes",
     "test/integration/other7.test.ts": "integration/other7",
     "test/support/shop.ts": "app/moves",
     "packaging/debian/postrm": "host/stock-debian",

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { digestOf } from "../../../src/manager/repository/schedule.ts";
+import { digestOf } from "../../../src/platform/manager/data/repository/schedule.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { checkout, idle, VariableStack } from "./variable-stack.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { silentLogger } from "../../../src/base/log.ts";
-import { releaseWrites } from "../../../src/manager/control/release-writes.ts";
-import { releaseReconciler } from "../../../src/manager/releases/release-reconciler.ts";
 import { releasesOf } from "../../../src/model/releases.ts";
+import { releaseWrites } from "../../../src/platform/manager/control/release-writes.ts";
+import { releaseReconciler } from "../../../src/platform/manager/releases/release-reconciler.ts";
 import { ReconcileLoop } from "../../../src/store/reconcile-loop.ts";
 import type { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { tempFolder, writeFiles } from "../../support/folders.ts";

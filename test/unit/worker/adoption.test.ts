@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { keptVolumeName } from "../../../src/api/syntax/kept-volume.ts";
-import type { DockerContainer } from "../../../src/worker/adoption/docker-engine.ts";
-import { isWritten, uncopiedData } from "../../../src/worker/adoption/project.ts";
-import { type HostFacts, unnamedVolumes } from "../../../src/worker/adoption/unnamed-data.ts";
+import type { DockerContainer } from "../../../src/platform/worker/adoption/docker-engine.ts";
+import { isWritten, uncopiedData } from "../../../src/platform/worker/adoption/project.ts";
+import {
+  type HostFacts,
+  unnamedVolumes,
+} from "../../../src/platform/worker/adoption/unnamed-data.ts";
 
 function aContainer(State: string, mount: object, labels = {}): DockerContainer {
   const Labels = {

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
-import { chooseVersion, type FileVersion } from "../../../src/worker/kept/file-versions.ts";
+import {
+  chooseVersion,
+  type FileVersion,
+} from "../../../src/platform/worker/kept/file-versions.ts";
 
 const written = (name: string, more: Partial<FileVersion> = {}): FileVersion => ({
   ...{ name, content: "of a task", isCandidate: true, isInUse: false, changedMs: 0 },

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isSqlite } from "../../../src/worker/project-files/sqlite-file.ts";
+import { isSqlite } from "../../../src/platform/worker/project-files/sqlite-file.ts";
 
 describe("a mounted file", () => {
   for (const [path, start, hasLog, want] of [

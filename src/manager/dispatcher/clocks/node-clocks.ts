@@ -4,9 +4,9 @@ import type { Logger } from "../../../base/log.ts";
 import { hasFeature } from "../../../model/features/features.ts";
 import { timestampMs } from "../../../model/time.ts";
 import { isDown } from "../../../model/volumes/copies.ts";
+import { planDates } from "../../../platform/manager/stacks/expiry/dates.ts";
 import { batchActionsMax, type Store } from "../../../store/store.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { planDates } from "../../expiry/dates.ts";
 import { type ClockReadings, nextAgreedTime } from "./agree.ts";
 
 export interface NodeClocksDeps {

@@ -9,11 +9,11 @@ import type { Task } from "../../../gen/skep/Task.ts";
 import { mayStillRun } from "../../../model/may-still-run.ts";
 import { isServing } from "../../../model/networks/endpoint-assignments.ts";
 import { reportedPathsMax } from "../../../model/networks/path-verdicts.ts";
+import type { Contact } from "../../../platform/manager/floating/choose-holder.ts";
 import type { HostWatch, HostWatches } from "../../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { Store } from "../../../store/store.ts";
 import { changeNode } from "../../common/change-node.ts";
-import type { Contact } from "../../floating/choose-holder.ts";
 import { withHostAnswers } from "../node-states.ts";
 import {
   addressesToTry,

@@ -2,9 +2,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parsePolicy } from "../../../../src/api/syntax/autoscale/policy.ts";
-import { decideReplicas, type Recommendation } from "../../../../src/manager/autoscaler/decide.ts";
-import { demandsOf } from "../../../../src/manager/autoscaler/demand.ts";
-import type { TaskSample } from "../../../../src/manager/metrics/task-samples.ts";
+import {
+  decideReplicas,
+  type Recommendation,
+} from "../../../../src/platform/manager/monitoring/autoscaler/decide.ts";
+import { demandsOf } from "../../../../src/platform/manager/monitoring/autoscaler/demand.ts";
+import type { TaskSample } from "../../../../src/platform/manager/monitoring/metrics/task-samples.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 import { testdataFolder } from "../../../support/testdata.ts";
 

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setImmediate } from "node:timers/promises";
-import { QueryPoller } from "../../../../src/manager/autoscaler/query-poller.ts";
+import { QueryPoller } from "../../../../src/platform/manager/monitoring/autoscaler/query-poller.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 
 // The integration test covers the responses of a real Prometheus.

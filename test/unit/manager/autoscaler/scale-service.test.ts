@@ -2,11 +2,17 @@ import assert from "node:assert/strict";
 import { parsePolicy } from "../../../../src/api/syntax/autoscale/policy.ts";
 import type { ResourceRequirementsInput } from "../../../../src/gen/skep/ResourceRequirements.ts";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
-import type { Recommendation, ScaleDecision } from "../../../../src/manager/autoscaler/decide.ts";
-import type { QueryResult } from "../../../../src/manager/autoscaler/demand.ts";
-import { planScale } from "../../../../src/manager/autoscaler/scale-service.ts";
-import type { RequestRate, TaskSample } from "../../../../src/manager/metrics/task-samples.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
+import type {
+  Recommendation,
+  ScaleDecision,
+} from "../../../../src/platform/manager/monitoring/autoscaler/decide.ts";
+import type { QueryResult } from "../../../../src/platform/manager/monitoring/autoscaler/demand.ts";
+import { planScale } from "../../../../src/platform/manager/monitoring/autoscaler/scale-service.ts";
+import type {
+  RequestRate,
+  TaskSample,
+} from "../../../../src/platform/manager/monitoring/metrics/task-samples.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 

@@ -1,23 +1,29 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import type { Setback } from "../../../../src/gen/skep/Setback.ts";
-import { AccountKey, createKey } from "../../../../src/manager/certificates/acme/account-key.ts";
-import { retryAtOf } from "../../../../src/manager/certificates/acme/acme-client.ts";
-import { AcmeFailure, failureOf } from "../../../../src/manager/certificates/acme/acme-failure.ts";
-import { nextSetback } from "../../../../src/manager/certificates/acme/back-off.ts";
+import { timestampMs } from "../../../../src/model/time.ts";
+import {
+  AccountKey,
+  createKey,
+} from "../../../../src/platform/manager/certificates/acme/account-key.ts";
+import { retryAtOf } from "../../../../src/platform/manager/certificates/acme/acme-client.ts";
+import {
+  AcmeFailure,
+  failureOf,
+} from "../../../../src/platform/manager/certificates/acme/acme-failure.ts";
+import { nextSetback } from "../../../../src/platform/manager/certificates/acme/back-off.ts";
 import {
   type Finding,
   judgeAddresses,
   judgeFindings,
-} from "../../../../src/manager/certificates/acme/judge-name.ts";
+} from "../../../../src/platform/manager/certificates/acme/judge-name.ts";
 import {
   nextQuestionMs,
   renewalByLifetime,
   renewalByWindow,
   renewalIdOf,
-} from "../../../../src/manager/certificates/acme/renewal.ts";
-import { nextSetting } from "../../../../src/manager/certificates/acme/setting.ts";
-import { timestampMs } from "../../../../src/model/time.ts";
+} from "../../../../src/platform/manager/certificates/acme/renewal.ts";
+import { nextSetting } from "../../../../src/platform/manager/certificates/acme/setting.ts";
 import { aPair, dayMs, OutsideCa } from "../../../support/certificates/site-certificates.ts";
 
 describe("the back-off of orders", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { pastTheStub } from "../../../../src/manager/certificates/dns/host-resolvers.ts";
+import { pastTheStub } from "../../../../src/platform/manager/certificates/dns/host-resolvers.ts";
 
 describe("the name servers that check a site's name", () => {
   const uplinks =

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { SitePair } from "../../../../src/gen/skep/SitePair.ts";
-import type { OwnCertificate } from "../../../../src/manager/certificates/own-certificates.ts";
-import { planCertificate } from "../../../../src/manager/certificates/plan-certificate.ts";
 import { covers, isOrderable } from "../../../../src/model/certificates/site-names.ts";
+import type { OwnCertificate } from "../../../../src/platform/manager/certificates/own-certificates.ts";
+import { planCertificate } from "../../../../src/platform/manager/certificates/plan-certificate.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
 import { aPair, dayMs } from "../../../support/certificates/site-certificates.ts";
 

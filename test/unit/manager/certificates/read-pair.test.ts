@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createPrivateKey, generateKeyPairSync } from "node:crypto";
 import { oids } from "../../../../src/ca/x509/der-writer.ts";
-import { readPair } from "../../../../src/manager/certificates/read-pair.ts";
+import { readPair } from "../../../../src/platform/manager/certificates/read-pair.ts";
 import { OutsideCa } from "../../../support/certificates/site-certificates.ts";
 
 describe("reading a certificate and its key", () => {

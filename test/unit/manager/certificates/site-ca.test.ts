@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { must } from "../../../../src/base/assert.ts";
 import { isTrusted } from "../../../../src/ca/x509/trust.ts";
-import { readPair } from "../../../../src/manager/certificates/read-pair.ts";
-import { digestOf } from "../../../../src/manager/repository/schedule.ts";
+import { readPair } from "../../../../src/platform/manager/certificates/read-pair.ts";
+import { digestOf } from "../../../../src/platform/manager/data/repository/schedule.ts";
 import { CertificateLeader } from "../../../support/certificates/certificate-leader.ts";
 import { dayMs } from "../../../support/certificates/site-certificates.ts";
 

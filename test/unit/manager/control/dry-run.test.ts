@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { EndpointSpecInput } from "../../../../src/gen/skep/EndpointSpec.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
-import { dryRun } from "../../../../src/manager/control/dry-run.ts";
+import { dryRun } from "../../../../src/platform/manager/control/dry-run.ts";
 import {
   aNode,
   aService,

@@ -7,9 +7,12 @@ import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskSpecInput } from "../../../../src/gen/skep/TaskSpec.ts";
 import type { VolumeInput } from "../../../../src/gen/skep/Volume.ts";
-import { forecast, forecastSteps } from "../../../../src/manager/forecast/forecast.ts";
 import { featureNames } from "../../../../src/model/features/features.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
+import {
+  forecast,
+  forecastSteps,
+} from "../../../../src/platform/manager/health/forecast/forecast.ts";
 import { swarmCheckJson } from "../../../../src/rest/translate/cluster/swarm-check.ts";
 import {
   aCluster,

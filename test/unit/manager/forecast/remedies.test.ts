@@ -20,7 +20,9 @@ describe("the commands in the sources of swarm check", function () {
 
   it("are accepted by the CLI", async () => {
     const files = [
-      ...["manager/forecast", "manager/problems", "doctor"].flatMap(filesIn),
+      ...["platform/manager/health/forecast", "platform/manager/health/problems", "doctor"].flatMap(
+        filesIn,
+      ),
       "manager/dispatcher/host-orders.ts",
       "rest/translate/cluster/swarm-check.ts",
     ];

@@ -3,11 +3,11 @@ import { measureNames } from "../../../../src/api/syntax/measures.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { systemRandom } from "../../../../src/base/random.ts";
 import type { GetCurvesRequestInput } from "../../../../src/gen/skep/GetCurvesRequest.ts";
-import { CurveRecorder } from "../../../../src/manager/history/curves/curve-recorder.ts";
-import { subjectsMax } from "../../../../src/manager/history/curves/frame.ts";
-import { queryCurves } from "../../../../src/manager/history/curves/query-curves.ts";
-import { planSteps } from "../../../../src/manager/history/curves/tiers.ts";
-import type { Reading } from "../../../../src/manager/metrics/reading.ts";
+import { CurveRecorder } from "../../../../src/platform/manager/monitoring/history/curves/curve-recorder.ts";
+import { subjectsMax } from "../../../../src/platform/manager/monitoring/history/curves/frame.ts";
+import { queryCurves } from "../../../../src/platform/manager/monitoring/history/curves/query-curves.ts";
+import { planSteps } from "../../../../src/platform/manager/monitoring/history/curves/tiers.ts";
+import type { Reading } from "../../../../src/platform/manager/monitoring/metrics/reading.ts";
 import { loneRecord } from "../../../support/history/made-up-days.ts";
 import { aReading, midnightMs } from "../../../support/history/recording-managers.ts";
 

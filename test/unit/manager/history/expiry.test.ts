@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
-import { planCopies } from "../../../../src/manager/history/record/copy-rows.ts";
-import { limitsOn, planExpiry } from "../../../../src/manager/history/record/plan-expiry.ts";
-import { tableNames } from "../../../../src/manager/history/record/tables.ts";
+import { planCopies } from "../../../../src/platform/manager/monitoring/history/record/copy-rows.ts";
+import {
+  limitsOn,
+  planExpiry,
+} from "../../../../src/platform/manager/monitoring/history/record/plan-expiry.ts";
+import { tableNames } from "../../../../src/platform/manager/monitoring/history/record/tables.ts";
 
 const limits = { segmentMs: 10, keepMs: 30, bytesMax: 100, batch: 1 };
 const segments = (starts: number[], given = {}) =>

@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { Node } from "../../../../src/gen/skep/Node.ts";
-import { Holdings } from "../../../../src/manager/images/holdings.ts";
-import { checkReader, ImageCatalog } from "../../../../src/manager/images/image-catalog.ts";
-import { resolveTag } from "../../../../src/manager/images/resolve-tag.ts";
-import { tagWarnings } from "../../../../src/manager/images/tag-warnings.ts";
 import { imageKey } from "../../../../src/model/images/image-key.ts";
+import { Holdings } from "../../../../src/platform/manager/images/holdings.ts";
+import {
+  checkReader,
+  ImageCatalog,
+} from "../../../../src/platform/manager/images/image-catalog.ts";
+import { resolveTag } from "../../../../src/platform/manager/images/resolve-tag.ts";
+import { tagWarnings } from "../../../../src/platform/manager/images/tag-warnings.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { copied, down, labelled, made, node, pulled } from "./nodes.ts";

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import type { Node } from "../../../../src/gen/skep/Node.ts";
 import type { SavedImageInput } from "../../../../src/gen/skep/SavedImage.ts";
-import { Holdings } from "../../../../src/manager/images/holdings.ts";
-import { ImageCatalog } from "../../../../src/manager/images/image-catalog.ts";
-import { locateSaved } from "../../../../src/manager/images/saved/locate-saved.ts";
-import { planImages } from "../../../../src/manager/images/saved/plan-images.ts";
-import { imageRecorder } from "../../../../src/manager/images/saved/record-images.ts";
-import { imageProblems } from "../../../../src/manager/problems/image-problems.ts";
 import {
   expiredImages,
   imageTags,
   needTags,
-} from "../../../../src/manager/repository/image-snapshots.ts";
+} from "../../../../src/platform/manager/data/repository/image-snapshots.ts";
+import { imageProblems } from "../../../../src/platform/manager/health/problems/image-problems.ts";
+import { Holdings } from "../../../../src/platform/manager/images/holdings.ts";
+import { ImageCatalog } from "../../../../src/platform/manager/images/image-catalog.ts";
+import { locateSaved } from "../../../../src/platform/manager/images/saved/locate-saved.ts";
+import { planImages } from "../../../../src/platform/manager/images/saved/plan-images.ts";
+import { imageRecorder } from "../../../../src/platform/manager/images/saved/record-images.ts";
 import { aCluster, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { down, made, node, pulled } from "./nodes.ts";

@@ -2,11 +2,14 @@ import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { Node } from "../../../../src/gen/skep/Node.ts";
 import type { TaskSpecInput } from "../../../../src/gen/skep/TaskSpec.ts";
-import { copyReconciler } from "../../../../src/manager/images/copy-reconciler.ts";
-import { checkReader, ImageCatalog } from "../../../../src/manager/images/image-catalog.ts";
-import { LentLogins } from "../../../../src/manager/images/lent-logins.ts";
-import { pullLogin } from "../../../../src/manager/images/pull-login.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import { copyReconciler } from "../../../../src/platform/manager/images/copy-reconciler.ts";
+import {
+  checkReader,
+  ImageCatalog,
+} from "../../../../src/platform/manager/images/image-catalog.ts";
+import { LentLogins } from "../../../../src/platform/manager/images/lent-logins.ts";
+import { pullLogin } from "../../../../src/platform/manager/images/pull-login.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { copied, down, made, node, pulled } from "./nodes.ts";

@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
-import { History, historyBytes } from "../../../../src/manager/metrics/history.ts";
-import { HistoryTable, nextStepMs } from "../../../../src/manager/metrics/history-table.ts";
+import {
+  History,
+  historyBytes,
+} from "../../../../src/platform/manager/monitoring/metrics/history.ts";
+import {
+  HistoryTable,
+  nextStepMs,
+} from "../../../../src/platform/manager/monitoring/metrics/history-table.ts";
 import { aUsage } from "../../../support/fakes/usage.ts";
 
 describe("a history of metrics", () => {

@@ -4,17 +4,17 @@ import { must } from "../../../../src/base/assert.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { systemRandom } from "../../../../src/base/random.ts";
 import type { RouteCount } from "../../../../src/gen/skep/RouteCount.ts";
-import { ClusterMetrics } from "../../../../src/manager/metrics/cluster-metrics.ts";
-import type { Reading } from "../../../../src/manager/metrics/reading.ts";
-import { histogramBoundsMs } from "../../../../src/manager/metrics/routes/route-record.ts";
-import { slowReconciler } from "../../../../src/manager/metrics/routes/slow-reconciler.ts";
+import { bucketOf } from "../../../../src/model/routes/latency-buckets.ts";
+import { slowRouteProblems } from "../../../../src/platform/manager/health/problems/site-problems.ts";
+import { ClusterMetrics } from "../../../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
+import type { Reading } from "../../../../src/platform/manager/monitoring/metrics/reading.ts";
+import { histogramBoundsMs } from "../../../../src/platform/manager/monitoring/metrics/routes/route-record.ts";
+import { slowReconciler } from "../../../../src/platform/manager/monitoring/metrics/routes/slow-reconciler.ts";
 import {
   nextSlowness,
   type Step,
   unjudged,
-} from "../../../../src/manager/metrics/routes/slowness.ts";
-import { slowRouteProblems } from "../../../../src/manager/problems/site-problems.ts";
-import { bucketOf } from "../../../../src/model/routes/latency-buckets.ts";
+} from "../../../../src/platform/manager/monitoring/metrics/routes/slowness.ts";
 import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";
 import { aNode, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";

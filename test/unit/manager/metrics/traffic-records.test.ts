@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { TrafficCount } from "../../../../src/gen/skep/TrafficCount.ts";
-import { ClusterMetrics } from "../../../../src/manager/metrics/cluster-metrics.ts";
-import { currentRows } from "../../../../src/manager/metrics/current-rows.ts";
+import { ClusterMetrics } from "../../../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
+import { currentRows } from "../../../../src/platform/manager/monitoring/metrics/current-rows.ts";
 import { clusterMetricsJson } from "../../../../src/rest/translate/cluster/metrics.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { startPeriodMs } from "../../../../src/manager/orchestrator/start-period.ts";
-import { judgeService } from "../../../../src/manager/standing/judge-service.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
+import { judgeService } from "../../../../src/platform/manager/standing/judge-service.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 

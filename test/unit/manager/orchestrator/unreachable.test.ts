@@ -8,13 +8,13 @@ import { changesOf } from "../../../../src/manager/orchestrator/apply-action.ts"
 import { reconcileService } from "../../../../src/manager/orchestrator/reconcile-service.ts";
 import { nodesOf } from "../../../../src/manager/orchestrator/service-reconciler.ts";
 import { isolationPatienceMs } from "../../../../src/manager/orchestrator/unreachable/replacement-wait.ts";
-import { judgeService } from "../../../../src/manager/standing/judge-service.ts";
 import {
   isUnreachable,
   isUpOn,
   servesIfReachable,
   shownTask,
 } from "../../../../src/model/unreachable.ts";
+import { judgeService } from "../../../../src/platform/manager/standing/judge-service.ts";
 import {
   aNode,
   aService,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { Election } from "../../../../src/gen/skep/Election.ts";
 import { nextElections } from "../../../../src/manager/membership/election-recorder.ts";
-import { electionProblems } from "../../../../src/manager/problems/election-problems.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
+import { electionProblems } from "../../../../src/platform/manager/health/problems/election-problems.ts";
 import { aCluster, aNode } from "../../../support/fakes/builders.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";

@@ -2,9 +2,12 @@ import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import type { Failure } from "../../../../src/gen/skep/Failure.ts";
-import { FailureRecorder } from "../../../../src/manager/failures/failure-recorder.ts";
-import { failureOf, withFailure } from "../../../../src/manager/failures/failure-records.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
+import { FailureRecorder } from "../../../../src/platform/manager/failures/failure-recorder.ts";
+import {
+  failureOf,
+  withFailure,
+} from "../../../../src/platform/manager/failures/failure-records.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import { eventsIn, startJournal } from "../../../support/fakes/memory-journal.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";

@@ -7,9 +7,12 @@ import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import type { VolumeInput } from "../../../../src/gen/skep/Volume.ts";
-import { findProblems, listProblems } from "../../../../src/manager/problems/find-problems.ts";
-import { judgeService } from "../../../../src/manager/standing/judge-service.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import {
+  findProblems,
+  listProblems,
+} from "../../../../src/platform/manager/health/problems/find-problems.ts";
+import { judgeService } from "../../../../src/platform/manager/standing/judge-service.ts";
 import {
   aCluster,
   aNode,

@@ -3,12 +3,12 @@ import { must } from "../../../../src/base/assert.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import { nextStatus } from "../../../../src/manager/dispatcher/status-intake.ts";
-import { FailureRecorder } from "../../../../src/manager/failures/failure-recorder.ts";
-import { failureEntries } from "../../../../src/manager/journal/service-entries.ts";
-import { ClusterMetrics } from "../../../../src/manager/metrics/cluster-metrics.ts";
-import { currentRows } from "../../../../src/manager/metrics/current-rows.ts";
-import type { Reading } from "../../../../src/manager/metrics/reading.ts";
-import { killProblems } from "../../../../src/manager/problems/kill-problems.ts";
+import { FailureRecorder } from "../../../../src/platform/manager/failures/failure-recorder.ts";
+import { failureEntries } from "../../../../src/platform/manager/health/journal/service-entries.ts";
+import { killProblems } from "../../../../src/platform/manager/health/problems/kill-problems.ts";
+import { ClusterMetrics } from "../../../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
+import { currentRows } from "../../../../src/platform/manager/monitoring/metrics/current-rows.ts";
+import type { Reading } from "../../../../src/platform/manager/monitoring/metrics/reading.ts";
 import { aNode, aService, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 

@@ -3,7 +3,7 @@ import { must } from "../../../../src/base/assert.ts";
 import { sleep } from "../../../../src/base/clock.ts";
 import { ClusterError } from "../../../../src/base/errors.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
-import { Notifier } from "../../../../src/manager/alerts/notifier.ts";
+import { Notifier } from "../../../../src/platform/manager/health/alerts/notifier.ts";
 import { aCluster, aNode } from "../../../support/fakes/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 

@@ -3,7 +3,7 @@ import { must } from "../../../../src/base/assert.ts";
 import type { BrokenPathInput } from "../../../../src/gen/skep/BrokenPath.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import { withRecordedPaths } from "../../../../src/manager/dispatcher/path-reports.ts";
-import { pathProblems } from "../../../../src/manager/problems/path-problems.ts";
+import { pathProblems } from "../../../../src/platform/manager/health/problems/path-problems.ts";
 import { pathsToAvoid } from "../../../../src/scheduler/broken-paths.ts";
 import { nodeInfoOf } from "../../../../src/scheduler/node-info.ts";
 import { SchedulingPass } from "../../../../src/scheduler/scheduling-pass.ts";

@@ -8,23 +8,23 @@ import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
-import { removals } from "../../../../src/manager/control/expiries.ts";
 import { completeRequests, createControl } from "../../../../src/manager/control/local-control.ts";
-import { releaseWrites } from "../../../../src/manager/control/release-writes.ts";
 import { nextStatus } from "../../../../src/manager/dispatcher/status-intake.ts";
-import { endReconciler } from "../../../../src/manager/expiry/end-reconciler.ts";
-import { versionCollector } from "../../../../src/manager/file-versions/collector.ts";
 import {
   isUnassigned,
   observedState,
   shouldRun,
 } from "../../../../src/manager/orchestrator/task-facts.ts";
-import { releaseReconciler } from "../../../../src/manager/releases/release-reconciler.ts";
-import type { RouteAnswers } from "../../../../src/manager/releases/route-checks.ts";
 import { isUnderWay, releasesOf } from "../../../../src/model/releases.ts";
 import { probedRoutes } from "../../../../src/model/routes/update-probe.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import { removals } from "../../../../src/platform/manager/control/expiries.ts";
+import { releaseWrites } from "../../../../src/platform/manager/control/release-writes.ts";
+import { releaseReconciler } from "../../../../src/platform/manager/releases/release-reconciler.ts";
+import type { RouteAnswers } from "../../../../src/platform/manager/releases/route-checks.ts";
+import { endReconciler } from "../../../../src/platform/manager/stacks/expiry/end-reconciler.ts";
+import { versionCollector } from "../../../../src/platform/manager/stacks/file-versions/collector.ts";
 import type { ClusterApi } from "../../../../src/rest/backend/cluster-api.ts";
 import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";
 import { LeaderLoops } from "../../../support/fakes/leader-loops.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { CreateReleaseRequestInput } from "../../../../src/gen/skep/CreateReleaseRequest.ts";
-import { neededImages } from "../../../../src/manager/images/needed-images.ts";
+import { neededImages } from "../../../../src/platform/manager/images/needed-images.ts";
 import { aNode } from "../../../support/fakes/builders.ts";
 import { named, ReleaseCluster, step } from "./release-cluster.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import { nextScheduleStep } from "../../../../src/manager/orchestrator/job-schedule-reconciler.ts";
-import { serviceProblems } from "../../../../src/manager/problems/service-problems.ts";
-import { progressOf } from "../../../../src/manager/releases/progress.ts";
+import { serviceProblems } from "../../../../src/platform/manager/health/problems/service-problems.ts";
+import { progressOf } from "../../../../src/platform/manager/releases/progress.ts";
 import { named, ReleaseCluster, step } from "./release-cluster.ts";
 
 const never = { task: { restart: { condition: "RESTART_NONE" as const } } };

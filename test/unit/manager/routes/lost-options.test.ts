@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseRoutes } from "../../../../src/api/syntax/routes/route-text.ts";
-import { lostOptionWarnings } from "../../../../src/manager/routes/lost-options.ts";
+import { lostOptionWarnings } from "../../../../src/platform/manager/routes/lost-options.ts";
 
 describe("a route that is replaced", () => {
   for (const [before, after, want] of [

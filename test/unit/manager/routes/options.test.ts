@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { readLogins } from "../../../../src/api/syntax/routes/route-files.ts";
 import { parseRoutes } from "../../../../src/api/syntax/routes/route-text.ts";
 import { must } from "../../../../src/base/assert.ts";
-import { listRoutes } from "../../../../src/manager/routes/list-routes.ts";
-import { routeAssignment } from "../../../../src/manager/routes/route-extras.ts";
 import { redirectLoops } from "../../../../src/model/routes/redirect-loops.ts";
 import { unmasked } from "../../../../src/model/routes/route-options.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import { listRoutes } from "../../../../src/platform/manager/routes/list-routes.ts";
+import { routeAssignment } from "../../../../src/platform/manager/routes/route-extras.ts";
+import { withExtras } from "../../../../src/platform/worker/proxy/plans/route-options.ts";
 import { Deployer } from "../../../../src/rest/access/stack/deployer.ts";
 import { stackWrites } from "../../../../src/rest/access/stack/stack-writes.ts";
-import { withExtras } from "../../../../src/worker/proxy/plans/route-options.ts";
 import { CertificateLeader } from "../../../support/certificates/certificate-leader.ts";
 import { aNode, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
 

@@ -4,12 +4,12 @@ import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { AssignmentIndex } from "../../../../src/manager/dispatcher/assignment-index.ts";
 import { NodeAssignments } from "../../../../src/manager/dispatcher/node-assignments.ts";
-import { checkRouteClaims } from "../../../../src/manager/routes/claims.ts";
-import { listRoutes } from "../../../../src/manager/routes/list-routes.ts";
-import { routeWarnings } from "../../../../src/manager/routes/route-warnings.ts";
 import { updateConfigOf } from "../../../../src/model/defaults.ts";
 import { rollbackSettings } from "../../../../src/model/rollback-settings.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import { checkRouteClaims } from "../../../../src/platform/manager/routes/claims.ts";
+import { listRoutes } from "../../../../src/platform/manager/routes/list-routes.ts";
+import { routeWarnings } from "../../../../src/platform/manager/routes/route-warnings.ts";
 import { aCluster, aNode, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 

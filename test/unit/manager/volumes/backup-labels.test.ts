@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
-import { companionsOf } from "../../../../src/manager/backups/companions.ts";
-import { findProblems } from "../../../../src/manager/problems/find-problems.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import { companionsOf } from "../../../../src/platform/manager/data/backups/companions.ts";
+import { findProblems } from "../../../../src/platform/manager/health/problems/find-problems.ts";
 import { VolumeCluster } from "../../../support/volumes/volume-cluster.ts";
 
 describe("the labels of backups on mounts", () => {

@@ -4,9 +4,9 @@ import type { ServiceSpec } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { VolumeCopy } from "../../../../src/gen/skep/VolumeCopy.ts";
 import type { VolumeOptionsInput } from "../../../../src/gen/skep/VolumeOptions.ts";
 import { createTask } from "../../../../src/manager/orchestrator/new-task.ts";
-import { checkChangedDrivers } from "../../../../src/manager/volumes/changed-drivers.ts";
-import { volumeWarnings } from "../../../../src/manager/volumes/spec-warnings.ts";
 import { optionsDigestOf } from "../../../../src/model/volumes/other-options.ts";
+import { checkChangedDrivers } from "../../../../src/platform/manager/data/volumes/changed-drivers.ts";
+import { volumeWarnings } from "../../../../src/platform/manager/data/volumes/spec-warnings.ts";
 import { aService, aServiceSpec } from "../../../support/fakes/builders.ts";
 import { VolumeCluster } from "../../../support/volumes/volume-cluster.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
-import { companionsOf } from "../../../../src/manager/backups/companions.ts";
-import { orderFor } from "../../../../src/manager/volumes/orders.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import { companionsOf } from "../../../../src/platform/manager/data/backups/companions.ts";
+import { orderFor } from "../../../../src/platform/manager/data/volumes/orders.ts";
 import { VolumeCluster, withSpec, withVolumes } from "../../../support/volumes/volume-cluster.ts";
 
 describe("the place of a volume that another stack mounts", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
-import { noBackups } from "../../../../src/manager/backups/plan-backup.ts";
 import { inventoryOf } from "../../../../src/model/volumes/copies.ts";
+import { noBackups } from "../../../../src/platform/manager/data/backups/plan-backup.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import {
   VolumeCluster,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { PathKind } from "../../../../src/gen/skep/PathKind.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
-import { checkServiceEdit } from "../../../../src/manager/handover/check-edit.ts";
+import { checkServiceEdit } from "../../../../src/platform/manager/data/handover/check-edit.ts";
 import { aServiceSpec } from "../../../support/fakes/builders.ts";
 import {
   VolumeCluster,

@@ -3,12 +3,15 @@ import { keptVolumeName } from "../../../../src/api/syntax/kept-volume.ts";
 import { must } from "../../../../src/base/assert.ts";
 import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
-import { checkServiceEdit, checkStackEdit } from "../../../../src/manager/handover/check-edit.ts";
-import { spareVolumeProblems } from "../../../../src/manager/problems/spare-volumes.ts";
 import { updateConfigOf } from "../../../../src/model/defaults.ts";
 import { defaultHostnameOf } from "../../../../src/model/kept/hostnames.ts";
 import { isInService } from "../../../../src/model/kept/kept-volumes.ts";
 import { keeperOf, spareNameOf } from "../../../../src/model/kept/paths.ts";
+import {
+  checkServiceEdit,
+  checkStackEdit,
+} from "../../../../src/platform/manager/data/handover/check-edit.ts";
+import { spareVolumeProblems } from "../../../../src/platform/manager/health/problems/spare-volumes.ts";
 import { aNode, aServiceSpec } from "../../../support/fakes/builders.ts";
 import { VolumeCluster, withSpec, withState } from "../../../support/volumes/volume-cluster.ts";
 

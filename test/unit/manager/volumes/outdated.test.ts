@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
-import { backupObstacle } from "../../../../src/manager/backups/backup-obstacle.ts";
-import { findProblems } from "../../../../src/manager/problems/find-problems.ts";
-import { orderFor } from "../../../../src/manager/volumes/orders.ts";
+import { backupObstacle } from "../../../../src/platform/manager/data/backups/backup-obstacle.ts";
+import { orderFor } from "../../../../src/platform/manager/data/volumes/orders.ts";
+import { findProblems } from "../../../../src/platform/manager/health/problems/find-problems.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
 import { mayAdvance } from "../../../../src/worker/volumes/orders/generations.ts";
 import { judgeUse } from "../../../../src/worker/volumes/orders/judge-use.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { VolumeOwner } from "../../../../src/gen/skep/VolumeOwner.ts";
-import { nextOwner } from "../../../../src/manager/volumes/owner.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import { nextOwner } from "../../../../src/platform/manager/data/volumes/owner.ts";
 import { VolumeCluster, withVolumes } from "../../../support/volumes/volume-cluster.ts";
 
 const label = (stack: string): VolumeOwner => ({ stack, claim: "CLAIM_LABEL" });

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Volume } from "../../../../src/gen/skep/Volume.ts";
-import { assertVolumeChange } from "../../../../src/manager/volumes/invariants.ts";
 import { splitReasonOf } from "../../../../src/model/volumes/sharing.ts";
+import { assertVolumeChange } from "../../../../src/platform/manager/data/volumes/invariants.ts";
 import {
   VolumeCluster,
   withSpec,

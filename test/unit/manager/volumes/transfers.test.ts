@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
-import { oldCopyKeptMs } from "../../../../src/manager/volumes/settle-volume.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { copiesOf } from "../../../../src/model/volumes/copies.ts";
+import { oldCopyKeptMs } from "../../../../src/platform/manager/data/volumes/settle-volume.ts";
 import { aServiceSpec } from "../../../support/fakes/builders.ts";
 import {
   VolumeCluster,

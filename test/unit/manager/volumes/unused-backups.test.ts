@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { Snapshot } from "../../../../src/base/restic/output.ts";
 import type { VolumeInput } from "../../../../src/gen/skep/Volume.ts";
-import { dueMsOf } from "../../../../src/manager/backups/plan-backup.ts";
-import { markIfUnused, woken } from "../../../../src/manager/backups/resting.ts";
 import { snapshotsToForget } from "../../../../src/model/backups/expiry.ts";
+import { dueMsOf } from "../../../../src/platform/manager/data/backups/plan-backup.ts";
+import { markIfUnused, woken } from "../../../../src/platform/manager/data/backups/resting.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
 import { LeaderLoops } from "../../../support/fakes/leader-loops.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { repositoryWarnings } from "../../../../src/manager/repository/schedule.ts";
 import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import { repositoryWarnings } from "../../../../src/platform/manager/data/repository/schedule.ts";
 import { levelOf } from "../../../../src/rest/access/route-levels.ts";
 import { allRoutes } from "../../../../src/rest/routes/all-routes.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import type { Measure, SubjectKind } from "../../../../src/api/syntax/measures.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { timelineText } from "../../../../src/cli/output/timeline.ts";
-import { isWanted } from "../../../../src/manager/history/curves/query-curves.ts";
-import { planSteps } from "../../../../src/manager/history/curves/tiers.ts";
+import { isWanted } from "../../../../src/platform/manager/monitoring/history/curves/query-curves.ts";
+import { planSteps } from "../../../../src/platform/manager/monitoring/history/curves/tiers.ts";
 import { type ReadPage, readFigures } from "../../../../src/rest/timeline/read-figures.ts";
 
 const midnight = Date.UTC(2026, 2, 10) / 1_000;

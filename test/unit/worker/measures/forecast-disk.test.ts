@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { DiskForecast } from "../../../../src/gen/skep/DiskForecast.ts";
 import type { DiskSpan } from "../../../../src/gen/skep/DiskSpan.ts";
-import { withSpan } from "../../../../src/worker/measures/disk-spans.ts";
-import { nextForecast } from "../../../../src/worker/measures/forecast-disk.ts";
+import { withSpan } from "../../../../src/platform/worker/measures/disk-spans.ts";
+import { nextForecast } from "../../../../src/platform/worker/measures/forecast-disk.ts";
 
 // Times are minutes, and sizes are GB on a disk with 50 free.
 const [hour, day] = [60, 1440];

@@ -7,9 +7,9 @@ import { silentLogger } from "../../../../src/base/log.ts";
 import {
   hostUsageBetween,
   readHostCounters,
-} from "../../../../src/worker/measures/host-counters.ts";
-import { StrainWatch } from "../../../../src/worker/measures/strain-watch.ts";
-import { isPlainFolder } from "../../../../src/worker/measures/volume-sizes.ts";
+} from "../../../../src/platform/worker/measures/host-counters.ts";
+import { StrainWatch } from "../../../../src/platform/worker/measures/strain-watch.ts";
+import { isPlainFolder } from "../../../../src/platform/worker/measures/volume-sizes.ts";
 import { DiskHealth } from "../../../../src/worker/pressure/disk-health.ts";
 import { CopySizes } from "../../../../src/worker/volumes/copies/copy-sizes.ts";
 import { aTask } from "../../../support/fakes/builders.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { EndpointAssignment } from "../../../../src/gen/skep/EndpointAssignment.ts";
-import { planPeers } from "../../../../src/worker/proxy/plans/peers.ts";
+import { planPeers } from "../../../../src/platform/worker/proxy/plans/peers.ts";
 
 /** Each digit is a node. The plan is that of node 3. */
 function plan({ proxies = "123", tasks = "", silent = "" }) {

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { parseRoutes } from "../../../../src/api/syntax/routes/route-text.ts";
 import { must } from "../../../../src/base/assert.ts";
 import type { Assignment, AssignmentInput } from "../../../../src/gen/skep/Assignment.ts";
-import { messageCodec } from "../../../../src/rpc/load-proto.ts";
-import { missingListener } from "../../../../src/worker/executor/await-listening.ts";
 import {
   planCertificateCommands,
   planCommands,
-} from "../../../../src/worker/proxy/plans/commands.ts";
-import { freshContent, nextContent } from "../../../../src/worker/proxy/plans/content.ts";
-import { planSites } from "../../../../src/worker/proxy/plans/sites.ts";
+} from "../../../../src/platform/worker/proxy/plans/commands.ts";
+import { freshContent, nextContent } from "../../../../src/platform/worker/proxy/plans/content.ts";
+import { planSites } from "../../../../src/platform/worker/proxy/plans/sites.ts";
+import { messageCodec } from "../../../../src/rpc/load-proto.ts";
+import { missingListener } from "../../../../src/worker/executor/await-listening.ts";
 
 const codec = messageCodec<AssignmentInput, Assignment>("Assignment");
 const decoded = (input: AssignmentInput) => codec.decode(codec.encode(input));

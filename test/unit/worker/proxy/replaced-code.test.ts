@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { replacedIn } from "../../../../src/worker/proxy/haproxy/replaced-code.ts";
+import { replacedIn } from "../../../../src/platform/worker/proxy/haproxy/replaced-code.ts";
 
 describe("the replaced code of a process", () => {
   it("is its program and its libraries, but no memory and no temporary file", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isWithdrawal } from "../../../../src/worker/proxy/plans/withdrawal.ts";
+import { isWithdrawal } from "../../../../src/platform/worker/proxy/plans/withdrawal.ts";
 
 /** Each letter is a task. One in upper case does not serve, and "x" has no route. */
 function endpointsOf(letters: string) {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "../../../../src/base/log.ts";
-import { parseAccessLine } from "../../../../src/worker/proxy/plans/access-log.ts";
-import { AccessLogFiles } from "../../../../src/worker/traffic/access-log-files.ts";
+import { parseAccessLine } from "../../../../src/platform/worker/proxy/plans/access-log.ts";
+import { AccessLogFiles } from "../../../../src/platform/worker/traffic/access-log-files.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 import { tempFolder } from "../../../support/folders.ts";
 

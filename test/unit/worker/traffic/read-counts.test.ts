@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { readCounts, readRows } from "../../../../src/worker/traffic/read-counts.ts";
-import { readWaits } from "../../../../src/worker/traffic/read-waits.ts";
+import { readCounts, readRows } from "../../../../src/platform/worker/traffic/read-counts.ts";
+import { readWaits } from "../../../../src/platform/worker/traffic/read-waits.ts";
 
 function row(names: string, given: { ok?: number; failed?: number; broken?: number; ms?: number }) {
   const cells: (number | string)[] = [...names.split(","), ...Array(200).fill("")];

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { RequestTap } from "../../../../src/worker/traffic/requests/request-tap.ts";
+import { RequestTap } from "../../../../src/platform/worker/traffic/requests/request-tap.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 
 describe("the connections that read the proxy's requests", () => {

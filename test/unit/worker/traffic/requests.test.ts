@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import { ranked, rankings } from "../../../../src/model/routes/request-rows.ts";
-import { messageCodec } from "../../../../src/rpc/load-proto.ts";
 import {
   readEnded,
   type SeenRequest,
-} from "../../../../src/worker/traffic/requests/read-requests.ts";
-import { RecentRequests } from "../../../../src/worker/traffic/requests/recent-requests.ts";
-import { RouteCounts } from "../../../../src/worker/traffic/requests/route-counts.ts";
-import { nextQuota } from "../../../../src/worker/traffic/requests/route-watch.ts";
+} from "../../../../src/platform/worker/traffic/requests/read-requests.ts";
+import { RecentRequests } from "../../../../src/platform/worker/traffic/requests/recent-requests.ts";
+import { RouteCounts } from "../../../../src/platform/worker/traffic/requests/route-counts.ts";
+import { nextQuota } from "../../../../src/platform/worker/traffic/requests/route-watch.ts";
+import { messageCodec } from "../../../../src/rpc/load-proto.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 
 const read = (path: string, rest = "200 -- 0 0 0 5 5") =>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/base/log.ts";
-import { TrafficMeter } from "../../../../src/worker/traffic/traffic-meter.ts";
+import { TrafficMeter } from "../../../../src/platform/worker/traffic/traffic-meter.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 
 const cases = [

@@ -1,0 +1,190 @@
+import type { Clock } from "../../../../base/clock.ts";
+import { errnoCode, errorMessage } from "../../../../base/errors.ts";
+import type { Proxies } from "../../../../base/http/choose-proxy.ts";
+import { type Answer, type Call, sendRequest } from "../../../../base/http/send-request.ts";
+import { field } from "../../../../base/json-field.ts";
+import type { AccountBinding } from "../../../../gen/skep/AccountBinding.ts";
+import type { AcmeSpec } from "../../../../gen/skep/AcmeSpec.ts";
+import { AccountKey } from "./account-key.ts";
+import { AcmeFailure, failureOf, textOf } from "./acme-failure.ts";
+
+/** A successful answer of the authority. */
+export interface Reply extends Answer {
+  /** Undefined if the body is not JSON. */
+  readonly json: unknown;
+  /** From the header Retry-After. */
+  readonly retryAtMs: number | undefined;
+}
+
+export interface Account {
+  readonly spec: AcmeSpec;
+  readonly accountKey: string;
+  readonly accountUrl: string;
+  readonly binding?: AccountBinding | null;
+}
+
+const timeoutMs = 20_000;
+/** Authorities refuse a share of good nonces. After so many, the attempt has failed. */
+const nonceAttemptsMax = 12;
+const directoryLifeMs = 3_600_000;
+const urlCharsMax = 2048;
+const unknownIssuer = /^(UNABLE_TO_(GET_ISSUER|VERIFY)|SELF_SIGNED|DEPTH_ZERO_SELF_SIGNED)/;
+
+/** The requests of one account to an authority (RFC 8555). All methods throw AcmeFailure, or the signal's reason. */
+export class AcmeClient {
+  /** The authority's name in messages. */
+  readonly host: string;
+  readonly #account: Account;
+  readonly #key: AccountKey;
+  readonly #clock: Clock;
+  readonly #proxies: Proxies | undefined;
+  readonly #signal: AbortSignal;
+  #nonce = "";
+  #directory: { readonly json: unknown; readonly readAtMs: number } | undefined;
+
+  constructor(
+    account: Account,
+    { clock, proxies }: { readonly clock: Clock; readonly proxies?: Proxies | undefined },
+    signal: AbortSignal,
+  ) {
+    this.host = new URL(account.spec.directory).host;
+    this.#account = account;
+    this.#key = new AccountKey(account.accountKey);
+    this.#clock = clock;
+    this.#proxies = proxies;
+    this.#signal = signal;
+  }
+
+  /** Creates the account, or finds it by its key and gives it the present address. */
+  async register(): Promise<{ accountUrl: string; termsUrl: string }> {
+    const { spec, binding } = this.#account;
+    const meta = field(await this.#readDirectory(), "meta");
+    if (field(meta, "externalAccountRequired") === true && !binding) {
+      const reason = "needs an external account binding: give --eab-kid and --eab-key-file";
+      throw new AcmeFailure("authority", `${this.host} ${reason}`);
+    }
+    const contact = spec.email === "" ? [] : [`mailto:${spec.email}`];
+    const wanted = { termsOfServiceAgreed: true, contact };
+    const url = await this.urlOf("newAccount");
+    const reply = await (binding ? this.#bind(url, wanted, binding) : this.post(url, wanted, ""));
+    const accountUrl = this.locationOf(reply);
+    if (reply.status === 200) await this.post(accountUrl, { contact }, accountUrl);
+    return { accountUrl, termsUrl: textOf(meta, "termsOfService").slice(0, urlCharsMax) };
+  }
+
+  /** A URL from the directory; "" if the authority does not offer it. */
+  async urlOf(name: "newNonce" | "newAccount" | "newOrder" | "renewalInfo"): Promise<string> {
+    return textOf(await this.#readDirectory(), name);
+  }
+
+  /** The URL of the object that a request has created. */
+  locationOf({ headers }: Reply): string {
+    return this.#checked(headers.location ?? "").href;
+  }
+
+  /** Makes a signed request. Without a payload, it only reads. */
+  async post(url: string, payload?: object, accountUrl = this.#account.accountUrl): Promise<Reply> {
+    for (let attempt = 1; ; attempt += 1) {
+      const body = this.#key.sign({ url, nonce: await this.#takeNonce(), accountUrl }, payload);
+      const headers = { "content-type": "application/jose+json" };
+      const answer = await this.#send(url, { method: "POST", headers, body });
+      this.#nonce = nonceOf(answer);
+      try {
+        return this.#accepted(answer);
+      } catch (error) {
+        const isBadNonce = error instanceof AcmeFailure && error.details.type === "badNonce";
+        if (!isBadNonce || attempt === nonceAttemptsMax) throw error;
+      }
+    }
+  }
+
+  /** Makes a request that needs no account. */
+  async get(url: string, method: "GET" | "HEAD" = "GET"): Promise<Reply> {
+    return this.#accepted(await this.#send(url, { method }));
+  }
+
+  // Some authorities accept a binding only once, so the account is looked for first.
+  async #bind(url: string, wanted: object, binding: AccountBinding): Promise<Reply> {
+    try {
+      return await this.post(url, { onlyReturnExisting: true }, "");
+    } catch (error) {
+      const status = error instanceof AcmeFailure ? (error.details.status ?? 0) : 0;
+      if (status < 400 || status >= 429) throw error;
+    }
+    const externalAccountBinding = this.#key.bind(binding, url);
+    return await this.post(url, { ...wanted, externalAccountBinding }, "");
+  }
+
+  async #takeNonce(): Promise<string> {
+    const kept = this.#nonce;
+    this.#nonce = "";
+    return kept || nonceOf(await this.get(await this.urlOf("newNonce"), "HEAD"));
+  }
+
+  async #readDirectory(): Promise<unknown> {
+    const readAtMs = this.#clock.monotonic();
+    if (this.#directory && readAtMs - this.#directory.readAtMs < directoryLifeMs) {
+      return this.#directory.json;
+    }
+    const { directory } = this.#account.spec;
+    const answer = await this.#send(directory, { method: "GET" });
+    const isBusy = answer.status === 429 || answer.status >= 500;
+    const json = isBusy ? this.#accepted(answer).json : jsonOf(answer);
+    if (["newNonce", "newAccount", "newOrder"].some((name) => textOf(json, name) === "")) {
+      const found = `is not an ACME directory (HTTP status ${answer.status})`;
+      throw new AcmeFailure("authority", `${directory} ${found}: correct --directory`);
+    }
+    this.#directory = { json, readAtMs };
+    return json;
+  }
+
+  async #send(url: string, call: Pick<Call, "method" | "headers" | "body">): Promise<Answer> {
+    const target = this.#checked(url);
+    const { ca } = this.#account.spec;
+    const options = { ...call, proxies: this.#proxies, timeoutMs, signal: this.#signal };
+    try {
+      return await sendRequest(this.#clock, target, ca === "" ? options : { ...options, ca });
+    } catch (error) {
+      this.#signal.throwIfAborted();
+      const code = errnoCode(error) ?? "";
+      const remedy = unknownIssuer.test(code) ? "; give the root of its server with --ca" : "";
+      const reason = `${errorMessage(error) || code}${remedy}`;
+      throw new AcmeFailure("authority", `the leader cannot reach ${target.host}: ${reason}`);
+    }
+  }
+
+  #accepted(answer: Answer): Reply {
+    const json = jsonOf(answer);
+    const retryAtMs = retryAtOf(answer.headers["retry-after"], this.#clock.now());
+    if (answer.status >= 200 && answer.status < 300) return { ...answer, json, retryAtMs };
+    throw failureOf(this.host, answer.status, json, retryAtMs);
+  }
+
+  #checked(url: string): URL {
+    if (url.length <= urlCharsMax && url.startsWith("https://") && URL.canParse(url)) {
+      return new URL(url);
+    }
+    throw new AcmeFailure("refusal", `${this.host} has answered without a valid HTTPS URL`, {
+      endsOrder: true,
+    });
+  }
+}
+
+/** Pure: the time that a header Retry-After names, in seconds or as a date. */
+export function retryAtOf(header: string | undefined, nowMs: number): number | undefined {
+  if (header === undefined) return undefined;
+  const ms = /^\d+$/.test(header) ? nowMs + 1000 * Number(header) : Date.parse(header);
+  return Number.isFinite(ms) ? ms : undefined;
+}
+
+function nonceOf({ headers }: Answer): string {
+  return String(headers["replay-nonce"] ?? "");
+}
+
+function jsonOf({ text }: Answer): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

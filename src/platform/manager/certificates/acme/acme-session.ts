@@ -1,0 +1,226 @@
+import { isDeepStrictEqual } from "node:util";
+import { sleep } from "../../../../base/clock.ts";
+import { errorMessage } from "../../../../base/errors.ts";
+import type { Proxies } from "../../../../base/http/choose-proxy.ts";
+import type { Random } from "../../../../base/random.ts";
+import type { Acme } from "../../../../gen/skep/Acme.ts";
+import type { AcmeProgress } from "../../../../gen/skep/AcmeProgress.ts";
+import type { DnsRecord } from "../../../../gen/skep/DnsRecord.ts";
+import type { OpenOrder } from "../../../../gen/skep/OpenOrder.ts";
+import type { SiteCertificate } from "../../../../gen/skep/SiteCertificate.ts";
+import type { SitePair } from "../../../../gen/skep/SitePair.ts";
+import { covers, dnsSpecFor } from "../../../../model/certificates/site-names.ts";
+import { timestampMs, toTimestamp } from "../../../../model/time.ts";
+import type { Store } from "../../../../store/store.ts";
+import { type DnsDeps, DnsProof } from "../dns/dns-proof.ts";
+import { type ReadPair, readPair } from "../read-pair.ts";
+import { type Account, AcmeClient } from "./acme-client.ts";
+import { AcmeFailure } from "./acme-failure.ts";
+import { isPaused, nextSetback } from "./back-off.ts";
+import { checkName } from "./check-name.ts";
+import { completeOrder, openOrder } from "./order.ts";
+import { type AcmeJob, progressAt } from "./plan-jobs.ts";
+import { nextQuestionMs, renewalByLifetime, renewalByWindow, renewalIdOf } from "./renewal.ts";
+import type { Proof } from "./validation.ts";
+
+export interface AcmeDeps extends DnsDeps {
+  readonly store: Store;
+  readonly random: Random;
+  readonly proxies?: Proxies | undefined;
+  /** Asks DNS and port 80 unless it is given. */
+  readonly checkName?: typeof checkName;
+}
+
+/** The time that proxies get to start and to learn the thumbprint, if the check cannot show that they all have. */
+const settleMs = 15_000;
+
+/** Does the jobs for one setting and account, and stores their outcome. The signal is aborted when those change. */
+export class AcmeSession {
+  readonly #account: Account & Pick<Acme, "thumbprint">;
+  readonly #deps: AcmeDeps;
+  readonly #signal: AbortSignal;
+  readonly #client: AcmeClient;
+
+  constructor(account: Account & Pick<Acme, "thumbprint">, deps: AcmeDeps, signal: AbortSignal) {
+    this.#account = account;
+    this.#deps = deps;
+    this.#signal = signal;
+    this.#client = new AcmeClient(account, deps, signal);
+  }
+
+  /**
+   * After "recorded" the store says what comes next, and after "blocked" the name does not lead to the cluster. Throws the
+   * errors of the store, and the signal's reason.
+   */
+  async run({ kind, host }: AcmeJob): Promise<"recorded" | "blocked"> {
+    const { store } = this.#deps;
+    // An order whose entry had an unknown outcome must not be placed twice.
+    await store.catchUp();
+    const certificate = store.view().get("certificate", host);
+    try {
+      if (kind === "account") await this.#register();
+      else if (certificate && kind === "order") await this.#order(certificate);
+      else if (certificate && kind === "clean") await this.#dnsProof(certificate).remove();
+      else if (certificate) await this.#ask(certificate);
+      return "recorded";
+    } catch (error) {
+      if (!(error instanceof AcmeFailure)) throw error;
+      await this.#recordFailure(host, error);
+      return error.kind === "name" ? "blocked" : "recorded";
+    }
+  }
+
+  async #register(): Promise<void> {
+    const account = await this.#client.register();
+    await this.#changeAcme(() => ({ ...account, setback: null }));
+  }
+
+  async #order(certificate: SiteCertificate): Promise<void> {
+    const { clock, log } = this.#deps;
+    const { id: host } = certificate;
+    const progress = progressAt(this.#account.spec.directory, certificate);
+    const order = progress.order ?? (await this.#open(certificate, progress));
+    const proof = this.#proofFor(certificate);
+    const deps = { client: this.#client, proof, clock, signal: this.#signal };
+    const issued = this.#issuedPair(
+      host,
+      `${await completeOrder(host, order, deps)}\n${order.key}`,
+    );
+    const renewAt = toTimestamp(renewalByLifetime(issued));
+    const askAt = toTimestamp(clock.now());
+    await this.#change(host, () => ({ issued, renewAt, askAt, order: null, setback: null }));
+    log.info({ host, authority: this.#client.host }, "a certificate was issued");
+  }
+
+  #proofFor(certificate: SiteCertificate): Proof {
+    const { spec, thumbprint } = this.#account;
+    const dns = dnsSpecFor(certificate.id, spec);
+    // The nodes know the answer to every token of HTTP-01.
+    if (dns === undefined) return { type: "http-01", prepare: async () => {} };
+    const proof = this.#dnsProof(certificate);
+    return { type: "dns-01", prepare: (token) => proof.add(dns, `${token}.${thumbprint}`) };
+  }
+
+  #dnsProof({ id: host, acme }: SiteCertificate): DnsProof {
+    const keep = (record: DnsRecord | null) => this.#change(host, () => ({ record }));
+    return new DnsProof({ host, record: acme?.record ?? null, keep }, this.#deps, this.#signal);
+  }
+
+  async #open(certificate: SiteCertificate, progress: AcmeProgress): Promise<OpenOrder> {
+    const { spec } = this.#account;
+    const { id: host } = certificate;
+    const { issued, setback } = progress;
+    if (!dnsSpecFor(host, spec)) await this.#checkName(certificate, progress);
+    const replaces = issued?.origin === spec.directory ? renewalIdOf(issued.chain) : "";
+    const order = await openOrder(this.#client, host, replaces);
+    await this.#change(host, () => ({ order, setback: setback?.failures ? setback : null }));
+    return order;
+  }
+
+  async #checkName(certificate: SiteCertificate, { setback }: AcmeProgress): Promise<void> {
+    const { clock, checkName: check = checkName } = this.#deps;
+    const { spec, thumbprint } = this.#account;
+    if (spec.skipsNameCheck) return await this.#settle(certificate);
+    const obstacle = await check(
+      { host: certificate.id, thumbprint, directory: spec.directory, signal: this.#signal },
+      this.#deps,
+    );
+    const hasWaited = setback !== null && clock.now() - timestampMs(setback.since) >= settleMs;
+    if (obstacle && !(obstacle.isDoubt && hasWaited)) throw new AcmeFailure("name", obstacle.text);
+  }
+
+  async #settle({ meta }: SiteCertificate): Promise<void> {
+    const { store, clock } = this.#deps;
+    const changes = [meta?.createdAt, store.view().cluster()?.meta?.updatedAt];
+    const waitMs = Math.max(...changes.map(timestampMs)) + settleMs - clock.now();
+    await sleep(clock, Math.min(settleMs, waitMs), this.#signal);
+  }
+
+  #issuedPair(host: string, text: string): SitePair {
+    const subject = `the answer of ${this.#client.host}`;
+    const unusable = (reason: string) => new AcmeFailure("refusal", reason, { endsOrder: true });
+    let read: ReadPair;
+    try {
+      read = readPair(subject, text);
+    } catch (error) {
+      throw unusable(errorMessage(error));
+    }
+    const { names, ...pair } = read;
+    const nowMs = this.#deps.clock.now();
+    if (!covers(names, host)) throw unusable(`${subject} is a certificate for another name`);
+    if (timestampMs(pair.expiresAt) <= nowMs) {
+      throw unusable(`${subject} has expired by the leader's clock: correct the clock`);
+    }
+    // Authorities date certificates back, which would make a short one due at once.
+    const validFrom = toTimestamp(Math.max(nowMs, timestampMs(pair.validFrom)));
+    return { ...pair, validFrom, issuer: "ISSUER_ACME", origin: this.#account.spec.directory };
+  }
+
+  // A failure leaves the planned time as it is, so it is no setback.
+  async #ask({ id: host, acme }: SiteCertificate): Promise<void> {
+    const { clock, random, log } = this.#deps;
+    const issued = acme?.issued;
+    if (!issued) return;
+    let plannedMs = timestampMs(acme.renewAt);
+    let retryAtMs: number | undefined;
+    try {
+      const [url, id] = [await this.#client.urlOf("renewalInfo"), renewalIdOf(issued.chain)];
+      if (url === "" || id === "") return await this.#change(host, () => ({ askAt: null }));
+      const reply = await this.#client.get(`${url.replace(/\/$/, "")}/${id}`);
+      plannedMs = renewalByWindow(issued, reply.json, { plannedMs, chance: random.float() });
+      retryAtMs = reply.retryAtMs;
+    } catch (error) {
+      if (!(error instanceof AcmeFailure)) throw error;
+      log.debug({ host, err: error.message }, "the authority has not said when to renew");
+      retryAtMs = error.details.retryAtMs;
+    }
+    const askAt = toTimestamp(nextQuestionMs(retryAtMs, clock.now()));
+    await this.#change(host, () => ({ renewAt: toTimestamp(plannedMs), askAt }));
+  }
+
+  async #recordFailure(host: string, failure: AcmeFailure): Promise<void> {
+    const { clock, log } = this.#deps;
+    const nowMs = clock.now();
+    const level = failure.kind === "name" ? "debug" : "warn";
+    log[level]({ host, err: failure.message }, "could not get a certificate");
+    if (host === "" || failure.kind === "authority") {
+      // Several orders meet the same outage, which counts once.
+      await this.#changeAcme(({ setback }) => ({
+        setback: isPaused(setback, nowMs) ? setback : nextSetback(setback, failure, nowMs),
+      }));
+    }
+    // An order that is refused at its end would be refused again. One that only met a limit is still good.
+    const { endsOrder, type, status } = failure.details;
+    const isLimit = type === "rateLimited" || status === 429;
+    const isOver = endsOrder === true || (failure.kind === "refusal" && !isLimit);
+    await this.#change(host, ({ order, setback }) => ({
+      order: isOver ? null : order,
+      setback: nextSetback(setback, failure, nowMs),
+    }));
+  }
+
+  async #change(
+    host: string,
+    changeOf: (progress: AcmeProgress) => Partial<AcmeProgress>,
+  ): Promise<void> {
+    await this.#deps.store.update((tx) => {
+      this.#signal.throwIfAborted();
+      const certificate = tx.get("certificate", host);
+      if (certificate === undefined) return;
+      const progress = progressAt(this.#account.spec.directory, certificate);
+      const acme = { ...progress, ...changeOf(progress) };
+      if (!isDeepStrictEqual(acme, { ...certificate.acme })) {
+        tx.update("certificate", { ...certificate, acme });
+      }
+    });
+  }
+
+  async #changeAcme(changeOf: (acme: Acme) => Partial<Acme>): Promise<void> {
+    await this.#deps.store.update((tx) => {
+      this.#signal.throwIfAborted();
+      const cluster = tx.cluster();
+      if (!cluster?.acme) return;
+      tx.update("cluster", { ...cluster, acme: { ...cluster.acme, ...changeOf(cluster.acme) } });
+    });
+  }
+}

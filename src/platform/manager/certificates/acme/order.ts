@@ -1,0 +1,107 @@
+import { createPrivateKey, createPublicKey, sign } from "node:crypto";
+import { backoffMs } from "../../../../base/async/backoff.ts";
+import { type Clock, sleep } from "../../../../base/clock.ts";
+import { field } from "../../../../base/json-field.ts";
+import { extension, signatureOf } from "../../../../ca/x509/certificate.ts";
+import {
+  bitString,
+  embed,
+  encode,
+  explicit,
+  integer,
+  oid,
+  oids,
+  sequence,
+  set,
+} from "../../../../ca/x509/der-writer.ts";
+import type { OpenOrder } from "../../../../gen/skep/OpenOrder.ts";
+import { alternativeName } from "../site-ca.ts";
+import { createKey } from "./account-key.ts";
+import type { AcmeClient } from "./acme-client.ts";
+import { AcmeFailure, problemText, textOf } from "./acme-failure.ts";
+import { type Proof, readPart, Validation } from "./validation.ts";
+
+export interface OrderDeps {
+  readonly client: AcmeClient;
+  readonly proof: Proof;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+const polls = { initialMs: 250, maxMs: 5_000 };
+/** After this time the attempt makes room for other names. The next one goes on with the same order. */
+const waitMsMax = 120_000;
+const extensionRequest = "1.2.840.113549.1.9.14";
+
+/**
+ * Orders a certificate for one host. `replaces` is the id of the one that it renews, or "". Nothing is issued before
+ * `completeOrder`, so the result must be stored first.
+ */
+export async function openOrder(
+  client: AcmeClient,
+  host: string,
+  replaces: string,
+): Promise<OpenOrder> {
+  const url = await client.urlOf("newOrder");
+  const identifiers = [{ type: "dns", value: host }];
+  const isNamed = replaces !== "" && (await client.urlOf("renewalInfo")) !== "";
+  try {
+    const reply = await client.post(url, isNamed ? { identifiers, replaces } : { identifiers });
+    return { url: client.locationOf(reply), key: createKey() };
+  } catch (error) {
+    // The old certificate may be of another account, or an order that was given up may have replaced it.
+    const status = error instanceof AcmeFailure ? (error.details.status ?? 0) : 0;
+    if (!isNamed || status < 400 || status > 500 || status === 429) throw error;
+    return await openOrder(client, host, "");
+  }
+}
+
+/** Takes an order from any state to its certificate (RFC 8555 §7.4), and returns the chain. */
+export async function completeOrder(
+  host: string,
+  order: OpenOrder,
+  { client, proof, clock, signal }: OrderDeps,
+): Promise<string> {
+  let reply = await readPart(client, order.url);
+  const validation = new Validation(client, reply.json);
+  if (textOf(reply.json, "status") === "pending") await validation.start(proof);
+  const untilMs = clock.monotonic() + waitMsMax;
+  for (let tries = 1; ; tries += 1) {
+    if (textOf(reply.json, "status") === "ready") {
+      const csr = requestFor(host, order.key).toString("base64url");
+      reply = await client.post(textOf(reply.json, "finalize"), { csr });
+    }
+    const status = textOf(reply.json, "status");
+    if (status === "valid") return (await readPart(client, textOf(reply.json, "certificate"))).text;
+    if (status !== "processing") await validation.check();
+    if (status !== "processing" && status !== "pending") throw failureOfOrder(client, reply.json);
+    const waitMs = Math.max(backoffMs(polls, tries), (reply.retryAtMs ?? 0) - clock.now());
+    if (clock.monotonic() + waitMs > untilMs) {
+      await validation.giveUp();
+      throw new AcmeFailure("passing", `${client.host} has not finished the order yet`, {
+        retryAtMs: reply.retryAtMs,
+      });
+    }
+    await sleep(clock, waitMs, signal);
+    reply = await readPart(client, order.url);
+  }
+}
+
+function failureOfOrder({ host }: AcmeClient, order: unknown): AcmeFailure {
+  const reason = problemText(field(order, "error")) || "it gives no reason";
+  return new AcmeFailure("refusal", `${host} has ended the order: ${reason}`, { endsOrder: true });
+}
+
+/** A certificate request (PKCS#10) as DER. Authorities take the name from the extension. */
+function requestFor(host: string, keyPem: string): Buffer {
+  const key = createPrivateKey(keyPem);
+  const { digest, algorithm } = signatureOf(key);
+  const extensions = sequence(extension(oids.subjectAltName, true, alternativeName(host)));
+  const info = sequence(
+    integer(Buffer.from([0])),
+    sequence(),
+    embed(createPublicKey(key).export({ type: "spki", format: "der" })),
+    explicit(0, sequence(oid(extensionRequest), set(extensions))),
+  );
+  return encode(sequence(info, algorithm, bitString(sign(digest, encode(info), key))));
+}

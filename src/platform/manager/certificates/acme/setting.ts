@@ -1,0 +1,91 @@
+import { errorMessage } from "../../../../base/errors.ts";
+import { certificatesOf, trustedPem } from "../../../../ca/x509/trust.ts";
+import type { AccountBinding } from "../../../../gen/skep/AccountBinding.ts";
+import type { Acme } from "../../../../gen/skep/Acme.ts";
+import type { AcmeSpec } from "../../../../gen/skep/AcmeSpec.ts";
+import { invalid } from "../../../../model/validate/common-checks.ts";
+import { AccountKey } from "./account-key.ts";
+
+const urlCharsMax = 1024;
+const emailCharsMax = 254;
+const caCharsMax = 64 * 1024;
+
+/**
+ * Pure: the setting after a user has given this spec. The account keeps its key, so that the nodes' answers stay right;
+ * `newKey` is for the first setting, and for another binding, which only a new account can get. Throws INVALID_ARGUMENT.
+ */
+export function nextSetting(
+  present: Acme | null | undefined,
+  given: {
+    readonly spec: AcmeSpec;
+    readonly agreesToTerms: boolean;
+    readonly binding?: AccountBinding | null;
+  },
+  newKey: string,
+): Acme {
+  const spec = checkedSpec(given.spec);
+  if (!given.agreesToTerms && present?.spec?.directory !== spec.directory) {
+    throw invalid(
+      "--agree-terms",
+      `${new URL(spec.directory).host} signs only for those who agree to its terms of service: read them, and add this flag`,
+    );
+  }
+  const kept = present?.spec?.directory === spec.directory ? present.binding : undefined;
+  const binding = given.binding ? checkedBinding(given.binding) : kept;
+  const isRebound = binding && binding.keyId !== kept?.keyId;
+  const accountKey = present && !isRebound ? present.accountKey : newKey;
+  const { thumbprint } = new AccountKey(accountKey);
+  return {
+    spec,
+    accountKey,
+    thumbprint,
+    accountUrl: "",
+    termsUrl: "",
+    setback: null,
+    ...(binding && { binding }),
+  };
+}
+
+/** Pure: the setting as callers may see it. */
+export function withoutAcmeKeys(acme: Acme): Acme {
+  const { binding } = acme;
+  return { ...acme, accountKey: "", ...(binding && { binding: { ...binding, key: "" } }) };
+}
+
+function checkedBinding({ keyId, key }: AccountBinding): AccountBinding | undefined {
+  if (keyId === "" && key === "") return undefined;
+  if (!/^[!-~]{1,256}$/.test(keyId))
+    throw invalid("--eab-kid", "give the key ID that the authority has shown you");
+  if (!/^[\w+/-]{16,1024}={0,2}$/.test(key)) {
+    throw invalid("--eab-key-file", "give a file with only the authority's HMAC key, in base64");
+  }
+  return { keyId, key };
+}
+
+function checkedSpec(spec: AcmeSpec): AcmeSpec {
+  const { directory, email } = spec;
+  const isText = directory.length <= urlCharsMax && /^https:\/\/[!-~]+$/i.test(directory);
+  const url = isText && URL.canParse(directory) ? new URL(directory) : undefined;
+  if (url === undefined || url.username !== "" || url.password !== "") {
+    throw invalid(
+      "--directory",
+      "give the HTTPS URL of an ACME directory, without a user, such as https://ca.example.com/acme/directory",
+    );
+  }
+  const isAddress = email.length <= emailCharsMax && /^[\w.+'=~-]+@[\w-]+(\.[\w-]+)+$/.test(email);
+  if (email !== "" && !isAddress) {
+    throw invalid("--email", "give one address, such as admin@example.com");
+  }
+  return { ...spec, directory: url.href, ca: spec.ca === "" ? "" : rootsOf(spec.ca) };
+}
+
+// Only the certificates are kept, so that a key in the same file is never shown.
+function rootsOf(text: string): string {
+  const remedy = "give the root certificate of the authority's server, as PEM";
+  try {
+    if (text.length <= caCharsMax && certificatesOf(text).length > 0) return trustedPem(text);
+  } catch (cause) {
+    throw invalid("--ca", `${remedy} (${errorMessage(cause)})`, cause);
+  }
+  throw invalid("--ca", remedy);
+}

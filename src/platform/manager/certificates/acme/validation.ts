@@ -1,0 +1,90 @@
+import { field } from "../../../../base/json-field.ts";
+import type { AcmeClient, Reply } from "./acme-client.ts";
+import { AcmeFailure, listOf, problemText, textOf } from "./acme-failure.ts";
+
+/** How the cluster shows that a name is its own. */
+export interface Proof {
+  readonly type: "http-01" | "dns-01";
+  /** Resolves when the authority would find the answer to this token. */
+  prepare(token: string): Promise<void>;
+}
+
+/** The validation of an order's only name, during one attempt. All methods throw AcmeFailure. */
+export class Validation {
+  readonly #client: AcmeClient;
+  readonly #url: string;
+  /** An earlier attempt has started it. */
+  #wasRunning = false;
+
+  constructor(client: AcmeClient, order: unknown) {
+    this.#client = client;
+    this.#url = String(listOf(order, "authorizations")[0]);
+  }
+
+  /** Asks the authority to validate. Call it once: at Let's Encrypt a challenge stays `pending` meanwhile. */
+  async start({ type, prepare }: Proof): Promise<void> {
+    const { status, challenges } = await this.#read();
+    if (status !== "pending") return;
+    const challenge = challenges.find((one) => textOf(one, "type") === type);
+    if (challenge === undefined) {
+      throw this.#refusal(`does not offer the challenge ${type.toUpperCase()} for this name`);
+    }
+    if (textOf(challenge, "status") !== "pending") return;
+    await prepare(textOf(challenge, "token"));
+    try {
+      await this.#client.post(textOf(challenge, "url"), {});
+    } catch (error) {
+      const code = error instanceof AcmeFailure ? error.details.status : undefined;
+      this.#wasRunning = code === 409;
+      // If the earlier attempt's validation has just failed, the answer is 400, and hides the reason.
+      const hasEnded = code === 400 && (await this.#read()).status !== "pending";
+      if (!this.#wasRunning && !hasEnded) throw error;
+    }
+  }
+
+  /** Throws if it has failed. step-ca leaves such a challenge `pending` with an error, and does not try again. */
+  async check(): Promise<void> {
+    const { status, challenges } = await this.#read();
+    if (status === "valid") return;
+    const reason = errorOf(challenges.filter((one) => textOf(one, "status") !== "processing"));
+    if (status === "pending" && reason === "") return;
+    throw this.#refusal(
+      `could not validate the name: ${reason || `its authorization is ${status}`}`,
+    );
+  }
+
+  /** Ends an attempt that has waited in vain. Throws if there is more to say than that. */
+  async giveUp(): Promise<void> {
+    const { status, challenges } = await this.#read();
+    if (status !== "pending") return;
+    const reason = errorOf(challenges);
+    if (reason !== "") throw this.#refusal(`could not validate the name: ${reason}`);
+    if (!this.#wasRunning) return;
+    // Let's Encrypt never repeats a validation that it has lost, and would answer each new order with this one.
+    await this.#client.post(this.#url, { status: "deactivated" });
+    throw this.#refusal("has not finished the validation");
+  }
+
+  async #read(): Promise<{ status: string; challenges: readonly unknown[] }> {
+    const { json } = await readPart(this.#client, this.#url);
+    return { status: textOf(json, "status"), challenges: listOf(json, "challenges") };
+  }
+
+  #refusal(text: string): AcmeFailure {
+    return new AcmeFailure("refusal", `${this.#client.host} ${text}`, { endsOrder: true });
+  }
+}
+
+/** Reads an order or a part of it. If the authority no longer has it, a new order is the way out. */
+export async function readPart(client: AcmeClient, url: string): Promise<Reply> {
+  try {
+    return await client.post(url);
+  } catch (error) {
+    if (!(error instanceof AcmeFailure) || error.details.status !== 404) throw error;
+    throw new AcmeFailure("passing", `${client.host} has lost the order`, { endsOrder: true });
+  }
+}
+
+function errorOf(challenges: readonly unknown[]): string {
+  return challenges.map((one) => problemText(field(one, "error"))).find(Boolean) ?? "";
+}

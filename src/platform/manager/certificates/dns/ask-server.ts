@@ -1,0 +1,92 @@
+import { randomInt } from "node:crypto";
+import { createSocket } from "node:dgram";
+import { connect, isIP } from "node:net";
+import dns2 from "dns2";
+import { untilAborted, withDeadline } from "../../../../base/async/deadline.ts";
+import type { Clock } from "../../../../base/clock.ts";
+
+export interface Question {
+  /** An IP address, which may have a port. */
+  readonly server: string;
+  readonly name: string;
+  readonly type: "A" | "AAAA" | "NS" | "TXT";
+  readonly isRecursive: boolean;
+}
+
+interface Exchange {
+  readonly answer: Promise<Buffer>;
+  close(): void;
+}
+
+const { Packet } = dns2;
+const timeoutMs = 2_000;
+const headerBytes = 12;
+/** dns2 tries to read as many records as a header claims (decision 0010). An answer with more counts as none. */
+const recordsMax = 256;
+const usableCodes = { noError: 0, noSuchName: 3 };
+
+/** Undefined if the server is silent, fails or refuses. Rejects only with the signal's reason. */
+export async function askServer(
+  { server, name, type, isRecursive }: Question,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<dns2.Packet | undefined> {
+  const query = new Packet();
+  query.header = new Packet.Header({ id: randomInt(2 ** 16), rd: isRecursive ? 1 : 0 });
+  query.questions = [new Packet.Question(name, Packet.TYPE[type], Packet.CLASS.IN)];
+  const target = targetOf(server);
+  if (target === undefined) return undefined;
+  // TCP is the second attempt after a lost packet, and the way to an answer that UDP has cut off.
+  for (const send of [byUdp, byTcp]) {
+    signal.throwIfAborted();
+    let exchange: Exchange | undefined;
+    try {
+      exchange = send(query.toBuffer(), target.host, target.port);
+      const bytes = await withDeadline(
+        clock,
+        timeoutMs,
+        "DNS",
+        untilAborted(exchange.answer, signal),
+      );
+      const { id, tc, rcode, qdcount, ancount, nscount, arcount } = Packet.Header.parse(bytes);
+      if (id !== query.header.id || tc) continue;
+      if (qdcount + ancount + nscount + arcount > recordsMax) return undefined;
+      return Object.values(usableCodes).includes(rcode) ? Packet.parse(bytes) : undefined;
+    } catch {
+      signal.throwIfAborted();
+    } finally {
+      exchange?.close();
+    }
+  }
+  return undefined;
+}
+
+/** Pure: reads "ADDRESS", "IPV4:PORT" or "[IPV6]:PORT"; undefined for any other text. */
+export function targetOf(server: string): { host: string; port: number } | undefined {
+  if (isIP(server)) return { host: server, port: 53 };
+  const [, host = "", port] = /^\[?([\da-f.:]+)\]?:([1-9]\d*)$/i.exec(server) ?? [];
+  return isIP(host) && Number(port) < 2 ** 16 ? { host, port: Number(port) } : undefined;
+}
+
+function byUdp(query: Buffer, host: string, port: number): Exchange {
+  const socket = createSocket(isIP(host) === 6 ? "udp6" : "udp4");
+  const answer = new Promise<Buffer>((resolve, reject) => {
+    socket.on("error", reject).on("message", resolve);
+    socket.once("connect", () => socket.send(query)).connect(port, host);
+  });
+  return { answer, close: () => socket.close() };
+}
+
+function byTcp(query: Buffer, host: string, port: number): Exchange {
+  const socket = connect({ host, port });
+  const answer = new Promise<Buffer>((resolve, reject) => {
+    let read = Buffer.alloc(0);
+    socket.on("error", reject).on("data", (chunk) => {
+      read = Buffer.concat([read, chunk]);
+      if (read.length > headerBytes && read.length >= 2 + read.readUInt16BE())
+        resolve(read.subarray(2));
+    });
+    socket.write(Buffer.concat([Buffer.of(query.length >> 8, query.length), query]));
+  });
+  return { answer, close: () => socket.destroy() };
+}

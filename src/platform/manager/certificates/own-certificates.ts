@@ -1,0 +1,99 @@
+import { cleanPem } from "../../../base/decode-text.ts";
+import { isClusterError } from "../../../base/errors.ts";
+import type { Secret } from "../../../gen/skep/Secret.ts";
+import type { SecretSpec } from "../../../gen/skep/SecretSpec.ts";
+import type { SitePair } from "../../../gen/skep/SitePair.ts";
+import { minuteText } from "../../../model/certificates/certificate-state.ts";
+import { covers } from "../../../model/certificates/site-names.ts";
+import { timestampMs } from "../../../model/time.ts";
+import { stackLabel } from "../../../model/validate/annotations.ts";
+import { invalid } from "../../../model/validate/common-checks.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { readPair } from "./read-pair.ts";
+
+/** Marks a secret that has a chain and its key. */
+export const certificateLabel = "skep.certificate";
+
+/** The certificate in a secret. */
+export interface OwnCertificate {
+  readonly pair: SitePair;
+  readonly names: readonly string[];
+  /** The stack of the secret, whose routes alone it serves; "" for all routes. */
+  readonly stack: string;
+}
+
+type Spec = Pick<SecretSpec, "annotations" | "data" | "templating">;
+
+export function isCertificateSecret(spec: Pick<Spec, "annotations"> | null | undefined): boolean {
+  return (spec?.annotations?.labels[certificateLabel] ?? "false") !== "false";
+}
+
+/**
+ * Throws INVALID_ARGUMENT if the secret has the label, and no certificate that can be served. One that `before` had
+ * already may have expired since, which must not stop a deploy.
+ */
+export function checkOwnCertificate(
+  spec: Spec,
+  before: Spec | null | undefined,
+  nowMs: number,
+): void {
+  if (!isCertificateSecret(spec)) return;
+  const { pair } = readOwn(spec);
+  const isKnown = isCertificateSecret(before) && before?.data.equals(spec.data);
+  const endMs = timestampMs(pair.expiresAt);
+  if (isKnown || endMs > nowMs) return;
+  throw invalid(
+    `secret ${pair.origin}`,
+    `the certificate expired at ${minuteText(endMs)}: give a current one`,
+  );
+}
+
+/** Finds the certificates in secrets, and reads each secret only once. */
+export class OwnCertificates {
+  readonly #read = new WeakMap<Secret, OwnCertificate | undefined>();
+
+  /** Scans all secrets. */
+  all(view: StoreView): OwnCertificate[] {
+    return [...view.all("secret")].flatMap((secret) =>
+      secret.superseded ? [] : (this.#of(secret) ?? []),
+    );
+  }
+
+  /** Undefined also for a wrong content, which a version that did not know the label may have accepted. */
+  #of(secret: Secret): OwnCertificate | undefined {
+    if (secret.spec === null || !isCertificateSecret(secret.spec)) return undefined;
+    if (!this.#read.has(secret)) {
+      try {
+        this.#read.set(secret, readOwn(secret.spec));
+      } catch (error) {
+        if (!isClusterError(error, "INVALID_ARGUMENT")) throw error;
+        this.#read.set(secret, undefined);
+      }
+    }
+    return this.#read.get(secret);
+  }
+}
+
+/** Pure: the certificates that may serve a host of this stack. */
+export function ownFor(
+  all: readonly OwnCertificate[],
+  host: string,
+  stack: string,
+): OwnCertificate[] {
+  return all.filter((own) => (own.stack === "" || own.stack === stack) && covers(own.names, host));
+}
+
+function readOwn({ annotations, data, templating }: Spec): OwnCertificate {
+  const { name = "", labels = {} } = annotations ?? {};
+  const subject = `secret ${name}`;
+  if (!["", "true"].includes(labels[certificateLabel] ?? "")) {
+    throw invalid(subject, `the label ${certificateLabel} must be true or false`);
+  }
+  if (templating?.name) throw invalid(subject, "a certificate cannot be a template");
+  const { names, ...pair } = readPair(subject, cleanPem(data));
+  return {
+    pair: { ...pair, issuer: "ISSUER_SECRET", origin: name },
+    names,
+    stack: labels[stackLabel] ?? "",
+  };
+}

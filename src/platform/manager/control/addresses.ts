@@ -1,0 +1,48 @@
+import { ClusterError } from "../../../base/errors.ts";
+import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { judgeAnswers, parseAddress, withAddress } from "../floating/admit-address.ts";
+import { addressesOf } from "../floating/choose-holder.ts";
+import { listAddresses } from "../floating/list-addresses.ts";
+import { writeAddresses } from "../floating/write-addresses.ts";
+
+/** Control methods for floating addresses. */
+export function addressMethods({
+  store,
+  readBarrier,
+  floating,
+}: ControlDeps): Pick<ControlMethods, "listAddresses" | "addAddress" | "removeAddress"> {
+  const list = () => ({ addresses: listAddresses(store.view()) });
+  return {
+    async listAddresses() {
+      await readBarrier();
+      return list();
+    },
+    async addAddress(request) {
+      await readBarrier();
+      const ip = parseAddress(request.ip);
+      const isNew = withAddress(store.view(), request).length > addressesOf(store.view()).length;
+      const write = () => store.update((tx) => writeAddresses(tx, withAddress(tx, request)));
+      const loop = floating?.();
+      if (loop === undefined) throw new ClusterError("NOT_LEADER", "the leader is still starting");
+      if (isNew) {
+        await loop.check(ip, request.hook !== "", async (nodes) => {
+          judgeAnswers(ip, nodes);
+          await write();
+        });
+      } else await write();
+      return { addresses: list().addresses.filter(({ address }) => address?.ip === ip) };
+    },
+    async removeAddress(request) {
+      const ip = parseAddress(request.ip);
+      await store.update((tx) => {
+        const others = addressesOf(tx).filter((one) => one.ip !== ip);
+        if (others.length === addressesOf(tx).length) {
+          const text = `${ip} is no floating address of this swarm: "skep swarm address ls" lists them`;
+          throw new ClusterError("NOT_FOUND", text);
+        }
+        writeAddresses(tx, others);
+      });
+      return list();
+    },
+  };
+}

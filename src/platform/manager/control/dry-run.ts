@@ -1,0 +1,294 @@
+import { errorMessage } from "../../../base/errors.ts";
+import { Budget } from "../../../base/template/budget.ts";
+import type { DryRunResponse } from "../../../gen/skep/DryRunResponse.ts";
+import type { DryRunService } from "../../../gen/skep/DryRunService.ts";
+import type { DryRunTask } from "../../../gen/skep/DryRunTask.ts";
+import type { Node } from "../../../gen/skep/Node.ts";
+import type { SecretSpec } from "../../../gen/skep/SecretSpec.ts";
+import type { Service, ServiceInput } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { tryResolve } from "../../../manager/common/resolve.ts";
+import { limitWarnings } from "../../../manager/control/limit-warnings.ts";
+import { logWarnings } from "../../../manager/control/log-warnings.ts";
+import { checkPublishedPorts } from "../../../manager/control/published-ports.ts";
+import { withFreedName } from "../../../manager/control/removed-name.ts";
+import { checkFileNames } from "../../../manager/control/service-references.ts";
+import { trafficWarnings } from "../../../manager/control/write-service.ts";
+import { admitService } from "../../../manager/features/admit.ts";
+import type { DecisionContext } from "../../../manager/orchestrator/new-task.ts";
+import { reconcileService } from "../../../manager/orchestrator/reconcile-service.ts";
+import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
+import { stayingTasks } from "../../../manager/orchestrator/updates/staying-tasks.ts";
+import { withFollowedTag } from "../../../model/images/followed-tag.ts";
+import { withStoredLogin } from "../../../model/images/stored-login.ts";
+import { proxyGapWarnings } from "../../../model/networks/proxy-gap.ts";
+import { templateLimits } from "../../../model/placeholder.ts";
+import { privilegeWarnings } from "../../../model/privileges/withheld-keys.ts";
+import { sameServiceSpec } from "../../../model/specs/same-specs.ts";
+import { atLeast } from "../../../model/task-state.ts";
+import { validateServiceSpec } from "../../../model/validate/service.ts";
+import { messageCodec } from "../../../rpc/load-proto.ts";
+import { nodeInfoOf } from "../../../scheduler/node-info.ts";
+import { needsScheduling, schedule } from "../../../scheduler/schedule.ts";
+import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import { checkServiceEdit } from "../data/handover/check-edit.ts";
+import { checkChangedDrivers } from "../data/volumes/changed-drivers.ts";
+import { pinForPreview, previewNotes, previewService } from "../data/volumes/preview.ts";
+import { volumeWarnings } from "../data/volumes/spec-warnings.ts";
+import { checkRouteClaims } from "../routes/claims.ts";
+import { routeWarnings } from "../routes/route-warnings.ts";
+
+const codec = messageCodec<ServiceInput, Service>("Service");
+
+/** The services to create or update, and the services to remove before. */
+export interface DryRunInput {
+  readonly services: readonly ServiceSpec[];
+  readonly removedServiceIds: readonly string[];
+  readonly secrets: readonly SecretSpec[];
+}
+
+/** The expected result for one service, before nodes are chosen for its new tasks. */
+interface Preview {
+  readonly name: string;
+  readonly refusal: string;
+  /** The service as it would be; undefined if it would be refused. */
+  readonly service?: Service;
+  readonly warnings: readonly string[];
+  readonly kept: readonly Task[];
+  readonly waiting: readonly Task[];
+  /** Ids of tasks whose resources become free. */
+  readonly stopping: readonly string[];
+}
+
+/**
+ * Predicts where the tasks of these services would run, with the same orchestrator and scheduler as the leader.
+ * Replaced tasks free their resources. `view` is a transaction in which the volumes are tried out, and which must not be
+ * committed.
+ */
+export function dryRun(
+  view: Transaction,
+  input: DryRunInput,
+  context: DecisionContext,
+): DryRunResponse {
+  const removed = new Set(input.removedServiceIds);
+  for (const service of [...removed].flatMap((id) => view.get("service", id) ?? [])) {
+    view.update("service", { ...service, pendingDelete: true, spec: withFreedName(service) });
+  }
+  const templates = new Budget(templateLimits.dryRun);
+  const previews = input.services.map((spec) => {
+    const preview = previewOf(view, spec, context, templates);
+    if (preview.service) previewService(view, preview.service, preview.waiting, context);
+    return preview;
+  });
+  const stopping = new Set(previews.flatMap((preview) => preview.stopping));
+  const nodes = [...view.all("node")];
+  const infos = nodes.map((node) =>
+    nodeInfoOf(
+      node,
+      view
+        .tasksOfNode(node.id)
+        .filter(({ id, serviceId }) => !stopping.has(id) && !removed.has(serviceId)),
+    ),
+  );
+  const waiting = previews.flatMap((preview) => preview.waiting);
+  const { tasks, unplaced } = pinForPreview(view, waiting, infos, context.nowMs);
+  const placements = schedule({ tasks, nodes: infos, nowMs: context.nowMs });
+  const nodeOf = new Map(placements.assignments.map(({ taskId, nodeId }) => [taskId, nodeId]));
+  const reasonOf = new Map(
+    [...unplaced, ...placements.unplaced].map(({ taskId, explanation }) => [taskId, explanation]),
+  );
+  const hostnames = new Map(nodes.map((node) => [node.id, hostnameOf(node)]));
+  return {
+    services: previews.map((preview) => ({
+      ...resultOf(preview, nodeOf, reasonOf, hostnames),
+      volumeNotes: preview.service ? previewNotes(view, preview.service) : [],
+    })),
+    changedSecrets: changedSecrets(view, input.secrets),
+  };
+}
+
+function previewOf(
+  view: StoreView,
+  requested: ServiceSpec,
+  context: DecisionContext,
+  templates: Budget,
+): Preview {
+  const name = requested.annotations?.name ?? "";
+  const existing = view.byName("service", name);
+  const nothing = { name, warnings: [], kept: [], waiting: [], stopping: [] };
+  const refusal = refusalOf(view, requested, existing?.id ?? "", templates);
+  if (refusal !== "") return { ...nothing, refusal };
+  const spec = withStoredLogin(
+    withFollowedTag(withNetworkIds(view, requested), existing?.spec ?? null),
+    existing?.spec ?? null,
+  );
+  const nodes = nodesOf(view);
+  const tasks = existing === undefined ? [] : view.tasksOfService(existing.id);
+  const live = tasks.filter(({ desiredState }) => !atLeast(desiredState, "SHUTDOWN"));
+  const changed = serviceOf(spec, existing, context);
+  const warnings = [
+    ...checkServiceEdit(view, spec),
+    ...volumeWarnings(view, changed, existing?.spec ?? null),
+    ...limitWarnings(view, spec),
+    ...privilegeWarnings(spec, view.all("node")),
+    ...proxyGapWarnings(spec, existing?.spec ?? null),
+    ...routeWarnings(view, changed, existing?.spec ?? null),
+    ...logWarnings(spec),
+    ...trafficWarnings(spec),
+  ];
+  const facts = { name, refusal, service: changed, warnings };
+  // A service without a change stays as it is, even in a paused update.
+  if (existing !== undefined && sameServiceSpec(spec, existing.spec)) {
+    const { specVersion, updateStatus, previousSpec } = existing;
+    const unchanged = { ...changed, specVersion, updateStatus, previousSpec };
+    return { ...facts, ...steps(unchanged, tasks, nodes, context) };
+  }
+  const staying = stayingTasks(changed, tasks, nodes);
+  const next = steps(changed, [...staying], nodes, context);
+  const replaced = live.filter((task) => !staying.has(task)).map(({ id }) => id);
+  return { ...facts, ...next, stopping: [...next.stopping, ...replaced] };
+}
+
+function steps(
+  service: Service,
+  present: readonly Task[],
+  nodes: Parameters<typeof reconcileService>[2],
+  context: DecisionContext,
+): Pick<Preview, "kept" | "waiting" | "stopping"> {
+  const actions = reconcileService(service, present, nodes, context);
+  const stopped = new Set(
+    actions.flatMap((action) =>
+      action.kind === "setDesired" && atLeast(action.desired, "SHUTDOWN") ? [action.taskId] : [],
+    ),
+  );
+  const stays = present.filter(
+    (task) => !stopped.has(task.id) && !atLeast(task.desiredState, "SHUTDOWN"),
+  );
+  const created = actions.flatMap((action) =>
+    action.kind === "createTask" ? [allocated(service, action.task)] : [],
+  );
+  const isPlaced = (task: Task): boolean => atLeast(task.status?.state ?? "NEW", "ASSIGNED");
+  return {
+    kept: stays.filter(isPlaced),
+    waiting: [
+      ...stays.filter((task) => !isPlaced(task)).map((task) => allocated(service, task)),
+      ...created,
+    ].filter(needsScheduling),
+    stopping: [...stopped],
+  };
+}
+
+// Returns the task as the allocator would, ready for the scheduler.
+function allocated(service: Service, task: Task): Task {
+  const endpoint = { spec: service.spec?.endpoint ?? null, ports: [], virtualIps: [] };
+  const { status } = task;
+  return {
+    ...task,
+    endpoint: task.endpoint ?? endpoint,
+    status: status === null ? null : { ...status, state: "PENDING" },
+  };
+}
+
+// No task has this spec version, so tasks are compared by their specs.
+function serviceOf(
+  spec: ServiceSpec,
+  existing: Service | undefined,
+  context: DecisionContext,
+): Service {
+  const specVersion = { index: Number.MAX_SAFE_INTEGER };
+  if (existing !== undefined) {
+    // A scheduled job is shown as it will be in its next run.
+    const jobStatus = existing.jobStatus && { ...existing.jobStatus, startedAs: null };
+    return {
+      ...existing,
+      spec,
+      previousSpec: existing.spec,
+      specVersion,
+      updateStatus: null,
+      jobStatus,
+    };
+  }
+  const jobStatus = { jobIteration: { index: 0 } };
+  return codec.decode(codec.encode({ id: context.newId(), spec, specVersion, jobStatus }));
+}
+
+function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string, templates: Budget): string {
+  try {
+    validateServiceSpec(withFileIds(spec), templates);
+    admitService(view, spec, view.get("service", ownId)?.spec);
+    checkFileNames(view, spec, view.get("service", ownId)?.spec);
+    checkPublishedPorts(view, spec, ownId);
+    checkRouteClaims(view, spec, ownId, true);
+    checkChangedDrivers(view, { id: ownId, spec }, view.get("service", ownId)?.spec ?? null);
+    checkServiceEdit(view, spec);
+    return "";
+  } catch (error) {
+    return errorMessage(error);
+  }
+}
+
+// Secrets and configs that do not exist yet have no ids.
+function withFileIds(spec: ServiceSpec): ServiceSpec {
+  const { task } = spec;
+  if (task === null || task.container === null) return spec;
+  const secrets = task.container.secrets.map((ref) => ({
+    ...ref,
+    secretId: ref.secretId || "new",
+  }));
+  const configs = task.container.configs.map((ref) => ({
+    ...ref,
+    configId: ref.configId || "new",
+  }));
+  return { ...spec, task: { ...task, container: { ...task.container, secrets, configs } } };
+}
+
+// Uses ids for existing networks, as the store does.
+function withNetworkIds(view: StoreView, spec: ServiceSpec): ServiceSpec {
+  if (spec.task === null) return spec;
+  const networks = spec.task.networks.map((attachment) => ({
+    ...attachment,
+    target: tryResolve(view, "network", attachment.target)?.id ?? attachment.target,
+  }));
+  return { ...spec, task: { ...spec.task, networks } };
+}
+
+function resultOf(
+  { name, refusal, warnings, kept, waiting }: Preview,
+  nodeOf: ReadonlyMap<string, string>,
+  reasonOf: ReadonlyMap<string, string>,
+  hostnames: ReadonlyMap<string, string>,
+): Omit<DryRunService, "volumeNotes"> {
+  const placed = (task: Task, nodeId: string, isKept: boolean): DryRunTask => ({
+    slot: task.slot,
+    nodeId,
+    hostname: hostnames.get(nodeId) ?? nodeId,
+    kept: isKept,
+  });
+  const tasks = [
+    ...kept.map((task) => placed(task, task.nodeId, true)),
+    ...waiting.flatMap((task) => {
+      const nodeId = nodeOf.get(task.id);
+      return nodeId === undefined ? [] : [placed(task, nodeId, false)];
+    }),
+  ].sort((a, b) => a.slot - b.slot || (a.hostname < b.hostname ? -1 : 1));
+  const counts = new Map<string, number>();
+  for (const { id } of waiting) {
+    const reason = reasonOf.get(id);
+    if (reason !== undefined) counts.set(reason, (counts.get(reason) ?? 0) + 1);
+  }
+  const unplaced = [...counts].map(([explanation, count]) => ({ count, explanation }));
+  return { name, tasks, unplaced, refusal, warnings: [...warnings] };
+}
+
+function changedSecrets(view: StoreView, secrets: readonly SecretSpec[]): string[] {
+  return secrets.flatMap(({ annotations, data }) => {
+    const name = annotations?.name ?? "";
+    const current = view.byName("secret", name)?.spec?.data;
+    return current === undefined || Buffer.compare(current, data) === 0 ? [] : [name];
+  });
+}
+
+function hostnameOf(node: Node): string {
+  return node.description?.hostname ?? node.id;
+}

@@ -1,0 +1,37 @@
+import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { removeNetwork } from "../../../manager/control/networks.ts";
+import { removeFile } from "../../../manager/control/secrets-and-configs.ts";
+import { removeService } from "../../../manager/control/services.ts";
+import { agreedNowMs } from "../../../model/agreed-time.ts";
+import { toTimestamp } from "../../../model/time.ts";
+import { requestEnd } from "../stacks/expiry/admit.ts";
+import type { Removals } from "../stacks/expiry/end-reconciler.ts";
+
+/** The end of a stack gets the checks of single requests. */
+export const removals: Removals = {
+  service: removeService,
+  network: removeNetwork,
+  file: removeFile,
+};
+
+/** Control methods for the stacks that the leader removes. */
+export function expiryMethods(
+  deps: ControlDeps,
+): Pick<ControlMethods, "listExpiries" | "endStack"> {
+  const { store, readBarrier, clock } = deps;
+  return {
+    async listExpiries() {
+      await readBarrier();
+      const nowMs = agreedNowMs(store.view(), clock.now());
+      const expiries = [...store.view().all("expiry")].map((one) => ({
+        ...one,
+        at: one.at ?? toTimestamp(nowMs + one.lifetimeMs),
+      }));
+      return { expiries };
+    },
+    async endStack({ stack }) {
+      await store.update((tx) => requestEnd(tx, stack));
+      return {};
+    },
+  };
+}

@@ -1,0 +1,41 @@
+import { must } from "../../../base/assert.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import { isPendingDelete } from "../../../manager/common/resolve.ts";
+import { checkVariables } from "../../../manager/control/service-references.ts";
+import type { Transaction } from "../../../store/store-view.ts";
+import { type FileTable, withFileIds } from "../stacks/file-versions/references.ts";
+import { fileName, versionsOf } from "../stacks/file-versions/versions.ts";
+
+/**
+ * Updates the `chosen` services that use another version of the same name to the version `id`. Returns them, and those
+ * that were not chosen. A job does not run again for this: its next run has the new version.
+ */
+export function rollOut(
+  tx: Transaction,
+  table: FileTable,
+  id: string,
+  isChosen: (service: Service) => boolean,
+): { readonly updated: Service[]; readonly kept: Service[] } {
+  const name = fileName(must(tx.get(table, id), `the ${table}`));
+  const others = new Set(versionsOf(tx, table, name).map((version) => version.id));
+  others.delete(id);
+  const found = [...others].flatMap((other) =>
+    table === "secret" ? tx.servicesUsingSecret(other) : tx.servicesUsingConfig(other),
+  );
+  const users = [...new Set(found)].filter((service) => !isPendingDelete(service));
+  const updated = users.filter(isChosen);
+  for (const service of updated) {
+    const before = must(service.spec, "the service's spec");
+    const spec = withFileIds(before, table, ([used]) => (others.has(used) ? id : used));
+    checkVariables(tx, spec);
+    tx.update("service", {
+      ...service,
+      spec,
+      specVersion: null,
+      previousSpec: before,
+      previousSpecVersion: service.specVersion,
+      updateStatus: null,
+    });
+  }
+  return { updated, kept: users.filter((service) => !updated.includes(service)) };
+}

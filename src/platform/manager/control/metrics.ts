@@ -1,0 +1,53 @@
+import { must } from "../../../base/assert.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import { resolve } from "../../../manager/common/resolve.ts";
+import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { stackOfSpec } from "../../../model/releases.ts";
+import { hostnameOf } from "../../../model/volumes/copies.ts";
+import { queryCurves } from "../monitoring/history/curves/query-curves.ts";
+import { recentMeans } from "../monitoring/history/curves/recent-means.ts";
+import type { ClusterMetrics } from "../monitoring/metrics/cluster-metrics.ts";
+import { currentRows } from "../monitoring/metrics/current-rows.ts";
+import { judgeService } from "../standing/judge-service.ts";
+
+/** The control methods that read the leader's metrics. */
+export function metricsMethods(
+  deps: ControlDeps,
+): Pick<ControlMethods, "getMetrics" | "getMetricsHistory" | "getCurves"> {
+  const leadersMetrics = async (): Promise<ClusterMetrics> => {
+    await deps.readBarrier();
+    const metrics = deps.metrics?.();
+    if (metrics !== undefined) return metrics;
+    throw new ClusterError("UNAVAILABLE", "the leader has only just been elected; try again");
+  };
+  const record = () => must(deps.curves, "the record of curves");
+  return {
+    getCurves: (request) => queryCurves(record(), request),
+    async getMetrics({ serviceRef, nodeRef, withTasks }) {
+      const metrics = await leadersMetrics();
+      const view = deps.store.view();
+      const serviceId = serviceRef && resolve(view, "service", serviceRef).id;
+      const nodeId = nodeRef && resolve(view, "node", nodeRef).id;
+      const stateOf = (service: Service) =>
+        judgeService(deps.store.view(), service, deps.clock.now()).state;
+      return await currentRows(metrics, { serviceId, nodeId }, withTasks, stateOf);
+    },
+    async getMetricsHistory({ kind, ref, seconds }) {
+      if (kind !== "node" && kind !== "service" && kind !== "task") {
+        throw new ClusterError("INVALID_ARGUMENT", "only nodes, services and tasks have metrics");
+      }
+      const metrics = await leadersMetrics();
+      const view = deps.store.view();
+      const spanMs = seconds * 1_000;
+      if (kind === "task") return metrics.taskHistory(resolve(view, kind, ref).id, spanMs);
+      if (kind === "node") {
+        const name = hostnameOf(resolve(view, kind, ref));
+        return await recentMeans(record(), { kind, name, stack: "" }, spanMs);
+      }
+      const { spec } = resolve(view, kind, ref);
+      const name = spec?.annotations?.name ?? "";
+      return await recentMeans(record(), { kind, name, stack: stackOfSpec(spec) }, spanMs);
+    },
+  };
+}

@@ -1,0 +1,89 @@
+import { ClusterError } from "../../../base/errors.ts";
+import type { Webhook } from "../../../gen/skep/Webhook.ts";
+import { required, resolve } from "../../../manager/common/resolve.ts";
+import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { requireFeature } from "../../../model/features/availability.ts";
+import { features } from "../../../model/features/features.ts";
+import { toTimestamp } from "../../../model/time.ts";
+import { saveHeartbeatError } from "../health/alerts/heartbeat.ts";
+import { callHeartbeat, postMessage } from "../health/alerts/post-message.ts";
+import { nextWebhook, noWebhook, withoutSecret } from "../health/alerts/webhook-setting.ts";
+import { listProblems } from "../health/problems/find-problems.ts";
+
+type Methods = "listProblems" | "listFailures" | `${"get" | "set" | "unset" | "test"}Webhook`;
+
+/** Control methods for the cluster's problems, its webhook, and the failures of services. */
+export function problemMethods({
+  store,
+  readBarrier,
+  clock,
+  proxies,
+}: ControlDeps): Pick<ControlMethods, Methods> {
+  const shown = () => {
+    const webhook = store.view().cluster()?.webhook;
+    if (!webhook) throw noWebhook();
+    return { webhook: withoutSecret(webhook) };
+  };
+  const testMessage = async (tested: Webhook): Promise<void> => {
+    const note = "this is a test; problems of the swarm will be told here";
+    const error = await postMessage(tested, { begun: [], over: [], note }, { clock, proxies });
+    if (error !== "") {
+      throw new ClusterError("FAILED_PRECONDITION", `the webhook took no message: ${error}`);
+    }
+    await store.update((tx) => {
+      const cluster = tx.cluster();
+      if (cluster?.webhook?.url !== tested.url) return;
+      const webhook = { ...cluster.webhook, error, deliveredAt: toTimestamp(clock.now()) };
+      tx.update("cluster", { ...cluster, webhook });
+    });
+  };
+  return {
+    async listProblems() {
+      await readBarrier();
+      return { problems: await listProblems(store.view(), clock) };
+    },
+    async listFailures({ ref }) {
+      await readBarrier();
+      return resolve(store.view(), "service", ref).failures ?? { records: [] };
+    },
+    async getWebhook() {
+      await readBarrier();
+      return shown();
+    },
+    async setWebhook(request) {
+      let answer: Webhook | null = null;
+      await store.update((tx) => {
+        const { webhook: present, ...cluster } = required(tx.cluster() ?? null, "the cluster");
+        const webhook = nextWebhook(present ?? undefined, request);
+        requireFeature(tx, "webhook", "the webhook");
+        if (features.heartbeat.cluster?.({ ...cluster, webhook }))
+          requireFeature(tx, "heartbeat", "the webhook");
+        tx.update(
+          "cluster",
+          webhook.url || webhook.heartbeatUrl ? { ...cluster, webhook } : cluster,
+        );
+        answer = withoutSecret(webhook);
+      });
+      return { webhook: answer };
+    },
+    async unsetWebhook() {
+      await store.update((tx) => {
+        const { webhook, ...cluster } = required(tx.cluster() ?? null, "the cluster");
+        if (webhook) tx.update("cluster", cluster);
+      });
+      return { webhook: null };
+    },
+    async testWebhook() {
+      await readBarrier();
+      const tested = store.view().cluster()?.webhook;
+      if (!tested) throw noWebhook();
+      if (tested.url) await testMessage(tested);
+      if (!tested.heartbeatUrl) return shown();
+      const missed = await callHeartbeat(tested.heartbeatUrl, { clock, proxies });
+      await saveHeartbeatError(store, tested.heartbeatUrl, missed);
+      if (missed)
+        throw new ClusterError("FAILED_PRECONDITION", `the heartbeat URL took no call: ${missed}`);
+      return shown();
+    },
+  };
+}

@@ -1,0 +1,55 @@
+import { must } from "../../../base/assert.ts";
+import { writeNewNetwork } from "../../../manager/control/networks.ts";
+import { settingWarnings } from "../../../manager/control/service-notes.ts";
+import {
+  imageAndPortWarnings,
+  writeNewService,
+  writeRemoval,
+  writeUpdate,
+} from "../../../manager/control/write-service.ts";
+import { validateNetworkSpec } from "../../../model/validate/network.ts";
+import { validateServiceSpec } from "../../../model/validate/service.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { Holdings } from "../images/holdings.ts";
+import type { Writes } from "../releases/writes.ts";
+import { routeWarnings } from "../routes/route-warnings.ts";
+import { rollOut } from "./file-rollout.ts";
+
+const origin = { isReleased: true };
+
+/** The writes for releases, with the checks and warnings that a single request gets. */
+export function releaseWrites(): Writes {
+  const holdings = new Holdings();
+  const warningsOf = (view: StoreView, id: string, nowMs: number): string[] => {
+    const service = must(view.get("service", id), "the written service");
+    return [
+      ...imageAndPortWarnings({ view, holdings, nowMs }, service),
+      ...settingWarnings(view, service),
+      ...routeWarnings(view, service, service.previousSpec),
+    ];
+  };
+  return {
+    createNetwork(tx, id, spec) {
+      validateNetworkSpec(spec);
+      writeNewNetwork(tx, id, spec);
+    },
+    createService(tx, id, spec, nowMs) {
+      validateServiceSpec(spec);
+      return [...writeNewService(tx, id, spec, nowMs, origin), ...warningsOf(tx, id, nowMs)];
+    },
+    updateService(tx, service, spec, nowMs) {
+      validateServiceSpec(spec);
+      const warnings = writeUpdate(
+        tx,
+        { ...service, ...origin },
+        { spec, registryAuthFrom: "spec" },
+        nowMs,
+      );
+      return [...warnings, ...warningsOf(tx, service.id, nowMs)];
+    },
+    returnService: (tx, service, previousSpec, nowMs) =>
+      writeUpdate(tx, { ...service, previousSpec }, { spec: null, registryAuthFrom: "" }, nowMs),
+    removeService: writeRemoval,
+    rollOutFile: rollOut,
+  };
+}

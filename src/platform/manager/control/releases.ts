@@ -1,0 +1,145 @@
+import type { Mask } from "../../../api/syntax/variables/mask.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import { newId } from "../../../base/ids.ts";
+import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
+import type { Release } from "../../../gen/skep/Release.ts";
+import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { tryTunnel } from "../../../manager/encryption/try-tunnel.ts";
+import { imageKey } from "../../../model/images/image-key.ts";
+import { isEncrypted } from "../../../model/networks/encrypted-network.ts";
+import { hasSucceeded, isUnderWay, releasesOf } from "../../../model/releases.ts";
+import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import { canServe, Holdings } from "../images/holdings.ts";
+import { acceptRelease } from "../releases/accept.ts";
+import { failed } from "../releases/apply-move.ts";
+import { findRelease } from "../releases/kept.ts";
+import { progressOf } from "../releases/progress.ts";
+import { maskedRelease, stackMask } from "../stacks/variables/hidden.ts";
+import { releaseWrites } from "./release-writes.ts";
+
+type ReleaseMethods = Pick<
+  ControlMethods,
+  | "createRelease"
+  | "listReleases"
+  | "lendLogins"
+  | "cancelRelease"
+  | "removeReleases"
+  | "listBuiltImages"
+>;
+
+/** Control methods for the releases of stacks. */
+export function releaseMethods(deps: ControlDeps): ReleaseMethods {
+  const { store, readBarrier, clock, random } = deps;
+  const holdings = new Holdings();
+  const writes = releaseWrites();
+  return {
+    async createRelease(request) {
+      // A request that changes nothing writes nothing, so it must not rest on an outdated state.
+      await readBarrier();
+      const accept = (tx: Transaction) =>
+        acceptRelease(tx, request, {
+          writes,
+          nowMs: clock.now(),
+          newId: () => newId(random),
+          begin: () => store.begin(),
+        });
+      if (mayEncrypt(store.view(), request)) {
+        const networks = (accept(store.begin()).release?.networks ?? []).flatMap(
+          ({ id, getsEncrypted }) => (getsEncrypted && store.view().get("network", id)) || [],
+        );
+        await tryTunnel(networks, `stack ${request.stack}`, deps);
+      }
+      return request.isDryRun ? accept(store.begin()) : await store.update(accept);
+    },
+    async listReleases({ stack, number, isBrief }) {
+      await readBarrier();
+      const view = store.view();
+      const masks = new Map<string, Mask>();
+      const shown = (release: Release) => {
+        const mask = masks.get(release.stack) ?? stackMask(view, release.stack);
+        masks.set(release.stack, mask);
+        return maskedRelease(isBrief || stack === "" ? withoutContent(release) : release, mask);
+      };
+      if (stack === "") {
+        const all = [...view.all("release")].sort(
+          (a, b) => a.stack.localeCompare(b.stack) || b.number - a.number,
+        );
+        return { releases: all.map(shown), progress: [] };
+      }
+      const releases = releasesOf(view, stack);
+      if (number === 0) return { releases: releases.map(shown), progress: [] };
+      const release = findRelease(releases, stack, number);
+      const progress = release === releases[0] ? progressOf(release, view, clock.now()) : [];
+      return {
+        releases: [shown(release)],
+        progress,
+        hasLentLogins: deps.lentLogins?.has(stack) ?? false,
+      };
+    },
+    async lendLogins({ stack, logins }) {
+      await readBarrier();
+      deps.lentLogins?.lend(stack, logins);
+      return {};
+    },
+    async cancelRelease({ stack, user }) {
+      return await store.update((tx) => {
+        const release = releasesOf(tx, stack).find(isUnderWay);
+        if (release === undefined) {
+          throw new ClusterError("FAILED_PRECONDITION", `stack ${stack} is not being deployed`);
+        }
+        const failure = { message: `it was cancelled by ${user}`, taskId: "" };
+        if (release.failure === null) tx.update("release", failed(release, failure, clock.now()));
+        return { number: release.number };
+      });
+    },
+    async removeReleases({ stack }) {
+      await store.update((tx) => {
+        for (const { id } of releasesOf(tx, stack)) tx.remove("release", id);
+      });
+      return {};
+    },
+    async listBuiltImages({ stack }) {
+      await readBarrier();
+      const view = store.view();
+      const releases = releasesOf(view, stack);
+      const steps = [
+        ...releases.filter(hasSucceeded),
+        ...releases.filter((one) => !hasSucceeded(one)),
+      ].flatMap((one) => one.steps);
+      const keys = new Map(
+        steps.map(({ buildKey, image }) => [
+          `${buildKey} ${image}`,
+          { key: buildKey, reference: image },
+        ]),
+      );
+      const images = [...keys.values()].flatMap(({ key, reference }) => {
+        const copies =
+          key === "" ? [] : holdings.find(view.all("node"), imageKey(reference).digest);
+        const served = copies.find(({ node }) => canServe(node));
+        return served === undefined
+          ? []
+          : { key, reference, architecture: served.image.architecture };
+      });
+      return { images };
+    },
+  };
+}
+
+// Spares most releases a further trial.
+function mayEncrypt(view: StoreView, request: CreateReleaseRequest): boolean {
+  const specs = request.isRollback
+    ? releasesOf(view, request.stack).flatMap(({ networks }) => networks.map(({ spec }) => spec))
+    : request.networks;
+  return specs.some((spec) => {
+    const present = view.byName("network", spec?.annotations?.name ?? "");
+    return present !== undefined && !isEncrypted(present) && isEncrypted({ spec });
+  });
+}
+
+function withoutContent(release: Release): Release {
+  return {
+    ...release,
+    origin: release.origin && { ...release.origin, compose: "" },
+    steps: release.steps.map((step) => ({ ...step, spec: null, before: null })),
+  };
+}

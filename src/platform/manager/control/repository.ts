@@ -1,0 +1,80 @@
+import { ClusterError } from "../../../base/errors.ts";
+import type { RepositoryStatus } from "../../../gen/skep/RepositoryStatus.ts";
+import { required } from "../../../manager/common/resolve.ts";
+import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { requireFeature } from "../../../model/features/availability.ts";
+import { toTimestamp } from "../../../model/time.ts";
+import { retriedNow, withoutLast } from "../data/backups/health/compare.ts";
+import { statusOf, writeBackups, writeStatus } from "../data/backups/health/health-job.ts";
+import { noRepository } from "../data/repository/no-repository.ts";
+import { recordImages } from "../images/saved/record-images.ts";
+
+/** Control methods for the repository. They only write the store: the caller and the leader's loop run restic. */
+export function repositoryMethods({
+  store,
+  clock,
+}: ControlDeps): Pick<
+  ControlMethods,
+  "setRepository" | "requestClusterBackup" | "requestRepositoryCheck"
+> {
+  return {
+    async setRepository({ repository: wanted, secretIds }) {
+      await store.update((tx) => {
+        const { repository: present, ...cluster } = required(tx.cluster() ?? null, "the cluster");
+        if (wanted === null) {
+          if (present) tx.update("cluster", cluster);
+          writeBackups(tx, ({ missing: _missing, expiry: _expiry, ...rest }) => rest);
+          return;
+        }
+        requireFeature(tx, "backups", "the repository");
+        if (secretIds.some((id) => tx.get("secret", id) === undefined)) {
+          throw new ClusterError(
+            "ABORTED",
+            "a secret of the repository was removed meanwhile: try again",
+          );
+        }
+        // The counters go on, because a request may be waiting for its answer.
+        const answeredRequests = present?.status?.answeredRequests ?? 0;
+        const status =
+          present?.id === wanted.id ? present.status : newStatus(answeredRequests, clock.now());
+        const repository = { ...wanted, status, requests: present?.requests ?? 0 };
+        tx.update("cluster", { ...cluster, repository });
+        // The leader's next survey finds out which backups another repository has.
+        writeBackups(tx, (backups) =>
+          retriedNow(present?.id === wanted.id ? backups : withoutLast(backups)),
+        );
+      });
+      return {};
+    },
+    async requestRepositoryCheck({ repairs, forgets }) {
+      await store.update((tx) => {
+        if (!tx.cluster()?.repository) throw noRepository();
+        requireFeature(tx, "agreed-time", "the repository");
+        const running = statusOf(tx)?.checkOrder;
+        if (!running) writeStatus(tx, { checkOrder: { repairs, forgets } });
+        else if (running.repairs !== repairs || running.forgets !== forgets) {
+          throw new ClusterError(
+            "FAILED_PRECONDITION",
+            'another check or repair is running: try again when "skep swarm repository show" no longer shows it',
+          );
+        }
+      });
+      return {};
+    },
+    async requestClusterBackup() {
+      await store.update((tx) => {
+        const cluster = tx.cluster();
+        if (!cluster?.repository) throw noRepository();
+        const repository = { ...cluster.repository, requests: cluster.repository.requests + 1 };
+        tx.update("cluster", { ...cluster, repository });
+        recordImages(tx, clock.now());
+      });
+      return {};
+    },
+  };
+}
+
+function newStatus(answeredRequests: number, nowMs: number): RepositoryStatus {
+  const none = { backupAt: null, snapshotId: "", digest: "", backupError: "", pruneError: "" };
+  return { ...none, prunedAt: toTimestamp(nowMs), answeredRequests };
+}

@@ -1,0 +1,66 @@
+import { routeName } from "../../../api/syntax/routes/route-text.ts";
+import { sleep } from "../../../base/clock.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import { required } from "../../../manager/common/resolve.ts";
+import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { isRouted } from "../../../model/routes/service-routes.ts";
+import { usageIntervalMs } from "../../../model/usage.ts";
+import { listRoutes } from "../routes/list-routes.ts";
+import { planMaintenance } from "../routes/plan-maintenance.ts";
+import { listProxies, routeWarnings } from "../routes/route-warnings.ts";
+
+/** The answer to a cluster's first route waits this long for the nodes to say whether they can serve it. */
+const reportWaitMs = 3_000;
+const pollMs = 50;
+
+/** The control methods behind `skep route`. */
+export function routeMethods({
+  store,
+  readBarrier,
+  clock,
+  metrics,
+  routeTopOrders,
+}: ControlDeps): Pick<ControlMethods, "listRoutes" | "getRouteTop" | "setMaintenance"> {
+  return {
+    async listRoutes({ withTraffic }) {
+      await readBarrier();
+      const answer = listRoutes(store.view(), clock.now());
+      const records = withTraffic ? metrics?.()?.traffic.routes : undefined;
+      for (const listed of answer.routes) {
+        const { serviceId, route } = listed;
+        const traffic =
+          route && records?.trafficOf(serviceId, routeName(route), usageIntervalMs / 1_000);
+        if (traffic) listed.traffic = traffic;
+      }
+      return answer;
+    },
+    async getRouteTop(order) {
+      await readBarrier();
+      const orders = routeTopOrders?.();
+      if (orders === undefined) throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
+      return orders.check(order);
+    },
+    async setMaintenance(request) {
+      await store.update((tx) => {
+        const cluster = required(tx.cluster() ?? null, "the cluster");
+        const sites = planMaintenance(tx, request);
+        if (request.isOn || cluster.maintenance)
+          tx.update("cluster", { ...cluster, maintenance: { sites } });
+      });
+      return {};
+    },
+  };
+}
+
+/** The warnings about the routes of a service that has just been written. */
+export async function awaitRouteWarnings(
+  service: Service | null,
+  { store, clock }: ControlDeps,
+): Promise<string[]> {
+  if (service === null || !isRouted(service.spec)) return [];
+  const isAwaited = () => listProxies(store.view()).some(({ status }) => status === null);
+  const endMs = clock.monotonic() + (isRouted(service.previousSpec) ? 0 : reportWaitMs);
+  while (clock.monotonic() < endMs && isAwaited()) await sleep(clock, pollMs);
+  return routeWarnings(store.view(), service, service.previousSpec);
+}

@@ -1,0 +1,94 @@
+import { isDeepStrictEqual } from "node:util";
+import { parsePublicKey } from "../../../../api/syntax/users/public-keys.ts";
+import { parseRights } from "../../../../api/syntax/users/rights.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import type { ChangeUserRequest } from "../../../../gen/skep/ChangeUserRequest.ts";
+import type { User } from "../../../../gen/skep/User.ts";
+import type { UserKey } from "../../../../gen/skep/UserKey.ts";
+import type { Users } from "../../../../gen/skep/Users.ts";
+
+// A change beyond these is refused. All users are part of each write of the cluster object.
+const keysMax = 20;
+const rightsMax = 100;
+const usersMax = 200;
+const bytesMax = 256 * 1024;
+
+/** Pure: the users after one was added or updated. Adding the same user again changes nothing. */
+export function withUser(before: Users, request: ChangeUserRequest): Users {
+  const { name, isNew } = request;
+  const present = isNew ? before.users.find((one) => one.name === name) : findUser(before, name);
+  const start = (!isNew && present) || { name, rights: [], keys: [] };
+  const user = { name, rights: nextRights(start, request), keys: nextKeys(start, request) };
+  if (isNew && present !== undefined && !isDeepStrictEqual(essenceOf(present), essenceOf(user)))
+    throw new ClusterError("ALREADY_EXISTS", `user ${name} exists; "skep user update" changes it`);
+  const others = before.users.filter((one) => one !== present);
+  const rival = others.find(({ keys }) => keys.some((a) => user.keys.some((b) => a.key === b.key)));
+  if (rival !== undefined)
+    throw invalid(`user ${rival.name} has this key already; each user needs a key of their own`);
+  const after = {
+    ...before,
+    users: [...others, user].sort((a, b) => (a.name < b.name ? -1 : 1)),
+    removedNames: before.removedNames.filter((one) => one !== name),
+  };
+  if (after.users.length > usersMax || Buffer.byteLength(JSON.stringify(after)) > bytesMax)
+    throw invalid(
+      `a swarm has at most ${usersMax} users, with ${bytesMax / 1024} KiB of names, keys and rights; remove some`,
+    );
+  return after;
+}
+
+/** Pure: the users after one was removed. */
+export function withoutUser(before: Users, name: string): Users {
+  const user = findUser(before, name);
+  const users = before.users.filter((one) => one !== user);
+  return { ...before, users, removedNames: [...before.removedNames, name] };
+}
+
+function findUser({ users }: Users, name: string): User {
+  const user = users.find((one) => one.name === name);
+  if (user !== undefined) return user;
+  throw new ClusterError("NOT_FOUND", `the swarm has no user ${name}; "skep user ls" lists them`);
+}
+
+function nextRights({ name, rights }: User, request: ChangeUserRequest): string[] {
+  const read = (texts: readonly string[]) =>
+    limited(texts.flatMap(parseRights), rightsMax, "rights");
+  const start = request.rights.length > 0 ? read(request.rights) : rights;
+  const revoked = read(request.revoked);
+  const absent = revoked.find((right) => !start.includes(right));
+  if (absent !== undefined)
+    throw invalid(`user ${name} has no right "${absent}" to revoke, only ${start.join(", ")}`);
+  const next = new Set([
+    ...start.filter((one) => !revoked.includes(one)),
+    ...read(request.granted),
+  ]);
+  if (next.size === 0)
+    throw invalid(`user ${name} needs a right, such as read; "skep user rm" removes a user`);
+  return limited([...next], rightsMax, "rights");
+}
+
+function nextKeys({ name, keys }: User, request: ChangeUserRequest): UserKey[] {
+  const read = (lines: string[]) => limited(lines, keysMax, "keys").map(parsePublicKey);
+  let next = request.keys.length > 0 ? read(request.keys) : keys;
+  for (const ref of request.removedKeys) {
+    const left = next.filter(({ fingerprint, comment }) => ref !== fingerprint && ref !== comment);
+    if (ref === "" || left.length === next.length)
+      throw invalid(`user ${name} has no key with this fingerprint or name; see "skep user ls"`);
+    next = left;
+  }
+  const byText = new Map([...next, ...read(request.addedKeys)].map((one) => [one.key, one]));
+  return limited([...byText.values()], keysMax, "keys");
+}
+
+function essenceOf({ rights, keys }: User): Set<string> {
+  return new Set([...rights, ...keys.map(({ key }) => key)]);
+}
+
+function limited<T>(items: T[], max: number, noun: string): T[] {
+  if (items.length > max) throw invalid(`a user has at most ${max} ${noun}`);
+  return items;
+}
+
+function invalid(text: string): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", text);
+}

@@ -1,0 +1,46 @@
+import { ClusterError } from "../../../base/errors.ts";
+import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { isFeatureAvailable } from "../../../model/features/availability.ts";
+import { hasSucceeded, isUnderWay, releasesOf } from "../../../model/releases.ts";
+import { hiddenOf, listHidden } from "../stacks/variables/hidden.ts";
+import { checkRevision, revisionOf } from "../stacks/variables/revision.ts";
+import { admitChange, storedImports, writeChange } from "../stacks/variables/stored.ts";
+
+type VariableMethods = Pick<
+  ControlMethods,
+  "getVariables" | "changeVariables" | "listHiddenValues"
+>;
+
+/** Control methods for the variables of stacks. */
+export function variableMethods({ store, readBarrier, clock }: ControlDeps): VariableMethods {
+  return {
+    async getVariables({ stack }) {
+      await readBarrier();
+      const view = store.view();
+      const { number = 0, origin } = releasesOf(view, stack).find(hasSucceeded) ?? {};
+      return {
+        variables: view.get("variables", stack)?.variables ?? [],
+        ...(isFeatureAvailable(view, "env-files") && { imports: storedImports(view, stack) }),
+        revision: revisionOf(view, stack),
+        release: number,
+        inputs: origin?.inputs ?? null,
+        compose: origin?.inputs ? "" : (origin?.compose ?? ""),
+        hidden: hiddenOf(view, stack).values,
+      };
+    },
+    async changeVariables(change) {
+      await store.update((tx) => {
+        // The release may store variables at its end, and these were checked against the present ones.
+        if (releasesOf(tx, change.stack).some(isUnderWay)) {
+          const message = `stack ${change.stack} is being deployed; try again when that has ended`;
+          throw new ClusterError("FAILED_PRECONDITION", message);
+        }
+        checkRevision(tx, change);
+        admitChange(tx, change);
+        writeChange(tx, change, clock.now());
+      });
+      return {};
+    },
+    listHiddenValues: async () => listHidden(store.view()),
+  };
+}

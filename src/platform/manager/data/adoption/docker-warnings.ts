@@ -1,0 +1,46 @@
+import { posix } from "node:path";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import { desiredReplicas } from "../../../../model/service-mode.ts";
+import { stackLabel } from "../../../../model/validate/annotations.ts";
+import { allows } from "../../../../model/volumes/allowed-nodes.ts";
+import { copiesOf } from "../../../../model/volumes/copies.ts";
+import type { VolumeService } from "../../../../model/volumes/sharing.ts";
+import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import { listOf, unfinishedNote } from "../../../../model/volumes/volume-notes.ts";
+
+/** Volumes with a name for each slot are looked at for so many. */
+const slotsMax = 10;
+
+/** Pure: warns if the service would miss data that Docker has, or would talk to Docker. */
+export function dockerWarnings(nodes: readonly Node[], service: VolumeService): string[] {
+  return [...missedVolumes(nodes, service), ...mountedSockets(nodes, service)];
+}
+
+function missedVolumes(nodes: readonly Node[], service: VolumeService): string[] {
+  const slots = Math.max(1, Math.min(slotsMax, desiredReplicas(service)));
+  const names = Array.from({ length: slots }, (_, at) => taskOfSlot(service, at + 1))
+    .flatMap(namedVolumesOf)
+    .map(({ name }) => name);
+  const project = service.spec?.annotations?.labels[stackLabel] ?? "PROJECT";
+  return [...new Set(names)].flatMap((name) => {
+    const copies = copiesOf(nodes, name).filter(({ copy }) => copy.state !== "COPY_ASIDE");
+    const unfinished = copies.find(({ copy }) => copy.unfinishedAdoption);
+    if (unfinished !== undefined) return unfinishedNote(name, unfinished);
+    const hosts = nodes.filter(({ description }) => description?.docker?.volumes.includes(name));
+    if (hosts.length === 0 || copies.some(({ copy }) => !copy.isEmpty)) return [];
+    return `volume ${name} begins empty, though Docker has one of that name with data on ${listOf(hosts)}: "skep adopt ${project}" copies it, if no task has used the empty one`;
+  });
+}
+
+function mountedSockets(nodes: readonly Node[], { spec }: VolumeService): string[] {
+  return (spec?.task?.container?.mounts ?? []).flatMap(({ type, source }) => {
+    if (type !== "BIND") return [];
+    const hosts = nodes
+      .filter(({ description }) =>
+        description?.docker?.socketPaths.includes(posix.normalize(source)),
+      )
+      .filter((node) => allows(spec?.task ?? null, node));
+    if (hosts.length === 0) return [];
+    return `service ${spec?.annotations?.name} mounts ${source}, which on ${listOf(hosts)} leads to Docker and not to Skep: mount /var/run/skep.sock there instead`;
+  });
+}

@@ -1,0 +1,127 @@
+import { ClusterError } from "../../../../base/errors.ts";
+import type { GetBackupStatusResponse } from "../../../../gen/skep/GetBackupStatusResponse.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { RestoreVolumeRequest } from "../../../../gen/skep/RestoreVolumeRequest.ts";
+import type { SavedVolume } from "../../../../gen/skep/SavedVolume.ts";
+import type { TransferResponse } from "../../../../gen/skep/TransferResponse.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { refusesBackups } from "../../../../model/backups/backup-labels.ts";
+import { toTimestamp } from "../../../../model/time.ts";
+import { stackLabel } from "../../../../model/validate/annotations.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
+import { completeObject } from "../../../../store/object-codecs.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+import { noRepositoryText } from "../repository/no-repository.ts";
+import { listVolumes } from "../volumes/list-volumes.ts";
+import { noSuchVolume } from "../volumes/remove-volumes.ts";
+import { checkIdle, startTransfer, type TransferContext } from "../volumes/start-transfer.ts";
+import { usersOf } from "../volumes/volume-tasks.ts";
+import { backupObstacle } from "./backup-obstacle.ts";
+import { companionsOf } from "./companions.ts";
+import { dueMsOf, noBackups, reportOf } from "./plan-backup.ts";
+import { restoreTarget } from "./restore-target.ts";
+
+// What users ask for. Each function throws NOT_FOUND, INVALID_ARGUMENT or FAILED_PRECONDITION before it changes anything.
+
+const volumeIdForm = /^[a-zA-Z0-9][\w.-]{0,254}(@[a-zA-Z0-9][\w.-]{0,254})?$/;
+
+/** Asks for a backup, and returns its id. One that runs already may show an earlier instant, so this one follows it. */
+export function requestBackup(tx: Transaction, ref: string, newId: () => string): string {
+  const volume = trackedVolume(tx, ref);
+  const obstacle = backupObstacle(tx, volume);
+  if (obstacle !== undefined)
+    throw refusal(`volume ${ref} cannot be backed up: ${obstacle.reason}`);
+  const backups = volume.backups ?? noBackups;
+  if (backups.requestedId !== "") return backups.requestedId;
+  const requestedId = newId();
+  tx.update("volume", { ...volume, backups: { ...backups, requestedId } });
+  return requestedId;
+}
+
+/** Pure: the state of a volume's backups, with the progress of the running one. */
+export function backupStatus(view: StoreView, ref: string): GetBackupStatusResponse {
+  const volume = trackedVolume(view, ref);
+  const backups = volume.backups ?? noBackups;
+  const node = view.get("node", backups.run?.nodeId ?? "");
+  const dueMs = dueMsOf(view, volume);
+  return {
+    backups,
+    report: (backups.run && reportOf(view, backups.run)) ?? null,
+    hostname: node === undefined ? "" : hostnameOf(node),
+    nextAt: dueMs === undefined ? null : toTimestamp(dueMs),
+  };
+}
+
+/** Begins the restore of a volume, and of those companions that tasks still write together with it. */
+export function requestRestore(
+  tx: Transaction,
+  request: Omit<RestoreVolumeRequest, "node">,
+  wanted: Node | undefined,
+  context: TransferContext,
+): TransferResponse {
+  for (const { ref, snapshotId } of [request, ...request.companions]) {
+    if (volumeIdForm.test(ref) && /^[\da-f]{64}$/.test(snapshotId)) continue;
+    const text = `volume ${JSON.stringify(ref.slice(0, 300))}: the name or the backup's id is not valid`;
+    throw new ClusterError("INVALID_ARGUMENT", text);
+  }
+  if (!tx.cluster()?.repository) throw refusal(noRepositoryText);
+  const [name = ""] = request.ref.split("@");
+  const volume =
+    tx.get("volume", request.ref) ?? completeObject("volume", { id: request.ref, name });
+  checkIdle(tx, volume);
+  const all = [request, ...(request.alone ? [] : restoredWith(tx, volume, request.companions))];
+  const diskBytes = all.reduce((sum, one) => sum + one.diskBytes, 0);
+  const node = restoreTarget(tx, volume, diskBytes, wanted, request.isFromOther);
+  const transferId = context.newId();
+  for (const { ref, snapshotId } of all) {
+    startTransfer(tx, ref, { kind: "TRANSFER_RESTORE", node, snapshotId }, context, transferId);
+    if (request.stack) returnToOwner(tx, ref, request.stack);
+  }
+  return { transferId, volumeIds: all.map(({ ref }) => ref) };
+}
+
+// A volume that was removed returns to its stack.
+function returnToOwner(tx: Transaction, id: string, stack: string): void {
+  const volume = tx.get("volume", id);
+  if (volume === undefined || volume.home !== null || declaredOwnerOf(volume) !== "") return;
+  const own = { [stackLabel]: stack };
+  tx.update("volume", {
+    ...volume,
+    owner: { stack, claim: "CLAIM_LABEL" },
+    labels: { ...volume.labels, ...own },
+    ownLabels: { ...volume.ownLabels, ...own },
+  });
+}
+
+function restoredWith(
+  view: StoreView,
+  volume: Volume,
+  saved: readonly SavedVolume[],
+): SavedVolume[] {
+  const isUnused = (one: Volume | undefined) => !one || usersOf(view, one).length === 0;
+  // Users often remove a stack before they restore its data.
+  if (isUnused(volume)) return saved.filter(({ ref }) => isUnused(view.get("volume", ref)));
+  return companionsOf(view, volume, "written").flatMap(({ id, home, labels }) => {
+    const found = saved.find(({ ref }) => ref === id);
+    if (found !== undefined || !home?.copyId || refusesBackups(labels)) return found ?? [];
+    throw refusal(
+      `a task writes volume ${volume.id} together with volume ${id}, which this backup does not have: choose another, or add --alone to restore only this volume`,
+    );
+  });
+}
+
+/** The record of a volume that can have backups. */
+export function trackedVolume(view: StoreView, ref: string): Volume {
+  const volume = view.get("volume", ref);
+  const [listed] = ref === "" ? [] : listVolumes(view, ref);
+  if (volume !== undefined && listed?.policy !== "cache") return volume;
+  if (listed === undefined) throw noSuchVolume(ref);
+  throw refusal(
+    `volume ${ref} has no backups, because its policy is ${listed.policy}: only local volumes that stay with their tasks are backed up`,
+  );
+}
+
+function refusal(text: string): ClusterError {
+  return new ClusterError("FAILED_PRECONDITION", text);
+}

@@ -1,0 +1,142 @@
+import { sleep } from "../../../../../base/clock.ts";
+import { errorMessage } from "../../../../../base/errors.ts";
+import type { Findings } from "../../../../../base/restic/findings.ts";
+import type { Snapshot } from "../../../../../base/restic/output.ts";
+import type { DamagedSnapshot } from "../../../../../gen/skep/DamagedSnapshot.ts";
+import type { RepositoryDamage } from "../../../../../gen/skep/RepositoryDamage.ts";
+import type { RepositoryStatus } from "../../../../../gen/skep/RepositoryStatus.ts";
+import { isReceipt, tagOf } from "../../../../../model/backups/snapshot-tags.ts";
+import { toTimestamp } from "../../../../../model/time.ts";
+import type { StoreView } from "../../../../../store/store-view.ts";
+import { clusterTag } from "../../repository/cluster-snapshots.ts";
+import { backupObstacle } from "../backup-obstacle.ts";
+import type { CheckPlan } from "./check-schedule.ts";
+import { savedAgain } from "./compare.ts";
+import {
+  commit,
+  type HealthJob,
+  saveSwarmAgain,
+  statusOf,
+  writeBackups,
+  writeStatus,
+} from "./health-job.ts";
+
+/** After this time a repair goes on without the new backups. */
+const savingMsMax = 6 * 3_600_000;
+const pollMs = 500;
+/** Further damaged snapshots are only counted. */
+const listedMax = 100;
+
+/** Checks the repository, repairs what it may, and records the outcome. */
+export async function checkRepository(job: HealthJob, plan: CheckPlan): Promise<void> {
+  const checkedAt = toTimestamp(job.nowMs());
+  let outcome: Partial<RepositoryStatus>;
+  try {
+    const found = await findDamage(job, plan);
+    const damage = found ? await repair(job, plan, found) : null;
+    outcome = { checkedAt, checkedPart: plan.lastPart, checkError: "", damage };
+  } catch (error) {
+    job.signal.throwIfAborted();
+    job.log.warn({ err: errorMessage(error) }, "could not check the repository");
+    outcome = { checkError: errorMessage(error) };
+  }
+  await commit(job, (tx) =>
+    writeStatus(tx, { ...outcome, ...(plan.order && { checkOrder: null }) }),
+  );
+}
+
+async function findDamage(
+  { restic, access, signal }: HealthJob,
+  { shares }: CheckPlan,
+): Promise<Findings | undefined> {
+  for (const share of shares) {
+    const check = () => restic.upkeep.check(access, share, { signal });
+    const first = await check();
+    // A prune at the same time makes files look lost, but never changed.
+    const found = first?.packs.length === 0 ? await check() : first;
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+// Resolves with the damage that remains. Without a user's order it removes nothing.
+async function repair(
+  job: HealthJob,
+  { order, shares }: CheckPlan,
+  first: Findings,
+): Promise<RepositoryDamage | null> {
+  const { restic, access, store, log, signal } = job;
+  const call = { signal };
+  const known = statusOf(store.view())?.damage;
+  const isNew =
+    !known ||
+    known.isNew ||
+    first.hasWrongIndex ||
+    known.files.length > 0 ||
+    first.packs.length > 0;
+  const damage = { text: first.text, isNew: false, files: [], snapshots: [], snapshotCount: 0 };
+  if (isNew) await commit(job, (tx) => writeStatus(tx, { damage: { ...damage, isNew } }));
+  log.error({ err: first.text }, "the repository for backups is damaged");
+  await restic.upkeep.rebuildIndex(access, call);
+  const isRead = !isNew || (shares.includes("all") && !first.hasWrongIndex);
+  const found = isRead ? first : await restic.upkeep.check(access, "all", call);
+  if (found === undefined) return null;
+  const changed = await restic.upkeep.filesOf(access, found, call);
+  const files = order?.repairs ? await restic.upkeep.dropFiles(access, changed, call) : changed;
+  // New backups store the lost data again if the volumes still have it, which also mends older backups.
+  if (first.hasWrongIndex || (isNew && files.length === 0)) await saveAllAgain(job);
+  if (files.length > 0) return { ...damage, text: found.text, files };
+  const incomplete = await findIncomplete(job);
+  const removed = incomplete.filter(({ host }) => order?.forgets && host === access.host);
+  await restic.forget(
+    access,
+    removed.map(({ id }) => id),
+    call,
+  );
+  if (removed.length > 0) await commit(job, saveSwarmAgain);
+  const rest = incomplete.filter((one) => !removed.includes(one));
+  if (rest.length === 0 && !(await restic.upkeep.check(access, "none", call))) return null;
+  const snapshots = rest.slice(-listedMax).map((one) => described(one, access.host));
+  return { ...damage, snapshots, snapshotCount: rest.length };
+}
+
+async function saveAllAgain(job: HealthJob): Promise<void> {
+  const { store, clock, signal } = job;
+  await commit(job, (tx) => {
+    writeBackups(tx, (backups) => (backups.result || backups.run ? savedAgain(backups) : backups));
+    saveSwarmAgain(tx);
+  });
+  const untilMs = clock.monotonic() + savingMsMax;
+  while (isSaving(store.view()) && clock.monotonic() < untilMs) await sleep(clock, pollMs, signal);
+}
+
+function isSaving(view: StoreView): boolean {
+  const { repository, savedImages } = view.cluster() ?? {};
+  const savers = [repository?.status, savedImages?.images.length ? savedImages : null];
+  if (savers.some((one) => one && one.answeredRequests < (repository?.requests ?? 0))) return true;
+  return [...view.all("volume")].some(
+    (volume) =>
+      volume.backups?.missing && volume.backups.failures === 0 && !backupObstacle(view, volume),
+  );
+}
+
+async function findIncomplete({ restic, access, signal }: HealthJob): Promise<Snapshot[]> {
+  const all = await restic.snapshots(access, [], { signal });
+  const ids = new Set(
+    await restic.upkeep.incomplete(
+      access,
+      all.map(({ id }) => id),
+      { signal },
+    ),
+  );
+  return all.filter(({ id }) => ids.has(id));
+}
+
+function described(snapshot: Snapshot, ownHost: string): DamagedSnapshot {
+  const { id, timeMs, host, tags, paths } = snapshot;
+  const volume = tagOf(snapshot, "volume");
+  const other = tags.includes(clusterTag) ? "the swarm" : (tags[0] ?? paths[0] ?? "").slice(0, 100);
+  const content =
+    volume === "" ? other : `volume ${volume}${isReceipt(snapshot) ? " (receipt)" : ""}`;
+  return { id, at: toTimestamp(timeMs), content, isForeign: host !== ownHost };
+}

@@ -1,0 +1,102 @@
+import { isDeepStrictEqual } from "node:util";
+import { anySignal } from "../../../../../base/async/any-signal.ts";
+import { sleep } from "../../../../../base/clock.ts";
+import { errorMessage } from "../../../../../base/errors.ts";
+import { clockAheadMs } from "../../../../../model/agreed-time.ts";
+import { backgroundAccess } from "../../repository/access.ts";
+import { checkRepository } from "./check.ts";
+import { nextCheck } from "./check-schedule.ts";
+import { type HealthDeps, type HealthJob, statusOf } from "./health-job.ts";
+import { Survey } from "./survey.ts";
+import { surveyPauseMs } from "./survey-schedule.ts";
+
+export interface HealthLoopDeps extends HealthDeps {
+  readonly nodeId: string;
+  readonly isLeader: () => boolean;
+}
+
+/** Returns the work that is due, given the time since the last has ended. */
+type NextWork = (idleMs: number) => ((job: HealthJob) => Promise<void>) | undefined;
+
+const tickMs = 500;
+
+/** On the leader, surveys and checks the repository. */
+export class HealthLoop {
+  readonly #deps: HealthLoopDeps;
+  readonly #stop = new AbortController();
+  readonly #done: Promise<unknown>;
+  readonly #survey = new Survey();
+  #surveyedFor = "";
+
+  constructor(deps: HealthLoopDeps) {
+    this.#deps = deps;
+    this.#done = Promise.all([
+      this.#repeat((idleMs) => this.#nextSurvey(idleMs)),
+      this.#repeat((idleMs) => this.#nextCheck(idleMs)),
+    ]);
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    await this.#done;
+  }
+
+  #nextSurvey(idleMs: number): ReturnType<NextWork> {
+    const view = this.#deps.store.view();
+    const { id, requests, status } = view.cluster()?.repository ?? {};
+    // A user who sets or checks the repository does not wait for the next survey.
+    const occasion = `${id} ${requests} ${Boolean(status?.checkOrder)}`;
+    if (occasion === this.#surveyedFor && idleMs < surveyPauseMs(view, this.#survey.hasFailed))
+      return undefined;
+    this.#surveyedFor = occasion;
+    return (job) => this.#survey.run(job);
+  }
+
+  #nextCheck(idleMs: number): ReturnType<NextWork> {
+    const plan = nextCheck(statusOf(this.#deps.store.view()) ?? {}, this.#nowMs(), idleMs);
+    return plan && ((job) => checkRepository(job, plan));
+  }
+
+  #nowMs(): number {
+    const { clock, store, nodeId } = this.#deps;
+    return clock.now() - clockAheadMs(store.view(), nodeId);
+  }
+
+  #access(): HealthJob["access"] | undefined {
+    return this.#deps.isLeader() ? backgroundAccess(this.#deps.store.view()) : undefined;
+  }
+
+  async #repeat(next: NextWork): Promise<void> {
+    const { clock, log } = this.#deps;
+    let endedAtMs = Number.NEGATIVE_INFINITY;
+    while (!this.#stop.signal.aborted) {
+      try {
+        await sleep(clock, tickMs, this.#stop.signal);
+        const access = this.#access();
+        const work = access && next(clock.monotonic() - endedAtMs);
+        if (access === undefined || work === undefined) continue;
+        await this.#whileInCharge(access, work);
+      } catch (error) {
+        log.debug({ err: errorMessage(error) }, "a survey or check of the repository was given up");
+      }
+      endedAtMs = clock.monotonic();
+    }
+  }
+
+  async #whileInCharge(
+    access: HealthJob["access"],
+    work: (job: HealthJob) => Promise<void>,
+  ): Promise<void> {
+    const over = new AbortController();
+    const signal = anySignal(this.#stop.signal, over.signal);
+    const watch = async (): Promise<void> => {
+      while (isDeepStrictEqual(this.#access(), access))
+        await sleep(this.#deps.clock, tickMs, signal);
+      over.abort();
+    };
+    watch().catch(() => {}); // The work has ended.
+    await work({ ...this.#deps, access, signal, nowMs: () => this.#nowMs() }).finally(() =>
+      over.abort(),
+    );
+  }
+}

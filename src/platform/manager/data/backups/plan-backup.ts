@@ -1,0 +1,151 @@
+import { backupLabels } from "../../../../api/syntax/volume-labels.ts";
+import { backoffMs } from "../../../../base/async/backoff.ts";
+import type { BackupReport } from "../../../../gen/skep/BackupReport.ts";
+import type { BackupResult } from "../../../../gen/skep/BackupResult.ts";
+import type { BackupRun } from "../../../../gen/skep/BackupRun.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeBackups } from "../../../../gen/skep/VolumeBackups.ts";
+import { clockToleranceMs } from "../../../../model/agreed-time.ts";
+import { hasBackupSchedule, nextBackupMs } from "../../../../model/backups/backup-labels.ts";
+import { timestampMs, toTimestamp } from "../../../../model/time.ts";
+import { hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
+import { homeStateOf } from "../../../../model/volumes/home-state.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { noRepositoryText } from "../repository/no-repository.ts";
+import type { TransferContext } from "../volumes/start-transfer.ts";
+import { backupObstacle } from "./backup-obstacle.ts";
+import { isResting, markIfUnused } from "./resting.ts";
+
+/** The wait before a scheduled backup is tried again doubles with each failure. */
+const retries = { initialMs: 30_000, maxMs: 3_600_000 };
+/** A new volume's first backup does not wait for its schedule, but gives a database this time to set itself up. */
+const firstAfterMs = 5 * 60_000;
+const errorLengthMax = 1_000;
+
+/** The state of a volume that has never had a backup. */
+export const noBackups: VolumeBackups = {
+  lastAt: null,
+  error: "",
+  requestedId: "",
+  run: null,
+  triedAt: null,
+  failedAt: null,
+  failures: 0,
+  result: null,
+};
+
+/** Pure: the next state of a volume's backups; undefined if it stays. */
+export function planBackup(
+  view: StoreView,
+  volume: Volume,
+  { nowMs, newId }: TransferContext,
+): VolumeBackups | undefined {
+  const backups = volume.backups ?? noBackups;
+  if (backups.run !== null) return follow(view, volume, backups.run, nowMs);
+  if (backups.requestedId === "" && (dueMsOf(view, volume, nowMs) ?? Infinity) > nowMs)
+    return undefined;
+  const obstacle = backupObstacle(view, volume);
+  if (obstacle?.passes && (backups.requestedId === "" || volume.home !== null)) return undefined;
+  const tried = { ...backups, requestedId: "", triedAt: toTimestamp(nowMs) };
+  if (obstacle !== undefined) return failed(tried, obstacle.reason, nowMs);
+  return {
+    ...tried,
+    run: { ...runOf(volume, backups.requestedId || newId()), ...markIfUnused(view, volume) },
+  };
+}
+
+/** Pure: a backup of the volume's present home. */
+export function runOf({ home }: Volume, id: string): BackupRun {
+  const { nodeId = "", copyId = "", dataId = copyId } = home ?? {};
+  return { id, nodeId, copyId, dataId };
+}
+
+/** Pure: when the next backup is due. Several missed times lead to one backup. */
+export function dueMsOf(
+  view: Pick<StoreView, "cluster">,
+  volume: Volume,
+  nowMs = Infinity,
+): number | undefined {
+  if (isResting(volume)) return undefined;
+  const { labels, backups, meta } = volume;
+  const { triedAt, failedAt, failures, missing } = backups ?? noBackups;
+  if (!hasBackupSchedule(labels) && !missing) return undefined;
+  const sinceMs = timestampMs(triedAt ?? meta?.createdAt);
+  // A time in the future comes from a wrong clock, and must not delay backups.
+  if (Math.max(sinceMs, timestampMs(failedAt)) > nowMs + 2 * clockToleranceMs) return nowMs;
+  if (failures === 0 ? missing : failedAt === null) return Math.min(sinceMs, nowMs);
+  // A schedule that cannot be read is due, so that its failure is shown.
+  const scheduledMs = nextBackupMs(labels, sinceMs) ?? (failures === 0 ? sinceMs : Infinity);
+  if (failures === 0)
+    return triedAt ? scheduledMs : Math.min(scheduledMs, firstDueMs(view, sinceMs));
+  return Math.min(scheduledMs, timestampMs(failedAt) + backoffMs(retries, failures));
+}
+
+// Without a repository it would only fail. A new repository counts as just pruned.
+function firstDueMs(view: Pick<StoreView, "cluster">, createdMs: number): number {
+  const repository = view.cluster()?.repository;
+  if (!repository) return Infinity;
+  return Math.max(createdMs, timestampMs(repository.status?.prunedAt)) + firstAfterMs;
+}
+
+/** What the node has reported about a running backup. */
+export function reportOf(view: StoreView, run: BackupRun): BackupReport | undefined {
+  return inventoryOf(view.get("node", run.nodeId))?.backups.find(({ id }) => id === run.id);
+}
+
+function follow(
+  view: StoreView,
+  volume: Volume,
+  run: BackupRun,
+  nowMs: number,
+): VolumeBackups | undefined {
+  const ended = { ...(volume.backups ?? noBackups), run: null };
+  const node = view.get("node", run.nodeId);
+  const report = reportOf(view, run);
+  if (report?.result) return succeeded(volume, report.result, nowMs);
+  if (node === undefined) return failed(ended, "its node was removed from the swarm", nowMs);
+  const host = hostnameOf(node);
+  if (report?.failure) return failed(ended, `node ${host}: ${report.failure}`, nowMs);
+  if (isDown(node) || !inventoryOf(node)) return failed(ended, `node ${host} went down`, nowMs);
+  if (!view.cluster()?.repository) return failed(ended, noRepositoryText, nowMs);
+  const { transfer, home } = volume;
+  if (home !== null && homeStateOf(view, volume.name, home).kind === "outdated") {
+    return failed(ended, `node ${host} has come back with older data`, nowMs);
+  }
+  const needsVolume = !report || ["BACKUP_QUEUED", "BACKUP_COPYING"].includes(report.phase);
+  if (!needsVolume || (transfer?.stage !== "STAGE_FINAL" && home?.copyId === run.copyId)) {
+    return undefined;
+  }
+  // The tasks are stopped for a transfer, which must not wait. A move brings the same data to another node.
+  return transfer?.kind === "TRANSFER_MOVE"
+    ? { ...ended, requestedId: ended.requestedId || run.id }
+    : failed(ended, "its data was replaced or removed before it was copied", nowMs);
+}
+
+function succeeded(
+  { backups, labels }: Volume,
+  result: BackupResult,
+  nowMs: number,
+): VolumeBackups {
+  const { missing, expiry, run, ...rest } = backups ?? noBackups;
+  return {
+    ...rest,
+    run: null,
+    result,
+    lastAt: result.at,
+    error: "",
+    failures: 0,
+    failedAt: null,
+    ...(run?.unusedState && { unusedState: run.unusedState }),
+    ...(missing && missing.runId === run?.id && { missing }),
+    ...(backupLabels.keep in labels && {
+      expiry: expiry ?? { since: toTimestamp(nowMs), error: "" },
+    }),
+  };
+}
+
+/** Pure: the state after a backup that has failed. */
+export function failed(backups: VolumeBackups, reason: string, nowMs: number): VolumeBackups {
+  const error = reason.slice(0, errorLengthMax);
+  return { ...backups, error, failures: backups.failures + 1, failedAt: toTimestamp(nowMs) };
+}

@@ -1,0 +1,60 @@
+import type { BackupGroup } from "../../../../gen/skep/BackupGroup.ts";
+import type { BackupRun } from "../../../../gen/skep/BackupRun.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { refusesBackups } from "../../../../model/backups/backup-labels.ts";
+import { activeCopyOn } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import type { TransferContext } from "../volumes/start-transfer.ts";
+import { backupObstacle } from "./backup-obstacle.ts";
+import { companionsOf } from "./companions.ts";
+import { failed, noBackups, planBackup, runOf } from "./plan-backup.ts";
+import { markIfUnused, woken } from "./resting.ts";
+
+/**
+ * Pure: the volumes whose backups change next. Volumes that a task writes together begin together, because a database
+ * cannot recover from data and a log of different instants.
+ */
+export function planGroup(view: StoreView, volume: Volume, context: TransferContext): Volume[] {
+  const awake = woken(view, volume);
+  if (awake !== undefined) return [{ ...volume, backups: awake }];
+  const backups = planBackup(view, volume, context);
+  const before = volume.backups ?? noBackups;
+  if (backups === undefined) {
+    if (!before.run?.group || isWhole(view, before.run.group)) return [];
+    const requestedId = before.requestedId || before.run.id;
+    return [{ ...volume, backups: { ...before, run: null, requestedId } }];
+  }
+  const { run, triedAt } = backups;
+  const others = run === null ? [] : savedWith(view, volume, run);
+  if (run === null || others.length === 0) return [{ ...volume, backups }];
+  for (const other of others) {
+    const obstacle = backupObstacle(view, other);
+    if (other.backups?.run || obstacle?.passes) return [];
+    if (obstacle === undefined) continue;
+    const reason = `volume ${other.id} must be saved with it, but ${obstacle.reason}`;
+    return [{ ...volume, backups: failed({ ...backups, run: null }, reason, context.nowMs) }];
+  }
+  const group = { id: context.newId(), volumeIds: [volume, ...others].map(({ id }) => id) };
+  const join = (other: Volume): Volume => {
+    const own = other.backups ?? noBackups;
+    const id = own.requestedId || context.newId();
+    const joined = { ...runOf(other, id), ...markIfUnused(view, other), group };
+    return { ...other, backups: { ...own, requestedId: "", triedAt, run: joined } };
+  };
+  return [{ ...volume, backups: { ...backups, run: { ...run, group } } }, ...others.map(join)];
+}
+
+// No task writes a volume of another node together with this one.
+function savedWith(view: StoreView, volume: Volume, { nodeId }: BackupRun): Volume[] {
+  return companionsOf(view, volume, "written").filter(
+    ({ name, home, labels }) =>
+      home?.nodeId === nodeId &&
+      (home.copyId !== "" || activeCopyOn(view.get("node", nodeId), name) !== undefined) &&
+      (!refusesBackups(labels) || refusesBackups(volume.labels)),
+  );
+}
+
+// The node gives up a group of which one order has ended, so the others must begin again.
+function isWhole(view: StoreView, { id, volumeIds }: BackupGroup): boolean {
+  return volumeIds.every((one) => view.get("volume", one)?.backups?.run?.group?.id === id);
+}

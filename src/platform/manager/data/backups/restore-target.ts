@@ -1,0 +1,78 @@
+import { ClusterError } from "../../../../base/errors.ts";
+import { formatBytes } from "../../../../base/size.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { hasFeature } from "../../../../model/features/features.ts";
+import { allows } from "../../../../model/volumes/allowed-nodes.ts";
+import { hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { replacementObstacle } from "../volumes/start-transfer.ts";
+import { usersToMove } from "../volumes/volume-group.ts";
+import { companionsOf } from "./companions.ts";
+
+/** An error names the obstacles of so many nodes. */
+const reasonsMax = 5;
+
+/**
+ * Pure: the node on which a volume is restored. That is `wanted`; else its home if that is up; else the node of the
+ * volumes that its tasks mount with it; else the best one that fits. Throws FAILED_PRECONDITION.
+ */
+export function restoreTarget(
+  view: StoreView,
+  volume: Volume,
+  diskBytes: number,
+  wanted: Node | undefined,
+  isFromOther = false,
+): Node {
+  const bound =
+    wanted ?? [volume, ...companionsOf(view, volume, "mounted")].flatMap(liveNodeOf(view))[0];
+  // Guests cannot forbid a node, but one on which they can run comes first.
+  const users = usersToMove(view, volume);
+  const shutOut = (node: Node) => users.filter(({ next }) => !allows(next.spec, node)).length;
+  const nodes = bound ? [bound] : bestFirst(view).sort((a, b) => shutOut(a) - shutOut(b));
+  const reasons: string[] = [];
+  for (const node of nodes) {
+    const free = inventoryOf(node)?.freeBytes ?? 0;
+    const reason =
+      replacementObstacle(view, volume, "TRANSFER_RESTORE", node) ||
+      (isFromOther ? tooOld(node) : "") ||
+      (free < diskBytes
+        ? `node ${hostnameOf(node)} has ${formatBytes(free)} free, but the backup needs ${formatBytes(diskBytes)}`
+        : "");
+    if (reason === "") return node;
+    reasons.push(reason);
+  }
+  const wayOut = wanted || !bound ? "" : "; --node chooses another node";
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `volume ${volume.id} cannot be restored: ${reasons.slice(0, reasonsMax).join("; ") || "all nodes are down"}${wayOut}`,
+  );
+}
+
+function tooOld(node: Node): string {
+  return hasFeature(node.description, "restores")
+    ? ""
+    : `node ${hostnameOf(node)} must be upgraded to Skep 0.4.0 or later to take another volume's backup`;
+}
+
+function liveNodeOf(view: StoreView): (volume: Volume) => Node[] {
+  return ({ transfer, home }) => {
+    const node = view.get("node", transfer?.toNodeId ?? home?.nodeId ?? "");
+    return node === undefined || isDown(node) ? [] : [node];
+  };
+}
+
+// Nodes with fewer volumes come first, so that restoring a whole cluster spreads them.
+function bestFirst(view: StoreView): Node[] {
+  const counts = new Map<Node, number>();
+  for (const node of [...view.all("volume")].flatMap(liveNodeOf(view))) {
+    counts.set(node, (counts.get(node) ?? 0) + 1);
+  }
+  const free = (node: Node) => inventoryOf(node)?.freeBytes ?? 0;
+  return [...view.all("node")]
+    .filter((node) => !isDown(node))
+    .sort(
+      (a, b) =>
+        (counts.get(a) ?? 0) - (counts.get(b) ?? 0) || free(b) - free(a) || (a.id < b.id ? -1 : 1),
+    );
+}

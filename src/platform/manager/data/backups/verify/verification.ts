@@ -1,0 +1,73 @@
+import { ClusterError } from "../../../../../base/errors.ts";
+import type { Verification } from "../../../../../gen/skep/Verification.ts";
+import type { VerifyRun } from "../../../../../gen/skep/VerifyRun.ts";
+import type { VerifyVolumeRequest } from "../../../../../gen/skep/VerifyVolumeRequest.ts";
+import type { Volume } from "../../../../../gen/skep/Volume.ts";
+import { hasFeature } from "../../../../../model/features/features.ts";
+import { toTimestamp } from "../../../../../model/time.ts";
+import { inventoryOf } from "../../../../../model/volumes/copies.ts";
+import type { StoreView, Transaction } from "../../../../../store/store-view.ts";
+import { backupObstacle } from "../backup-obstacle.ts";
+import { trackedVolume } from "../backup-requests.ts";
+import { noBackups } from "../plan-backup.ts";
+
+const never: Verification = { run: null, last: null, verifiedAt: null, fault: "" };
+const noFindings = { isFaulty: false, sameFiles: 0, changedPaths: 0, examples: [] };
+
+/** Begins a run, or joins the one for the same backup, and returns its id. Throws NOT_FOUND or FAILED_PRECONDITION. */
+export function requestVerify(
+  tx: Transaction,
+  { ref, snapshotId }: VerifyVolumeRequest,
+  id: string,
+): string {
+  const volume = trackedVolume(tx, ref);
+  const running = volume.backups?.verification?.run;
+  if (running?.snapshotId === snapshotId) return running.id;
+  const run = { id, snapshotId, nodeId: volume.home?.nodeId ?? "" };
+  const obstacle = running
+    ? `backup ${running.snapshotId.slice(0, 8)} is being verified: try again when that has ended`
+    : obstacleTo(tx, volume, run);
+  if (obstacle !== "") {
+    throw new ClusterError("FAILED_PRECONDITION", `volume ${ref} cannot be verified: ${obstacle}`);
+  }
+  tx.update("volume", withVerification(volume, { run }));
+  return id;
+}
+
+/** Pure: the volume after its run has ended; undefined until then. */
+export function endedVerify(view: StoreView, volume: Volume, nowMs: number): Volume | undefined {
+  const run = volume.backups?.verification?.run;
+  if (!run) return undefined;
+  const report = inventoryOf(view.get("node", run.nodeId))?.verified?.reports.find(
+    ({ id }) => id === run.id,
+  );
+  if (report?.failure === "") {
+    return withVerification(volume, {
+      run: null,
+      last: report,
+      verifiedAt: toTimestamp(nowMs),
+      fault: "",
+    });
+  }
+  const last = report ?? { ...noFindings, id: run.id, failure: obstacleTo(view, volume, run) };
+  if (last.failure === "") return undefined;
+  const fault = `backup ${run.snapshotId.slice(0, 8)} of volume ${volume.id} is faulty: ${last.failure}`;
+  return withVerification(volume, { run: null, last, ...(last.isFaulty && { fault }) });
+}
+
+function obstacleTo(view: StoreView, volume: Volume, { nodeId }: VerifyRun): string {
+  const obstacle = backupObstacle(view, volume);
+  if (obstacle !== undefined) return obstacle.reason;
+  if (volume.home?.nodeId !== nodeId) return "it has moved to another node: try again";
+  return hasFeature(view.get("node", nodeId)?.description ?? null, "restores")
+    ? ""
+    : `node ${volume.home.hostname} must be upgraded to Skep 0.4.0 or later first`;
+}
+
+function withVerification(volume: Volume, change: Partial<Verification>): Volume {
+  const backups = volume.backups ?? noBackups;
+  return {
+    ...volume,
+    backups: { ...backups, verification: { ...never, ...backups.verification, ...change } },
+  };
+}

@@ -1,0 +1,25 @@
+import type { Reconciler } from "../../../../../store/reconcile-loop.ts";
+import type { StoreView } from "../../../../../store/store-view.ts";
+import { endedVerify } from "./verification.ts";
+
+/** Records how runs of `volume verify` end. Keys are the ids of volumes. */
+export const verifyReconciler: Reconciler = {
+  name: "verify",
+  keysOf(event, view) {
+    if (event.table === "volume")
+      return event.object.backups?.verification?.run ? [event.object.id] : [];
+    return event.table === "node" || event.table === "cluster" ? running(view) : [];
+  },
+  allKeys: running,
+  reconcile(view, key, { nowMs }) {
+    const volume = view.get("volume", key);
+    const ended = volume && endedVerify(view, volume, nowMs);
+    return { changes: ended ? [(tx) => tx.update("volume", ended)] : [] };
+  },
+};
+
+function running(view: StoreView): string[] {
+  return [...view.all("volume")].flatMap(({ id, backups }) =>
+    backups?.verification?.run ? id : [],
+  );
+}

@@ -1,0 +1,94 @@
+import { composeServiceLabel } from "../../../../api/syntax/compose-labels.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { imageVolumesOf } from "../../../../model/kept/kept-volumes.ts";
+import { isOfCompose, keptFoldersOf } from "../../../../model/kept/paths.ts";
+import { dataOwnerNamed } from "../../../../model/kept/records.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { isJob } from "../../../../model/service-mode.ts";
+import { hasNamedVolumes } from "../../../../model/volumes/task-volumes.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { type Edit, nameOf, shortNameOf } from "./edit.ts";
+import { dataChangesOf } from "./left-behind.ts";
+import { checkHeirs, checkOtherStacks, checkStrays } from "./other-writers.ts";
+
+/** What an edit does to data. */
+export interface DataCheck {
+  readonly warnings: string[];
+  /** Each says that a service no longer finds its data. */
+  readonly changes: string[];
+}
+
+/**
+ * Pure: what a release would do to data. Throws FAILED_PRECONDITION if it would plainly damage some.
+ * `removed` has the names of the services that it removes.
+ */
+export function checkStackEdit(
+  view: StoreView,
+  stack: string,
+  requested: readonly ServiceSpec[],
+  removed: readonly string[],
+): DataCheck {
+  const { warnings, changes } = check(view, { stack, requested, isWhole: true }, removed);
+  return {
+    warnings: [...warnings, ...requested.flatMap((spec) => unkeptWarning(view, spec))],
+    changes,
+  };
+}
+
+// A release takes a service of `stack deploy` over without a restart, and so without the label that keeps its VOLUMEs.
+function unkeptWarning(view: StoreView, spec: ServiceSpec): string | [] {
+  if (isOfCompose(spec.task) || isJob({ spec })) return [];
+  const paths = keptFoldersOf(spec.task, imageVolumesOf(view.all("node"), spec.task) ?? []);
+  if (paths.length === 0) return [];
+  return `service ${nameOf(spec)} still runs as \`stack deploy\` made it, so each new task begins without the data in ${paths.join(", ")}; to keep it, add \`${composeServiceLabel}: ${shortNameOf(spec)}\` to its labels, which restarts it once`;
+}
+
+/** Pure: the warnings for a request that creates or updates one service. `view` does not have the spec yet. */
+export function checkServiceEdit(view: StoreView, spec: ServiceSpec): string[] {
+  const writes = (one: ServiceSpec | null | undefined) =>
+    hasNamedVolumes(one?.task) || one?.task?.container?.mounts.length;
+  if (!writes(spec) && !writes(dataOwnerNamed(view, nameOf(spec))?.spec)) return [];
+  return check(view, { stack: stackOfSpec(spec), requested: [spec], isWhole: false }, []).warnings;
+}
+
+/** Pure: the warnings for `service rollback`, which is never refused. */
+export function checkRollback(view: StoreView, { previousSpec }: Service): string[] {
+  const requested = previousSpec ? [previousSpec] : [];
+  const edit = {
+    stack: stackOfSpec(previousSpec),
+    requested,
+    before: [],
+    after: requested,
+    isWhole: false,
+  };
+  return dataChangesOf(view, edit).map(({ text }) => text);
+}
+
+function check(
+  view: StoreView,
+  request: Omit<Edit, "before" | "after">,
+  removed: readonly string[],
+): DataCheck {
+  const { stack, requested } = request;
+  const replaced = new Set([...requested.map(nameOf), ...removed]);
+  const isOwn = (spec: ServiceSpec) =>
+    replaced.has(nameOf(spec)) || (stack !== "" && stackOfSpec(spec) === stack);
+  const all = [...view.all("service")].flatMap((one) =>
+    one.pendingDelete || one.handover?.heldBackBy ? [] : (one.spec ?? []),
+  );
+  const before = all.filter(isOwn);
+  const after = [...requested, ...before.filter((spec) => !replaced.has(nameOf(spec)))];
+  const edit = { ...request, before, after };
+  const foreign = all.filter((spec) => !isOwn(spec) && stackOfSpec(spec) !== stack);
+  const changes = dataChangesOf(view, edit);
+  const ofWriters = [
+    ...checkOtherStacks(view, edit, foreign),
+    ...checkStrays(edit),
+    ...checkHeirs(view, edit),
+  ];
+  return {
+    warnings: [...new Set([...ofWriters, ...changes.map(({ text }) => text)])],
+    changes: [...new Set(changes.flatMap(({ text, isLeft }) => (isLeft ? text : [])))],
+  };
+}

@@ -1,0 +1,69 @@
+import { isDeepStrictEqual } from "node:util";
+import { programOf } from "../../../../api/syntax/image-program.ts";
+import { overlapsAny } from "../../../../api/syntax/storage-path.ts";
+import type { Mount } from "../../../../gen/skep/Mount.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { type Storage, storagesOf, writerOf } from "../../../../model/handover/storages.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { policyOf } from "../../../../model/volumes/volume-policy.ts";
+
+/** A change that a user asks for, with all services of its stack. */
+export interface Edit {
+  /** Empty for a service outside of stacks. */
+  readonly stack: string;
+  readonly before: readonly ServiceSpec[];
+  readonly after: readonly ServiceSpec[];
+  /** Those of `after` that the request has. */
+  readonly requested: readonly ServiceSpec[];
+  /** Whether the request has the whole stack. Otherwise the next one may change another service. */
+  readonly isWhole: boolean;
+}
+
+/** A storage, and the service that writes it. */
+export interface Use extends Storage {
+  readonly spec: ServiceSpec;
+}
+
+/** What the services write, without caches. */
+export function usesOf(specs: readonly ServiceSpec[]): Use[] {
+  return specs.flatMap((spec) =>
+    storagesOf(writerOf(spec))
+      .filter(({ mount }) => policyOf(mount.volume?.labels ?? {}) !== "cache")
+      .map((storage) => ({ ...storage, spec })),
+  );
+}
+
+export function nameOf(spec: ServiceSpec | null): string {
+  return spec?.annotations?.name ?? "";
+}
+
+/** Whether two services have the same kind of image, and their data at the same path. */
+export function areAlike(a: Use, b: Use): boolean {
+  const program = ({ spec }: Use) =>
+    programOf(spec.task?.container?.image ?? "", stackOfSpec(spec));
+  return targetOf(a.mount) === targetOf(b.mount) && program(a) === program(b);
+}
+
+/** Whether they also have the same command. */
+export function areTwins(a: Use, b: Use): boolean {
+  const command = ({ spec }: Use) => [spec.task?.container?.command, spec.task?.container?.args];
+  return areAlike(a, b) && isDeepStrictEqual(command(a), command(b));
+}
+
+/** The name without the stack's. */
+export function shortNameOf(spec: ServiceSpec): string {
+  return nameOf(spec).slice(stackOfSpec(spec).length + 1);
+}
+
+export function targetOf({ target }: Mount): string {
+  return target.endsWith("/") ? target.slice(0, -1) : target;
+}
+
+/** What the requested services begin to write. */
+export function gainedUses({ before, requested }: Edit): Use[] {
+  const had = usesOf(before);
+  return usesOf(requested).filter(
+    ({ spec, path }) =>
+      !had.some((one) => nameOf(one.spec) === nameOf(spec) && overlapsAny(path, [one.path])),
+  );
+}

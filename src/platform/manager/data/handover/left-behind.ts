@@ -1,0 +1,234 @@
+import { programOf } from "../../../../api/syntax/image-program.ts";
+import { marksIn } from "../../../../api/syntax/project-files/marks.ts";
+import { anySlot, describeStorage, overlapsAny } from "../../../../api/syntax/storage-path.ts";
+import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { pathsOf, writerOf } from "../../../../model/handover/storages.ts";
+import { answersPaths, hasFilesAt, pathKindOn } from "../../../../model/host-paths/binds.ts";
+import { imageVolumesOf } from "../../../../model/kept/kept-volumes.ts";
+import { keptFilesOf, keptFoldersOf, targetOf } from "../../../../model/kept/paths.ts";
+import type { DataRecord } from "../../../../model/kept/records.ts";
+import {
+  dataOwnerNamed,
+  isStored,
+  recordedSlotsOf,
+  recordsOf,
+} from "../../../../model/kept/records.ts";
+import { allNodesCopy } from "../../../../model/kept/shared-copies.ts";
+import { hasSucceeded, releasesOf } from "../../../../model/releases.ts";
+import { isGlobal } from "../../../../model/service-mode.ts";
+import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";
+import { allows } from "../../../../model/volumes/allowed-nodes.ts";
+import { copiesOn } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import type { Use } from "./edit.ts";
+import { type Edit, gainedUses, nameOf, usesOf } from "./edit.ts";
+
+/** What an edit does to the data of one path. */
+export interface DataChange {
+  readonly text: string;
+  /** Whether the next task may not find that data. */
+  readonly isLeft: boolean;
+}
+
+/** One slot of a service before and after an edit. */
+interface Pair {
+  readonly old: Service;
+  readonly spec: ServiceSpec;
+  readonly before: readonly DataRecord[];
+  readonly after: readonly DataRecord[];
+}
+
+/** Pure: compares the records of all paths before and after an edit, and says how to get back what is left behind. */
+export function dataChangesOf(view: StoreView, edit: Edit): DataChange[] {
+  const gained = gainedUses(edit);
+  const pairs = edit.requested.flatMap((spec) => pairsOf(view, edit, spec, gained));
+  return pairs.flatMap((pair) =>
+    pair.before
+      .filter((record) => !record.isReadOnly || isLastUse(edit, record))
+      .flatMap((record): DataChange[] => {
+        const { path } = record;
+        const start = `service ${nameOf(pair.spec)}`;
+        const source = record.copyFrom?.name ?? record.source;
+        const host = (record.folder ?? view.get("volume", source.split("/")[0] ?? "")?.home)
+          ?.hostname;
+        const left = (cause: string) => ({
+          text: `${start} ${cause} is left behind in ${source}${host ? ` on node ${host}` : ""}; ${wayBack(view, edit, pair, record)}`,
+          isLeft: true,
+        });
+        const next = pair.after.find((one) => one.path === path);
+        if (next?.source === record.source || next?.copyFrom?.name !== source)
+          return lossesOf(view, pair, record, next).map(left);
+        const copied = `has data in ${path}, which is copied into its new mount there`;
+        if (isContested(pairs, pair, next))
+          return [left(`${copied} only if no other task fills that first: otherwise it`)];
+        if (!allNodesCopy(view) || mayHaveFiles(view, edit, next))
+          return [left(`${copied} only if that has no files: otherwise it`)];
+        return [{ text: `${start} ${copied}`, isLeft: false }];
+      }),
+  );
+}
+
+// The beginnings of sentences that say which part of a record's data the service no longer finds.
+function lossesOf(
+  view: StoreView,
+  pair: Pair,
+  record: DataRecord,
+  next: DataRecord | undefined,
+): string[] {
+  const [{ spec, before, after }, { path, source }] = [pair, record];
+  const below = after.filter((one) => one.path.startsWith(`${path}/`));
+  const parts = below.filter((one) => one.source === source + one.path.slice(path.length));
+  const data =
+    parts.length > 0 ? `all outside ${parts.map((one) => one.path).join(" and ")}` : "the data";
+  if (next === undefined) {
+    const isWithin = after.some(
+      (one) =>
+        path.startsWith(`${one.path}/`) && source === one.source + path.slice(one.path.length),
+    );
+    return isWithin && !hasVolumeAt(view, spec, path)
+      ? []
+      : [`no longer has ${describeStorage(source)} at ${path}: ${data}`];
+  }
+  if (next.source !== source || next.copyFrom?.name !== record.copyFrom?.name)
+    return [
+      `gets ${describeStorage(next.source)} at ${path} instead of ${describeStorage(source)}: ${data}`,
+    ];
+  if (leavesFolder(view, pair, record))
+    return [`may no longer run where it has written ${path}: unless you have copied the data, it`];
+  return below
+    .filter(
+      (one) =>
+        !one.isReadOnly && !parts.includes(one) && !before.some((other) => other.path === one.path),
+    )
+    .map(
+      (one) => `gets ${describeStorage(one.source)} at ${one.path}: whatever it has written there`,
+    );
+}
+
+function leavesFolder(
+  view: StoreView,
+  { old, spec, after }: Pair,
+  { source, folder }: DataRecord,
+): boolean {
+  const node = view.get("node", folder?.nodeId ?? "");
+  return (
+    after.some((one) => one.source === source) &&
+    allows(old.spec?.task, node) &&
+    !allows(spec.task, node)
+  );
+}
+
+function hasVolumeAt(view: StoreView, { task }: ServiceSpec, path: string): boolean {
+  return keptFoldersOf(task, imageVolumesOf(view.all("node"), task) ?? []).includes(path);
+}
+
+// A service that only reads a volume of its stack may have written it earlier.
+function isLastUse({ stack, after }: Edit, { source }: DataRecord): boolean {
+  const mounts = after.flatMap(({ task }) => task?.container?.mounts ?? []);
+  return (
+    source.startsWith(`${stack}_`) &&
+    !overlapsAny(
+      source,
+      mounts.map((one) => one.source),
+    )
+  );
+}
+
+// Other replicas do not wait for the copy, and neither does a service that brings data of its own.
+function isContested(pairs: readonly Pair[], own: Pair, { source }: DataRecord): boolean {
+  return pairs.some(
+    (pair) =>
+      pair !== own &&
+      pair.after.some((one) => one.source === source && (one.copyFrom || pair.spec === own.spec)),
+  );
+}
+
+function pairsOf(view: StoreView, edit: Edit, spec: ServiceSpec, gained: readonly Use[]): Pair[] {
+  const own = dataOwnerNamed(view, nameOf(spec));
+  const old = own ?? renamedService(view, edit, spec);
+  if (old === undefined || sameServiceSpec(old.spec, spec)) return [];
+  // A volume that goes to another service no longer stands in for a VOLUME.
+  const given = gained.flatMap(({ path }) =>
+    overlapsAny(path, pathsOf(writerOf(old.spec))) ? path : [],
+  );
+  const yielded = [...(own?.handover?.yielded ?? []), ...given];
+  const next = { id: "", ...own, spec, handover: { yielded, awaitedServiceIds: [] } };
+  return [...new Set([old, next].flatMap((one) => recordedSlotsOf(view, one)))].map((slot) => ({
+    old,
+    spec,
+    after: recordsOf(view, next, slot),
+    before: recordsOf(view, old, slot).filter((record) => old.id !== "" || isStored(view, record)),
+  }));
+}
+
+// A service that the edit removes, and that has run the same program or has had a mount at the same path.
+function renamedService(
+  view: StoreView,
+  { stack, before, after }: Edit,
+  spec: ServiceSpec,
+): Service | undefined {
+  const traitsOf = (one: ServiceSpec) => [
+    programOf(one.task?.container?.image ?? "", stack),
+    ...usesOf([one]).map(({ mount }) => targetOf(mount)),
+  ];
+  const gone = before.filter((one) => !after.some((other) => nameOf(other) === nameOf(one)));
+  const alike = gone.find((one) => traitsOf(one).some((trait) => traitsOf(spec).includes(trait)));
+  return alike && view.byName("service", nameOf(alike));
+}
+
+function mayHaveFiles(
+  view: StoreView,
+  { stack, before, after }: Edit,
+  { source }: DataRecord,
+): boolean {
+  const [name = ""] = source.split("/");
+  const isFilled = [...view.all("node")].some((node) =>
+    name === ""
+      ? hasFilesAt(node, source) || (answersPaths(node) && !pathKindOn(node, source))
+      : copiesOn(node, name).some(({ isEmpty }) => !isEmpty),
+  );
+  const isNear = ({ path }: Use) => overlapsAny(path, [source]);
+  const writers = usesOf(after).filter(isNear);
+  const bringsFiles = ({ path, mount, spec }: Use) =>
+    (writers.length > 1 && (path.includes(anySlot) || isGlobal({ spec }))) ||
+    path.startsWith(`${source}/`) ||
+    (marksIn(mount.volume?.labels).kind ?? "volume") !== "volume" ||
+    Boolean(mount.volume?.driverOptions["device"]) ||
+    !["", "local"].includes(mount.volume?.driver ?? "");
+  // A node's answer that a folder is empty may be older than a release that has written there.
+  const served = name === "" ? releasesOf(view, stack).filter(hasSucceeded) : [];
+  const earlier = served.flatMap(({ steps }) => steps.flatMap(({ spec }) => spec ?? []));
+  return isFilled || usesOf([...before, ...earlier]).some(isNear) || writers.some(bringsFiles);
+}
+
+function wayBack(
+  view: StoreView,
+  { stack, isWhole }: Edit,
+  pair: Pair,
+  record: DataRecord,
+): string {
+  const { old, after } = pair;
+  if (leavesFolder(view, pair, record))
+    return `the constraint node.hostname==${record.folder?.hostname} returns to it`;
+  const hasIt = ({ name, spec }: ReleaseStep) =>
+    name === nameOf(old.spec) &&
+    recordsOf(view, { ...old, spec }, record.slot).some(
+      ({ path, source }) => path === record.path && source === record.source,
+    );
+  if (!isWhole && old.id !== "")
+    return `\`skep service rollback ${nameOf(old.spec)}\` returns to it`;
+  const release = releasesOf(view, stack).find((one) => hasSucceeded(one) && one.steps.some(hasIt));
+  const way = release
+    ? `\`skep stack rollback ${stack} --to ${release.number}\` returns to it`
+    : "to keep using it, mount it as before";
+  const isFile = keptFilesOf(old.spec?.task ?? null).includes(record.path);
+  const isPart =
+    record.source.includes("/") ||
+    overlapsAny(
+      record.source,
+      after.map(({ source }) => source),
+    );
+  return isFile || isPart ? way : `${way}, or mount a volume with \`name: ${record.source}\` there`;
+}

@@ -1,0 +1,144 @@
+import { overlapsAny } from "../../../../api/syntax/storage-path.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import { heldPathsOf } from "../../../../model/handover/bars.ts";
+import {
+  pathsOf,
+  type Writer,
+  wantedPathsOf,
+  writerOf,
+} from "../../../../model/handover/storages.ts";
+import { heirsInUse } from "../../../../model/kept/records.ts";
+import { mayStillRun } from "../../../../model/may-still-run.ts";
+import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import { isGuestOf } from "../../../../model/volumes/guest-task.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+
+/** By the id of a service: the spec that it is going to get, or null if it is going to be removed. */
+export type Goals = ReadonlyMap<string, ServiceSpec | null>;
+
+/** A service with its new spec. It need not be stored yet. */
+type Taker = Pick<Service, "id" | "spec" | "handover">;
+
+/** Pure: the paths that a service begins to write with a spec. */
+export function gainedPaths(service: Service | undefined, spec: ServiceSpec | null): string[] {
+  const held = heldPathsOf(service);
+  return wantedPathsOf(spec).filter(
+    (path) => !held.some((one) => path === one || path.startsWith(`${one}/`)),
+  );
+}
+
+/**
+ * Makes the services of the taker's stack yield those of the paths that they no longer want, or will not want with their
+ * goals. Returns what the taker must store so that its tasks wait for theirs.
+ */
+export function takeOver(
+  tx: Transaction,
+  taker: Taker,
+  paths: readonly string[],
+  goals: Goals = new Map(),
+): Pick<Service, "handover"> {
+  if (paths.length === 0) return {};
+  for (const other of neighboursOf(tx, taker)) {
+    const wanted = pathsToKeep(tx, other, goals);
+    const possible = possiblePathsOf(tx, other);
+    const given = paths.filter((path) => overlapsAny(path, possible) && !overlapsAny(path, wanted));
+    yieldPaths(tx, other, given);
+  }
+  // A service is gone before its tasks if their node is down, so this cannot go by the services.
+  const awaited = new Set<string>();
+  const all = wantedPathsOf(taker.spec);
+  for (const task of tx.all("task")) {
+    const { serviceId, spec } = task;
+    if (!spec?.container?.mounts.length || !mayStillRun(task)) continue;
+    if (serviceId === "" || serviceId === taker.id || awaited.has(serviceId)) continue;
+    const concerned = taker.handover?.awaitedServiceIds.includes(serviceId) ? all : paths;
+    if (
+      pathsOf(task).some(
+        (path) => overlapsAny(path, concerned) && !isBesideOwner(tx, task, taker, path),
+      )
+    )
+      awaited.add(serviceId);
+  }
+  const awaitedServiceIds = [...awaited].filter((id) => isLeaving(tx.get("service", id)));
+  const yielded = (taker.handover?.yielded ?? []).filter((path) => !overlapsAny(path, paths));
+  const isNeeded = Boolean(taker.handover) || awaitedServiceIds.length > 0;
+  return isNeeded ? { handover: { yielded, awaitedServiceIds } } : {};
+}
+
+/**
+ * Like `takeOver`, for a change of one service. While another service holds what this one has yielded, only a spec that
+ * adds the mount asks for two writers. Scaling the service or rolling it back does not.
+ */
+export function takeOverAlone(
+  tx: Transaction,
+  taker: Taker,
+  before?: Service,
+  isRollback = false,
+): Pick<Service, "handover"> {
+  const isWithheld = (path: string) =>
+    overlapsAny(path, before?.handover?.yielded ?? []) &&
+    (isRollback || overlapsAny(path, wantedPathsOf(before?.spec))) &&
+    neighboursOf(tx, taker).some((other) => overlapsAny(path, heldPathsOf(other)));
+  const paths = gainedPaths(before, taker.spec).filter((path) => !isWithheld(path));
+  return takeOver(tx, taker, paths);
+}
+
+/** Bars the tasks of the service that write one of the paths. */
+export function yieldPaths(tx: Transaction, service: Service, paths: readonly string[]): void {
+  const { yielded: before = [], awaitedServiceIds = [] } = service.handover ?? {};
+  if (paths.every((path) => before.includes(path))) return;
+  const possible = possiblePathsOf(tx, service);
+  const yielded = [...new Set([...before.filter((path) => overlapsAny(path, possible)), ...paths])];
+  tx.update("service", { ...service, handover: { yielded, awaitedServiceIds } });
+}
+
+/** The other services of the same stack. No service makes one of another stack yield. */
+export function neighboursOf(view: StoreView, { id, spec }: Taker): Service[] {
+  return [...view.all("service")].filter(
+    (other) =>
+      other.id !== id && !other.pendingDelete && stackOfSpec(other.spec) === stackOfSpec(spec),
+  );
+}
+
+/** Pure: what a service writes with its goal. It gives up an heir only if the running release takes that mount from it. */
+export function pathsToKeep(view: StoreView, service: Service, goals: Goals): string[] {
+  const goal = goals.has(service.id) ? goals.get(service.id) : service.spec;
+  const heirs = service.kept
+    ? heirsInUse(view, { ...service, spec: goal ?? null }).map(({ name }) => name)
+    : [];
+  const [release] = heirs.length > 0 ? releasesOf(view, stackOfSpec(service.spec)) : [];
+  const before = release?.steps.find(({ serviceId }) => serviceId === service.id)?.before;
+  return [
+    ...wantedPathsOf(goal),
+    ...heirs.filter((name) => !overlapsAny(name, pathsOf(writerOf(before)))),
+  ];
+}
+
+// An update may roll back, or restart an old task with its own spec.
+function possiblePathsOf(view: StoreView, { id, spec, previousSpec }: Service): string[] {
+  const byVersion = new Map(view.tasksOfService(id).map((task) => [task.specVersion?.index, task]));
+  const writers: Writer[] = [writerOf(spec), writerOf(previousSpec), ...byVersion.values()];
+  return writers.flatMap(pathsOf);
+}
+
+// A guest that has been writing beside the taker's stack hands nothing over to it.
+function isBesideOwner(view: StoreView, task: Task, taker: Taker, path: string): boolean {
+  const [name = ""] = path.split("/");
+  return neighboursOf(view, taker)
+    .flatMap(({ id }) => view.tasksOfService(id))
+    .some(
+      (own) =>
+        own.status?.state === "RUNNING" &&
+        name !== "" &&
+        isGuestOf(task, own, name) &&
+        overlapsAny(path, pathsOf(own)),
+    );
+}
+
+function isLeaving(service: Service | undefined): boolean {
+  return (
+    service === undefined || service.pendingDelete || Boolean(service.handover?.yielded.length)
+  );
+}

@@ -1,0 +1,104 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Kept } from "../../../../gen/skep/Kept.ts";
+import type { KeptVolume } from "../../../../gen/skep/KeptVolume.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import { hasEnded, isUnassigned, shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
+import { defaultHostnameOf, hasData, slotNameOf } from "../../../../model/kept/hostnames.ts";
+import {
+  canKeep,
+  type FoundData,
+  findData,
+  isInService,
+  keptPathsOn,
+  keptVolumesOf,
+  takerOf,
+} from "../../../../model/kept/kept-volumes.ts";
+import { isOfCompose, keeperOf } from "../../../../model/kept/paths.ts";
+import { wantedKeptOf, writesCopiedVolume } from "../../../../model/kept/shared-copies.ts";
+import { desiredReplicas, isGlobal } from "../../../../model/service-mode.ts";
+import { activeCopyOn } from "../../../../model/volumes/copies.ts";
+import { taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+
+/** A service stores so many. Further slots keep their hostnames for as long as they have a task in the history. */
+export const hostnamesMax = 256;
+
+export const nothingKept: Kept = { volumes: [], hostnames: [], superseded: [] };
+
+/** The objects that change. */
+export interface KeptPlan {
+  readonly services: readonly Service[];
+  readonly tasks: readonly Task[];
+}
+
+/** Pure: brings `kept` of a service and its live tasks in line with the data that the nodes have. */
+export function planKept(view: StoreView, service: Service | undefined): KeptPlan {
+  if (!service || service.pendingDelete || !(service.kept || isOfCompose(service.spec?.task)))
+    return { services: [], tasks: [] };
+  const found = findData(view, service);
+  const live = view.tasksOfService(service.id).filter((one) => shouldRun(one) && !hasEnded(one));
+  const superseded = found.flatMap((data) => (isSuperseded(service, live, data) ? data.name : []));
+  const next = { ...service, kept: { ...nothingKept, superseded } };
+  const kept = {
+    volumes: slotsOf(view, service, found).flatMap((slot) =>
+      keptVolumesOf(view, next, taskOfSlot(service, slot), found),
+    ),
+    hostnames: hostnamesOf(service, live),
+    superseded,
+  };
+  return {
+    services: isDeepStrictEqual(kept, service.kept ?? nothingKept) ? [] : [{ ...service, kept }],
+    tasks: live.flatMap((task) =>
+      !isUnassigned(task) && writesCopiedVolume(view, next, task)
+        ? replaced(task)
+        : (changedTask(view, task, wantedKeptOf(view, next, task, found)) ?? []),
+    ),
+  };
+}
+
+// Once the slot is served from a new mount, its former volume is outdated until the spec returns to it.
+function isSuperseded(service: Service, live: readonly Task[], { name, slot }: FoundData): boolean {
+  if (!takerOf(taskOfSlot(service, slot), name)) return false;
+  if (service.kept?.superseded.includes(name)) return true;
+  const tasks = live.filter((task) => (task.slot || 1) === slot);
+  return tasks.length > 0 && tasks.every((task) => isInService(task) && takerOf(task, name));
+}
+
+function replaced(task: Task): Task {
+  return { ...task, desiredState: "SHUTDOWN", moving: true };
+}
+
+function slotsOf(view: StoreView, service: Service, found: readonly FoundData[]): number[] {
+  if (isGlobal(service)) return [0];
+  const replicas = desiredReplicas(service) || Infinity;
+  return [...new Set(found.map(({ slot }) => slot))].filter(
+    (slot) => slot <= replicas || view.tasksOfSlot(service.id, slot).length > 0,
+  );
+}
+
+// Some programs first write when they stop, by when the next task may have got another node. That one is replaced.
+function changedTask(view: StoreView, task: Task, wanted: KeptVolume[]): Task | undefined {
+  const had = task.kept?.volumes ?? [];
+  if (isDeepStrictEqual(had, wanted)) return undefined;
+  const node = view.get("node", task.nodeId);
+  const isHere = ({ name }: KeptVolume): boolean => {
+    if (isUnassigned(task) || had.some((one) => one.name === name)) return true;
+    const home = task.slot === 0 ? undefined : view.get("volume", name)?.home;
+    return home ? home.nodeId === task.nodeId : activeCopyOn(node, name)?.isEmpty === false;
+  };
+  const paths = task.slot > 0 && canKeep(node) ? keptPathsOn(node, task) : [];
+  if (wanted.some((one) => !isHere(one) && paths.includes(one.path))) return replaced(task);
+  const volumes = wanted.filter(isHere);
+  return isDeepStrictEqual(had, volumes)
+    ? undefined
+    : { ...task, kept: { ...nothingKept, volumes } };
+}
+
+function hostnamesOf(service: Service, live: readonly Task[]): Kept["hostnames"] {
+  const names = new Map(service.kept?.hostnames.map(({ slot, hostname }) => [slot, hostname]));
+  const serving = live.filter((one) => isInService(one) && hasData(service, one) && keeperOf(one));
+  for (const task of serving.sort((a, b) => (a.id < b.id ? -1 : 1)))
+    names.set(slotNameOf(task), defaultHostnameOf(task));
+  return [...names].slice(0, hostnamesMax).map(([slot, hostname]) => ({ slot, hostname }));
+}

@@ -1,0 +1,86 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Kept } from "../../../../gen/skep/Kept.ts";
+import type { KeptVolume } from "../../../../gen/skep/KeptVolume.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { isFeatureAvailable } from "../../../../model/features/availability.ts";
+import type { DataOwner } from "../../../../model/kept/kept-volumes.ts";
+import { keptVolumesOf, takerOf } from "../../../../model/kept/kept-volumes.ts";
+import { allNodesCopy, partnersOf } from "../../../../model/kept/shared-copies.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { stackLabel } from "../../../../model/validate/annotations.ts";
+import { mountsVolume } from "../../../../model/volumes/giving-up.ts";
+import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { hostnamesMax, nothingKept } from "./plan-kept.ts";
+
+/** Pure: the volumes that change so that they remember the hostnames of a service, and whose heirs they are. */
+export function planRecords(view: StoreView, service: Service | undefined): Volume[] {
+  if (!service || service.pendingDelete) return [];
+  const [kept, partners] = [service.kept ?? nothingKept, partnersOf(view, service.spec)];
+  if (!service.kept && partners.length === 0) return [];
+  const name = service.spec?.annotations?.name;
+  // An older manager would forget where the data has gone.
+  const leaving = isFeatureAvailable(view, "kept-state")
+    ? [
+        ...kept.volumes.flatMap((one) => withHeir(view, service, one) ?? []),
+        ...partners.flatMap((partner) =>
+          keptVolumesOf(view, partner, taskOfSlot(partner, 1)).flatMap(
+            (one) => withHeir(view, partner, one) ?? [],
+          ),
+        ),
+      ]
+    : [];
+  return [...view.all("volume")].flatMap((volume) => {
+    const before = volume.kept ?? nothingKept;
+    const user = volume.users.find((one) => one.isCurrent && one.service === name);
+    const hostnames = kept.hostnames.filter(
+      ({ slot }) => user && (user.slot === 0 || slot === `${name}.${user.slot}`),
+    );
+    const isHeir = ({ heir }: KeptVolume) => user !== undefined && heir?.name === volume.name;
+    const others = leaving.filter(({ heir }) => heir?.name !== volume.name).map((one) => one.name);
+    const after: Kept = {
+      superseded: [],
+      volumes: lastOfEach([...before.volumes, ...leaving.filter(isHeir)], (one) => one.name).filter(
+        (one) => !others.includes(one.name),
+      ),
+      hostnames: lastOfEach([...before.hostnames, ...hostnames], ({ slot }) => slot).slice(
+        0,
+        hostnamesMax,
+      ),
+    };
+    return isDeepStrictEqual(before, after) ? [] : { ...volume, kept: after };
+  });
+}
+
+// Tasks keep an heir when its mount is taken away, so it must be one for which a deployer needs no further right.
+function withHeir(view: StoreView, service: DataOwner, kept: KeptVolume): KeptVolume | undefined {
+  const task = taskOfSlot({ id: service.id, spec: service.spec }, kept.slot);
+  const mount = takerOf(task, kept.name);
+  if (mount === undefined || !task.spec?.container) return undefined;
+  const spec = { ...task.spec, container: { ...task.spec.container, mounts: [mount] } };
+  const [named] = namedVolumesOf({ ...task, spec });
+  const stack = stackOfSpec(service.spec);
+  if (named?.labels[stackLabel] !== stack || isNeededByName(view, service, kept)) return undefined;
+  // A rollback would give such a volume back to the service that has had it.
+  const users = view.volumesNamed(named.name).flatMap((volume) => volume.users);
+  if (users.some((one) => one.hasUsed && one.service !== service.spec?.annotations?.name))
+    return undefined;
+  const heir = { name: named.name, subpath: mount.volume?.subpath ?? "" };
+  return { ...kept, labels: { [stackLabel]: stack }, heir, isRetry: false };
+}
+
+// Only the service itself is led from a `- /data` to its heir, and not on nodes before 0.6.0.
+function isNeededByName(view: StoreView, own: DataOwner, { name }: KeptVolume): boolean {
+  const isLed = allNodesCopy(view);
+  return [...view.all("service")]
+    .filter(({ id }) => id !== own.id || !isLed)
+    .some(({ id, spec, previousSpec }) =>
+      [spec, previousSpec].some((one) => mountsVolume({ id, spec: one }, name)),
+    );
+}
+
+// An item keeps its place when it is replaced, so that two services with one volume do not take turns for ever.
+function lastOfEach<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
+  return [...new Map(items.map((item) => [keyOf(item), item])).values()];
+}

@@ -1,0 +1,66 @@
+import { renewalIn, renewalLabel } from "../../../../api/syntax/kept-volume.ts";
+import type { ContainerSpec } from "../../../../gen/skep/ContainerSpec.ts";
+import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
+import type { Mount } from "../../../../gen/skep/Mount.ts";
+import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
+import { writerOf } from "../../../../model/handover/storages.ts";
+import { imageVolumesOf } from "../../../../model/kept/kept-volumes.ts";
+import type { Keeper } from "../../../../model/kept/paths.ts";
+import {
+  keeperOf,
+  keptFoldersOf,
+  keptNameOf,
+  namesKept,
+  targetOf,
+} from "../../../../model/kept/paths.ts";
+import { dataOwnerNamed } from "../../../../model/kept/records.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+
+/**
+ * Pure: the request with new anonymous volumes if it asks for them, and otherwise with those of the last renewal. A
+ * client does not know of that after `stack rm`, or if it is older.
+ */
+export function withRenewals(
+  view: StoreView,
+  request: CreateReleaseRequest,
+  newId: () => string,
+): CreateReleaseRequest {
+  const names = new Map<string, string>();
+  const labelled = request.services.map((step) => {
+    const keeper = keeperOf({ ...writerOf(step.spec), slot: 1 });
+    const { labels, mounts = [] } = keeper?.spec?.container ?? {};
+    const present = dataOwnerNamed(view, step.spec?.annotations?.name ?? "")?.spec?.task;
+    if (!keeper) return step;
+    const renews = request.renewsVolumes && mayHaveAnonymous(view, keeper);
+    const renewal = renews ? newId() : renewalIn(present?.container?.labels);
+    if (renewal === "") return step;
+    const changed = withContainer(step, { labels: { ...labels, [renewalLabel]: renewal } });
+    const renewed = { ...keeper, spec: changed.spec?.task ?? null };
+    for (const path of mounts.map(targetOf))
+      names.set(keptNameOf(keeper, path), keptNameOf(renewed, path));
+    return changed;
+  });
+  if (names.size === 0) return { ...request, services: labelled };
+  // The client gives a `- /data` its name, also in the services that have it by `volumes_from`.
+  const renamed = (mount: Mount) => ({
+    ...mount,
+    source: mount.source.replace(/^[^{]+/, (name) => names.get(name) ?? name),
+  });
+  const services = labelled.map((step) =>
+    withContainer(step, { mounts: step.spec?.task?.container?.mounts.map(renamed) ?? [] }),
+  );
+  return { ...request, services };
+}
+
+function mayHaveAnonymous(view: StoreView, keeper: Keeper): boolean {
+  const ofImage = imageVolumesOf(view.all("node"), keeper.spec);
+  if (ofImage === undefined || keptFoldersOf(keeper.spec, ofImage).length > 0) return true;
+  return keeper.spec?.container?.mounts.some((mount) => namesKept(keeper, mount)) ?? false;
+}
+
+function withContainer(step: ReleaseStep, fields: Partial<ContainerSpec>): ReleaseStep {
+  const { spec } = step;
+  if (!spec?.task?.container) return step;
+  const container = { ...spec.task.container, ...fields };
+  return { ...step, spec: { ...spec, task: { ...spec.task, container } } };
+}

@@ -1,0 +1,55 @@
+import { scrypt } from "node:crypto";
+import { backupKeyText } from "../../../../manager/recovery/backup-key.ts";
+
+// Whoever can open a restic repository can read all of it, and a backup of the cluster has the key of its CA. So nodes
+// get a second password, and those backups are encrypted once more. Both are derived from the user's password, slowly,
+// so that a node cannot guess it any faster than from restic's own keys. Repositories depend on these values.
+const cost = { N: 2 ** 15, r: 8, p: 3, maxmem: 64 * 1024 * 1024 };
+
+// Go's white space, as UTF-8 that is read as Latin-1.
+const space = String.raw`(?:[\t-\r ]|\xc2[\x85\xa0]|\xe1\x9a\x80|\xe2\x80[\x80-\x8a\xa8\xa9\xaf]|\xe2\x81\x9f|\xe3\x80\x80)`;
+const spaceFirst = new RegExp(`^${space}`);
+const spaceLast = new RegExp(`${space}$`);
+
+/** Pure: the password that restic reads from a file with these bytes, which need not be text. */
+export function passwordOf(file: Uint8Array): Buffer {
+  const utf16 = { fffe: "utf-16le", feff: "utf-16be" }[
+    Buffer.from(file.subarray(0, 2)).toString("hex")
+  ];
+  const bytes = Buffer.from(
+    utf16 === undefined ? file : Buffer.from(new TextDecoder(utf16).decode(file)),
+  );
+  const text = bytes.toString("latin1");
+  const lengthOf = (pattern: RegExp, part: string): number => pattern.exec(part)?.[0].length ?? 0;
+  let start = text.startsWith("\xef\xbb\xbf") ? 3 : 0;
+  let end = text.length;
+  for (let step = 1; step > 0; start += step)
+    step = lengthOf(spaceFirst, text.slice(start, start + 3));
+  for (let step = 1; step > 0; end -= step)
+    step = lengthOf(spaceLast, text.slice(Math.max(start, end - 3), end));
+  return bytes.subarray(start, end);
+}
+
+/** The password with which nodes open the repository. */
+export async function nodePassword(
+  passwordFile: Uint8Array,
+  repositoryId: string,
+): Promise<string> {
+  return (await derive(passwordFile, `skep nodes ${repositoryId}`)).toString("hex");
+}
+
+/** The key of a cluster's backups. It does not depend on the repository, so `restic copy` keeps them usable. */
+export async function clusterBackupKey(
+  passwordFile: Uint8Array,
+  clusterId: string,
+): Promise<string> {
+  return backupKeyText(await derive(passwordFile, `skep cluster ${clusterId}`));
+}
+
+function derive(passwordFile: Uint8Array, salt: string): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    scrypt(passwordOf(passwordFile), salt, 32, cost, (error, key) =>
+      error ? reject(error) : resolve(key),
+    );
+  });
+}

@@ -1,0 +1,204 @@
+import { type Clock, sleep } from "../../../../base/clock.ts";
+import { errorMessage } from "../../../../base/errors.ts";
+import type { Logger } from "../../../../base/log.ts";
+import type { Random } from "../../../../base/random.ts";
+import { failedFor } from "../../../../base/restic/failure.ts";
+import type { Restic } from "../../../../base/restic/restic.ts";
+import { skepVersion } from "../../../../base/version.ts";
+import type { Repository } from "../../../../gen/skep/Repository.ts";
+import type { RepositoryAccess } from "../../../../gen/skep/RepositoryAccess.ts";
+import type { RepositorySpec } from "../../../../gen/skep/RepositorySpec.ts";
+import type { RepositoryStatus } from "../../../../gen/skep/RepositoryStatus.ts";
+import { writeBackup } from "../../../../manager/recovery/backup.ts";
+import { clockAheadMs, confirmedMs } from "../../../../model/agreed-time.ts";
+import { timestampMs, toTimestamp } from "../../../../model/time.ts";
+import type { Store } from "../../../../store/store.ts";
+import { ownerAccess, repositoryAccess } from "./access.ts";
+import {
+  clusterFile,
+  clusterSnapshots,
+  clusterTag,
+  expiredSnapshots,
+  tagsOf,
+} from "./cluster-snapshots.ts";
+import { expiredImages, needTags, savedImagesOf } from "./image-snapshots.ts";
+import { clusterBackupKey } from "./passwords.ts";
+import { digestOf, hasNewerVolumeBackup, nextJob, pruneOverdueMs, settleMs } from "./schedule.ts";
+
+export interface RepositoryLoopDeps {
+  readonly nodeId: string;
+  readonly store: Store;
+  readonly isLeader: () => boolean;
+  readonly restic: Pick<Restic, "backup" | "snapshots" | "forget" | "prune" | "removeOwnLocks">;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+const tickMs = 500;
+const healEveryMs = 60_000;
+/** A backup that finds the repository locked for longer has failed, so that users see it. It is repeated. */
+const lockWaitMs = 5 * 60_000;
+
+/**
+ * On the leader, saves the cluster in the repository and removes old backups. It runs on every manager, because one
+ * that was killed as the leader must remove its lock when it returns.
+ */
+export class RepositoryLoop {
+  readonly #deps: RepositoryLoopDeps;
+  readonly #stop = new AbortController();
+  readonly #done: Promise<void>;
+  #changedAtMs: number | undefined;
+  #triedBackupAtMs: number | undefined;
+  #triedPruneAtMs: number | undefined;
+  #compared = { index: 0, atMs: Number.NEGATIVE_INFINITY };
+  #healedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(deps: RepositoryLoopDeps) {
+    this.#deps = deps;
+    this.#done = this.#run();
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    await this.#done;
+  }
+
+  async #run(): Promise<void> {
+    const { clock, log } = this.#deps;
+    while (!this.#stop.signal.aborted) {
+      try {
+        await sleep(clock, tickMs, this.#stop.signal);
+        await this.#step();
+      } catch (error) {
+        log.debug({ err: errorMessage(error) }, "a step of the repository loop has failed");
+      }
+    }
+  }
+
+  async #step(): Promise<void> {
+    const { store, clock, restic, isLeader } = this.#deps;
+    const repository = store.view().cluster()?.repository;
+    const access = repositoryAccess(store.view());
+    if (!repository?.spec || access === undefined) return;
+    const job = isLeader() ? this.#nextJob(repository) : undefined;
+    if (job === "backup") await this.#backUp(repository, repository.spec, access);
+    else if (job === "prune") await this.#prune(repository, access);
+    else if (clock.monotonic() - this.#healedAtMs >= healEveryMs) {
+      this.#healedAtMs = clock.monotonic();
+      await restic.removeOwnLocks(access, { signal: this.#stop.signal });
+    }
+  }
+
+  #nextJob(repository: Repository): ReturnType<typeof nextJob> {
+    const { store, clock } = this.#deps;
+    const view = store.view();
+    // The digest reads all objects, so it is not computed for each change.
+    const isStale =
+      view.index !== this.#compared.index &&
+      clock.monotonic() - this.#compared.atMs >= settleMs / 2;
+    if (isStale) {
+      this.#compared = { index: view.index, atMs: clock.monotonic() };
+      const isSaved = digestOf(view) === repository.status?.digest;
+      this.#changedAtMs = isSaved ? undefined : (this.#changedAtMs ?? this.#nowMs());
+    }
+    const memory = {
+      changedAtMs: this.#changedAtMs,
+      hasNewerVolumeBackup: this.#changedAtMs !== undefined && hasNewerVolumeBackup(view),
+      triedBackupAtMs: this.#triedBackupAtMs,
+      triedPruneAtMs: this.#triedPruneAtMs,
+    };
+    return nextJob(repository, memory, this.#nowMs());
+  }
+
+  async #backUp(
+    repository: Repository,
+    spec: RepositorySpec,
+    access: RepositoryAccess,
+  ): Promise<void> {
+    const { nodeId, store, restic, random, log } = this.#deps;
+    const view = store.view();
+    // The file is written a moment later, so it has at least what these facts describe.
+    const [digest, index, nowMs] = [digestOf(view), view.index, this.#nowMs()];
+    const clusterId = view.cluster()?.id ?? "";
+    const manager = view.get("node", nodeId)?.description?.hostname ?? nodeId;
+    const createdAt = new Date(nowMs).toISOString();
+    const metadata = {
+      contentVersion: 1,
+      clusterId,
+      nodeId,
+      index,
+      createdAt,
+      skepVersion,
+    } as const;
+    let outcome: Partial<RepositoryStatus>;
+    try {
+      const key = await clusterBackupKey(ownerAccess(view, spec).password, clusterId);
+      const content = () => writeBackup(store.stateMachine, metadata, key, random);
+      const { snapshotId } = await restic.backup(
+        access,
+        {
+          source: { file: clusterFile, content },
+          tags: [...tagsOf({ clusterId, manager, index }), ...needTags(savedImagesOf(view))],
+          timeMs: nowMs,
+        },
+        { signal: this.#stop.signal, lockWaitMs },
+      );
+      outcome = { backupAt: toTimestamp(nowMs), snapshotId, digest, backupError: "" };
+      this.#changedAtMs = undefined;
+    } catch (error) {
+      this.#stop.signal.throwIfAborted();
+      outcome = { backupError: `manager ${manager}: ${errorMessage(error)}` };
+      log.error({ err: errorMessage(error) }, "could not save the cluster in the repository");
+    }
+    this.#triedBackupAtMs = this.#nowMs();
+    await this.#record(repository, { ...outcome, answeredRequests: repository.requests });
+  }
+
+  async #prune(repository: Repository, access: RepositoryAccess): Promise<void> {
+    const { restic, log } = this.#deps;
+    // Backups of volumes come first. If one is running, the next attempt follows some minutes later.
+    const call = { signal: this.#stop.signal, lockWaitMs: 0 };
+    try {
+      const all = clusterSnapshots(await restic.snapshots(access, [clusterTag], call));
+      const keepDays = repository.spec?.clusterKeepDays ?? 1;
+      await restic.forget(
+        access,
+        expiredSnapshots(all, {
+          host: access.host,
+          keepDays,
+          nowMs: confirmedMs(this.#deps.store.view()),
+        }),
+        call,
+      );
+      const left = await restic.snapshots(access, [], call);
+      const needed = savedImagesOf(this.#deps.store.view());
+      await restic.forget(access, expiredImages(left, access.host, needed), call);
+      await restic.prune(access, call);
+      await this.#record(repository, { prunedAt: toTimestamp(this.#nowMs()), pruneError: "" });
+    } catch (error) {
+      this.#stop.signal.throwIfAborted();
+      const isOverdue = this.#nowMs() - timestampMs(repository.status?.prunedAt) > pruneOverdueMs;
+      if (failedFor(error, "locked") && !isOverdue) return;
+      log.warn({ err: errorMessage(error) }, "could not remove old backups from the repository");
+      await this.#record(repository, { pruneError: errorMessage(error) });
+    } finally {
+      this.#triedPruneAtMs = this.#nowMs();
+    }
+  }
+
+  #nowMs(): number {
+    const { clock, store, nodeId } = this.#deps;
+    return clock.now() - clockAheadMs(store.view(), nodeId);
+  }
+
+  async #record({ id }: Repository, change: Partial<RepositoryStatus>): Promise<void> {
+    await this.#deps.store.update((tx) => {
+      const cluster = tx.cluster();
+      const repository = cluster?.repository;
+      if (cluster === undefined || repository?.id !== id || repository.status === null) return;
+      const status = { ...repository.status, ...change };
+      tx.update("cluster", { ...cluster, repository: { ...repository, status } });
+    });
+  }
+}

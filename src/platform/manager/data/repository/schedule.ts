@@ -1,0 +1,111 @@
+import { createHash } from "node:crypto";
+import type { Repository } from "../../../../gen/skep/Repository.ts";
+import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
+import { swarmIntervalMs } from "../../../../model/backups/swarm-interval.ts";
+import type { IsShown } from "../../../../model/shown.ts";
+import { timestampMs } from "../../../../model/time.ts";
+import { volumeSubject } from "../../../../model/volumes/owner.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { savedImagesOf } from "./image-snapshots.ts";
+
+/** What the leader remembers besides the store. A new leader begins without it. */
+export interface Memory {
+  /** Since when the cluster has differed from its last backup; undefined while it does not. */
+  readonly changedAtMs: number | undefined;
+  /** A volume has a backup that is newer than the cluster's, and may be useless without its service. */
+  readonly hasNewerVolumeBackup: boolean;
+  /** When this leader's last backup and last prune ended, in any way. */
+  readonly triedBackupAtMs: number | undefined;
+  readonly triedPruneAtMs: number | undefined;
+}
+
+/** One deploy has many changes, and one backup shall have them all. */
+export const settleMs = 10_000;
+/** The least time between backups that nobody has requested. */
+const backupGapMs = 60_000;
+const pruneEveryMs = 86_400_000;
+const pruneGapMs = 600_000;
+/** A repository that is always locked gets a warning after this time. */
+export const pruneOverdueMs = 3 * pruneEveryMs;
+
+/** Pure: what the leader shall do now. */
+export function nextJob(
+  { spec, status, requests }: Repository,
+  memory: Memory,
+  nowMs: number,
+): "backup" | "prune" | undefined {
+  // A time in the future comes from a wrong clock, and must not delay anything for long.
+  const hasPassed = (sinceMs: number | undefined, ms: number): boolean =>
+    sinceMs === undefined || Math.abs(nowMs - sinceMs) >= ms;
+  if (requests > (status?.answeredRequests ?? 0)) return "backup";
+  const isChanged = memory.changedAtMs !== undefined;
+  if (isChanged && memory.hasNewerVolumeBackup && !status?.backupError) return "backup";
+  const isDue =
+    Boolean(status?.backupError) ||
+    hasPassed(timestampMs(status?.backupAt), swarmIntervalMs(spec)) ||
+    (isChanged && hasPassed(memory.changedAtMs, settleMs));
+  if (isDue && hasPassed(memory.triedBackupAtMs, backupGapMs)) return "backup";
+  const mayPrune =
+    !status?.backupError && !status?.damage && hasPassed(memory.triedPruneAtMs, pruneGapMs);
+  return mayPrune && hasPassed(timestampMs(status?.prunedAt), pruneEveryMs) ? "prune" : undefined;
+}
+
+/** Pure: a hash that changes with all that a restore must not miss, but not with tasks or the states of nodes. */
+export function digestOf(view: StoreView): string {
+  const cluster = view.cluster();
+  const lines = [`${cluster?.specVersion?.index} ${JSON.stringify(cluster?.repository?.spec)}`];
+  for (const table of ["service", "node"] as const) {
+    for (const { id, specVersion } of view.all(table)) lines.push(`${id} ${specVersion?.index}`);
+  }
+  for (const table of ["secret", "config"] as const) {
+    for (const { id, superseded } of view.all(table)) if (!superseded) lines.push(id);
+  }
+  for (const { id, meta } of view.all("variables")) lines.push(`${id} ${meta?.version?.index}`);
+  for (const { id } of view.all("network")) lines.push(id);
+  for (const { id, lifetimeMs } of view.all("expiry")) lines.push(`${id} ${lifetimeMs}`);
+  for (const { id, home } of view.all("volume"))
+    lines.push(`${id} ${home?.nodeId} ${home?.copyId}`);
+  for (const { reference, id } of savedImagesOf(view)) lines.push(`${reference} ${id}`);
+  if (cluster?.acme) lines.push(`${cluster.acme.thumbprint} ${JSON.stringify(cluster.acme.spec)}`);
+  for (const { ip, hook } of cluster?.floating?.addresses ?? []) lines.push(`${ip} ${hook}`);
+  if (cluster?.users) lines.push(cluster.users.changeId);
+  if (cluster?.siteCa) lines.push(cluster.siteCa.certificate);
+  for (const { id, acme } of view.all("certificate")) {
+    if (acme?.issued) lines.push(`${id} ${timestampMs(acme.issued.validFrom)}`);
+  }
+  return createHash("sha256")
+    .update(lines.sort((a, b) => (a < b ? -1 : 1)).join("\n"))
+    .digest("hex")
+    .slice(0, 32);
+}
+
+/** Pure: whether a volume was backed up after the cluster. */
+export function hasNewerVolumeBackup(view: StoreView): boolean {
+  const savedMs = timestampMs(view.cluster()?.repository?.status?.backupAt);
+  return [...view.all("volume")].some(({ backups }) => timestampMs(backups?.lastAt) > savedMs);
+}
+
+/** Pure: what users must know about the repository. Readers see it too, so it gives no details. */
+export function repositoryWarnings(view: StoreView, isShown: IsShown = () => true): string[] {
+  const showsSwarm = isShown({ kind: "backup", object: "swarm", stack: "" });
+  const status = showsSwarm ? view.cluster()?.repository?.status : undefined;
+  const advice = '"skep swarm repository show" says why';
+  return [
+    ...(status?.backupError ? [`the last backup of the swarm has failed: ${advice}`] : []),
+    ...(status?.damage
+      ? ['the repository for backups is damaged: run "skep swarm repository repair"']
+      : []),
+    ...failingVolumes(view, isShown),
+    ...(status?.pruneError ? [`old backups could not be removed: ${advice}`] : []),
+  ];
+}
+
+/** One warning for all volumes whose schedule is failing, for the lists that users see every day. */
+function failingVolumes(view: StoreView, isShown: IsShown): string[] {
+  const [first, ...more] = [...view.all("volume")]
+    .filter(({ labels, backups }) => backups?.error && hasBackupSchedule(labels))
+    .filter((volume) => isShown({ kind: "backup", ...volumeSubject(volume) }));
+  if (first === undefined) return [];
+  const which = `volume ${first.id}${more.length > 0 ? ` and ${more.length} more` : ""}`;
+  return [`the last backup of ${which} has failed: "skep volume ls --cluster" says why`];
+}

@@ -1,0 +1,157 @@
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { TransferReport } from "../../../../gen/skep/TransferReport.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeTransfer } from "../../../../gen/skep/VolumeTransfer.ts";
+import { agreedNowMs, confirmedMs } from "../../../../model/agreed-time.ts";
+import { timestampMs, toTimestamp } from "../../../../model/time.ts";
+import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { evictedOn, guestTasksOn } from "./guests.ts";
+import { lackOf, placementObstacle, sourceObstacle, targetObstacle } from "./obstacles.ts";
+import { type GroupPlan, isOwnersMove, mustMove, usersToPlace } from "./plan-move.ts";
+import { isLive } from "./users.ts";
+import { groupOf } from "./volume-group.ts";
+import { tasksAtHome } from "./volume-tasks.ts";
+
+/** A failure counts as the first one again when the last one is older than this. */
+const failuresForgottenMs = 60 * 60_000;
+/** A volume remembers so many replaced copies. Older ones stay on their nodes until they are pruned. */
+const replacedMax = 32;
+
+/** Pure: the next step of a transfer. `volumes` are all that have it. */
+export function advanceTransfer(
+  view: StoreView,
+  volumes: readonly [Volume, ...Volume[]],
+  transfer: VolumeTransfer,
+  nowMs: number,
+): GroupPlan {
+  const node = view.get("node", transfer.toNodeId);
+  const undoneBy = (reason: string): GroupPlan => ({
+    volumes: volumes.map((volume) => undone(volume, reason, nowMs)),
+  });
+  if (node === undefined) return undoneBy("its target was removed from the swarm");
+  const group = groupOf(view, volumes[0]);
+  if (!transfer.isRequested && !mustMove(view, group)) return undoneBy("");
+  const failure = failureOf(view, volumes, group, node);
+  if (failure !== "") return undoneBy(failure);
+  // Nodes connect anew after a change of leader, and what they reported before may be out of date.
+  if (node.status?.state !== "READY_NODE") return { volumes };
+  const tasks = volumes.flatMap((volume) => [
+    ...tasksAtHome(view, volume),
+    ...guestTasksOn(view, volume, node.id),
+  ]);
+  const stopTaskIds = [...new Set(tasks.filter(isLive).map(({ id }) => id))];
+  const isFinal = transfer.stage === "STAGE_FINAL";
+  // There may be more replicas than one entry can stop.
+  if (isFinal && stopTaskIds.length > 0) return { volumes, stopTaskIds };
+  if (!volumes.every((volume) => isStageDone(volume, node))) return { volumes };
+  if (isFinal) {
+    // Only the user can ask to leave a node that is down, and has then accepted that its task may still be running.
+    const hasWriter = tasks.some((task) => !isDown(view.get("node", task.nodeId)));
+    const atMs = Math.max(agreedNowMs(view, nowMs), confirmedMs(view));
+    return { volumes: hasWriter ? volumes : volumes.map((one) => switched(one, node, atMs)) };
+  }
+  if (waitsForJob(view, volumes)) return { volumes };
+  const final = { stage: "STAGE_FINAL", since: toTimestamp(nowMs) } as const;
+  return {
+    volumes: volumes.map((one) => ({
+      ...one,
+      transfer: one.transfer && { ...one.transfer, ...final },
+    })),
+    stopTaskIds,
+  };
+}
+
+/** Pure: the volume without its transfer. The reason is "" if the transfer is merely no longer needed. */
+export function undone(volume: Volume, reason: string, nowMs: number): Volume {
+  const { transfer, failure: before } = volume;
+  if (transfer === null) return volume;
+  const isRepeated = before !== null && nowMs - timestampMs(before.at) < failuresForgottenMs;
+  const failure = {
+    transferId: transfer.id,
+    reason,
+    at: toTimestamp(nowMs),
+    toNodeId: transfer.toNodeId,
+    count: isRepeated && !transfer.isRequested ? before.count + 1 : 1,
+  };
+  const discarded = transfer.kind === "TRANSFER_USE" ? [] : [transfer.copyId];
+  return {
+    ...volume,
+    transfer: null,
+    failure: reason === "" ? null : failure,
+    discardedCopyIds: [...volume.discardedCopyIds, ...discarded],
+  };
+}
+
+/** What the target has reported about the volume's transfer. */
+export function reportOf({ transfer }: Volume, node: Node | undefined): TransferReport | undefined {
+  return inventoryOf(node)?.transfers.find(
+    ({ transferId, copyId }) => transferId === transfer?.id && copyId === transfer.copyId,
+  );
+}
+
+/** Whether a move waits, because stopping the task of a job would make it begin again. */
+export function waitsForJob(view: StoreView, volumes: readonly Volume[]): boolean {
+  return volumes
+    .filter(({ transfer }) => transfer?.kind === "TRANSFER_MOVE")
+    .flatMap((volume) => {
+      const evicted = evictedOn(view, volume, volume.home?.nodeId ?? "");
+      return tasksAtHome(view, volume).filter((task) => !evicted.includes(task));
+    })
+    .some((task) => isLive(task) && task.jobIteration !== null);
+}
+
+function failureOf(
+  view: StoreView,
+  volumes: readonly [Volume, ...Volume[]],
+  group: readonly Volume[],
+  node: Node,
+): string {
+  const host = hostnameOf(node);
+  if (isDown(node) || node.description?.shuttingDown === true) return `node ${host} went down`;
+  const reported = volumes.map((one) => reportOf(one, node)?.failure).find(Boolean);
+  if (reported) return `node ${host}: ${reported}`;
+  const [{ transfer, name }] = volumes;
+  if (
+    transfer?.kind === "TRANSFER_USE" &&
+    !copiesOn(node, name).some(({ id }) => id === transfer.copyId)
+  ) {
+    return `node ${host} no longer has that copy`;
+  }
+  const isMove = transfer?.kind === "TRANSFER_MOVE";
+  const atSource = volumes.map((one) => (isMove ? sourceObstacle(view, one) : "")).find(Boolean);
+  if (atSource || node.status?.state !== "READY_NODE") return atSource || lackOf(node);
+  const isFree = isOwnersMove(view, volumes, transfer?.isRequested === true);
+  return (
+    targetObstacle(view, volumes, node) ||
+    (isMove ? placementObstacle(view, isFree ? [] : usersToPlace(view, group), node) : "")
+  );
+}
+
+function isStageDone(volume: Volume, node: Node): boolean {
+  const { transfer } = volume;
+  if (transfer?.kind === "TRANSFER_USE") return true;
+  const report = reportOf(volume, node);
+  if (report?.isDone !== true) return false;
+  return transfer?.kind !== "TRANSFER_MOVE" || report.stage === transfer.stage;
+}
+
+function switched(volume: Volume, node: Node, nowMs: number): Volume {
+  const { transfer, home } = volume;
+  if (transfer === null) return volume;
+  const { copyId, kind } = transfer;
+  const at = toTimestamp(nowMs);
+  const dataId = kind === "TRANSFER_MOVE" && home ? (home.dataId ?? home.copyId) : transfer.id;
+  const old = home?.copyId
+    ? [{ copyId: home.copyId, nodeId: home.nodeId, at, expires: kind === "TRANSFER_MOVE" }]
+    : [];
+  return {
+    ...volume,
+    home: { nodeId: node.id, copyId, hostname: hostnameOf(node), isNew: true, dataId },
+    transfer: null,
+    failure: null,
+    replaced: [...volume.replaced, ...old]
+      .filter((one) => one.copyId !== copyId)
+      .slice(-replacedMax),
+  };
+}

@@ -1,0 +1,52 @@
+import { volumeSettingsIn } from "../../../../api/syntax/volume-labels.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
+import { clockAheadMs, confirmedMs } from "../../../../model/agreed-time.ts";
+import { maxPauseMsOf } from "../../../../model/backups/backup-labels.ts";
+import { hasFeature } from "../../../../model/features/features.ts";
+import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { repositoryAccess } from "../repository/access.ts";
+
+/** Pure: the part of a node's order that is about backups. Only a node that must run restic gets the repository's keys. */
+export function backupOrderFor(
+  view: StoreView,
+  volume: Volume,
+  nodeId: string,
+): Pick<VolumeOrder, "backup" | "repository" | "verify"> {
+  const { backups, transfer, labels } = volume;
+  const run = backups?.run?.nodeId === nodeId ? backups.run : null;
+  const restore = transfer?.kind === "TRANSFER_RESTORE" ? transfer : null;
+  // An older node would remove backups that are held, so the leader does its part.
+  const knowsHolds = hasFeature(view.get("node", nodeId)?.description ?? null, "agreed-time");
+  const verify = backups?.verification?.run?.nodeId === nodeId ? backups.verification.run : null;
+  const needsKeys = run !== null || verify !== null || restore?.toNodeId === nodeId;
+  const repository = needsKeys ? repositoryAccess(view) : undefined;
+  return {
+    backup: run && {
+      id: run.id,
+      copyId: run.copyId,
+      maxPauseMs: maxPauseMsOf(labels),
+      keep: (knowsHolds && keepRuleOf(view, volume)) || "",
+      dataId: run.dataId ?? "",
+      stack: declaredOwnerOf(volume),
+      confirmedMs: confirmedMs(view),
+      clockAheadMs: clockAheadMs(view, nodeId),
+      ...(run.group && { group: run.group }),
+    },
+    ...(verify && { verify }),
+    ...(repository && { repository }),
+  };
+}
+
+/**
+ * Pure: the label that says which backups stay, or "". It is undefined while none may expire: a restore may be reading
+ * the backups of any volume, and in a damaged repository an old backup may be the only sound one.
+ */
+export function keepRuleOf(view: StoreView, { labels }: Volume): string | undefined {
+  const isRead = [...view.all("volume")].some(
+    ({ transfer, backups }) => transfer?.kind === "TRANSFER_RESTORE" || backups?.verification?.run,
+  );
+  if (isRead || view.cluster()?.repository?.status?.damage) return undefined;
+  return volumeSettingsIn(labels).keep ?? "";
+}

@@ -1,0 +1,99 @@
+import { noteOn } from "../../../../api/syntax/volume-note.ts";
+import { formatBytes } from "../../../../base/size.ts";
+import type { TransferInfo } from "../../../../gen/skep/TransferInfo.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import { choiceOf, homeStateOf } from "../../../../model/volumes/home-state.ts";
+import {
+  lostNote,
+  outdatedNote,
+  undecidedNote,
+  unfinishedNote,
+  unreachableNote,
+  whereIs,
+} from "../../../../model/volumes/volume-notes.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { reportOf, waitsForJob } from "./advance-transfer.ts";
+import { sizeOf } from "./obstacles.ts";
+import { mustMove } from "./plan-move.ts";
+import { groupOf } from "./volume-group.ts";
+import { usersOf } from "./volume-tasks.ts";
+
+/** The `state` and `note` of a VolumeInfo. */
+export interface Condition {
+  readonly state: string;
+  readonly note: string;
+}
+
+/** Pure: what users are told about a volume. */
+export function conditionOf(view: StoreView, volume: Volume): Condition {
+  const { id, name, home, obstacle, failure } = volume;
+  const transfer = transferInfoOf(view, volume);
+  if (transfer !== null) return transferCondition(view, volume, transfer);
+  if (home === null) {
+    const [user] = usersOf(view, volume);
+    const choice = choiceOf(view, volume, user?.next.spec ?? null);
+    const note = undecidedNote(volume, choice);
+    if (note !== undefined) return { state: "undecided", note };
+    if (user !== undefined) return { state: "new", note: `${noteOn(id)} has no data yet` };
+    return volume.discardedCopyIds.length > 0
+      ? { state: "removing", note: `${noteOn(id)} is removed as soon as its nodes are reached` }
+      : { state: "lost", note: `${noteOn(id)} was removed, and only old copies are left` };
+  }
+  const state = homeStateOf(view, name, home);
+  switch (state.kind) {
+    case "unreachable":
+      return { state: "unreachable", note: unreachableNote(view, volume) };
+    case "lost":
+      return { state: "lost", note: lostNote(volume) };
+    case "outdated":
+      return { state: "outdated", note: outdatedNote(volume) };
+    case "unfinished":
+      return { state: "unfinished", note: unfinishedNote(id, state) };
+    case "activating":
+      return { state: "switching", note: `${noteOn(id)} is changing on node ${home.hostname}` };
+    case "ready": {
+      const start = `${whereIs(volume)} and must move`;
+      if (obstacle !== "") return { state: "blocked", note: `${start}, but ${obstacle}` };
+      const isRetried = failure !== null && mustMove(view, groupOf(view, volume));
+      const note = isRetried ? `${start}, which is tried again after: ${failure.reason}` : "";
+      return { state: "ready", note };
+    }
+  }
+}
+
+/** Pure: how far the volume's transfer has come. */
+export function transferInfoOf(view: StoreView, volume: Volume): TransferInfo | null {
+  if (volume.transfer === null) return null;
+  const { id, kind, stage, toNodeId } = volume.transfer;
+  const node = view.get("node", toNodeId);
+  const report = reportOf(volume, node);
+  const totalBytes = report?.totalBytes || (kind === "TRANSFER_MOVE" ? sizeOf(view, volume) : 0);
+  const copiedBytes = report?.isDone ? totalBytes : Math.min(report?.copiedBytes ?? 0, totalBytes);
+  return {
+    id,
+    kind,
+    stage,
+    toHostname: node ? hostnameOf(node) : toNodeId,
+    copiedBytes,
+    totalBytes,
+  };
+}
+
+function transferCondition(view: StoreView, volume: Volume, transfer: TransferInfo): Condition {
+  const { kind, stage, toHostname, copiedBytes, totalBytes } = transfer;
+  const isMove = kind === "TRANSFER_MOVE";
+  const [state, verb] = isMove
+    ? ["moving", "is moving to"]
+    : kind === "TRANSFER_RESTORE"
+      ? ["restoring", "is being restored on"]
+      : ["switching", "is switching to a copy on"];
+  const start = `${noteOn(volume.id)} ${verb} node ${toHostname}`;
+  if (stage === "STAGE_FINAL") {
+    return { state, note: `${start}: its tasks stop${isMove ? ", and the rest is copied" : ""}` };
+  }
+  const amount =
+    totalBytes > 0 ? `: ${formatBytes(copiedBytes)} of ${formatBytes(totalBytes)}` : "";
+  const wait = waitsForJob(view, [volume]) ? ", and it waits for a job that uses it" : "";
+  return { state, note: `${start}${amount}${wait}` };
+}

@@ -1,0 +1,75 @@
+import { mergeLabels } from "../../../../api/syntax/project-files/marks.ts";
+import { backupLabels } from "../../../../api/syntax/volume-labels.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { stackLabel } from "../../../../model/validate/annotations.ts";
+import { stackOfTask } from "../../../../model/volumes/guest-task.ts";
+import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
+import { namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { ownerOf } from "./owner.ts";
+import { mountLabels, tasksNaming, type User, usersOf } from "./volume-tasks.ts";
+
+type Labels = Volume["labels"];
+
+/** Pure: whether the service belongs to another stack than the volume. Only administrators make services without one. */
+export function isGuest(view: StoreView, volume: Volume, service: Pick<Service, "spec">): boolean {
+  return !["", ownerOf(view, volume)].includes(stackOfSpec(service.spec));
+}
+
+/** Pure: the users that are no guests. */
+export function ownUsersOf(view: StoreView, volume: Volume): User[] {
+  return usersOf(view, volume).filter(({ service }) => !isGuest(view, volume, service));
+}
+
+/** Pure: whether the volume belongs to a stack none of whose services names it now. */
+export function isOwnerAway(view: StoreView, volume: Volume): boolean {
+  return ownerOf(view, volume) !== "" && ownUsersOf(view, volume).length === 0;
+}
+
+/** Pure: the tasks of guests that may be running on a node with its volume of this name. */
+export function guestTasksOn(view: StoreView, volume: Volume, nodeId: string): Task[] {
+  const owner = ownerOf(view, volume);
+  if (owner === "" && ownUsersOf(view, volume).length === 0) return [];
+  return tasksNaming(view, nodeId, volume.name).filter(
+    (task) => !["", owner].includes(stackOfTask(task)),
+  );
+}
+
+/** Pure: those of them that a transfer has no patience with. If only guests use the volume, a drain waits for them. */
+export function evictedOn(view: StoreView, volume: Volume, nodeId: string): Task[] {
+  const { home, transfer } = volume;
+  if (transfer === null || ![home?.nodeId, transfer.toNodeId].includes(nodeId)) return [];
+  return transfer.isRequested || !isOwnerAway(view, volume)
+    ? guestTasksOn(view, volume, nodeId)
+    : [];
+}
+
+/** Pure: the labels of a volume. While its owner does not mount it, it keeps the last ones, so that its backups go on. */
+export function labelsOf(view: StoreView, volume: Volume): Labels {
+  const mounted = ownUsersOf(view, volume)
+    .flatMap(({ next }) => namedVolumesOf(next))
+    .filter(({ name }) => name === volume.name);
+  const all =
+    mounted.length === 0
+      ? [volume.labels]
+      : [volume.ownLabels, ...mounted.map(({ labels }) => labels)];
+  const stack = declaredOwnerOf(volume);
+  if (stack !== "") all.push({ [stackLabel]: stack });
+  return usersOf(view, volume)
+    .map((one) => mountLabels(one, volume))
+    .reduce(withGuestSchedule, all.reduce(mergeLabels, {}));
+}
+
+/** Pure: a guest's mount can only give a schedule to a volume whose owner says nothing of backups. Then none expires. */
+export function withGuestSchedule(own: Labels, mount: Labels): Labels {
+  const isOfBackups = (key: string) => key.startsWith(backupLabels.schedule);
+  if (Object.keys(own).some(isOfBackups) || !hasBackupSchedule(mount)) return own;
+  const added = Object.entries(mount).filter(
+    ([key]) => isOfBackups(key) && key !== backupLabels.keep,
+  );
+  return { ...own, ...Object.fromEntries(added) };
+}

@@ -1,0 +1,211 @@
+import { asideOriginIn } from "../../../../api/syntax/kept-volume.ts";
+import { defined } from "../../../../base/defined.ts";
+import type { OtherCopy } from "../../../../gen/skep/OtherCopy.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeCopy } from "../../../../gen/skep/VolumeCopy.ts";
+import type { VolumeInfo } from "../../../../gen/skep/VolumeInfo.ts";
+import { removedServicesByFile } from "../../../../model/kept/records.ts";
+import { desiredReplicas } from "../../../../model/service-mode.ts";
+import { toTimestamp } from "../../../../model/time.ts";
+import {
+  copiesOf,
+  type HeldCopy,
+  hostnameOf,
+  inventoryOf,
+  isDown,
+} from "../../../../model/volumes/copies.ts";
+import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
+import { unfinishedNote, whereIs } from "../../../../model/volumes/volume-notes.ts";
+import { policyOf } from "../../../../model/volumes/volume-policy.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { type Condition, conditionOf, transferInfoOf } from "./describe-volume.ts";
+import { expiryMsOf } from "./settle-volume.ts";
+import { isLive } from "./users.ts";
+
+/** The names of the services that name each volume, whether the cluster keeps it with their tasks or not. */
+export type ServicesByVolume = ReadonlyMap<string, ReadonlySet<string>>;
+
+/** The copies of one name. */
+export interface SortedCopies {
+  /** By the id of the volume: its home, and the copies that it had or could have. */
+  readonly ofVolume: ReadonlyMap<string, readonly HeldCopy[]>;
+  /** Volumes that only their node knows. */
+  readonly local: readonly HeldCopy[];
+}
+
+/** Pure: all volumes of the cluster, or those with this id or name, sorted by id and node. */
+export function listVolumes(view: StoreView, ref = ""): VolumeInfo[] {
+  const services = servicesByVolume(view);
+  const [wanted = ""] = ref.split("@");
+  const infos = (ref === "" ? volumeNames(view) : [wanted]).flatMap((name) => {
+    const { ofVolume, local } = sortCopies(view, name, services);
+    const recorded = view
+      .volumesNamed(name)
+      .filter((volume) => isListed(volume, ofVolume.get(volume.id) ?? []))
+      .map((volume) => recordedInfo(view, volume, ofVolume.get(volume.id) ?? []));
+    return [...recorded, ...local.map((held) => localInfo(held, services.get(name) ?? new Set()))];
+  });
+  const removed = removedServicesByFile(view);
+  return infos
+    .filter(({ id }) => ref === "" || id === ref)
+    .map((info) => ({ ...info, ...defined({ fileOfRemoved: removed.get(info.name) }) }))
+    .sort((a, b) => (`${a.id} ${a.hostname}` < `${b.id} ${b.hostname}` ? -1 : 1));
+}
+
+/** The names of all volumes that are recorded or that a node has reported. */
+export function volumeNames(view: StoreView): string[] {
+  const reported = [...view.all("node")].flatMap((node) => inventoryOf(node)?.copies ?? []);
+  return [...new Set([...view.all("volume"), ...reported].map(({ name }) => name))];
+}
+
+export function servicesByVolume(view: StoreView): ServicesByVolume {
+  const found = new Map<string, Set<string>>();
+  for (const service of view.all("service")) {
+    if (service.pendingDelete) continue;
+    const first = taskOfSlot(service, 1);
+    const isPerSlot = namedVolumesOf(first).some((volume) => volume.isPerSlot);
+    const slots = isPerSlot ? Math.max(1, desiredReplicas(service)) : 1;
+    const planned = Array.from({ length: slots }, (_, at) => taskOfSlot(service, at + 1));
+    const tasks = [...planned, ...view.tasksOfService(service.id).filter(isLive)];
+    for (const { name } of [...tasks.flatMap(namedVolumesOf), ...(service.kept?.volumes ?? [])]) {
+      found.set(name, (found.get(name) ?? new Set()).add(service.spec?.annotations?.name ?? ""));
+    }
+  }
+  return found;
+}
+
+/**
+ * Pure: which copy of a name belongs to which volume. A copy that containers can mount, and that no record knows, is a
+ * stale one of the first record, unless something else may use it.
+ */
+export function sortCopies(
+  view: StoreView,
+  name: string,
+  services: ServicesByVolume,
+): SortedCopies {
+  const volumes = view.volumesNamed(name).toSorted((a, b) => (a.id < b.id ? -1 : 1));
+  const users = new Set(volumes.flatMap(currentUsersOf));
+  const hasOtherUsers = [...(services.get(name) ?? [])].some((service) => !users.has(service));
+  const ofVolume = new Map<string, HeldCopy[]>();
+  const local: HeldCopy[] = [];
+  for (const held of copiesOf(view.all("node"), name)) {
+    const { state, containers } = held.copy;
+    if (state === "COPY_INCOMING") continue;
+    const isOwn =
+      state === "COPY_EXTERNAL" ||
+      (state === "COPY_ACTIVE" && (hasOtherUsers || containers.length > 0));
+    const volume = volumes.find((one) => knows(one, held)) ?? (isOwn ? undefined : volumes[0]);
+    if (volume === undefined) local.push(held);
+    else ofVolume.set(volume.id, [...(ofVolume.get(volume.id) ?? []), held]);
+  }
+  return { ofVolume, local };
+}
+
+/** Whether the copy is the volume's home. */
+export function isHome({ home }: Volume, { node, copy }: HeldCopy): boolean {
+  if (home?.copyId !== "") return home?.copyId === copy.id;
+  return home.nodeId === node.id && copy.state === "COPY_ACTIVE";
+}
+
+function knows(volume: Volume, held: HeldCopy): boolean {
+  const { id } = held.copy;
+  return (
+    isHome(volume, held) ||
+    volume.transfer?.copyId === id ||
+    volume.discardedCopyIds.includes(id) ||
+    volume.replaced.some(({ copyId }) => copyId === id)
+  );
+}
+
+// A record that only waits for nodes that are up to delete their copies is as good as gone.
+function isListed(volume: Volume, copies: readonly HeldCopy[]): boolean {
+  if (volume.home !== null || volume.transfer !== null) return true;
+  const remains = ({ node, copy }: HeldCopy) =>
+    isDown(node) || !volume.discardedCopyIds.includes(copy.id);
+  return currentUsersOf(volume).length > 0 || copies.some(remains);
+}
+
+function recordedInfo(view: StoreView, volume: Volume, copies: readonly HeldCopy[]): VolumeInfo {
+  const { id, name, labels, home, failure, backups, transfer, discardedCopyIds } = volume;
+  const own = copies.find((held) => isHome(volume, held));
+  const isArriving = (copyId: string) =>
+    transfer?.copyId === copyId && transfer.kind !== "TRANSFER_USE";
+  const others = copies.filter(
+    (held) => held !== own && !discardedCopyIds.includes(held.copy.id) && !isArriving(held.copy.id),
+  );
+  return {
+    id,
+    name,
+    policy: policyOf(labels),
+    labels,
+    nodeId: home?.nodeId ?? "",
+    hostname: home?.hostname ?? "",
+    sizeBytes: own?.copy.sizeBytes ?? 0,
+    users: [...currentUsersOf(volume), ...(own?.copy.containers ?? [])],
+    ...listedCondition(view, volume),
+    transfer: transferInfoOf(view, volume),
+    failure,
+    otherCopies: others.map((held) => otherCopyOf(held, volume)),
+    backups,
+  };
+}
+
+// A split is no error of the tasks, so only the list tells of it.
+function listedCondition(view: StoreView, volume: Volume): Condition {
+  const condition = conditionOf(view, volume);
+  const user = volume.users.find(({ isSplit }) => isSplit);
+  if (user === undefined || condition.note !== "") return condition;
+  const note = `${whereIs(volume)} and does not follow service ${user.service}, whose replicas use each node's own copy until it is scaled to 1`;
+  return { ...condition, note };
+}
+
+function otherCopyOf({ node, copy }: HeldCopy, volume?: Volume): OtherCopy {
+  const replaced = volume?.replaced.find(({ copyId }) => copyId === copy.id);
+  const expiryMs = replaced && expiryMsOf(replaced);
+  return {
+    id: copy.id,
+    nodeId: node.id,
+    hostname: hostnameOf(node),
+    sizeBytes: copy.sizeBytes,
+    isAside: copy.state === "COPY_ASIDE" || replaced !== undefined,
+    since: replaced?.at ?? copy.since,
+    expiresAt: expiryMs === undefined ? null : toTimestamp(expiryMs),
+  };
+}
+
+function localInfo(held: HeldCopy, services: ReadonlySet<string>): VolumeInfo {
+  const { node, copy } = held;
+  const hostname = hostnameOf(node);
+  const isAside = copy.state === "COPY_ASIDE";
+  const cacheOrLocal = policyOf(copy.labels) === "cache" ? "cache" : "local";
+  const condition = isAside
+    ? { state: "lost", note: `only an old copy of volume ${copy.name} is on node ${hostname}` }
+    : isDown(node)
+      ? { state: "unreachable", note: `volume ${copy.name} is on node ${hostname}, which is down` }
+      : copy.unfinishedAdoption
+        ? { state: "unfinished", note: unfinishedNote(copy.name, held) }
+        : { state: "ready", note: asideNote(copy) };
+  return {
+    id: copy.name,
+    name: copy.name,
+    policy: copy.state === "COPY_EXTERNAL" ? "external" : cacheOrLocal,
+    labels: copy.labels,
+    nodeId: node.id,
+    hostname,
+    sizeBytes: isAside ? 0 : copy.sizeBytes,
+    users: isAside ? [] : [...services, ...copy.containers],
+    ...condition,
+    transfer: null,
+    failure: null,
+    otherCopies: isAside ? [otherCopyOf(held)] : [],
+    backups: null,
+  };
+}
+
+function asideNote({ name, labels }: VolumeCopy): string {
+  const origin = asideOriginIn(labels);
+  if (origin === undefined) return "";
+  const target = origin.startsWith("/") ? "FOLDER" : origin.replace(/\/|$/, ":/");
+  return `volume ${name} has files that were replaced in ${origin}: get them back with "skep volume cp ${name}:/ ${target}"`;
+}

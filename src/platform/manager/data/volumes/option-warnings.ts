@@ -1,0 +1,60 @@
+import type { Mount } from "../../../../gen/skep/Mount.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import { stackLabel } from "../../../../model/validate/annotations.ts";
+import { allows } from "../../../../model/volumes/allowed-nodes.ts";
+import { type HeldCopy, hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
+import { optionsDigestOf } from "../../../../model/volumes/other-options.ts";
+import { nameTestsOf } from "../../../../model/volumes/task-volumes.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { isSameStorage, namedMountsOf, storageOf } from "./changed-drivers.ts";
+
+/**
+ * Pure: warns if a node has a volume of the spec on a device or plugin that the user may not know of. `view` does not
+ * have the spec yet.
+ */
+export function optionWarnings(view: StoreView, service: Pick<Service, "id" | "spec">): string[] {
+  const mounts = namedMountsOf(service.spec);
+  if (mounts.length === 0) return [];
+  const copies = [...view.all("node")]
+    .filter((node) => allows(service.spec?.task, node))
+    .flatMap((node) =>
+      (inventoryOf(node)?.copies ?? []).flatMap((copy) => (copy.storage ? { node, copy } : [])),
+    );
+  const [nameTestOf, before] = [nameTestsOf(service), view.get("service", service.id)];
+  const warnings = mounts.flatMap((mount) => {
+    const isNamed = nameTestOf(mount.source);
+    const named = copies.filter(({ copy }) => isNamed(copy.name));
+    return named.flatMap((held) => warningOf(held, mount, before) ?? []).slice(0, 1);
+  });
+  return [...new Set(warnings)];
+}
+
+function warningOf(
+  { node, copy }: HeldCopy,
+  mount: Mount,
+  before: Service | undefined,
+): string | undefined {
+  const { plugin, options, isPlain } = storageOf(mount);
+  const found = `on node ${hostnameOf(node)}, volume ${copy.name} is on ${copy.storage?.place}`;
+  const anew = `give it another name, or remove its services and run \`skep volume rm --cluster ${copy.name}\``;
+  // Only a stack defines a volume that has no options. Other such mounts take the volume as it is.
+  if (isPlain && mount.volume?.labels[stackLabel] !== undefined) {
+    return `${found}, and stays there although the stack names no driver_opts: declare it as external to keep that; for a plain volume, ${anew}`;
+  }
+  const isReported = (one: Mount) =>
+    optionsDigestOf(storageOf(one).options) === copy.storage?.optionsDigest;
+  const values = Object.values(options);
+  // What a template gives is known only on the node.
+  if (values.length === 0 || values.some((value) => value.includes("{{")) || isReported(mount)) {
+    return undefined;
+  }
+  const earlier = namedMountsOf(before?.spec ?? null).filter(
+    ({ source }) => source === mount.source,
+  );
+  const isSame = earlier.some((one) => isSameStorage(one, mount));
+  if (plugin !== undefined || (isSame && !before?.appliedVolumes?.sources.includes(mount.source))) {
+    return `${found} with other options, and keeps them: name those that \`skep volume inspect ${copy.name}\` shows there; for the new ones, ${anew}`;
+  }
+  if (isSame || earlier.some(isReported)) return undefined;
+  return `${found} with other options: new tasks get the device that the service names, and no data is copied to it; name the old one to go back`;
+}

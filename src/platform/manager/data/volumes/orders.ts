@@ -1,0 +1,109 @@
+import { defined } from "../../../../base/defined.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { ReceiveOrder } from "../../../../gen/skep/ReceiveOrder.ts";
+import type { SendOrder } from "../../../../gen/skep/SendOrder.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
+import { hasFeature } from "../../../../model/features/features.ts";
+import { copiesOn, inventoryOf } from "../../../../model/volumes/copies.ts";
+import { idleOrder, isIdle } from "../../../../model/volumes/idle-order.ts";
+import { currentUsersOf, servicesNeeding } from "../../../../model/volumes/tracking.ts";
+import type { StoreEvent } from "../../../../store/objects.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { backupOrderFor } from "./backup-order.ts";
+import { evictedOn } from "./guests.ts";
+
+/** Pure: what a node shall do about a volume; undefined if nothing, or if its version takes no orders. */
+export function orderFor(
+  view: StoreView,
+  volumeId: string,
+  nodeId: string,
+): VolumeOrder | undefined {
+  const volume = view.get("volume", volumeId);
+  const node = view.get("node", nodeId);
+  if (volume === undefined || inventoryOf(node) === undefined) return undefined;
+  const { id, name, home } = volume;
+  const held = new Set(copiesOn(node, name).map((copy) => copy.id));
+  const isHome = home?.nodeId === nodeId;
+  const evicted = volume.transfer?.stage === "STAGE_FINAL" ? evictedOn(view, volume, nodeId) : [];
+  const order: VolumeOrder = {
+    id,
+    name,
+    home: isHome
+      ? {
+          copyId: home.copyId,
+          activate: home.isNew,
+          neededBy: servicesNeeding(volume),
+          ...defined({ generation: home.generation }),
+        }
+      : null,
+    receive: volume.transfer?.toNodeId === nodeId ? receiveOrder(view, volume) : null,
+    send: isHome ? sendOrder(volume) : null,
+    setAsideCopyIds: volume.replaced.map(({ copyId }) => copyId).filter((one) => held.has(one)),
+    discardCopyIds: volume.discardedCopyIds.filter((one) => held.has(one)),
+    ...(evicted.length > 0 && { eviction: { taskIds: evicted.map((task) => task.id) } }),
+    ...backupOrderFor(view, volume, nodeId),
+  };
+  return isIdle(order) ? undefined : order;
+}
+
+/** Pure: like `orderFor`, but also tells a node which other one has the data. */
+export function assignmentFor(
+  view: StoreView,
+  volumeId: string,
+  nodeId: string,
+): VolumeOrder | undefined {
+  const order = orderFor(view, volumeId, nodeId);
+  const { name = "", home } = view.get("volume", volumeId) ?? {};
+  const description = view.get("node", nodeId)?.description ?? null;
+  if (!home || home.nodeId === nodeId || !hasFeature(description, "homes-elsewhere")) return order;
+  return { ...(order ?? idleOrder(volumeId, name)), homeElsewhere: home.hostname };
+}
+
+/** The ids of the volumes whose orders an event may have changed. */
+export function reorderedVolumes(event: StoreEvent, view: StoreView): string[] {
+  if (event.table === "volume") return [event.object.id];
+  if (event.table === "cluster") {
+    return [...view.all("volume")].flatMap((one) =>
+      one.transfer || one.backups?.run ? one.id : [],
+    );
+  }
+  const isRelevant =
+    event.table === "node" && summaryOf(event.previous) !== summaryOf(event.object);
+  if (!isRelevant && event.table !== "service") return [];
+  const volumes = [...view.all("volume")];
+  return volumes.filter(({ transfer }) => isRelevant || transfer !== null).map(({ id }) => id);
+}
+
+// Everything of a node that orders depend on.
+function summaryOf(node: Node | undefined): string {
+  const inventory = inventoryOf(node);
+  return inventory ? [inventory.address, ...inventory.copies.map(({ id }) => id)].join() : "none";
+}
+
+function receiveOrder(view: StoreView, volume: Volume): ReceiveOrder | null {
+  const { transfer, home, labels } = volume;
+  if (transfer === null || transfer.kind === "TRANSFER_USE") return null;
+  const fromNodeId = transfer.kind === "TRANSFER_MOVE" ? (home?.nodeId ?? "") : "";
+  // Only a move has a running task to lose, so other transfers do not wait for images.
+  const containers = (fromNodeId === "" ? [] : currentUsersOf(volume)).flatMap(
+    (name) => view.byName("service", name)?.spec?.task?.container ?? [],
+  );
+  return {
+    transferId: transfer.id,
+    kind: transfer.kind,
+    stage: transfer.stage,
+    copyId: transfer.copyId,
+    labels,
+    fromNodeId,
+    fromAddress: inventoryOf(view.get("node", fromNodeId))?.address ?? "",
+    snapshotId: transfer.snapshotId,
+    images: containers.map(({ image, registryAuth }) => ({ reference: image, registryAuth })),
+  };
+}
+
+function sendOrder({ transfer, home }: Volume): SendOrder | null {
+  if (transfer?.kind !== "TRANSFER_MOVE" || home === null) return null;
+  const { id, stage, toNodeId } = transfer;
+  return { transferId: id, stage, copyId: home.copyId, toNodeId };
+}

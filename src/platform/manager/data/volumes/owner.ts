@@ -1,0 +1,71 @@
+import { backupLabels } from "../../../../api/syntax/volume-labels.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeOwner } from "../../../../gen/skep/VolumeOwner.ts";
+import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { stackLabel } from "../../../../model/validate/annotations.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { mountLabels, usersOf } from "./volume-tasks.ts";
+
+const nobody: VolumeOwner = { stack: "", claim: "CLAIM_USE" };
+
+/** Pure: the stack to which a volume belongs; "" for none. */
+export function ownerOf(view: StoreView, volume: Volume): string {
+  return (volume.owner ?? firstOwner(view, volume)).stack;
+}
+
+/** Pure: the volume with the owner to store, after a change of its users or their mounts. */
+export function withOwner(view: StoreView, volume: Volume): Volume {
+  const owner = volume.owner ?? firstOwner(view, volume);
+  return { ...volume, owner: nextOwner(owner, claimsOn(view, volume)) };
+}
+
+/** Pure: a stronger claim takes a volume at once, and an equal one when the owner has left. A claim by use ends with the use. */
+export function nextOwner(owner: VolumeOwner, claims: readonly VolumeOwner[]): VolumeOwner {
+  const isPresent = claims.some(({ stack }) => stack === owner.stack);
+  if (isPresent) return strongest([owner, ...claims]);
+  return strongest(owner.claim === "CLAIM_USE" ? claims : [...claims, owner]);
+}
+
+// For a record that is new, or that a version before 0.5.0 has written. The leader stores the result at its first look.
+function firstOwner(view: StoreView, volume: Volume): VolumeOwner {
+  const stack = volume.labels[stackLabel] ?? volume.ownLabels[stackLabel];
+  const named = volume.users
+    .map(({ service }) => claimOf(volume, stackOfSpec(view.byName("service", service)?.spec)))
+    .filter(({ claim }) => claim === "CLAIM_NAME");
+  return nextOwner(
+    stack ? { stack, claim: "CLAIM_LABEL" } : strongest(named),
+    claimsOn(view, volume),
+  );
+}
+
+function claimsOn(view: StoreView, volume: Volume): VolumeOwner[] {
+  const users = usersOf(view, volume);
+  const claims = users.map((user) =>
+    claimOf(volume, stackOfSpec(user.service.spec), mountLabels(user, volume)[stackLabel]),
+  );
+  // Use alone does not gain a volume whose backups somebody else has set up.
+  const isOthers =
+    hasBackupSchedule(volume.labels) &&
+    !users.some((user) => backupLabels.schedule in mountLabels(user, volume));
+  return claims.filter(
+    ({ stack, claim }) =>
+      !isOthers || claim !== "CLAIM_USE" || ["", volume.owner?.stack].includes(stack),
+  );
+}
+
+function claimOf({ name }: Volume, stack: string, label?: string): VolumeOwner {
+  if (label) return { stack: label, claim: "CLAIM_LABEL" };
+  return { stack, claim: name.startsWith(`${stack}_`) ? "CLAIM_NAME" : "CLAIM_USE" };
+}
+
+// The first of equals wins. The longer name fits better, and a service without a stack is an administrator's.
+function strongest(claims: readonly VolumeOwner[]): VolumeOwner {
+  const strength = ({ stack, claim }: VolumeOwner): number =>
+    ({
+      CLAIM_LABEL: Number.MAX_SAFE_INTEGER,
+      CLAIM_NAME: 1 + stack.length,
+      CLAIM_USE: Number(stack === ""),
+    })[claim];
+  return claims.toSorted((a, b) => strength(b) - strength(a))[0] ?? nobody;
+}

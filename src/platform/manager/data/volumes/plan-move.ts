@@ -1,0 +1,241 @@
+import { backoffMs } from "../../../../base/async/backoff.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { isUnassigned } from "../../../../manager/orchestrator/task-facts.ts";
+import { excludes, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
+import { timestampMs } from "../../../../model/time.ts";
+import { allows } from "../../../../model/volumes/allowed-nodes.ts";
+import { isGivingUp } from "../../../../model/volumes/giving-up.ts";
+import { homeStateOf } from "../../../../model/volumes/home-state.ts";
+import { batchActionsMax } from "../../../../store/store.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { isOwnerAway } from "./guests.ts";
+import {
+  lackOf,
+  placementObstacle,
+  sizeOf,
+  sourceObstacle,
+  spaceObstacle,
+  targetObstacle,
+} from "./obstacles.ts";
+import { ownerOf } from "./owner.ts";
+import { type TransferContext, withTransfer } from "./start-transfer.ts";
+import { isLive } from "./users.ts";
+import { groupOf, mountedAsGuest, usersToMoveAll } from "./volume-group.ts";
+import { names, tasksOf, type User } from "./volume-tasks.ts";
+
+/** What the leader does about the volumes of one group. */
+export interface GroupPlan {
+  /** The volumes as they shall be. They are written in one entry. */
+  readonly volumes: readonly Volume[];
+  /** The tasks that are asked to stop in that entry. */
+  readonly stopTaskIds?: readonly string[];
+  readonly wakeAtMs?: number;
+}
+
+/** After a failure the next move waits this long, and twice as long after each further one. */
+const retries = { initialMs: 10_000, maxMs: 10 * 60_000 };
+/** How often to look again when a move cannot begin. Room on other nodes comes without an event for the volume. */
+const lookAgainMs = 5_000;
+/** So many groups leave a node by themselves at a time. The others wait. */
+const movesPerNodeMax = 3;
+/** The reasons of so many nodes are named. */
+const reasonsMax = 3;
+
+/** Pure: begins to move a group without a transfer if it must leave its node, or records why it cannot. */
+export function planMove(
+  view: StoreView,
+  group: readonly Volume[],
+  context: TransferContext,
+): GroupPlan {
+  const { nowMs } = context;
+  const blockedBy = (obstacle: string, wakeAtMs?: number): GroupPlan => ({
+    volumes: group.map((volume) => ({ ...volume, obstacle })),
+    ...(wakeAtMs === undefined ? {} : { wakeAtMs }),
+  });
+  if (!mustMove(view, group) || !group.every((volume) => isSettled(view, volume))) {
+    return blockedBy("");
+  }
+  if (mountedAsGuest(view, group).some((one) => isLeaving(view, one)))
+    return blockedBy("", nowMs + lookAgainMs);
+  const failure = group.find((volume) => volume.failure !== null)?.failure;
+  const retryAtMs = failure ? timestampMs(failure.at) + backoffMs(retries, failure.count) : 0;
+  if (failure && retryAtMs > nowMs) {
+    const text = `its move has failed ${failure.count} times and will be tried again: ${failure.reason}`;
+    return blockedBy(failure.count > 1 ? text : "", retryAtMs);
+  }
+  const trials = byPreference(view, group).map((node) => ({
+    node,
+    obstacle: ownerObstacle(view, group, node) || moveObstacle(view, group, node, false),
+  }));
+  const target = trials.find(({ obstacle }) => obstacle === "")?.node;
+  if (target === undefined) return blockedBy(summaryOf(trials), nowMs + lookAgainMs);
+  if (isBusy(view, group)) return blockedBy("", nowMs + lookAgainMs);
+  return { volumes: moved(group, target, false, context) };
+}
+
+/** Pure: why a drain of its node could not move the volume; "" if it could, or if only the drain can tell. */
+export function drainObstacle(view: StoreView, volume: Volume): string {
+  const group = groupOf(view, volume);
+  const isAtRest = group.every((one) => one.transfer === null && isSettled(view, one));
+  if (!isAtRest || mountedAsGuest(view, group).length > 0) return "";
+  const trials: { obstacle: string }[] = [];
+  for (const node of view.all("node")) {
+    if (node.id === volume.home?.nodeId) continue;
+    const obstacle = moveObstacle(view, group, node, false);
+    if (obstacle === "") return "";
+    trials.push({ obstacle });
+  }
+  return summaryOf(trials);
+}
+
+/** Pure: the group with a move of those volumes that are not on the node yet. */
+export function moved(
+  group: readonly Volume[],
+  node: Node,
+  isRequested: boolean,
+  context: TransferContext,
+): Volume[] {
+  const plan = { id: context.newId(), kind: "TRANSFER_MOVE", node, isRequested } as const;
+  return group.map((volume) =>
+    volume.home?.nodeId === node.id
+      ? { ...volume, obstacle: "" }
+      : withTransfer(volume, plan, context),
+  );
+}
+
+/** Pure: whether the group's node is drained, or its services cannot run where the volumes are. */
+export function mustMove(view: StoreView, group: readonly Volume[]): boolean {
+  const users = usersToPlace(view, group);
+  const [nodeId = "", ...others] = new Set(group.map(({ home }) => home?.nodeId));
+  const node = view.get("node", nodeId);
+  if (users.length === 0) return false;
+  return (
+    others.length > 0 ||
+    mountedAsGuest(view, group).some(({ home }) => home?.nodeId !== nodeId) ||
+    node?.spec?.availability === "DRAIN" ||
+    users.some(({ next }) => !allows(next.spec, node)) ||
+    users.some((user) => waitsForPaths(view, user, nodeId))
+  );
+}
+
+/** Pure: why the group cannot be brought to this node now; "" if it can. */
+export function moveObstacle(
+  view: StoreView,
+  group: readonly Volume[],
+  node: Node,
+  isRequested: boolean,
+): string {
+  const moving = group.filter(({ home }) => home?.nodeId !== node.id);
+  if (moving.length > batchActionsMax) return `at most ${batchActionsMax} volumes move together`;
+  const isFree = isOwnersMove(view, moving, isRequested);
+  const apart = mountedAsGuest(view, group).find(({ home }) => home?.nodeId !== node.id);
+  if (apart !== undefined && !isFree)
+    return `its task also mounts volume ${apart.id} of another stack, which is on node ${apart.home?.hostname}`;
+  return (
+    moving.map((volume) => sourceObstacle(view, volume)).find((text) => text !== "") ||
+    targetObstacle(view, moving, node) ||
+    placementObstacle(view, isFree ? [] : usersToPlace(view, group), node) ||
+    lackOf(node, "rsync") ||
+    spaceObstacle(view, moving, node)
+  );
+}
+
+/** Pure: whether a request moves volumes that only guests mount. Those then have no say. */
+export function isOwnersMove(
+  view: StoreView,
+  moving: readonly Volume[],
+  isRequested: boolean,
+): boolean {
+  return isRequested && moving.every((volume) => isOwnerAway(view, volume));
+}
+
+/** A service that has never had the volumes does not take them from one that has, unless that one is giving them up. */
+export function usersToPlace(view: StoreView, group: readonly Volume[]): User[] {
+  const present = usersToMoveAll(view, group).filter(
+    ({ service, next }) =>
+      group.some(({ name }) => names(next, name)) || view.tasksOfService(service.id).some(isLive),
+  );
+  const staying = present.filter(({ service }) =>
+    group.some(({ name }) => !isGivingUp(view, service, name)),
+  );
+  const all = staying.length > 0 ? staying : present;
+  const [home] = group.map((volume) => view.get("node", volume.home?.nodeId ?? ""));
+  if (!all.some(({ hasUsed }) => hasUsed)) return all;
+  return all.filter(({ hasUsed, next }) => hasUsed || allows(next.spec, home));
+}
+
+// A volume that only guests mount leaves its node by itself only in a drain.
+function ownerObstacle(view: StoreView, group: readonly Volume[], target: Node): string {
+  const kept = group
+    .filter(({ home }) => home?.nodeId !== target.id)
+    .filter(({ home }) => view.get("node", home?.nodeId ?? "")?.spec?.availability !== "DRAIN")
+    .find((volume) => isOwnerAway(view, volume));
+  if (kept === undefined) return "";
+  return `volume ${kept.id} belongs to stack ${ownerOf(view, kept)}, so only "skep volume move" moves it`;
+}
+
+function isLeaving(view: StoreView, volume: Volume): boolean {
+  return (
+    volume.transfer !== null || (volume.obstacle === "" && mustMove(view, groupOf(view, volume)))
+  );
+}
+
+// A path that is away for a moment moves nothing while the tasks run.
+function waitsForPaths(view: StoreView, user: User, nodeId: string): boolean {
+  const limit = pathLimitOf(view, user.next);
+  if (!limit.nodes?.length || !excludes(limit, nodeId)) return false;
+  return tasksOf(view, user).some((task) => isLive(task) && isUnassigned(task));
+}
+
+// A home that is unreachable, lost or not yet reported has its own explanation, or soon changes.
+function isSettled(view: StoreView, { name, home }: Volume): boolean {
+  const state = home && homeStateOf(view, name, home);
+  if (state?.kind !== "ready" || state.node.status?.state !== "READY_NODE") return false;
+  return home?.copyId !== "" || lackOf(state.node) !== "";
+}
+
+// The nodes that lack some of the group: first those that have most of its data, last the one that failed it before.
+function byPreference(view: StoreView, group: readonly Volume[]): Node[] {
+  const services = new Set(usersToMoveAll(view, group).map(({ service }) => service.id));
+  const targets = new Map<string, string>();
+  for (const { transfer } of view.all("volume")) {
+    if (transfer !== null) targets.set(transfer.id, transfer.toNodeId);
+  }
+  const rankOf = ({ id }: Node): number[] => {
+    const there = group.filter(({ home }) => home?.nodeId === id);
+    const tasks = view.tasksOfNode(id).filter(isLive);
+    const coming = [...targets.values()].filter((target) => target === id).length;
+    return [
+      Number(group.some(({ failure }) => failure?.toNodeId === id)),
+      -there.reduce((sum, volume) => sum + sizeOf(view, volume) + 1, 0),
+      tasks.filter(({ serviceId }) => services.has(serviceId)).length + coming,
+      tasks.length,
+    ];
+  };
+  return [...view.all("node")]
+    .filter((node) => group.some(({ home }) => home?.nodeId !== node.id))
+    .map((node) => ({ node, rank: rankOf(node) }))
+    .sort(
+      (a, b) =>
+        a.rank.map((value, at) => value - (b.rank[at] ?? 0)).find((step) => step !== 0) ??
+        (a.node.id < b.node.id ? -1 : 1),
+    )
+    .map(({ node }) => node);
+}
+
+function isBusy(view: StoreView, group: readonly Volume[]): boolean {
+  const leaving = [...view.all("volume")]
+    .filter(({ home }) => home?.nodeId === group[0]?.home?.nodeId)
+    .flatMap(({ transfer }) => transfer?.id ?? []);
+  return new Set(leaving).size >= movesPerNodeMax;
+}
+
+function summaryOf(trials: readonly { readonly obstacle: string }[]): string {
+  const reasons = [...new Set(trials.map(({ obstacle }) => obstacle))].sort((a, b) =>
+    a < b ? -1 : 1,
+  );
+  if (reasons.length === 0) return "no node can take it: the swarm has no other node";
+  const rest = reasons.length > reasonsMax ? `; and ${reasons.length - reasonsMax} more` : "";
+  return `no node can take it: ${reasons.slice(0, reasonsMax).join("; ")}${rest}`;
+}

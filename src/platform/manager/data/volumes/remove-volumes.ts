@@ -1,0 +1,148 @@
+import { because } from "../../../../api/syntax/reasons/kinds.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import type { RemovedCopy } from "../../../../gen/skep/RemovedCopy.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { type HeldCopy, hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
+import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
+import { completeObject } from "../../../../store/object-codecs.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import {
+  isHome,
+  type ServicesByVolume,
+  servicesByVolume,
+  sortCopies,
+  volumeNames,
+} from "./list-volumes.ts";
+import { isHomeSound } from "./settle-volume.ts";
+import { checkIdle } from "./start-transfer.ts";
+import { tasksNaming } from "./volume-tasks.ts";
+
+/** Copies to delete, and the record that orders it, which may be new. */
+export interface Removal {
+  readonly volume: Volume;
+  readonly copies: readonly RemovedCopy[];
+}
+
+/** Pure: removes all copies of a volume, or one of them. Throws NOT_FOUND, or FAILED_PRECONDITION if they are needed. */
+export function planRemoval(view: StoreView, ref: string, copyRef: string): Removal {
+  const services = servicesByVolume(view);
+  const { volume, copies } = copiesOfRef(view, ref, services);
+  checkIdle(view, volume);
+  const refuse = (reason: string): ClusterError =>
+    new ClusterError("FAILED_PRECONDITION", `volume ${ref} cannot be removed: ${reason}`);
+  if (copyRef === "") {
+    const reason = needOf(view, volume, copies, services);
+    if (reason !== "") throw refuse(reason);
+    return removalOf({ ...volume, home: null, hadHome: false, users: [] }, copies);
+  }
+  const held = chooseCopy(ref, copies, copyRef);
+  if (isHome(volume, held)) throw refuse(`copy ${copyRef} is its valid one, so leave out --copy`);
+  const isLast =
+    !isHomeSound(view, volume) && copies.filter((one) => !isHome(volume, one)).length === 1;
+  const reason = isLast ? needOf(view, volume, [held], services) : useOf(view, held);
+  if (reason !== "") throw refuse(reason);
+  return removalOf(volume, [held]);
+}
+
+/**
+ * Pure: removes the copies that are set aside while their volume's home is sound. With `all` it also removes volumes
+ * that nothing needs, unless a node that has them is down and may know better.
+ */
+export function planPrune(view: StoreView, all: boolean): Removal[] {
+  const services = servicesByVolume(view);
+  const refs = new Set([...volumeNames(view), ...[...view.all("volume")].map(({ id }) => id)]);
+  return [...refs].flatMap((ref) => {
+    const { volume, copies } = findCopies(view, ref, services);
+    if (volume.transfer !== null || copies.length === 0) return [];
+    const isIdle = needOf(view, volume, copies, services) === "";
+    if (all && isIdle && !copies.some(({ node }) => isDown(node))) {
+      return removalOf({ ...volume, home: null, hadHome: false, users: [] }, copies);
+    }
+    const old = copies.filter((held) => held.copy.state === "COPY_ASIDE" && !isHome(volume, held));
+    return old.length > 0 && isHomeSound(view, volume) ? removalOf(volume, old) : [];
+  });
+}
+
+/** A volume with its copies that are not being deleted. The record may not be stored. Throws NOT_FOUND. */
+export function copiesOfRef(view: StoreView, ref: string, services = servicesByVolume(view)) {
+  const found = findCopies(view, ref, services);
+  if (found.copies.length > 0 || view.get("volume", ref) !== undefined) return found;
+  throw noSuchVolume(ref);
+}
+
+export function noSuchVolume(ref: string): ClusterError {
+  const text = `no node has a volume ${ref.slice(0, 300)}: "skep volume ls --cluster" lists them`;
+  return new ClusterError("NOT_FOUND", text, because("no-volume"));
+}
+
+/** The one copy whose id begins with `copyRef`. Throws NOT_FOUND or INVALID_ARGUMENT. */
+export function chooseCopy(ref: string, copies: readonly HeldCopy[], copyRef: string): HeldCopy {
+  const [held, ...more] = copies.filter(({ copy }) => copy.id.startsWith(copyRef));
+  if (held !== undefined && more.length === 0) return held;
+  const known = copies.map(({ node, copy }) => `${copy.id} on ${hostnameOf(node)}`).join(", ");
+  throw held === undefined
+    ? new ClusterError(
+        "NOT_FOUND",
+        `volume ${ref} has no copy ${copyRef.slice(0, 64)}; it has ${known || "none"}`,
+      )
+    : new ClusterError(
+        "INVALID_ARGUMENT",
+        `volume ${ref} has several copies: choose one of ${known} with --copy`,
+      );
+}
+
+function findCopies(view: StoreView, ref: string, services: ServicesByVolume) {
+  const [name = ""] = ref.split("@");
+  const volume = view.get("volume", ref) ?? completeObject("volume", { id: ref, name });
+  const { ofVolume, local } = sortCopies(view, name, services);
+  const copies = [...(ofVolume.get(ref) ?? []), ...(ref === name ? local : [])].filter(
+    ({ copy }) => copy.state !== "COPY_EXTERNAL" && !volume.discardedCopyIds.includes(copy.id),
+  );
+  return { volume, copies };
+}
+
+// Why the volume must stay; "" if nothing needs it.
+function needOf(
+  view: StoreView,
+  volume: Volume,
+  copies: readonly HeldCopy[],
+  services: ServicesByVolume,
+): string {
+  const elsewhere = new Set(
+    view
+      .volumesNamed(volume.name)
+      .flatMap((one) => (one.id === volume.id ? [] : currentUsersOf(one))),
+  );
+  const naming = [...(services.get(volume.name) ?? [])].filter((name) => !elsewhere.has(name));
+  const [service] = [...currentUsersOf(volume), ...naming];
+  if (service !== undefined) return `service ${service} names it, so remove or change that first`;
+  return copies.map((held) => useOf(view, held)).find(Boolean) ?? "";
+}
+
+function useOf(view: StoreView, { node, copy }: HeldCopy): string {
+  if (copy.state !== "COPY_ACTIVE") return "";
+  const [container] = copy.containers;
+  if (container !== undefined) return `container ${container} on node ${hostnameOf(node)} has it`;
+  const [task] = isDown(node) ? [] : tasksNaming(view, node.id, copy.name);
+  if (task === undefined) return "";
+  return `a task of service ${task.serviceAnnotations?.name} still runs with it on node ${hostnameOf(node)}`;
+}
+
+function removalOf(volume: Volume, copies: readonly HeldCopy[]): Removal {
+  const ids = copies.map(({ copy }) => copy.id);
+  return {
+    volume: {
+      ...volume,
+      replaced: volume.replaced.filter(
+        ({ copyId }) => volume.home !== null && !ids.includes(copyId),
+      ),
+      discardedCopyIds: [...volume.discardedCopyIds, ...ids],
+    },
+    copies: copies.map(({ node, copy }) => ({
+      volume: volume.id,
+      copyId: copy.id,
+      hostname: hostnameOf(node),
+      sizeBytes: copy.sizeBytes,
+    })),
+  };
+}

@@ -1,0 +1,64 @@
+import { policyLabel } from "../../../../api/syntax/volume-labels.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import {
+  isSingle,
+  type SplitReason,
+  splitReasonOf,
+  type VolumeService,
+} from "../../../../model/volumes/sharing.ts";
+import { taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import { dataVolumesOf } from "../../../../model/volumes/tracking.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { volumeFor } from "./users.ts";
+
+type Use = SplitReason | "single" | "shared";
+
+const clauses: Readonly<Record<SplitReason, string>> = {
+  "max replicas": " that the limit of replicas per node keeps apart",
+  "host port": " that a port in host mode keeps apart",
+  "host network": " that the host's network keeps apart",
+  reservations: " whose reservations fit on no single node",
+  constraints: " whose constraints exclude its node",
+  "split already": " and is split already",
+  new: "",
+};
+
+/** Pure: tells when replicas begin to share a volume, split it, or return to its home. `view` does not have the spec yet. */
+export function replicaWarnings(
+  view: StoreView,
+  service: VolumeService,
+  before: ServiceSpec | null,
+): string[] {
+  const serviceName = service.spec?.annotations?.name;
+  const known = usesOf(view, { ...service, spec: before });
+  return [...usesOf(view, service)].flatMap(([name, use]) => {
+    const former = known.get(name) ?? "single";
+    if (use === former) return [];
+    const { id, home } = volumeFor(view, service, name);
+    if (use === "shared") {
+      const where = home === null ? "one node" : `node ${home.hostname}`;
+      return `the replicas of service ${serviceName} share volume ${name}, so they all run on ${where} and move with it: to spread them, ${otherWays(name)}`;
+    }
+    if (use === "single") {
+      if (former === "shared" || home === null) return [];
+      return `service ${serviceName} returns to the valid copy of volume ${name}, on node ${home.hostname}: what its replicas wrote on other nodes stays there, and "skep volume use ${id} NODE" takes such a copy instead`;
+    }
+    const start = `volume ${name} is mounted by several replicas${clauses[use]}, so each node has its own data under that name`;
+    return home === null
+      ? `${start}, which is neither moved nor backed up: ${otherWays(name)}`
+      : `${start}: replicas on other nodes than ${home.hostname} do not see its data. The copy there stays the valid one, and the service returns to it when it has one replica`;
+  });
+}
+
+function otherWays(name: string): string {
+  return `name it ${name}-{{.Task.Slot}} to give each replica a volume that stays with it, or add the label ${policyLabel}=cache if its data may be lost`;
+}
+
+function usesOf(view: StoreView, service: VolumeService): Map<string, Use> {
+  const together = isSingle(service) ? "single" : "shared";
+  return new Map(
+    dataVolumesOf(view, service, taskOfSlot(service, 1))
+      .filter(({ isPerSlot }) => !isPerSlot)
+      .map(({ name }) => [name, splitReasonOf(view, service, name) ?? together]),
+  );
+}

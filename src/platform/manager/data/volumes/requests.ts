@@ -1,0 +1,101 @@
+import { ClusterError } from "../../../../base/errors.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { TransferResponse } from "../../../../gen/skep/TransferResponse.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import { isOlder } from "../../../../model/volumes/generation.ts";
+import type { Transaction } from "../../../../store/store-view.ts";
+import { undone } from "./advance-transfer.ts";
+import { isOwnerAway } from "./guests.ts";
+import { isHome } from "./list-volumes.ts";
+import { ownerOf } from "./owner.ts";
+import { moved, moveObstacle } from "./plan-move.ts";
+import { chooseCopy, copiesOfRef } from "./remove-volumes.ts";
+import { checkIdle, startTransfer, type TransferContext } from "./start-transfer.ts";
+import { groupOf } from "./volume-group.ts";
+import { putVolume } from "./volume-reconciler.ts";
+
+// What users ask for. Each function throws NOT_FOUND, INVALID_ARGUMENT or FAILED_PRECONDITION before it changes anything.
+
+const nothingToDo: TransferResponse = { transferId: "", volumeIds: [] };
+
+/** Moves a volume and those that its tasks mount with it. Naming its present node cancels a move. */
+export function requestMove(
+  tx: Transaction,
+  ref: string,
+  node: Node,
+  context: TransferContext,
+): TransferResponse {
+  const volume = recordOf(tx, ref);
+  // The volumes of its guests follow by themselves.
+  const group = groupOf(tx, volume).filter(
+    (one) => !isOwnerAway(tx, volume) || ownerOf(tx, one) === ownerOf(tx, volume),
+  );
+  const { transfer } = volume;
+  const sharing = [...tx.all("volume")].filter(
+    (one) => transfer && one.transfer?.id === transfer.id,
+  );
+  if (transfer?.kind === "TRANSFER_MOVE" && transfer.toNodeId === node.id) {
+    return { transferId: transfer.id, volumeIds: sharing.map(({ id }) => id) };
+  }
+  if (transfer?.isRequested && volume.home?.nodeId === node.id) {
+    for (const one of sharing) tx.update("volume", undone(one, "it was cancelled", context.nowMs));
+    return nothingToDo;
+  }
+  for (const one of group) checkIdle(tx, one);
+  if (group.every(({ home }) => home?.nodeId === node.id)) return nothingToDo;
+  const obstacle = moveObstacle(tx, group, node, true);
+  if (obstacle !== "") {
+    const text = `volume ${ref} cannot move to node ${hostnameOf(node)}: ${obstacle}`;
+    throw new ClusterError("FAILED_PRECONDITION", text);
+  }
+  const moving = moved(group, node, true, context).filter((one) => one.transfer !== null);
+  for (const one of moving) putVolume(tx, one);
+  return { transferId: moving[0]?.transfer?.id ?? "", volumeIds: moving.map(({ id }) => id) };
+}
+
+/** Makes a copy on the node, or a new and empty one, the volume's home. */
+export function requestUse(
+  tx: Transaction,
+  { ref, copy, empty }: { readonly ref: string; readonly copy: string; readonly empty: boolean },
+  node: Node,
+  context: TransferContext,
+): TransferResponse {
+  if (empty && copy !== "") {
+    throw new ClusterError("INVALID_ARGUMENT", `volume ${ref}: give either --copy or --empty`);
+  }
+  const { volume, copies } = copiesOfRef(tx, ref);
+  const started = (plan: Parameters<typeof startTransfer>[2]): TransferResponse => ({
+    transferId: startTransfer(tx, ref, plan, context),
+    volumeIds: [ref],
+  });
+  if (empty) return started({ kind: "TRANSFER_EMPTY", node });
+  const there = copies.filter((held) => held.node.id === node.id);
+  if (there.length === 0) {
+    throw new ClusterError(
+      "NOT_FOUND",
+      `node ${hostnameOf(node)} has no copy of volume ${ref}: bring the data there with "skep volume move", or add --empty to begin without it`,
+    );
+  }
+  const older = there.find((one) => isHome(volume, one) && isOlder(one.copy, volume.home ?? {}));
+  const held = chooseCopy(ref, there, copy || (older?.copy.id ?? ""));
+  if (held !== older && isHome(volume, held) && held.copy.state === "COPY_ACTIVE")
+    return nothingToDo;
+  return started({ kind: "TRANSFER_USE", node, copyId: held.copy.id });
+}
+
+// A volume that no service has used gets a record with its first move.
+function recordOf(tx: Transaction, ref: string): Volume {
+  const { volume, copies } = copiesOfRef(tx, ref);
+  if (volume.home !== null || volume.transfer !== null) return volume;
+  const [held, ...more] = copies.filter(({ copy }) => copy.state === "COPY_ACTIVE");
+  if (held === undefined) return volume;
+  if (more.length > 0 || volume.hadHome) {
+    const nodes = [held, ...more].map(({ node }) => hostnameOf(node)).join(", ");
+    const text = `volume ${ref} has copies on ${nodes}: choose the valid one with "skep volume use ${ref} NODE"`;
+    throw new ClusterError("FAILED_PRECONDITION", text);
+  }
+  const { node, copy } = held;
+  const home = { nodeId: node.id, copyId: copy.id, hostname: hostnameOf(node), isNew: false };
+  return { ...volume, home, ownLabels: copy.labels, labels: { ...copy.labels, ...volume.labels } };
+}

@@ -1,0 +1,131 @@
+import type { ReplacedCopy } from "../../../../gen/skep/ReplacedCopy.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeHome } from "../../../../gen/skep/VolumeHome.ts";
+import { isUnassigned } from "../../../../manager/orchestrator/task-facts.ts";
+import { confirmedMs } from "../../../../model/agreed-time.ts";
+import { timestampMs } from "../../../../model/time.ts";
+import {
+  activeCopyOn,
+  copiesOf,
+  hostnameOf,
+  inventoryOf,
+  isDown,
+} from "../../../../model/volumes/copies.ts";
+import { isOlder } from "../../../../model/volumes/generation.ts";
+import {
+  choiceOf,
+  homeStateOf,
+  nodesWithoutInventory,
+} from "../../../../model/volumes/home-state.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { labelsOf } from "./guests.ts";
+import { withOwner } from "./owner.ts";
+import { isLive } from "./users.ts";
+import { names, tasksAtHome, tasksOf, usersOf } from "./volume-tasks.ts";
+
+/** How long the copy that a move has left behind is kept. */
+export const oldCopyKeptMs = 7 * 24 * 60 * 60 * 1000;
+
+/** Pure: the volume after what its nodes have reported; undefined when there is nothing left to remember. */
+export function settleVolume(view: StoreView, stored: Volume): Volume | undefined {
+  const owned = withOwner(view, stored);
+  const volume = withCopiesTidied(
+    view,
+    withHome(view, { ...owned, labels: labelsOf(view, owned) }),
+  );
+  const isNeeded =
+    volume.home !== null ||
+    volume.transfer !== null ||
+    volume.users.some(({ isCurrent }) => isCurrent) ||
+    volume.replaced.length + volume.discardedCopyIds.length > 0 ||
+    (volume.hadHome &&
+      choiceOf(view, { ...volume, mayHaveBackup: false }, null).kind === "undecided");
+  return isNeeded ? volume : undefined;
+}
+
+/** When the copy is deleted; undefined if it stays until the user removes it. */
+export function expiryMsOf({ at, expires }: ReplacedCopy): number | undefined {
+  return expires ? timestampMs(at) + oldCopyKeptMs : undefined;
+}
+
+/** Whether the home's node is up and has reported the copy. */
+export function isHomeSound(view: StoreView, { name, home }: Volume): boolean {
+  const state = home && homeStateOf(view, name, home);
+  return state?.kind === "ready" && state.copy !== undefined;
+}
+
+function withHome(view: StoreView, volume: Volume): Volume {
+  const { home } = volume;
+  if (home === null) return { ...volume, home: adoptedHome(view, volume) };
+  if (volume.mayHaveBackup) return { ...volume, mayHaveBackup: false };
+  if (home.copyId === "") return { ...volume, home: firstHome(view, volume, home) };
+  const node = view.get("node", home.nodeId);
+  const held = copiesOf(view.all("node"), volume.name).find(({ copy }) => copy.id === home.copyId);
+  const isRemoved = inventoryOf(node)?.removedCopyIds.includes(home.copyId) === true;
+  if (isRemoved && held === undefined) return { ...volume, home: null, hadHome: true };
+  // The copy is known by its id, so it is found again when its host has joined under a new node id.
+  const holder = isDown(node) && held !== undefined && !isDown(held.node) ? held.node : node;
+  if (holder === undefined) return volume;
+  const active = activeCopyOn(holder, volume.name);
+  const copy = active?.id === home.copyId ? active : undefined;
+  const isNew = home.isNew && copy === undefined;
+  const seen =
+    copy?.generation === undefined || isOlder(copy, home) ? {} : { generation: copy.generation };
+  return {
+    ...volume,
+    home: { ...home, ...seen, nodeId: holder.id, hostname: hostnameOf(holder), isNew },
+  };
+}
+
+function adoptedHome(view: StoreView, volume: Volume): VolumeHome | null {
+  const users = usersOf(view, volume);
+  const live = users
+    .flatMap((user) => tasksOf(view, user))
+    .filter((task) => isLive(task) && names(task, volume.name));
+  // The node of a live task becomes the home when the volume's users are planned.
+  if (users.length === 0 || volume.transfer !== null || !live.every(isUnassigned)) return null;
+  // During an upgrade more copies may turn up, so the choice is put off until a task needs it.
+  if (live.length === 0 && nodesWithoutInventory(view.all("node")).length > 0) return null;
+  const choice = choiceOf(view, volume, users[0]?.next.spec ?? null);
+  if (choice.kind !== "only") return null;
+  const { node, copy } = choice.held;
+  return { nodeId: node.id, copyId: copy.id, hostname: hostnameOf(node), isNew: false };
+}
+
+// A node on which no task got as far as a container has no data, so it does not stay the home.
+function firstHome(view: StoreView, volume: Volume, home: VolumeHome): VolumeHome | null {
+  const node = view.get("node", home.nodeId);
+  const copy = activeCopyOn(node, volume.name);
+  if (copy !== undefined && !volume.discardedCopyIds.includes(copy.id)) {
+    return { ...home, copyId: copy.id };
+  }
+  const mayHaveData =
+    isDown(node) ||
+    inventoryOf(node) === undefined ||
+    tasksAtHome(view, volume).length > 0 ||
+    view
+      .tasksOfNode(home.nodeId)
+      .some((task) => task.status?.runningAt && names(task, volume.name));
+  return mayHaveData ? home : null;
+}
+
+// A replaced copy of a removed node is remembered, because that host may join again. A copy expires only while the home
+// is sound, because it may be the last one otherwise.
+function withCopiesTidied(view: StoreView, volume: Volume): Volume {
+  if (volume.replaced.length + volume.discardedCopyIds.length === 0) return volume;
+  const held = new Set(copiesOf(view.all("node"), volume.name).map(({ copy }) => copy.id));
+  const known = volume.replaced.filter(
+    ({ copyId, nodeId }) => held.has(copyId) || inventoryOf(view.get("node", nodeId)) === undefined,
+  );
+  const mayExpire = volume.transfer === null && isHomeSound(view, volume);
+  const expired = known.filter(
+    (one) =>
+      mayExpire && held.has(one.copyId) && (expiryMsOf(one) ?? Infinity) <= confirmedMs(view),
+  );
+  const discarded = [...volume.discardedCopyIds, ...expired.map(({ copyId }) => copyId)];
+  return {
+    ...volume,
+    replaced: known.filter((one) => !expired.includes(one)),
+    discardedCopyIds: discarded.filter((id) => held.has(id)),
+  };
+}

@@ -1,0 +1,66 @@
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { sameTaskSpec } from "../../../../model/specs/same-specs.ts";
+import { nodesWithoutInventory } from "../../../../model/volumes/home-state.ts";
+import { isSingle, type VolumeService } from "../../../../model/volumes/sharing.ts";
+import { taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import { trackedVolumesOf, volumeOfUser } from "../../../../model/volumes/tracking.ts";
+import { listOf } from "../../../../model/volumes/volume-notes.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { dockerWarnings } from "../adoption/docker-warnings.ts";
+import { backupWarnings } from "./backup-warnings.ts";
+import { optionWarnings } from "./option-warnings.ts";
+import { replicaWarnings } from "./replica-warnings.ts";
+import { volumeFor } from "./users.ts";
+
+/** Pure: what a user should know about the volumes of a spec. `view` does not have the spec yet. */
+export function volumeWarnings(
+  view: StoreView,
+  service: VolumeService,
+  before: ServiceSpec | null,
+): string[] {
+  const isSame =
+    sameTaskSpec(before?.task, service.spec?.task) &&
+    before?.update?.order === service.spec?.update?.order;
+  return [
+    ...replicaWarnings(view, service, before),
+    ...(isSame ? [] : twoWriters(view, service)),
+    ...separateVolumes(view, service),
+    ...optionWarnings(view, service),
+    ...backupWarnings(view, service),
+    ...unseenCopies(view, service),
+    ...(isSame ? [] : dockerWarnings([...view.all("node")], service)),
+  ];
+}
+
+function twoWriters(view: StoreView, service: VolumeService): string[] {
+  if (service.spec?.update?.order !== "START_FIRST") return [];
+  return trackedVolumesOf(view, service, taskOfSlot(service, 1))
+    .filter(({ isWritable, isPerSlot }) => isWritable && (isPerSlot || isSingle(service)))
+    .map(
+      ({ name }) =>
+        `with the update order start-first, two tasks will write to volume ${name} at once, which damages most databases: use stop-first unless the program allows it`,
+    );
+}
+
+/** Pure: tells of the volumes under whose name the service would get other data than their other users. */
+export function separateVolumes(view: StoreView, service: VolumeService): string[] {
+  const serviceName = service.spec?.annotations?.name ?? "";
+  return trackedVolumesOf(view, service, taskOfSlot(service, 1)).flatMap(({ name }) => {
+    const { id } = volumeFor(view, service, name);
+    if (id === name || volumeOfUser(view, serviceName, name)?.id === id) return [];
+    const host = view.get("volume", name)?.home?.hostname;
+    const where = host === undefined ? "with another service" : `on node ${host}`;
+    return `volume ${name} is ${where}, where the constraints of service ${serviceName} do not allow it to run: the service gets its node's own volume with other data, which is listed as ${id}`;
+  });
+}
+
+function unseenCopies(view: StoreView, service: VolumeService): string[] {
+  const unknown = trackedVolumesOf(view, service, taskOfSlot(service, 1)).filter(
+    ({ name }) => view.volumesNamed(name).length === 0,
+  );
+  return unknown.flatMap(({ name }) => {
+    const nodes = nodesWithoutInventory(view.all("node"));
+    if (nodes.length === 0) return [];
+    return `Skep on ${listOf(nodes)} is too old to report its volumes: if volume ${name} has data there, the task may start without it`;
+  });
+}

@@ -1,0 +1,96 @@
+import { ClusterError } from "../../../../base/errors.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { TransferKind } from "../../../../gen/skep/TransferKind.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { toTimestamp } from "../../../../model/time.ts";
+import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
+import { completeObject } from "../../../../store/object-codecs.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+import { isOwnerAway } from "./guests.ts";
+import { lackOf, placementObstacle, targetObstacle } from "./obstacles.ts";
+import { usersToMove } from "./volume-group.ts";
+
+/** Time and new ids for a decision. */
+export interface TransferContext {
+  readonly nowMs: number;
+  newId(): string;
+}
+
+/** How a volume gets its new home. */
+export interface TransferPlan {
+  readonly id: string;
+  readonly kind: TransferKind;
+  readonly node: Node;
+  readonly isRequested: boolean;
+  /** For TRANSFER_USE. */
+  readonly copyId?: string;
+  /** For TRANSFER_RESTORE. */
+  readonly snapshotId?: string;
+}
+
+/** Pure: the volume with a transfer that begins now. */
+export function withTransfer(volume: Volume, plan: TransferPlan, context: TransferContext): Volume {
+  const { id, kind, node, isRequested, copyId = context.newId(), snapshotId = "" } = plan;
+  const since = toTimestamp(context.nowMs);
+  const stage = "STAGE_COPYING";
+  return {
+    ...volume,
+    obstacle: "",
+    transfer: { id, kind, stage, toNodeId: node.id, copyId, isRequested, since, snapshotId },
+  };
+}
+
+/**
+ * Begins to replace a volume's home by a restored, an existing or an empty copy, and returns the transfer's id. A volume
+ * without a record gets one. Volumes with the same `id` switch together. Throws FAILED_PRECONDITION if the node cannot
+ * take it.
+ */
+export function startTransfer(
+  tx: Transaction,
+  volumeId: string,
+  plan: Omit<TransferPlan, "id" | "isRequested">,
+  context: TransferContext,
+  id = context.newId(),
+): string {
+  const stored = tx.get("volume", volumeId);
+  const [name = ""] = volumeId.split("@");
+  const volume = stored ?? completeObject("volume", { id: volumeId, name });
+  checkIdle(tx, volume);
+  const obstacle = replacementObstacle(tx, volume, plan.kind, plan.node);
+  if (obstacle !== "") {
+    const text = `volume ${volumeId} cannot go to node ${hostnameOf(plan.node)}: ${obstacle}`;
+    throw new ClusterError("FAILED_PRECONDITION", text);
+  }
+  const started = withTransfer(volume, { ...plan, id, isRequested: true }, context);
+  if (stored === undefined) tx.create("volume", started);
+  else tx.update("volume", started);
+  return id;
+}
+
+/** Pure: why a node cannot get a restored, an existing or an empty copy as the volume's home; "" if it can. */
+export function replacementObstacle(
+  view: StoreView,
+  volume: Volume,
+  kind: TransferKind,
+  node: Node,
+): string {
+  const stays = volume.home?.nodeId === node.id && !isDown(node);
+  return (
+    targetObstacle(view, [volume], node) ||
+    (kind === "TRANSFER_RESTORE" ? lackOf(node, "restic") : "") ||
+    (stays
+      ? ""
+      : placementObstacle(view, isOwnerAway(view, volume) ? [] : usersToMove(view, volume), node))
+  );
+}
+
+/** Throws FAILED_PRECONDITION while the volume has a transfer. */
+export function checkIdle(view: StoreView, { id, transfer }: Volume): void {
+  if (transfer === null) return;
+  const node = view.get("node", transfer.toNodeId);
+  const where = node === undefined ? transfer.toNodeId : hostnameOf(node);
+  throw new ClusterError(
+    "FAILED_PRECONDITION",
+    `volume ${id} is on its way to node ${where}: wait until "skep volume ls --cluster" shows it there`,
+  );
+}

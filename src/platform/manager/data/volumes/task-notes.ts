@@ -1,0 +1,33 @@
+import type { Task } from "../../../../gen/skep/Task.ts";
+import { isUnassigned } from "../../../../manager/orchestrator/task-facts.ts";
+import { isHeldByPaths, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
+import { withReason } from "../../../../model/reasons.ts";
+import { hasNamedVolumes } from "../../../../model/volumes/task-volumes.ts";
+import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { conditionOf } from "./describe-volume.ts";
+import { isLive } from "./users.ts";
+
+/**
+ * Pure: the task as users see it. While its volume moves or cannot, that is its error text, which Docker's clients show
+ * in `service ps` and while they wait for a service. It is not stored, because it changes with the progress.
+ */
+export function withVolumeNote(view: StoreView, task: Task): Task {
+  if (task.status === null || !isLive(task)) return task;
+  if (view.get("node", task.nodeId)?.spec?.availability === "DRAIN" && isHeldByPaths(view, task)) {
+    const err = `${pathLimitOf(view, task).note}, so service ${task.serviceAnnotations?.name} stays there: to move it, stop it, copy the path to another node, and constrain the service to that`;
+    return { ...task, status: withReason({ ...task.status, err }, { kind: "host-path" }) };
+  }
+  if (!hasNamedVolumes(task.spec)) return task;
+  const volumes = volumesOfTask(view, task);
+  // The scheduler's explanation says more than a note, unless the volume is on its way.
+  const hasReason = isUnassigned(task) && task.status.err !== "";
+  const note = volumes
+    .filter(({ transfer }) => transfer !== null || !hasReason)
+    .map((volume) => conditionOf(view, volume))
+    .find(({ state, note }) => state !== "new" && note !== "")?.note;
+  if (note === undefined) return task;
+  const isOnItsWay = volumes.some(({ transfer, home }) => transfer !== null || home?.isNew);
+  const kind = isOnItsWay ? "volume-transfer" : "volume";
+  return { ...task, status: withReason({ ...task.status, err: note }, { kind }) };
+}

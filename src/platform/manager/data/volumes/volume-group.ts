@@ -1,0 +1,53 @@
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { ownUsersOf } from "./guests.ts";
+import { isLive } from "./users.ts";
+import { tasksOf, type User, usersOf } from "./volume-tasks.ts";
+
+/** The users that a volume goes with in a drain. Guests count only while its owner does not mount it. */
+export function usersToMove(view: StoreView, volume: Volume): User[] {
+  const own = ownUsersOf(view, volume);
+  return own.length > 0 ? own : usersOf(view, volume);
+}
+
+/** The same for several volumes, each user once. */
+export function usersToMoveAll(view: StoreView, volumes: readonly Volume[]): User[] {
+  const found = new Map<string, User>();
+  for (const user of volumes.flatMap((volume) => usersToMove(view, volume))) {
+    const key = `${user.service.id}/${user.next.slot}`;
+    if (found.get(key)?.hasUsed !== true) found.set(key, user);
+  }
+  return [...found.values()];
+}
+
+/** The volumes with a home that move with this one, because each needs the others on its node. By id. */
+export function groupOf(view: StoreView, first: Volume): Volume[] {
+  const needed = [...neededBy(view, first).values()];
+  const hasGuests = needed.some((one) => usersToMove(view, one).length < usersOf(view, one).length);
+  return needed
+    .filter((one) => !hasGuests || neededBy(view, one).has(first.id))
+    .sort((a, b) => (a.id < b.id ? -1 : 1));
+}
+
+/** The volumes of other stacks that the group's services mount as guests. The group goes where they are. */
+export function mountedAsGuest(view: StoreView, group: readonly Volume[]): Volume[] {
+  const ids = new Set(group.map(({ id }) => id));
+  return group.flatMap((volume) => mountedWith(view, volume)).filter(({ id }) => !ids.has(id));
+}
+
+function neededBy(view: StoreView, first: Volume): Map<string, Volume> {
+  const found = new Map([[first.id, first]]);
+  for (const volume of found.values()) {
+    for (const other of mountedWith(view, volume))
+      if (!found.has(other.id)) found.set(other.id, other);
+  }
+  return found;
+}
+
+function mountedWith(view: StoreView, volume: Volume): Volume[] {
+  return usersToMove(view, volume)
+    .flatMap((user) => [user.next, ...tasksOf(view, user).filter(isLive)])
+    .flatMap((task) => volumesOfTask(view, task))
+    .filter(({ home }) => home !== null);
+}

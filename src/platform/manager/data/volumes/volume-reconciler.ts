@@ -1,0 +1,176 @@
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { isFeatureAvailable } from "../../../../model/features/availability.ts";
+import { isOfCompose } from "../../../../model/kept/paths.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { hasNamedVolumes, namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
+import type { StoreEvent } from "../../../../store/objects.ts";
+import type { Decision, Reconciler } from "../../../../store/reconcile-loop.ts";
+import { batchActionsMax } from "../../../../store/store.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+import { planKept } from "../kept/plan-kept.ts";
+import { planRecords } from "../kept/plan-records.ts";
+import { advanceTransfer } from "./advance-transfer.ts";
+import { assertVolumeChange } from "./invariants.ts";
+import { withOwner } from "./owner.ts";
+import { type GroupPlan, planMove } from "./plan-move.ts";
+import { settleVolume } from "./settle-volume.ts";
+import type { TransferContext } from "./start-transfer.ts";
+import { isChanged, planUsers } from "./users.ts";
+import { groupOf } from "./volume-group.ts";
+import { straysOf } from "./volume-tasks.ts";
+
+const everything = "all/";
+
+/**
+ * Records which services use which volumes and where those are, and moves them. Keys are "service/NAME", "volume/ID",
+ * and "all/" after a change of a node.
+ */
+export const volumeReconciler: Reconciler = {
+  name: "volumes",
+  keysOf,
+  allKeys: () => [everything],
+  reconcile(view, key, context) {
+    if (key === everything) return { changes: [], alsoDecide: [...keysOfAll(view)] };
+    if (!isFeatureAvailable(view, "volumes")) return { changes: [] };
+    const id = key.slice(key.indexOf("/") + 1);
+    if (key.startsWith("volume/")) return reconcileVolume(view, id, context);
+    return { changes: reconcileService(view, id) };
+  },
+};
+
+/** Writes a volume, which may be new. */
+export function putVolume(tx: Transaction, volume: Volume): void {
+  if (tx.get("volume", volume.id) === undefined) tx.create("volume", volume);
+  else tx.update("volume", volume);
+}
+
+function reconcileService(view: StoreView, name: string): Decision["changes"] {
+  const service = view.byName("service", name);
+  const { services, tasks } = planKept(view, service);
+  // These writes cause events, after which the users are planned with the right volumes.
+  if (services.length + tasks.length > 0) {
+    return [
+      ...services.map((one) => (tx: Transaction) => tx.update("service", one)),
+      ...tasks.map((one) => (tx: Transaction) => tx.update("task", one)),
+    ];
+  }
+  const volumes = planUsers(view, name).map((volume) => withOwner(view, volume));
+  const changes = volumes.map((volume) => (tx: Transaction) => write(tx, [volume], []));
+  if (!isOfCompose(service?.spec?.task) || volumes.length + planRecords(view, service).length === 0)
+    return changes;
+  // A new volume is marked as an heir together with its creation, for which its first task waits.
+  const remember = (tx: Transaction): void =>
+    write(tx, planRecords(tx, service).slice(0, batchActionsMax), []);
+  return [...changes, remember];
+}
+
+function reconcileVolume(view: StoreView, id: string, context: TransferContext): Decision {
+  const stored = view.get("volume", id);
+  if (stored === undefined) return { changes: [] };
+  const volume = settleVolume(view, stored);
+  if (volume === undefined) return { changes: [(tx) => tx.remove("volume", id)] };
+  // The write causes an event, after which the next step is planned.
+  if (isChanged(view, volume)) return { changes: [(tx) => write(tx, [volume], [])] };
+  const plan = planGroup(view, stored, context);
+  const changed = plan.volumes.filter((one) => isChanged(view, one));
+  // The events of these tasks bring the turn of the others.
+  const stopIds = [
+    ...(plan.stopTaskIds ?? []),
+    ...straysOf(view, stored).map((task) => task.id),
+  ].slice(0, batchActionsMax);
+  const { wakeAtMs = 0 } = plan;
+  return {
+    changes: changed.length + stopIds.length === 0 ? [] : [(tx) => write(tx, changed, stopIds)],
+    ...(wakeAtMs > context.nowMs ? { wakeAtMs } : {}),
+  };
+}
+
+function planGroup(view: StoreView, volume: Volume, context: TransferContext): GroupPlan {
+  const { transfer } = volume;
+  if (transfer !== null) {
+    const others = [...view.all("volume")].filter(
+      (one) => one.transfer?.id === transfer.id && one.id !== volume.id,
+    );
+    return advanceTransfer(view, [volume, ...others], transfer, context.nowMs);
+  }
+  if (volume.home === null) return { volumes: [{ ...volume, obstacle: "" }] };
+  const group = groupOf(view, volume);
+  return group.some((one) => one.transfer !== null)
+    ? { volumes: [] }
+    : planMove(view, group, context);
+}
+
+function write(tx: Transaction, volumes: readonly Volume[], stopTaskIds: readonly string[]): void {
+  for (const volume of volumes) {
+    assertVolumeChange(tx, volume);
+    putVolume(tx, volume);
+  }
+  for (const task of stopTaskIds.flatMap((id) => tx.get("task", id) ?? [])) {
+    tx.update("task", { ...task, desiredState: "SHUTDOWN", moving: true });
+  }
+}
+
+function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
+  switch (event.table) {
+    case "node":
+      yield everything;
+      return;
+    case "cluster":
+      // The agreed time lets old copies expire.
+      for (const { id, replaced } of view.all("volume"))
+        if (replaced.length > 0) yield `volume/${id}`;
+      return;
+    case "service": {
+      const specs = [event.object.spec, event.previous?.spec];
+      if (!specs.some((spec) => hasNamedVolumes(spec?.task))) return;
+      // A service that is being removed has another name.
+      const names = specs.flatMap((spec) => spec?.annotations?.name ?? []);
+      for (const name of names) yield `service/${name}`;
+      // The backups of kept volumes follow those of their stack.
+      yield* keepersOf(view, `${stackOfSpec(event.object.spec)}_`);
+      for (const { id, users } of view.all("volume")) {
+        if (users.some(({ service }) => names.includes(service))) yield `volume/${id}`;
+      }
+      return;
+    }
+    case "release":
+      if (event.object.state !== event.previous?.state)
+        yield* keepersOf(view, `${event.object.stack}_`);
+      return;
+    case "task":
+      if (isOfCompose(event.object.spec)) yield `service/${event.object.serviceAnnotations?.name}`;
+      for (const { name } of namedVolumesOf(event.object)) {
+        yield `service/${event.object.serviceAnnotations?.name ?? ""}`;
+        for (const { id } of view.volumesNamed(name)) yield `volume/${id}`;
+      }
+      return;
+    case "volume":
+      yield* keepersOf(view, event.object.name);
+      for (const { service } of event.object.users) yield `service/${service}`;
+      for (const { id } of view.volumesNamed(event.object.name)) yield `volume/${id}`;
+      return;
+    default:
+      return;
+  }
+}
+
+// The services with Compose's meaning in the stacks with which the name begins.
+function* keepersOf(view: StoreView, name: string): Iterable<string> {
+  for (const { spec } of view.all("service")) {
+    if (isOfCompose(spec?.task) && name.startsWith(`${stackOfSpec(spec)}_`))
+      yield `service/${spec?.annotations?.name}`;
+  }
+}
+
+function* keysOfAll(view: StoreView): Iterable<string> {
+  const mayUse = ({ spec, previousSpec }: Service): boolean =>
+    hasNamedVolumes(spec?.task) || hasNamedVolumes(previousSpec?.task);
+  for (const service of view.all("service")) {
+    if (mayUse(service)) yield `service/${service.spec?.annotations?.name ?? ""}`;
+  }
+  for (const { id, users } of view.all("volume")) {
+    for (const { service, isCurrent } of users) if (isCurrent) yield `service/${service}`;
+    yield `volume/${id}`;
+  }
+}

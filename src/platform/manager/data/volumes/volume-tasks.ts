@@ -1,0 +1,68 @@
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeUser } from "../../../../gen/skep/VolumeUser.ts";
+import { isUnassigned } from "../../../../manager/orchestrator/task-facts.ts";
+import { mayStillRun } from "../../../../model/may-still-run.ts";
+import { homeStateOf } from "../../../../model/volumes/home-state.ts";
+import {
+  namedVolumesOf,
+  type TaskOfSlot,
+  taskOfSlot,
+} from "../../../../model/volumes/task-volumes.ts";
+import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { isLive } from "./users.ts";
+
+/** A service, or one slot of it, that needs a volume now. */
+export interface User extends Pick<VolumeUser, "slot" | "hasUsed"> {
+  readonly service: Service;
+  /** Stands for the task that the service would create now. */
+  readonly next: TaskOfSlot;
+}
+
+export function usersOf(view: StoreView, volume: Volume): User[] {
+  return volume.users.flatMap((user) => {
+    const service = user.isCurrent ? view.byName("service", user.service) : undefined;
+    return service ? { ...user, service, next: taskOfSlot(service, user.slot || 1) } : [];
+  });
+}
+
+/** The tasks of a user, including its history. */
+export function tasksOf(view: StoreView, { service, slot }: User): readonly Task[] {
+  return slot > 0 ? view.tasksOfSlot(service.id, slot) : view.tasksOfService(service.id);
+}
+
+/** The tasks of any service whose containers may be running with the volume's home. */
+export function tasksAtHome(view: StoreView, volume: Volume): Task[] {
+  if (volume.home === null) return [];
+  return tasksNaming(view, volume.home.nodeId, volume.name);
+}
+
+/** The tasks whose containers may be running on a node with its volume of this name. */
+export function tasksNaming(view: StoreView, nodeId: string, name: string): Task[] {
+  return view
+    .tasksOfNode(nodeId)
+    .filter((task) => !isUnassigned(task) && mayStillRun(task) && names(task, name));
+}
+
+/** The live tasks that have the wrong data: an outdated home, or a copy from a time when the volume was split. */
+export function straysOf(view: StoreView, volume: Volume): Task[] {
+  if (volume.home === null) return [];
+  const isOutdated = homeStateOf(view, volume.name, volume.home).kind === "outdated";
+  return usersOf(view, volume)
+    .filter(({ hasUsed }) => hasUsed)
+    .flatMap((user) => tasksOf(view, user))
+    .filter((task) => isLive(task) && !isUnassigned(task))
+    .filter((task) => isOutdated || task.nodeId !== volume.home?.nodeId)
+    .filter((task) => volumesOfTask(view, task).some(({ id }) => id === volume.id));
+}
+
+export function names(task: TaskOfSlot, name: string): boolean {
+  return namedVolumesOf(task).some((one) => one.name === name);
+}
+
+/** The labels with which the user mounts the volume. */
+export function mountLabels({ next }: User, { name }: Volume): Volume["labels"] {
+  return namedVolumesOf(next).find((one) => one.name === name)?.labels ?? {};
+}

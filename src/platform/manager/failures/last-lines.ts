@@ -1,0 +1,71 @@
+import { anySignal } from "../../../base/async/any-signal.ts";
+import { type Clock, sleep } from "../../../base/clock.ts";
+import type { Failure } from "../../../gen/skep/Failure.ts";
+import type { LogMessage } from "../../../gen/skep/LogMessage.ts";
+import type { LogBroker } from "../../../manager/logs/log-broker.ts";
+
+const linesMax = 20;
+const lineLengthMax = 500;
+/** Earlier lines are left out to stay below this. */
+const bytesMax = 3_000;
+const timeoutMs = 5_000;
+const retryMs = 500;
+
+type Lines = Pick<Failure, "logLines" | "logError">;
+
+/** Reads the end of a task's log, and its failed health check. Its node may not have found a new leader yet. Never rejects. */
+export async function readLastLines(
+  taskId: string,
+  { logs, clock }: { readonly logs: Pick<LogBroker, "subscribe">; readonly clock: Clock },
+  stopping: AbortSignal,
+): Promise<Lines> {
+  const late = new AbortController();
+  const timer = clock.setTimer(timeoutMs, () => late.abort());
+  const signal = anySignal(stopping, late.signal);
+  try {
+    while (!signal.aborted) {
+      const logLines = await readOnce(taskId, logs, signal).catch(() => undefined);
+      if (logLines !== undefined && !signal.aborted) return { logLines, logError: "" };
+      await sleep(clock, retryMs, signal).catch(() => {});
+    }
+    return { logLines: [], logError: "its node did not send the log" };
+  } finally {
+    timer.cancel();
+    late.abort();
+  }
+}
+
+async function readOnce(
+  taskId: string,
+  logs: Pick<LogBroker, "subscribe">,
+  signal: AbortSignal,
+): Promise<string[]> {
+  let lines: string[] = [];
+  const take = async (messages: LogMessage[]): Promise<void> => {
+    const own = messages.filter(({ context }) => context?.taskId === taskId);
+    lines = lastLines([...lines, ...own.slice(-linesMax).map(({ data }) => lineOf(data))]);
+  };
+  const selector = { serviceIds: [], nodeIds: [], taskIds: [taskId] };
+  const options = {
+    streams: [],
+    follow: false,
+    tail: linesMax,
+    since: null,
+    until: null,
+    withHealth: true,
+  };
+  await logs.subscribe({ selector, options }, take, signal);
+  return lines;
+}
+
+function lineOf(data: Buffer): string {
+  // UTF-8 needs at most 4 bytes for a character.
+  const line = data.toString("utf8", 0, 4 * lineLengthMax + 4).replace(/\r?\n$/, "");
+  return line.length > lineLengthMax ? `${line.slice(0, lineLengthMax - 1)}…` : line;
+}
+
+function lastLines(lines: readonly string[]): string[] {
+  const kept = lines.slice(-linesMax);
+  while (Buffer.byteLength(kept.join("")) > bytesMax) kept.shift();
+  return kept;
+}

@@ -1,0 +1,113 @@
+import { ClusterError } from "../../../base/errors.ts";
+import { canonicalIp, isHostAddress, isLoopback } from "../../../base/ip.ts";
+import type { AddAddressRequest } from "../../../gen/skep/AddAddressRequest.ts";
+import type { FloatingAddress } from "../../../gen/skep/FloatingAddress.ts";
+import type { Node } from "../../../gen/skep/Node.ts";
+import { hookName } from "../../../manager/common/hook.ts";
+import { requireFeature } from "../../../model/features/availability.ts";
+import { hostnameOf } from "../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { addressesOf, movedTo, reportOf } from "./choose-holder.ts";
+import { describeObstacles } from "./list-addresses.ts";
+
+/** Further ones are refused. */
+export const addressesMax = 16;
+/** A provider may take a minute to move an address. */
+const timeoutsMs = { default: 90_000, min: 1_000, max: 600_000 };
+
+/** The canonical form of a floating address. Throws INVALID_ARGUMENT. */
+export function parseAddress(text: string): string {
+  const ip = canonicalIp(text);
+  if (ip && isHostAddress(ip) && !isLoopback(ip) && !ip.startsWith("169.254.")) return ip;
+  throw new ClusterError(
+    "INVALID_ARGUMENT",
+    `${JSON.stringify(text.slice(0, 64))} cannot be a floating address: give one IP address that other machines can reach, without a prefix length, such as 192.0.2.100`,
+  );
+}
+
+/** Pure: the addresses after the request. For one that exists, it sets the hook and ends the wait after a restore. Throws a ClusterError. */
+export function withAddress(view: StoreView, request: AddAddressRequest): FloatingAddress[] {
+  const ip = parseAddress(request.ip);
+  requireFeature(view, "floating-addresses", `address ${ip}`);
+  const setting = hookSetting(view, request);
+  const all = addressesOf(view);
+  const known = all.find((one) => one.ip === ip);
+  if (known?.isRestored) {
+    const taken = {
+      ...movedTo(known, known.nodeId),
+      ...(setting.hook && setting),
+      isRestored: false,
+    };
+    return all.map((one) => (one === known ? taken : one));
+  }
+  if (known !== undefined) {
+    if (known.hook !== "" && setting.hook === "") {
+      const text = `address ${ip} has the hook ${known.hook}: give --hook, or remove the address first`;
+      throw new ClusterError("ALREADY_EXISTS", text);
+    }
+    return all.map((one) =>
+      one === known && setting.hook ? { ...movedTo(one, one.nodeId), ...setting } : one,
+    );
+  }
+  if (all.length >= addressesMax) {
+    const text = `a swarm has at most ${addressesMax} floating addresses: remove one first`;
+    throw new ClusterError("FAILED_PRECONDITION", text);
+  }
+  const owner = [...view.all("node")].find((node) => owns(node, ip));
+  if (owner !== undefined) throw refusal(ip, `node ${hostnameOf(owner)} has it; choose a free one`);
+  return [
+    ...all,
+    {
+      ip,
+      ...setting,
+      nodeId: "",
+      formerNodeId: "",
+      isSettled: false,
+      hookError: "",
+      isRestored: false,
+    },
+  ];
+}
+
+/** Pure: throws FAILED_PRECONDITION unless the nodes that have examined a new address find it free and usable. */
+export function judgeAnswers(ip: string, nodes: readonly Node[]): void {
+  if (nodes.length === 0) throw refusal(ip, "no node has examined it in time; try again");
+  for (const node of nodes) {
+    const rival = reportOf(node, ip)?.rival;
+    if (!rival) continue;
+    throw refusal(
+      ip,
+      `another machine has it (${rival}, as node ${hostnameOf(node)} sees); choose a free one, or give --hook for a provider's address`,
+    );
+  }
+  if (nodes.some((node) => reportOf(node, ip)?.obstacle === "")) return;
+  throw refusal(
+    ip,
+    `no node can hold it (${describeObstacles(nodes, ip)}); choose a free one in the hosts' subnet, or give --hook for a provider's address`,
+  );
+}
+
+function hookSetting(view: StoreView, { hook, hookTimeoutMs }: AddAddressRequest) {
+  if (hook === "" && hookTimeoutMs === 0) return { hook, hookTimeoutMs };
+  const timeoutMs = hookTimeoutMs || timeoutsMs.default;
+  if (hook === "" || timeoutMs < timeoutsMs.min || timeoutMs > timeoutsMs.max) {
+    throw new ClusterError(
+      "INVALID_ARGUMENT",
+      "--hook-timeout needs --hook, and must be from 1s to 10m",
+    );
+  }
+  return { hook: hookName(view, "--hook", hook), hookTimeoutMs: timeoutMs };
+}
+
+// A node that is switched off answers no probe.
+function owns({ status, description }: Node, ip: string): boolean {
+  const ofAbsent = status?.state === "READY_NODE" ? [] : (description?.addresses?.ips ?? []);
+  const wasFloating = description?.floating?.reports.some((one) => one.ip === ip);
+  return [status?.addr, description?.dataPathAddress, ...(wasFloating ? [] : ofAbsent)].includes(
+    ip,
+  );
+}
+
+function refusal(ip: string, why: string): ClusterError {
+  return new ClusterError("FAILED_PRECONDITION", `address ${ip}: ${why}`);
+}

@@ -1,0 +1,105 @@
+import { Backoff } from "../../../base/async/backoff.ts";
+import { type Clock, sleep } from "../../../base/clock.ts";
+import type { Logger } from "../../../base/log.ts";
+import type { Random } from "../../../base/random.ts";
+import type { FloatingAddress } from "../../../gen/skep/FloatingAddress.ts";
+import { describeHookFailure, type HookCall, type RunHook } from "../../../manager/common/hook.ts";
+import type { Store } from "../../../store/store.ts";
+import { addressesOf, type Contact, reportOf, settled } from "./choose-holder.ts";
+import { writeAddresses } from "./write-addresses.ts";
+
+const retryMs = { initialMs: 2_000, maxMs: 30_000 };
+
+export interface HookRunsDeps {
+  readonly store: Store;
+  readonly runHook: RunHook;
+  readonly contactOf: (nodeId: string) => Contact;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+/** Runs the hook of each move until it succeeds. A further move of the address kills it. */
+export class HookRuns {
+  readonly #deps: HookRunsDeps;
+  readonly #runs = new Map<string, AbortController>();
+
+  constructor(deps: HookRunsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Starts and ends runs as the store demands. */
+  follow(): void {
+    const view = this.#deps.store.view();
+    const due = addressesOf(view).filter(
+      ({ hook, isSettled, isRestored }) => hook !== "" && !isSettled && !isRestored,
+    );
+    for (const [key, run] of this.#runs) {
+      if (due.some((address) => keyOf(address) === key)) continue;
+      run.abort();
+      this.#runs.delete(key);
+    }
+    for (const address of due) {
+      const isHeld = reportOf(view.get("node", address.nodeId), address.ip)?.isHeld;
+      if (!isHeld || this.#runs.has(keyOf(address))) continue;
+      const run = new AbortController();
+      this.#runs.set(keyOf(address), run);
+      void this.#repeat(address, run.signal);
+    }
+  }
+
+  stop(): void {
+    for (const run of this.#runs.values()) run.abort();
+  }
+
+  async #repeat(address: FloatingAddress, signal: AbortSignal): Promise<void> {
+    const { clock, random, log } = this.#deps;
+    const backoff = new Backoff({ ...retryMs, random });
+    while (!signal.aborted) {
+      await this.#run(address, signal).catch((error: unknown) =>
+        log.debug({ ip: address.ip, err: error }, "the outcome of a hook was not stored"),
+      );
+      await sleep(clock, backoff.nextMs(), signal).catch(() => {});
+    }
+  }
+
+  async #run(address: FloatingAddress, signal: AbortSignal): Promise<void> {
+    const { store, runHook } = this.#deps;
+    const call = this.#callFor(address);
+    const outcome = await runHook(call, signal);
+    const after = (one: FloatingAddress) =>
+      outcome.kind === "done"
+        ? settled(one)
+        : { ...one, hookError: describeHookFailure(call, outcome) };
+    await store.update((tx) => {
+      signal.throwIfAborted();
+      writeAddresses(
+        tx,
+        addressesOf(tx).map((one) => (keyOf(one) === keyOf(address) ? after(one) : one)),
+      );
+    });
+  }
+
+  #callFor({ ip, hook, hookTimeoutMs, nodeId }: FloatingAddress): HookCall {
+    const { store, contactOf } = this.#deps;
+    const node = store.view().get("node", nodeId);
+    // The scheduler still trusts a node that has just died.
+    const away = [...store.view().all("node")].filter(({ id }) => contactOf(id) !== "connected");
+    return {
+      service: hook,
+      timeoutMs: hookTimeoutMs,
+      constraints: away.map(({ id }) => `node.id!=${id}`),
+      variables: {
+        SKEP_ADDRESS: ip,
+        SKEP_NODE_ID: nodeId,
+        SKEP_NODE_HOSTNAME: node?.description?.hostname ?? "",
+        SKEP_NODE_ADDRESS: node?.status?.addr ?? "",
+        SKEP_NODE_LABELS: JSON.stringify(node?.spec?.annotations?.labels ?? {}),
+      },
+    };
+  }
+}
+
+function keyOf({ ip, nodeId, hook, hookTimeoutMs }: FloatingAddress): string {
+  return `${ip} ${nodeId} ${hook} ${hookTimeoutMs}`;
+}

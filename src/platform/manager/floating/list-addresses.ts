@@ -1,0 +1,63 @@
+import type { FloatingAddress } from "../../../gen/skep/FloatingAddress.ts";
+import type { ListedAddress } from "../../../gen/skep/ListedAddress.ts";
+import type { Node } from "../../../gen/skep/Node.ts";
+import { missingHookText } from "../../../manager/common/hook.ts";
+import { isProxyNode, proxySettingsOf } from "../../../model/routes/proxy-nodes.ts";
+import { hostnameOf } from "../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { addressesOf, candidatesFor, reportOf } from "./choose-holder.ts";
+
+/** The obstacles of so many kinds are named. */
+const obstaclesMax = 3;
+
+/** Pure: the floating addresses as users see them. */
+export function listAddresses(view: StoreView): ListedAddress[] {
+  const settings = proxySettingsOf(view.cluster()?.spec);
+  return addressesOf(view).map((address) => {
+    const holder = view.get("node", address.nodeId);
+    const standbys = candidatesFor(view, address.ip)
+      .filter((node) => node.id !== address.nodeId && isProxyNode(node, settings))
+      .map(hostnameOf)
+      .sort((a, b) => a.localeCompare(b));
+    const hostname = holder ? hostnameOf(holder) : "";
+    return {
+      address,
+      hostname,
+      standbys,
+      problem: problemText(view, address) || missingHookText(view, address.hook),
+    };
+  });
+}
+
+/** Why these nodes cannot hold the address. Each reason comes with one of its nodes. */
+export function describeObstacles(nodes: Iterable<Node>, ip: string): string {
+  const reasons = new Map<string, string>();
+  for (const node of nodes) {
+    const reason = node.status?.state === "DOWN" ? "it is down" : reportOf(node, ip)?.obstacle;
+    if (reason) reasons.set(reason, `${hostnameOf(node)}: ${reason}`);
+  }
+  return [...reasons.values()].slice(0, obstaclesMax).join("; ") || "none has reported";
+}
+
+function problemText(
+  view: StoreView,
+  { ip, nodeId, hookError, isRestored }: FloatingAddress,
+): string {
+  if (isRestored) {
+    return `it does not move, because the swarm of the backup may still use it: if that is gone, run "skep swarm address add ${ip}"`;
+  }
+  const holder = view.get("node", nodeId);
+  const report = reportOf(holder, ip);
+  const isDead = holder?.status?.state === "DOWN" && !holder.status.hostAnswers;
+  if (holder === undefined || isDead || report?.obstacle) {
+    if (candidatesFor(view, ip).length > 0) return "";
+    return `no node can hold it (${describeObstacles(view.all("node"), ip)})`;
+  }
+  const name = hostnameOf(holder);
+  if (hookError !== "") return `it has not reached node ${name}, because ${hookError}`;
+  if (report?.rival) {
+    return `the machine ${report.rival} answers for it beside node ${name}: take it from that machine, or start skepd there`;
+  }
+  if (isProxyNode(holder, proxySettingsOf(view.cluster()?.spec))) return "";
+  return `node ${name} holds it and serves no routes, because no node of --route-nodes can take it`;
+}

@@ -1,0 +1,115 @@
+import { shellWord } from "../../../../base/shell-word.ts";
+import type { AddressRisk } from "../../../../gen/skep/AddressRisk.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import { isProxyNode, proxySettingsOf } from "../../../../model/routes/proxy-nodes.ts";
+import { isDown } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { addressesOf, planAddresses } from "../../floating/choose-holder.ts";
+import { describeObstacles } from "../../floating/list-addresses.ts";
+import { addHost, refOf, someOf } from "./words.ts";
+
+/** The addresses that DNS has for the host of each route; none if they are unknown. */
+export type SiteAddresses = ReadonlyMap<string, readonly string[]>;
+
+/** Pure: the addresses at which nothing would answer. In `without`, the node is down. */
+export function addressRisks(without: StoreView, node: Node, sites: SiteAddresses): AddressRisk[] {
+  return [...floatingRisks(without, node, sites), ...fixedRisks(without, node, sites)];
+}
+
+function floatingRisks(without: StoreView, node: Node, sites: SiteAddresses): AddressRisk[] {
+  const held = addressesOf(without)
+    .filter(({ nodeId }) => nodeId === node.id)
+    .map(({ ip }) => ip);
+  if (held.length === 0) return [];
+  const settings = proxySettingsOf(without.cluster()?.spec);
+  const planned = planAddresses(without, () => "connected").filter(({ ip }) => held.includes(ip));
+  return planned.flatMap(({ ip, nodeId, isRestored, hook }) => {
+    const lost = (reason: string, remedy: string): AddressRisk => ({
+      risk: { text: `the floating address ${ip} ${reason}`, remedy },
+      address: ip,
+      isFloating: true,
+      sites: sitesAt(sites, ip),
+    });
+    if (isRestored)
+      return lost("does not move since the restore", `run "skep swarm address add ${ip}"`);
+    if (hook !== "" && without.byName("service", hook) === undefined) {
+      return lost(
+        `does not move, because its hook ${hook} is gone`,
+        `run "skep swarm address add --hook SERVICE ${ip}"`,
+      );
+    }
+    const heir = nodeId === node.id ? undefined : without.get("node", nodeId);
+    if (heir === undefined) {
+      const others = [...without.all("node")].filter(({ id }) => id !== node.id);
+      const why = others.length > 0 ? ` (${describeObstacles(others, ip)})` : "";
+      return lost(`has no other node to go to${why}`, `add a host in its network with ${addHost}`);
+    }
+    return sites.size === 0 || isProxyNode(heir, settings)
+      ? []
+      : lost("goes to a node that serves no routes", proxyRemedy(without, heir));
+  });
+}
+
+function fixedRisks(without: StoreView, node: Node, sites: SiteAddresses): AddressRisk[] {
+  const settings = proxySettingsOf(without.cluster()?.spec);
+  if (sites.size === 0 || !isProxyNode(node, settings)) return [];
+  const floating = addressesOf(without).map(({ ip }) => ip);
+  const toFloating =
+    floating.length > 0
+      ? `point DNS at ${floating[0]}, or at another address of "skep swarm address ls"`
+      : 'run "skep swarm address add ADDRESS", and point DNS at that address';
+  const lost = (
+    address: string,
+    names: string[],
+    text: string,
+    remedy = toFloating,
+  ): AddressRisk[] =>
+    names.length === 0
+      ? []
+      : [
+          {
+            risk: { text: `visitors of ${someOf(names)} ${text}`, remedy },
+            address,
+            isFloating: false,
+            sites: names,
+          },
+        ];
+  const all = [...without.all("node")];
+  const others = all.filter((other) => !isDown(other));
+  const own = node.status?.addr ?? "";
+  if (!others.some((other) => isProxyNode(other, settings))) {
+    return lost(
+      own,
+      [...sites.keys()],
+      "get no answer, because no other node serves routes",
+      proxyRemedy(without, others[0]),
+    );
+  }
+  const certain = ipsOf(node)
+    .filter((ip) => !floating.includes(ip))
+    .flatMap((ip) =>
+      lost(ip, sitesAt(sites, ip), `get no answer at ${ip}, to which DNS sends them`),
+    );
+  if (floating.length + settings.proxyProtocolFrom.length + settings.trustedProxies.length > 0)
+    return certain;
+  // Behind a provider's NAT, a host does not know its public address.
+  const known = new Set(all.flatMap(ipsOf));
+  const unknown = [...sites]
+    .filter(([, ips]) => !ips.some((ip) => known.has(ip)))
+    .map(([name]) => name);
+  return [...certain, ...lost(own, unknown, "get no answer if DNS sends them to this host")];
+}
+
+function proxyRemedy(view: StoreView, node: Node | undefined): string {
+  const { nodes } = proxySettingsOf(view.cluster()?.spec);
+  if (node === undefined || nodes === undefined) return `add a host with ${addHost}`;
+  return `run "skep node update --label-add ${shellWord(`${nodes.key}=${nodes.value ?? "true"}`)} ${refOf(view, node)}"`;
+}
+
+function ipsOf({ status, description }: Node): string[] {
+  return [...new Set([status?.addr ?? "", ...(description?.addresses?.ips ?? [])])];
+}
+
+function sitesAt(sites: SiteAddresses, ip: string): string[] {
+  return [...sites].filter(([, ips]) => ips.includes(ip)).map(([name]) => name);
+}

@@ -1,0 +1,118 @@
+import type { Clock } from "../../../../base/clock.ts";
+import type { Forecast } from "../../../../gen/skep/Forecast.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { NodeForecast } from "../../../../gen/skep/NodeForecast.ts";
+import { resolve } from "../../../../manager/common/resolve.ts";
+import { agreedNowMs } from "../../../../model/agreed-time.ts";
+import { toTimestamp } from "../../../../model/time.ts";
+import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
+import { type NodeInfo, nodeInfoOf } from "../../../../scheduler/node-info.ts";
+import { Slice } from "../../../../scheduler/slice.ts";
+import { stillCopy } from "../../../../store/still-copy.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { type Expiry, expiryText, nodeExpiries, rootExpiries } from "../problems/expiries.ts";
+import { addressRisks, type SiteAddresses } from "./address-risks.ts";
+import { imageRisks } from "./image-risks.ts";
+import { loseNode } from "./lose-node.ts";
+import { presentRisks, quorumRisk } from "./node-risks.ts";
+import { serviceRisks, soleHosts } from "./service-risks.ts";
+import { siteExpiries } from "./site-expiries.ts";
+import { volumeRisks } from "./volume-risks.ts";
+
+const sliceMs = 2;
+/** The check names an expiry this long ahead, which is before it becomes a problem. */
+const soonMs = 30 * 86_400_000;
+
+export interface Question {
+  /** The id or hostname of one node; "" for all. */
+  readonly node: string;
+  readonly sites: SiteAddresses;
+}
+
+/** Says what the loss of each host would cost, without blocking the event loop. Throws NOT_FOUND for an unknown node. */
+export async function forecast(
+  view: StoreView,
+  question: Question,
+  clock: Clock,
+): Promise<Forecast> {
+  const slice = new Slice(clock, sliceMs);
+  const steps = forecastSteps(view, question, clock.now());
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value;
+    if (slice.isTimeUp()) await slice.pause();
+  }
+}
+
+/** Pure: the same in short steps. What concerns all hosts is computed once, so each costs about as much as it has tasks. */
+export function* forecastSteps(
+  live: StoreView,
+  question: Question,
+  nowMs: number,
+): Generator<void, Forecast> {
+  const { view, scratch } = yield* stillCopy(live);
+  const all = [...view.all("node")].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const asked = question.node === "" ? all : [resolve(view, "node", question.node)];
+  const infos: NodeInfo[] = [];
+  for (const node of all) {
+    infos.push(nodeInfoOf(node, view.tasksOfNode(node.id)));
+    yield;
+  }
+  const agreedMs = agreedNowMs(view, nowMs);
+  const imagesOn = yield* imageRisks(view, nowMs);
+  const soleHostOf = yield* soleHosts(view);
+  const nodes: NodeForecast[] = [];
+  for (const node of asked) {
+    const present = {
+      nodeId: node.id,
+      hostname: hostnameOf(node),
+      quorum: quorumRisk(view, node),
+      ...presentRisks(view, node),
+    };
+    yield;
+    if (isDown(node)) {
+      nodes.push({
+        ...present,
+        pauses: [],
+        unplaced: [],
+        images: [],
+        addresses: [],
+        volumes: [],
+        localVolumes: [],
+      });
+      continue;
+    }
+    const without = scratch();
+    const outcome = yield* loseNode(without, node, infos, nowMs);
+    const images = imagesOn.get(node.id) ?? [];
+    nodes.push({
+      ...present,
+      ...(yield* serviceRisks({ view, node, outcome, images, soleHostOf })),
+      ...(yield* volumeRisks(view, node, agreedMs, question.node !== "")),
+      images,
+      addresses: addressRisks(without, node, question.sites),
+    });
+  }
+  const { compare } = new Intl.Collator("en", { numeric: true });
+  nodes.sort((a, b) => compare(a.hostname, b.hostname));
+  return { nodes, expiries: yield* expiryRisks(view, asked, agreedMs) };
+}
+
+function* expiryRisks(
+  view: StoreView,
+  nodes: readonly Node[],
+  nowMs: number,
+): Generator<void, Forecast["expiries"]> {
+  const expiries: Expiry[] = [...rootExpiries(view), ...siteExpiries(view, nowMs)];
+  for (const node of nodes) {
+    yield;
+    expiries.push(...nodeExpiries(node, nowMs));
+  }
+  return expiries
+    .filter(({ atMs }) => atMs - nowMs <= soonMs)
+    .sort((a, b) => a.atMs - b.atMs)
+    .map((one) => ({
+      risk: { text: expiryText(one, nowMs), remedy: one.remedy },
+      expiresAt: toTimestamp(one.atMs),
+    }));
+}

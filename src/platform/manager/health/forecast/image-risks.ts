@@ -1,0 +1,102 @@
+import type { ImageRisk } from "../../../../gen/skep/ImageRisk.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import { imageKey } from "../../../../model/images/image-key.ts";
+import { imagesOfSpec } from "../../../../model/images/spec-images.ts";
+import { archiveImagesOfTask } from "../../../../model/project-files.ts";
+import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { savedImagesOf } from "../../data/repository/image-snapshots.ts";
+import { architectureOf, type Holding, Holdings } from "../../images/holdings.ts";
+import { ownImagesNamed } from "../../images/second-copies.ts";
+import { addHost, nameOf, someOf } from "./words.ts";
+
+/** An image of which one node has the only copy. */
+interface LastCopy extends Holding {
+  readonly reference: string;
+  readonly services: string[];
+  /** No registry has it. */
+  readonly isOwn: boolean;
+  /** A node that could have a second copy. */
+  readonly spare: Node | undefined;
+}
+
+/** Pure: the images and mounted files of services that only one node has, by the id of that node. */
+export function* imageRisks(
+  view: StoreView,
+  nowMs: number,
+): Generator<void, Map<string, ImageRisk[]>> {
+  const holdings = new Holdings();
+  const nodes = [...view.all("node")].filter((node) => !isDown(node));
+  const risks = new Map<string, ImageRisk[]>();
+  for (const [reference, services] of yield* usersOfImages(view)) {
+    const own = ownImagesNamed({ view, holdings, nowMs }, reference).map(({ image }) => image.id);
+    const { digest, tag } = imageKey(reference);
+    const held = (own.length > 0 ? own : [digest || tag]).flatMap((name) =>
+      holdings.find(nodes, name),
+    );
+    for (const { node, image } of held) {
+      if (
+        held.some((other) => other.node !== node && other.image.architecture === image.architecture)
+      )
+        continue;
+      const spare = nodes.find(
+        (other) => other !== node && ["", architectureOf(other)].includes(image.architecture),
+      );
+      // The nodes that remain have the image for their own architecture.
+      if (spare === undefined && held.length > 1) continue;
+      const risk = describe(view, {
+        node,
+        image,
+        reference,
+        services,
+        isOwn: own.length > 0,
+        spare,
+      });
+      risks.set(node.id, [...(risks.get(node.id) ?? []), risk]);
+    }
+    yield;
+  }
+  return risks;
+}
+
+function* usersOfImages(view: StoreView): Generator<void, Map<string, string[]>> {
+  const users = new Map<string, string[]>();
+  for (const service of view.all("service")) {
+    const task = service.pendingDelete ? undefined : service.spec?.task;
+    for (const reference of new Set([...imagesOfSpec(task), ...archiveImagesOfTask(view, task)])) {
+      const names = users.get(reference) ?? [];
+      names.push(nameOf(service));
+      users.set(reference, names);
+    }
+    yield;
+  }
+  return users;
+}
+
+function describe(view: StoreView, copy: LastCopy): ImageRisk {
+  const { image, reference, services, isOwn } = copy;
+  const isSaved =
+    Boolean(view.cluster()?.repository) &&
+    savedImagesOf(view).some(
+      ({ id, state, readError }) => id === image.id && state === "IMAGE_SAVED" && readError === "",
+    );
+  const ofOwn = isSaved ? "must come from the repository of backups" : "cannot be had any more";
+  const name = imageKey(reference).tag || reference.replace(/(sha256:[\da-f]{12})[\da-f]+$/, "$1");
+  const text = `image ${name} of ${someOf(services)} is on no other host, and ${isOwn ? ofOwn : "depends on its registry"}`;
+  return {
+    risk: { text, remedy: remedyOf(copy) },
+    image: reference,
+    services,
+    hasSource: isSaved || !isOwn,
+  };
+}
+
+function remedyOf({ node, image, reference, isOwn, spare }: LastCopy): string {
+  if (spare === undefined)
+    return `add a host with the same architecture, which gets a copy: ${addHost}`;
+  const [here, there] = [node, spare].map((one) => `skep -H ssh://${hostnameOf(one)}`);
+  const commands = isOwn
+    ? `"${here} save -o image.tar ${image.id}", then "${there} load -i image.tar"`
+    : `"${there} pull ${reference}"`;
+  return `if no second copy appears within minutes, run ${commands}`;
+}

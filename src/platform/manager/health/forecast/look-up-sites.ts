@@ -1,0 +1,36 @@
+import { Resolver } from "node:dns/promises";
+import type { Clock } from "../../../../base/clock.ts";
+import { isReservedName } from "../../../../model/certificates/site-names.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { hostResolvers } from "../../certificates/dns/host-resolvers.ts";
+import { RoutedHosts } from "../../certificates/routed-hosts.ts";
+import type { SiteAddresses } from "./address-risks.ts";
+
+/** The addresses of further names, and of those that take longer, count as unknown. */
+const namesMax = 100;
+const timeoutMs = 1_500;
+
+/** Asks the name servers where the hosts of all routes lead. */
+export async function lookUpSites(
+  view: StoreView,
+  clock: Clock,
+  servers = hostResolvers,
+): Promise<SiteAddresses> {
+  const hosts = [...new RoutedHosts().all(view).keys()].sort((a, b) => (a < b ? -1 : 1));
+  const sites = new Map(hosts.map((host): [string, string[]] => [host, []]));
+  const asked = hosts.filter((host) => !isReservedName(host)).slice(0, namesMax);
+  if (asked.length === 0) return sites;
+  const resolver = new Resolver({ timeout: timeoutMs / 3, tries: 2 });
+  resolver.setServers(await servers());
+  const timer = clock.setTimer(timeoutMs, () => resolver.cancel());
+  const lookUp = async (host: string): Promise<void> => {
+    const name = host.replace("*", "any-name");
+    const answers = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)]);
+    sites.set(
+      host,
+      answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : [])),
+    );
+  };
+  await Promise.all(asked.map(lookUp)).finally(() => timer.cancel());
+  return sites;
+}

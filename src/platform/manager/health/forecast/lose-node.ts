@@ -1,0 +1,126 @@
+import { must } from "../../../../base/assert.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import { applyAction } from "../../../../manager/orchestrator/apply-action.ts";
+import { replicatedRules } from "../../../../manager/orchestrator/modes/replicated.ts";
+import type { DecisionContext } from "../../../../manager/orchestrator/new-task.ts";
+import { nodesOf } from "../../../../manager/orchestrator/service-reconciler.ts";
+import { numberedSlot, slotsOf } from "../../../../manager/orchestrator/slots.ts";
+import { superviseSlot } from "../../../../manager/orchestrator/supervise-slot.ts";
+import { hasEnded, shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
+import { isReplicated, isReplicatedJob } from "../../../../model/service-mode.ts";
+import { isWithItsVolume } from "../../../../model/volumes/tracking.ts";
+import { type NodeInfo, nodeInfoOf } from "../../../../scheduler/node-info.ts";
+import { batchTasks, placeTasks } from "../../../../scheduler/place-tasks.ts";
+import { SchedulingPass, type Unplaced } from "../../../../scheduler/scheduling-pass.ts";
+import { Successors } from "../../../../scheduler/successors.ts";
+import { TaskQueue } from "../../../../scheduler/task-queue.ts";
+import type { Transaction } from "../../../../store/store-view.ts";
+
+/** What becomes of a task of the lost node. */
+export type Fate =
+  | { readonly kind: "replaced" }
+  /** It is a task of a global service. */
+  | { readonly kind: "gone" }
+  | { readonly kind: "not-restarted" }
+  | { readonly kind: "unplaced"; readonly successor: Task; readonly why: Unplaced };
+
+export interface Outcome {
+  /** For each task of a service that should run on the node. */
+  readonly fates: ReadonlyMap<Task, Fate>;
+  /** The other nodes, with the tasks that they have taken over. */
+  readonly others: readonly NodeInfo[];
+}
+
+/** The lost task and its successor, by the id of the latter. */
+type Replacements = Map<string, { readonly lost: Task; readonly successor: Task }>;
+
+/** Marks the node as down in `scratch`, and lets the orchestrator and the scheduler react. `infos` are sorted by id. */
+export function* loseNode(
+  scratch: Transaction,
+  node: Node,
+  infos: readonly NodeInfo[],
+  nowMs: number,
+): Generator<void, Outcome> {
+  const down: Node = { ...node, status: { addr: "", message: "", ...node.status, state: "DOWN" } };
+  scratch.update("node", down);
+  const fates = new Map<Task, Fate>();
+  const replacements: Replacements = new Map();
+  const logDriver = scratch.cluster()?.spec?.taskDefaults?.logDriver ?? null;
+  for (const lost of scratch.tasksOfNode(node.id)) {
+    const service = scratch.get("service", lost.serviceId);
+    if (!service || service.pendingDelete || service.stopped || !shouldRun(lost) || hasEnded(lost))
+      continue;
+    const next = supervise(scratch, service, lost, {
+      nowMs,
+      logDriver,
+      newId: () => `after-${lost.serviceId}-${lost.slot}`,
+    });
+    if (next === undefined) continue;
+    fates.set(lost, "kind" in next ? next : { kind: "replaced" });
+    if (!("kind" in next)) replacements.set(next.id, { lost, successor: next });
+    yield;
+  }
+  const pass = new SchedulingPass(nowMs);
+  yield* pass.addNodes(
+    infos.map((info) => (info.node.id === node.id ? nodeInfoOf(down, []) : info)),
+  );
+  for (const why of yield* place(scratch, pass, replacements)) {
+    const { lost, successor } = must(replacements.get(why.taskId), "the replaced task");
+    // A wait without an explanation ends by itself, unless it is for a move that can no longer finish.
+    if (why.explanation !== "" || isWithItsVolume(scratch, lost))
+      fates.set(lost, { kind: "unplaced", successor, why });
+  }
+  return { fates, others: pass.loads.filter(({ id }) => id !== node.id) };
+}
+
+/** Returns the successor as the allocator would leave it, or why there is none. Undefined if the slot was dealt with. */
+function supervise(
+  scratch: Transaction,
+  service: Service,
+  lost: Task,
+  context: DecisionContext,
+): Task | Fate | undefined {
+  if (!isReplicated(service) && !isReplicatedJob(service)) return { kind: "gone" };
+  const nodes = nodesOf(scratch);
+  const tasks = scratch
+    .tasksOfSlot(service.id, lost.slot)
+    .filter(({ jobIteration }) => jobIteration?.index === lost.jobIteration?.index);
+  const [slot] = slotsOf(service, tasks, nodes, numberedSlot);
+  if (!slot?.lost.some(({ id }) => id === lost.id)) return undefined;
+  let next: Task | Fate = { kind: slot.finished ? "not-restarted" : "replaced" };
+  for (const action of superviseSlot(service, slot, nodes, replicatedRules(service), context)) {
+    if (action.kind === "createTask") {
+      const { task } = action;
+      next = {
+        ...task,
+        networks: lost.networks,
+        endpoint: service.endpoint,
+        status: task.status && { ...task.status, state: "PENDING" },
+      };
+    } else {
+      applyAction(scratch, action, context.nowMs);
+    }
+  }
+  return next;
+}
+
+function* place(
+  scratch: Transaction,
+  pass: SchedulingPass,
+  replacements: Replacements,
+): Generator<void, Unplaced[]> {
+  const queue = new TaskQueue();
+  for (const { successor } of replacements.values()) queue.add(successor);
+  const successors = new Successors(pass);
+  const unplaced: Unplaced[] = [];
+  while (queue.size > 0) {
+    const batch = queue.take(batchTasks).flatMap((id) => replacements.get(id)?.successor ?? []);
+    for (const placed of placeTasks(() => scratch, pass, successors, batch)) {
+      unplaced.push(...(placed?.unplaced ?? []));
+      yield;
+    }
+  }
+  return unplaced;
+}

@@ -1,0 +1,78 @@
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { NodeForecast } from "../../../../gen/skep/NodeForecast.ts";
+import type { QuorumRisk } from "../../../../gen/skep/QuorumRisk.ts";
+import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
+import { isUp, takesTasks } from "../../../../scheduler/filters/ready.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { majorityOf, votersOf } from "../problems/node-problems.ts";
+import { refOf, someOf } from "./words.ts";
+
+/** The fewest managers that outlive one of them. */
+const managersMin = 3;
+
+/** Pure: that too few managers would be left without this node. */
+export function quorumRisk(view: StoreView, node: Node): QuorumRisk | null {
+  if (!isReachable(node)) return null;
+  const voters = votersOf(view);
+  const [managers, left, needed] = [
+    voters.length,
+    voters.filter(isReachable).length - 1,
+    majorityOf(voters),
+  ];
+  if (left >= needed) return null;
+  const cause =
+    managers === 1
+      ? "the swarm loses its only manager"
+      : `the quorum is lost, with ${left} of ${managers} managers left and ${needed} needed`;
+  const text = `${cause}: no task is replaced, no address moves, and nothing can be changed`;
+  return { risk: { text, remedy: quorumRemedy(view, voters) }, managers, left, needed };
+}
+
+/** Pure: why the node cannot stand in for another. */
+export function presentRisks(
+  view: StoreView,
+  node: Node,
+): Pick<NodeForecast, "down" | "availability"> {
+  const ref = refOf(view, node);
+  const { availability = "ACTIVE" } = node.spec ?? {};
+  const down = {
+    text: "it is down",
+    remedy: `start its host, or give it up with "skep node retire ${ref}"`,
+  };
+  const idle = {
+    text: `it is ${availability === "DRAIN" ? "drained" : "paused"}, so it takes over no tasks`,
+    remedy: `run "skep node update --availability active ${ref}"`,
+  };
+  return {
+    down: isDown(node) ? down : null,
+    availability: availability === "ACTIVE" ? null : idle,
+  };
+}
+
+function quorumRemedy(view: StoreView, voters: readonly Node[]): string {
+  const refs = (nodes: readonly Node[]) => nodes.map((node) => refOf(view, node)).join(" ");
+  const missing = voters.filter((node) => !isReachable(node));
+  const lacking = Math.max(0, managersMin - (voters.length - missing.length));
+  const workers = [...view.all("node")]
+    .filter((node) => node.managerStatus === null && isUp(node))
+    .sort(
+      (a, b) =>
+        Number(takesTasks(b)) - Number(takesTasks(a)) || (hostnameOf(a) < hostnameOf(b) ? -1 : 1),
+    )
+    .slice(0, lacking);
+  const hosts = Array.from({ length: lacking - workers.length }, (_, at) => `HOST${at + 1}`);
+  const commands = [
+    missing.length > 0 && `skep node demote ${refs(missing)}`,
+    hosts.length > 0 && `skep node add ${hosts.map((host) => `ssh://${host}`).join(" ")}`,
+    lacking > 0 && `skep node promote ${[refs(workers), ...hosts].join(" ").trim()}`,
+  ];
+  const run = `run ${commands
+    .filter(Boolean)
+    .map((command) => `"${command}"`)
+    .join(", then ")}`;
+  return missing.length > 0 ? `bring back ${someOf(missing.map(hostnameOf))}, or ${run}` : run;
+}
+
+function isReachable({ managerStatus }: Node): boolean {
+  return managerStatus?.reachability === "REACHABLE";
+}

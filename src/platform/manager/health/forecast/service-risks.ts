@@ -1,0 +1,175 @@
+import { must } from "../../../../base/assert.ts";
+import type { ImageRisk } from "../../../../gen/skep/ImageRisk.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { NodeForecast } from "../../../../gen/skep/NodeForecast.ts";
+import type { PauseRisk } from "../../../../gen/skep/PauseRisk.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import type { UnplacedRisk } from "../../../../gen/skep/UnplacedRisk.ts";
+import { nodesOf } from "../../../../manager/orchestrator/service-reconciler.ts";
+import {
+  isOnDownNode,
+  observedState,
+  shouldRun,
+} from "../../../../manager/orchestrator/task-facts.ts";
+import { policyTextOf } from "../../../../model/autoscale.ts";
+import { bindsOf } from "../../../../model/host-paths/binds.ts";
+import { localDataOf, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
+import { desiredReplicas, isJob } from "../../../../model/service-mode.ts";
+import { dataVolumesOf, volumesOfTask } from "../../../../model/volumes/tracking.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import type { Fate, Outcome } from "./lose-node.ts";
+import { roomRemedy } from "./room-remedy.ts";
+import { volumeRemedy } from "./volume-risks.ts";
+import { andInItsFile, nameOf, refOf, someOf } from "./words.ts";
+
+/** The loss of one node. `view` is the state before it. */
+export interface Loss {
+  readonly view: StoreView;
+  readonly node: Node;
+  readonly outcome: Outcome;
+  readonly images: readonly ImageRisk[];
+  readonly soleHostOf: ReadonlyMap<string, string>;
+}
+
+type Lost = readonly [Task, Fate];
+type Group = [Lost, ...Lost[]];
+
+const causes = {
+  "no-node": "UNPLACED_NO_NODE",
+  volume: "UNPLACED_VOLUME",
+  "host-path": "UNPLACED_HOST_PATH",
+  handover: "UNPLACED_HANDOVER",
+} as const;
+
+/** Pure: the node of each service whose running tasks are all on one, by their ids. A job serves nobody. */
+export function* soleHosts(view: StoreView): Generator<void, Map<string, string>> {
+  const hosts = new Map<string, string>();
+  const nodes = nodesOf(view);
+  for (const service of view.all("service")) {
+    const running = view
+      .tasksOfService(service.id)
+      .filter(
+        (task) =>
+          shouldRun(task) && observedState(task) === "RUNNING" && !isOnDownNode(task, nodes),
+      );
+    const [only, another] = new Set(running.map(({ nodeId }) => nodeId));
+    if (only !== undefined && another === undefined && !isJob(service)) hosts.set(service.id, only);
+    yield;
+  }
+  return hosts;
+}
+
+/** Pure: the services that would pause, and the tasks that would not come back. */
+export function* serviceRisks(
+  loss: Loss,
+): Generator<void, Pick<NodeForecast, "pauses" | "unplaced">> {
+  const pauses: PauseRisk[] = [];
+  const unplaced: UnplacedRisk[] = [];
+  for (const [id, tasks] of groupBy(loss.outcome.fates, ([{ serviceId }]) => serviceId)) {
+    const service = must(loss.view.get("service", id), "the task's service");
+    const stuck = [...groupBy(tasks, causeOf)].flatMap(([cause, group]) =>
+      cause ? unplacedRisk(loss, service, cause, group) : [],
+    );
+    unplaced.push(...stuck);
+    if (loss.soleHostOf.get(id) === loss.node.id)
+      pauses.push(pauseRisk(loss, service, tasks, stuck[0]));
+    yield;
+  }
+  const byName = (a: { service: string }, b: { service: string }) =>
+    a.service < b.service ? -1 : 1;
+  return { pauses: pauses.sort(byName), unplaced: unplaced.sort(byName) };
+}
+
+function causeOf([, fate]: Lost): UnplacedRisk["cause"] | undefined {
+  if (fate.kind === "unplaced") return causes[fate.why.heldBy ?? "no-node"];
+  return fate.kind === "not-restarted" ? "UNPLACED_RESTART_POLICY" : undefined;
+}
+
+function unplacedRisk(
+  loss: Loss,
+  service: Service,
+  cause: UnplacedRisk["cause"],
+  group: Group,
+): UnplacedRisk {
+  const [reason, remedy] = explain(loss, service, group[0]);
+  const tasks = group.length;
+  const text = `service ${nameOf(service)} lacks ${tasks} ${tasks === 1 ? "task" : "tasks"}: ${reason}`;
+  return { risk: { text, remedy }, serviceId: service.id, service: nameOf(service), tasks, cause };
+}
+
+function explain(
+  { view, node, outcome }: Loss,
+  service: Service,
+  [task, fate]: Lost,
+): [reason: string, remedy: string] {
+  const name = nameOf(service);
+  if (fate.kind !== "unplaced") {
+    const remedy = isJob(service)
+      ? `after the loss, start the job again with "skep service update --force ${name}"`
+      : `run "skep service update --restart-condition any --restart-max-attempts 0 ${name}"${andInItsFile(service)}`;
+    return ["its restart policy allows no new one", remedy];
+  }
+  const { heldBy, explanation } = fate.why;
+  if (heldBy === undefined)
+    return [explanation, roomRemedy(view, service, fate.successor, outcome.others)];
+  if (heldBy === "host-path") {
+    const paths = someOf(bindsOf(task.spec).map(({ path }) => path));
+    return [
+      `it is held by ${paths} of this host`,
+      `put that on a share that other hosts mount too, or into a volume, and run "skep deploy"`,
+    ];
+  }
+  const volume = volumesOfTask(view, task).find(({ home }) => home?.nodeId === node.id);
+  if (heldBy === "volume" && volume)
+    return [`it waits for volume ${volume.id}`, volumeRemedy(view, volume)];
+  return [explanation, `wait until its data has arrived, which "skep service ps ${name}" shows`];
+}
+
+function pauseRisk(
+  loss: Loss,
+  service: Service,
+  tasks: Group,
+  stuck: UnplacedRisk | undefined,
+): PauseRisk {
+  const name = nameOf(service);
+  const image = loss.images.find(
+    ({ hasSource, services }) => !hasSource && services.includes(name),
+  );
+  const resumes = image === undefined && tasks.some(([, { kind }]) => kind === "replaced");
+  const [[task]] = tasks;
+  const which =
+    tasks.length === 1 ? "its only running task is" : `all its ${tasks.length} tasks are`;
+  const text = `service ${name} ${resumes ? "pauses until it has started elsewhere" : "stays down"}: ${which} here`;
+  const remedy = resumes
+    ? spreadRemedy(loss, service, tasks)
+    : ((stuck ?? image)?.risk?.remedy ?? roomRemedy(loss.view, service, task, loss.outcome.others));
+  return { risk: { text, remedy }, serviceId: service.id, service: name, resumes };
+}
+
+function spreadRemedy({ view, node }: Loss, service: Service, tasks: Group): string {
+  const name = nameOf(service);
+  const [[task]] = tasks;
+  if (dataVolumesOf(view, service, task).length + localDataOf(task, node).length > 0) {
+    return `it starts there without the data on this host, so keep that on a share; then "skep node drain --wait ${refOf(view, node)}" moves it ahead of a planned stop`;
+  }
+  // A rebalancing leaves tasks with bind mounts where they are.
+  const spread = pathLimitOf(view, task).nodes === undefined ? "rebalance" : "update --force";
+  if (tasks.length > 1) return `run "skep service ${spread} ${name}"`;
+  if (desiredReplicas(service) > 1)
+    return `mend its other tasks, whose errors "skep service ps ${name}" shows`;
+  const command = policyTextOf(service.spec)
+    ? `give its policy min=2 with "skep service update --autoscale POLICY ${name}"`
+    : `run "skep service scale ${name}=2"`;
+  return `if two may run at once, ${command}${andInItsFile(service)}`;
+}
+
+function groupBy<Key>(all: Iterable<Lost>, keyOf: (lost: Lost) => Key): Map<Key, Group> {
+  const groups = new Map<Key, Group>();
+  for (const lost of all) {
+    const group = groups.get(keyOf(lost));
+    if (group === undefined) groups.set(keyOf(lost), [lost]);
+    else group.push(lost);
+  }
+  return groups;
+}

@@ -1,0 +1,32 @@
+import { certificateState } from "../../../../model/certificates/certificate-state.ts";
+import { timestampMs } from "../../../../model/time.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import type { Expiry } from "../problems/expiries.ts";
+
+/** Pure: the certificates of sites that Skep does not renew, or fails to. */
+export function siteExpiries(view: StoreView, nowMs: number): Expiry[] {
+  const acme = view.cluster()?.acme;
+  return [...view.all("certificate")].flatMap((certificate) => {
+    const { id, wanted, served } = certificate;
+    if (!served || served.issuer === "ISSUER_CLUSTER") return [];
+    const expiry = {
+      topic: id,
+      what: `the certificate of site ${id}`,
+      atMs: timestampMs(served.expiresAt),
+    };
+    if (wanted === "ISSUER_SECRET")
+      return { ...expiry, remedy: `run "skep secret update ${served.origin} FILE"` };
+    if (wanted !== "ISSUER_ACME")
+      return {
+        ...expiry,
+        remedy:
+          '"skep route ls" says why it is not renewed, and "skep swarm acme set" changes that',
+      };
+    return certificateState(certificate, acme, nowMs).isProblem
+      ? {
+          ...expiry,
+          remedy: 'mend the error that "skep route ls" shows, and run "skep swarm acme retry"',
+        }
+      : [];
+  });
+}

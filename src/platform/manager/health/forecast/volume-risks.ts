@@ -1,0 +1,87 @@
+import { elapsedInWords } from "../../../../base/elapsed.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { NodeForecast } from "../../../../gen/skep/NodeForecast.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { VolumeCopy } from "../../../../gen/skep/VolumeCopy.ts";
+import type { VolumeRisk } from "../../../../gen/skep/VolumeRisk.ts";
+import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
+import { timestampMs } from "../../../../model/time.ts";
+import { hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
+import { namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
+import { policyOf } from "../../../../model/volumes/volume-policy.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { backupObstacle } from "../../data/backups/backup-obstacle.ts";
+import { drainObstacle } from "../../data/volumes/plan-move.ts";
+
+/** Pure: the volumes whose home is the node, and those with data that the cluster does not keep. */
+export function* volumeRisks(
+  view: StoreView,
+  node: Node,
+  nowMs: number,
+  triesMoves: boolean,
+): Generator<void, Pick<NodeForecast, "volumes" | "localVolumes">> {
+  const homed = [...view.all("volume")]
+    .filter(({ home }) => home?.nodeId === node.id)
+    .sort((a, b) => (a.id < b.id ? -1 : 1));
+  const volumes: VolumeRisk[] = [];
+  for (const volume of homed) {
+    const backedUpAt = lastBackupOf(view, volume);
+    const backup = backedUpAt
+      ? `its last backup was made ${elapsedInWords(nowMs - timestampMs(backedUpAt)).toLowerCase()} ago`
+      : "it has no backup";
+    const risk = {
+      text: `volume ${volume.id} is lost, and ${backup}`,
+      remedy: volumeRemedy(view, volume),
+    };
+    const obstacle = triesMoves ? drainObstacle(view, volume) : "";
+    volumes.push({ risk, volume: volume.id, backedUpAt, obstacle });
+    yield;
+  }
+  const localVolumes = localCopies(view, node, homed).map(({ name }) => ({
+    risk: {
+      text: `this host's own volume ${name} is lost, and the cluster makes no backups of it`,
+      remedy: `save the folder that "skep volume inspect ${name}" names on ${hostnameOf(node)}`,
+    },
+    volume: name,
+    backedUpAt: null,
+    obstacle: "",
+  }));
+  return { volumes, localVolumes };
+}
+
+/** Pure: the next step by which the volume outlives its host. */
+export function volumeRemedy(view: StoreView, volume: Volume): string {
+  const backUp = `"skep volume backup ${volume.id}"`;
+  if (!view.cluster()?.repository)
+    return `run "skep swarm repository set LOCATION --password-secret SECRET", then ${backUp}`;
+  const obstacle = backupObstacle(view, volume);
+  if (obstacle?.passes === false) return `${obstacle.reason}; then run ${backUp}`;
+  if (!hasBackupSchedule(volume.labels))
+    return `run ${backUp}, and give the volume a schedule, such as the label skep.backup=@daily`;
+  if (!lastBackupOf(view, volume) || volume.backups?.error) return `run ${backUp}`;
+  return `${backUp} makes a newer backup; after the loss, run "skep volume restore ${volume.id}"`;
+}
+
+function lastBackupOf(view: StoreView, { backups }: Volume): VolumeRisk["backedUpAt"] {
+  return view.cluster()?.repository && backups && !backups.missing ? backups.lastAt : null;
+}
+
+// Global services, replicas that have split a volume, and standalone containers have such copies.
+function localCopies(view: StoreView, node: Node, homed: readonly Volume[]): VolumeCopy[] {
+  const mounted = new Map(
+    view
+      .tasksOfNode(node.id)
+      .flatMap((task) => namedVolumesOf(task).map(({ name, labels }) => [name, labels] as const)),
+  );
+  const kept = new Set(homed.map(({ name }) => name));
+  const isReplaced = ({ id, name }: VolumeCopy) =>
+    view.volumesNamed(name).some(({ replaced }) => replaced.some(({ copyId }) => copyId === id));
+  return (inventoryOf(node)?.copies ?? []).filter(
+    (copy) =>
+      copy.state === "COPY_ACTIVE" &&
+      !copy.isEmpty &&
+      !kept.has(copy.name) &&
+      !isReplaced(copy) &&
+      policyOf({ ...copy.labels, ...mounted.get(copy.name) }) !== "cache",
+  );
+}

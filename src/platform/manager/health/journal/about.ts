@@ -1,0 +1,72 @@
+import type { Annotations } from "../../../../gen/skep/Annotations.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { tryResolve } from "../../../../manager/common/resolve.ts";
+import type { About } from "../../../../model/journal/entry.ts";
+import type { Target, TargetKind } from "../../../../model/journal/journal-api.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { routesOf } from "../../../../model/routes/service-routes.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { ownerOf } from "../../data/volumes/owner.ts";
+
+export function aboutService(spec: { annotations: Annotations | null } | null): About {
+  return { stack: stackOfSpec(spec), services: [spec?.annotations?.name ?? ""] };
+}
+
+export function aboutVolume(view: StoreView, volume: Volume): About {
+  const services = [...new Set(volume.users.map(({ service }) => service))];
+  return { stack: ownerOf(view, volume), services, volume: volume.name };
+}
+
+export function hostOf(view: StoreView, nodeId: string): string {
+  const node = view.get("node", nodeId);
+  return node ? hostnameOf(node) : nodeId;
+}
+
+/** Pure: the object that a request names, with what depends on it. Throws if `ref` is empty or ambiguous. */
+export function findTarget(view: StoreView, kind: TargetKind, ref: string): Target | undefined {
+  if (kind === "volume") {
+    const volume = view.get("volume", ref);
+    return volume && { id: ref, name: ref, about: aboutVolume(view, volume) };
+  }
+  if (kind === "node") {
+    const node = tryResolve(view, kind, ref);
+    return node && { id: node.id, name: hostnameOf(node), about: { node: hostnameOf(node) } };
+  }
+  if (kind === "task") {
+    const task = tryResolve(view, kind, ref);
+    if (task === undefined) return undefined;
+    const annotations = task.serviceAnnotations;
+    const about = { ...aboutService({ annotations }), node: hostOf(view, task.nodeId) };
+    return { id: task.id, name: `${annotations?.name}.${task.slot || about.node}`, about };
+  }
+  if (kind === "site" || kind === "stack") {
+    const specs = [...view.all("service")].flatMap((one) => (one.pendingDelete ? [] : [one.spec]));
+    const own = specs.filter((spec) =>
+      kind === "stack"
+        ? stackOfSpec(spec) === ref
+        : routesOf(spec?.annotations?.labels).some(({ host }) => ref.split(",").includes(host)),
+    );
+    const stacks = kind === "stack" ? [ref] : [...new Set(own.map(stackOfSpec))];
+    const services = own.map((spec) => spec?.annotations?.name ?? "");
+    return { id: ref, name: ref, about: { stack: stacks.length === 1 ? stacks[0] : "", services } };
+  }
+  const object = tryResolve(view, kind, ref);
+  if (object === undefined) return undefined;
+  const [{ id, spec }, name] = [object, object.spec?.annotations?.name ?? ""];
+  if (kind === "service") return { id, name, about: aboutService(spec) };
+  const stack = stackOfSpec(spec);
+  return { id, name, about: { stack, services: usersOf(view, id, stack) } };
+}
+
+// The deployers of a stack do not learn the services of other stacks.
+function usersOf(view: StoreView, id: string, stack: string): string[] {
+  return [...view.all("service")].flatMap(({ spec, pendingDelete }) => {
+    const uses =
+      spec?.task?.container?.secrets.some(({ secretId }) => secretId === id) ||
+      spec?.task?.container?.configs.some(({ configId }) => configId === id) ||
+      spec?.task?.networks.some(({ target }) => target === id);
+    const isShown = !pendingDelete && (stack === "" || stackOfSpec(spec) === stack);
+    return uses && isShown ? [spec?.annotations?.name ?? ""] : [];
+  });
+}

@@ -1,0 +1,55 @@
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import type { About, Entry, ProblemFact } from "../../../../model/journal/entry.ts";
+
+/** A problem must last so long to be recorded, and be gone so long to be over. Entries have the true times. */
+const settleMs = 9_000;
+
+export interface Watched {
+  readonly begun: Entry<ProblemFact>;
+  readonly isRecorded: boolean;
+  /** When it came or went, while the journal does not say so yet. */
+  readonly change?: Moment;
+}
+
+export interface Moment {
+  readonly atMs: number;
+  readonly monotonicMs: number;
+}
+
+/** Pure: the watched problems after a further look, by their ids, and the entries that are due. */
+export function nextProblems(
+  before: ReadonlyMap<string, Watched>,
+  problems: readonly Problem[],
+  now: Moment,
+): { watched: Map<string, Watched>; entries: Entry[] } {
+  const watched = new Map<string, Watched>();
+  const entries: Entry[] = [];
+  const hasSettled = (change: Moment) => now.monotonicMs - change.monotonicMs >= settleMs;
+  for (const problem of problems) {
+    const known = before.get(problem.id);
+    const change = known?.change ?? now;
+    const begun = known?.isRecorded ? known.begun : beginningOf(problem, change.atMs);
+    const isRecorded = known?.isRecorded || hasSettled(change);
+    if (isRecorded && !known?.isRecorded) entries.push(begun);
+    watched.set(problem.id, { begun, isRecorded, ...(!isRecorded && { change }) });
+  }
+  for (const [id, { begun, isRecorded, change = now }] of before) {
+    if (watched.has(id) || !isRecorded) continue;
+    const atMs = Math.max(change.atMs, begun.atMs);
+    const fact = { ...begun.fact, lastedMs: atMs - begun.atMs };
+    if (hasSettled(change)) entries.push({ ...begun, id: `${begun.id}/over`, atMs, fact });
+    else watched.set(id, { begun, isRecorded, change });
+  }
+  return { watched, entries };
+}
+
+function beginningOf(problem: Problem, atMs: number): Entry<ProblemFact> {
+  const { id: problemId, kind, object, name, stack, text } = problem;
+  const abouts: Record<string, About> = {
+    service: { services: [name] },
+    node: { node: name },
+    volume: { volume: name },
+  };
+  const fact = { type: "problem", problemId, kind, object, text } as const;
+  return { ...abouts[object], stack, id: `problem/${problemId}/${atMs}`, atMs, fact };
+}

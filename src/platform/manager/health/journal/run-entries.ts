@@ -1,0 +1,106 @@
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import { failedForGood } from "../../../../manager/orchestrator/modes/job-failure.ts";
+import { runningSinceMs } from "../../../../manager/orchestrator/modes/job-runs.ts";
+import {
+  completionsOf,
+  ofIteration,
+} from "../../../../manager/orchestrator/modes/replicated-job.ts";
+import { jobIterationOf } from "../../../../manager/orchestrator/new-task.ts";
+import { nodesOf } from "../../../../manager/orchestrator/service-reconciler.ts";
+import {
+  createdAtMs,
+  hasEnded,
+  observedState,
+  shouldRun,
+} from "../../../../manager/orchestrator/task-facts.ts";
+import type { Entry } from "../../../../model/journal/entry.ts";
+import { isGlobalJob, isJob } from "../../../../model/service-mode.ts";
+import { timestampMs } from "../../../../model/time.ts";
+import type { StoreEvent } from "../../../../store/objects.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { hasFailed } from "../../failures/task-failure.ts";
+import { aboutService, hostOf } from "./about.ts";
+
+/** Pure: the runs of jobs that one entry of Raft's log has ended. `view` has its changes. */
+export function* runEntries(
+  events: readonly StoreEvent[],
+  view: StoreView,
+  atMs: number,
+): Generator<Entry> {
+  const entry = (
+    job: Service,
+    key: string,
+    sinceMs: number,
+    task?: Task,
+    error?: string,
+  ): Entry => ({
+    ...aboutService(job.spec),
+    id: `run/${key}`,
+    atMs,
+    node: task && hostOf(view, task.nodeId),
+    fact: { type: "run", tookMs: Math.max(0, atMs - sinceMs), error },
+  });
+  const keyOf = (job: Service) => `${view.index}/${job.id.slice(0, 6)}`;
+  const jobs = new Map<Service, Task>();
+  for (const event of events) {
+    if (event.kind !== "update" || event.previous === undefined) continue;
+    if (event.table === "service" && isJob(event.object)) {
+      const job = event.previous;
+      if (jobIterationOf(job) === jobIterationOf(event.object)) continue;
+      const sinceMs = runningSinceMs(job, tasksBefore(job, events, view));
+      if (sinceMs !== undefined)
+        yield entry(job, keyOf(job), sinceMs, undefined, "the next run has replaced it");
+    }
+    if (event.table !== "task" || !hasStopped(event.object, event.previous)) continue;
+    const [task, job] = [event.object, view.get("service", event.object.serviceId)];
+    if (job === undefined || job.pendingDelete) continue;
+    if (isJob(job)) jobs.set(job, task);
+    // A service that is not restarted, such as a migration, runs like a job.
+    else if (isComplete(task) && !hasEnded(event.previous) && !hasFailed(task))
+      yield entry(job, task.id, timestampMs(task.status?.runningAt) || createdAtMs(task), task);
+  }
+  for (const [job, task] of jobs) {
+    const end = endOf(job, view.tasksOfService(job.id), view);
+    if (end === undefined) continue;
+    const before = tasksBefore(job, events, view);
+    if (endOf(job, before, view)) continue;
+    const sinceMs = runningSinceMs(job, before) || timestampMs(job.jobStatus?.lastExecution);
+    yield entry(job, keyOf(job), sinceMs || createdAtMs(task), task, end.error);
+  }
+}
+
+function endOf(
+  job: Service,
+  tasks: readonly Task[],
+  view: StoreView,
+): { error?: string } | undefined {
+  const { current } = ofIteration(job, tasks);
+  // A task that has failed and should still run may get a replacement.
+  if (current.some((task) => shouldRun(task) && !isComplete(task))) return undefined;
+  const failed = failedForGood(job, tasks, nodesOf(view));
+  if (failed) return { error: failed.status?.err || "its node was lost or drained" };
+  const completed = current.filter(isComplete);
+  const awaitsRetry = (task: Task) =>
+    hasFailed(task) && !completed.some(({ nodeId }) => nodeId === task.nodeId);
+  if (isGlobalJob(job) && current.some(awaitsRetry)) return undefined;
+  return completed.length >= Math.max(1, completionsOf(job)) ? {} : undefined;
+}
+
+function tasksBefore(job: Service, events: readonly StoreEvent[], view: StoreView): Task[] {
+  const tasks = new Map(view.tasksOfService(job.id).map((task) => [task.id, task]));
+  for (const event of events) {
+    if (event.table !== "task" || event.object.serviceId !== job.id) continue;
+    if (event.previous) tasks.set(event.object.id, event.previous);
+    else tasks.delete(event.object.id);
+  }
+  return [...tasks.values()];
+}
+
+function hasStopped(task: Task, before: Task): boolean {
+  return shouldRun(before) && (!shouldRun(task) || (hasEnded(task) && !hasEnded(before)));
+}
+
+function isComplete(task: Task): boolean {
+  return observedState(task) === "COMPLETE";
+}

@@ -1,0 +1,74 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import { specVersionOf } from "../../../../manager/orchestrator/task-facts.ts";
+import { shownImageOf } from "../../../../model/images/followed-tag.ts";
+import { type Entry, type Fact, removalId, specEntryId } from "../../../../model/journal/entry.ts";
+import { failureKey } from "../../../../model/memory-kills.ts";
+import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";
+import { timestampMs } from "../../../../model/time.ts";
+import { versionOf } from "../../../../store/objects.ts";
+import { aboutService } from "./about.ts";
+
+/** Pure: the recorded failures of a service that `before` lacks, without their log lines. */
+export function failureEntries(service: Service, before?: Service): Entry[] {
+  if (service.pendingDelete || !service.failures) return [];
+  const known = new Set(before?.failures?.records.map(failureKey));
+  return service.failures.records
+    .map((failure) => ({ ...failure, key: failureKey(failure) }))
+    .filter(({ key }) => !known.has(key))
+    .map(({ key, taskName, hostname, at, cause, count, isKill }) => ({
+      ...aboutService(service.spec),
+      id: `failure/${key}`,
+      atMs: timestampMs(at),
+      node: hostname,
+      fact: { type: "failure", task: taskName, cause, count, ...(isKill && { isKill }) },
+    }));
+}
+
+/**
+ * Pure: what a write outside a release has done to a service. It names no user: the entry of the request replaces it,
+ * unless that came to an older manager, or its manager was lost.
+ */
+export function writeEntries(
+  service: Service | undefined,
+  before: Service | undefined,
+  atMs: number,
+): Entry[] {
+  const named = before ?? service;
+  if (named === undefined || named.pendingDelete) return [];
+  const entry = (id: string, fact: Fact) => [{ ...aboutService(named.spec), id, atMs, fact }];
+  if (before === undefined || service === undefined || service.pendingDelete) {
+    const action = before ? "removed" : "created";
+    return entry(before ? removalId(named.id) : specEntryId(named.id, "created"), {
+      type: "spec",
+      action,
+      changes: [],
+    });
+  }
+  const id = `${versionOf(service)}/${service.id}`;
+  const scaled = service.autoscale?.changes[0];
+  if (scaled && !isDeepStrictEqual(scaled, before.autoscale?.changes[0])) {
+    const { from, to, reason } = scaled;
+    return entry(id, { type: "autoscale", from, to, reason });
+  }
+  if (hasUpdateFailed(service, before))
+    return entry(id, { type: "update-failed", message: service.updateStatus?.message ?? "" });
+  if (specVersionOf(service) === specVersionOf(before)) return [];
+  if (sameServiceSpec(service.spec, before.spec)) return [];
+  const changes = Object.entries(mainFields)
+    .map(([field, read]) => [field, read(before), read(service)] as const)
+    .filter(([, from, to]) => from !== to);
+  const fact = { type: "spec", action: "updated", changes } as const;
+  return entry(specEntryId(service.id, specVersionOf(before)), fact);
+}
+
+const mainFields = {
+  Image: ({ spec }: Service) => shownImageOf(spec?.task?.container),
+  Replicas: ({ spec }: Service) => String(spec?.replicated?.replicas ?? ""),
+};
+
+// A pause or rollback on request has no task to blame.
+function hasUpdateFailed({ updateStatus: status }: Service, before: Service): boolean {
+  if (!status?.reason?.taskId || status.state === before.updateStatus?.state) return false;
+  return ["UPDATE_PAUSED", "ROLLBACK_STARTED", "ROLLBACK_PAUSED"].includes(status.state);
+}

@@ -1,0 +1,37 @@
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { features, hasFeature } from "../../../../model/features/features.ts";
+import { logCollectorOf } from "../../../../model/log-collector.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { problemOf, theSwarm } from "./problem.ts";
+
+const namedMax = 5;
+
+/** Pure: that logs do not reach the swarm's collector. One that is gone is one problem, however many nodes miss it. */
+export function collectorProblems(view: StoreView): Problem[] {
+  const collector = logCollectorOf(view.cluster()?.spec);
+  if (collector === undefined) return [];
+  const nodes = [...view.all("node")]
+    .filter(({ status, description }) => status?.state !== "DOWN" && description !== null)
+    .sort((a, b) => hostnameOf(a).localeCompare(hostnameOf(b)));
+  const problems: Problem[] = [];
+  const waiting = nodes.filter(({ description }) => description?.logCollectorFault);
+  if (waiting.length > 0) {
+    const faults = new Set(waiting.map(({ description }) => description?.logCollectorFault));
+    const text = `the logs of ${namesOf(waiting)} wait for the collector ${collector.address}: ${[...faults].join("; ")}`;
+    problems.push(problemOf(theSwarm, "log-collector", text));
+  }
+  const old = nodes.filter(({ description }) => !hasFeature(description, "log-collector"));
+  if (old.length > 0) {
+    const text = `the collector gets no logs of ${namesOf(old)}: upgrade Skep there to ${features["log-collector"].since} or later`;
+    problems.push(problemOf(theSwarm, "log-collector", text, "log-collector-version"));
+  }
+  return problems;
+}
+
+function namesOf(nodes: readonly Node[]): string {
+  const names = nodes.slice(0, namedMax).map(hostnameOf).join(", ");
+  const more = nodes.length > namedMax ? ` and ${nodes.length - namedMax} more` : "";
+  return `${nodes.length === 1 ? "node" : "nodes"} ${names}${more}`;
+}

@@ -1,0 +1,27 @@
+import { splitHostPort } from "../../../../base/ip.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { problemOf } from "./problem.ts";
+
+/** Pure: the managers that a node reaches only through another node. */
+export function controlPathProblems(view: StoreView): Problem[] {
+  const nodes = [...view.all("node")].filter(({ status }) => status?.state !== "DOWN");
+  const managers = nodes.filter(({ managerStatus }) => managerStatus?.addr);
+  return nodes.flatMap((node) => {
+    const detoured = node.description?.detours?.managers ?? [];
+    return managers
+      .filter(({ managerStatus }) => detoured.includes(managerStatus?.addr ?? ""))
+      .map((manager) => pathProblem(node, manager));
+  });
+}
+
+function pathProblem(node: Node, manager: Node): Problem {
+  const name = hostnameOf(node);
+  const { host, port } = splitHostPort(manager.managerStatus?.addr ?? "", 0);
+  const fault = `node ${name} cannot reach manager ${hostnameOf(manager)} directly, and goes through another node`;
+  const remedy = `allow TCP port ${port} from ${node.status?.addr || name} to ${host}, and check the route and the MTU between them`;
+  const subject = { object: "node", objectId: node.id, name, stack: "" };
+  return problemOf(subject, "control-path", `${fault}: ${remedy}`, `control-path/${manager.id}`);
+}

@@ -1,0 +1,138 @@
+import { X509Certificate } from "node:crypto";
+import { shellWord } from "../../../../base/shell-word.ts";
+import type { ApiCertificate } from "../../../../gen/skep/ApiCertificate.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { expiryWarningMs, minuteText } from "../../../../model/certificates/certificate-state.ts";
+import { timestampMs } from "../../../../model/time.ts";
+import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { problemOf, type Subject, theSwarm } from "./problem.ts";
+
+/** Something that ends unless a person acts. */
+export interface Expiry {
+  /** Tells it from the other expiries of its object. */
+  readonly topic: string;
+  readonly what: string;
+  readonly atMs: number;
+  readonly remedy: string;
+}
+
+type Validity = { readonly fromMs: number; readonly atMs: number } | undefined;
+
+/** A node renews its certificate while a fifth of its lifetime is left, at the latest. */
+const overdueShare = 0.16;
+/** Problems are listed every few seconds, and parsing takes longer than all else that is done for a node. */
+const validities = new WeakMap<object, Validity>();
+
+/** Pure: what expires within two weeks, one object at a time. The certificates of sites have problems of their own. */
+export function* expiryProblems(view: StoreView, nowMs: number): Generator<Problem[]> {
+  const due = (subject: Subject, expiries: readonly Expiry[]) =>
+    expiries
+      .filter(({ atMs }) => atMs - nowMs <= expiryWarningMs)
+      .map((one) =>
+        problemOf(subject, "expiry", `${expiryText(one, nowMs)}: ${one.remedy}`, one.topic),
+      );
+  yield due(theSwarm, rootExpiries(view));
+  for (const node of [...view.all("node")]) {
+    yield due(
+      { object: "node", objectId: node.id, name: hostnameOf(node), stack: "" },
+      nodeExpiries(node, nowMs),
+    );
+  }
+}
+
+export function expiryText({ what, atMs }: Expiry, nowMs: number): string {
+  return `${what} ${nowMs >= atMs ? "expired" : "expires"} at ${minuteText(atMs)}`;
+}
+
+/** Pure: the ends of the swarm's authorities. */
+export function rootExpiries(view: StoreView): Expiry[] {
+  const { rootCa, siteCa } = view.cluster() ?? {};
+  const ofNodes = rootCa && validityOf(rootCa, rootCa.caCert);
+  const ofSites = siteCa && validityOf(siteCa, siteCa.certificate);
+  const expiries: Expiry[] = [];
+  if (ofNodes) {
+    const flags = rootCa.caKey.length > 0 ? "" : " --ca-cert FILE --external-ca SPEC";
+    const remedy = rootCa.rotation
+      ? 'its rotation waits for all nodes, so start or remove those that "skep node ls" shows as down'
+      : `run "skep swarm ca --rotate${flags}"`;
+    expiries.push({
+      topic: "root-ca",
+      what: "the swarm's root certificate",
+      atMs: ofNodes.atMs,
+      remedy,
+    });
+  }
+  if (ofSites) {
+    const remedy = 'run "skep swarm site-ca --rotate", and give the new root to the browsers';
+    expiries.push({
+      topic: "site-ca",
+      what: "the root certificate for sites",
+      atMs: ofSites.atMs,
+      remedy,
+    });
+  }
+  return expiries;
+}
+
+/** Pure: the ends of a node's certificates. What a node that is down has reported may be out of date. */
+export function nodeExpiries(node: Node, nowMs: number): Expiry[] {
+  if (isDown(node)) return [];
+  const name = hostnameOf(node);
+  const api = node.description?.apiCertificate;
+  const expiries = api ? apiExpiries(api, name) : [];
+  const own = node.certificate && validityOf(node.certificate, node.certificate.certificate);
+  if (own && own.atMs - nowMs < overdueShare * (own.atMs - own.fromMs)) {
+    const remedy = `its renewal is overdue, and "journalctl -u skepd -g renew" on ${name} says why`;
+    expiries.push({
+      topic: "node-certificate",
+      what: `the certificate of node ${name}`,
+      atMs: own.atMs,
+      remedy,
+    });
+  }
+  return expiries;
+}
+
+function apiExpiries(
+  { expiresAt, caExpiresAt, folder, names }: ApiCertificate,
+  name: string,
+): Expiry[] {
+  const restart = '"systemctl restart skepd"';
+  const issue = (...words: string[]) =>
+    `"skep access server-cert ${words.map(shellWord).join(" ")}"`;
+  const source = names.length > 0 ? ` by those that ${issue(...names)} makes where the CA is` : "";
+  const renew =
+    folder === ""
+      ? `replace the files of --tlscert and --tlskey${source}`
+      : `run ${issue("--dir", folder, ...names)}`;
+  return [
+    {
+      topic: "api-certificate",
+      what: `the API's certificate of node ${name}`,
+      atMs: timestampMs(expiresAt),
+      remedy: `on ${name}, ${renew}, then run ${restart}`,
+    },
+    {
+      topic: "api-ca",
+      what: `the CA of the API's clients on node ${name}`,
+      atMs: timestampMs(caExpiresAt),
+      remedy: `on ${name}, replace the file of --tlscacert, or make a new CA with "skep access server-cert --dir NEW_FOLDER HOST"; then run ${restart}, and give each client a new certificate`,
+    },
+  ];
+}
+
+function validityOf(owner: object, pem: Uint8Array | string): Validity {
+  if (!validities.has(owner)) validities.set(owner, readValidity(pem));
+  return validities.get(owner);
+}
+
+function readValidity(pem: Uint8Array | string): Validity {
+  try {
+    const { validFrom, validTo } = new X509Certificate(pem);
+    return { fromMs: Date.parse(validFrom), atMs: Date.parse(validTo) };
+  } catch {
+    return undefined; // None has been issued yet.
+  }
+}

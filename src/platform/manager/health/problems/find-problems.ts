@@ -1,0 +1,91 @@
+import type { Clock } from "../../../../base/clock.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { agreedNowMs } from "../../../../model/agreed-time.ts";
+import { Slice } from "../../../../scheduler/slice.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { addressProblems } from "./address-problems.ts";
+import {
+  repositoryProblems,
+  swarmBackupProblems,
+  volumeBackupProblems,
+} from "./backup-problems.ts";
+import { collectorProblems } from "./collector-problems.ts";
+import { controlPathProblems } from "./control-path-problems.ts";
+import { electionProblems } from "./election-problems.ts";
+import { expiryProblems } from "./expiries.ts";
+import { idleScheduleProblems } from "./idle-schedules.ts";
+import { imageProblems } from "./image-problems.ts";
+import { killProblems } from "./kill-problems.ts";
+import { clockProblems, nodeProblems, quorumProblems } from "./node-problems.ts";
+import { outdatedVolumeProblems } from "./outdated-volumes.ts";
+import { pathProblems } from "./path-problems.ts";
+import { problemOf, theSwarm } from "./problem.ts";
+import { releaseProblems } from "./release-problems.ts";
+import { serviceProblems } from "./service-problems.ts";
+import { siteProblems, slowRouteProblems } from "./site-problems.ts";
+import { spareVolumeProblems } from "./spare-volumes.ts";
+import { strainProblems } from "./strain-problems.ts";
+import { subnetProblems } from "./subnet-problems.ts";
+import { clearTrafficProblems, natProblems, tunnelProblems } from "./traffic-problems.ts";
+import { verifyProblems } from "./verify-problems.ts";
+
+/** Further problems are only counted. */
+const problemsMax = 1_000;
+/** After this time, a pass over the cluster lets other work of the event loop run. */
+const sliceMs = 4;
+
+/**
+ * Pure: all that is wrong in the cluster, causes before their effects. It yields the problems of one object at a time,
+ * so that a caller can pause in between.
+ */
+export function* findProblems(view: StoreView, nowMs: number): Generator<readonly Problem[]> {
+  yield quorumProblems(view);
+  yield electionProblems(view, nowMs);
+  for (const node of [...view.all("node")]) yield nodeProblems(view, node);
+  yield [...view.all("node")].flatMap((node) => strainProblems(view, node));
+  yield controlPathProblems(view);
+  yield clockProblems(view);
+  yield tunnelProblems(view);
+  yield pathProblems(view, nowMs);
+  yield clearTrafficProblems(view);
+  yield natProblems(view);
+  yield* subnetProblems(view);
+  yield outdatedVolumeProblems(view);
+  yield spareVolumeProblems(view);
+  for (const service of [...view.all("service")]) yield killProblems(view, service, nowMs);
+  for (const service of [...view.all("service")]) yield serviceProblems(view, service, nowMs);
+  yield releaseProblems(view, nowMs);
+  yield addressProblems(view);
+  yield siteProblems(view, nowMs);
+  yield [...view.all("service")].flatMap(slowRouteProblems);
+  const agreedMs = agreedNowMs(view, nowMs);
+  yield* expiryProblems(view, agreedMs);
+  for (const volume of [...view.all("volume")]) yield volumeBackupProblems(view, volume, agreedMs);
+  yield* idleScheduleProblems(view);
+  yield swarmBackupProblems(view, agreedMs);
+  yield repositoryProblems(view);
+  yield imageProblems(view);
+  yield collectorProblems(view);
+  yield [...view.all("volume")].flatMap(verifyProblems);
+  if (view.cluster()?.webhook?.error) {
+    const text = 'the webhook does not take messages: "skep swarm webhook show" says why';
+    yield [problemOf(theSwarm, "webhook", text)];
+  }
+  if (view.cluster()?.webhook?.heartbeatError) {
+    const text = 'the heartbeat URL does not take calls: "skep swarm webhook show" says why';
+    yield [problemOf(theSwarm, "heartbeat", text)];
+  }
+}
+
+/** Collects the result of `findProblems` without blocking the event loop. */
+export async function listProblems(view: StoreView, clock: Clock): Promise<Problem[]> {
+  const problems: Problem[] = [];
+  const slice = new Slice(clock, sliceMs);
+  for (const found of findProblems(view, clock.now())) {
+    problems.push(...found);
+    if (slice.isTimeUp()) await slice.pause();
+  }
+  const more = problems.splice(problemsMax).length;
+  if (more > 0) problems.push(problemOf(theSwarm, "more", `${more} more problems are not listed`));
+  return problems;
+}

@@ -1,0 +1,104 @@
+import { elapsedInWords } from "../../../../base/elapsed.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { defaultSwarmPort } from "../../../../model/defaults.ts";
+import { diskFaultIn, shortagesOf } from "../../../../model/pressure.ts";
+import { isUpOn } from "../../../../model/unreachable.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import { listOf } from "../../../../model/volumes/volume-notes.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { problemOf, theSwarm } from "./problem.ts";
+
+/** Pure: that the node is down, has a sick disk, or is short of something. A drained node may be switched off on purpose. */
+export function nodeProblems(view: StoreView, node: Node): Problem[] {
+  const name = hostnameOf(node);
+  const subject = { object: "node", objectId: node.id, name, stack: "" };
+  if (node.status?.state === "DOWN") {
+    const inUse = view.tasksOfNode(node.id).filter((task) => isUpOn(node, task));
+    const isDrained = node.spec?.availability === "DRAIN";
+    if (isDrained && inUse.length === 0) return [];
+    const ofJobs =
+      !isDrained && inUse.some(({ jobIteration }) => jobIteration)
+        ? `. To stop waiting for its jobs, run "skep node update --availability drain ${name}"`
+        : "";
+    const text = [`node ${name} is down`, node.status.message].filter(Boolean).join(": ");
+    const advice = node.status.hostAnswers
+      ? `; its host still answers, ${reachOf(view, node)}: run "systemctl restart skepd" there, and check that it reaches the managers' port, usually ${defaultSwarmPort}/tcp${ofJobs}`
+      : "";
+    return [problemOf(subject, "node-down", text + advice)];
+  }
+  const fault = diskFaultIn(shortagesOf(node));
+  if (fault !== undefined) {
+    const text = `node ${name} cannot write: ${fault.message}; before you restart it, move its tasks and volumes with "skep node drain --wait ${name}"`;
+    return [problemOf(subject, "node-disk", text)];
+  }
+  const shortages = shortagesOf(node).map(({ message }) => message);
+  if (shortages.length === 0) return [];
+  const text = `node ${name} is under pressure: ${shortages.join("; ")}`;
+  return [problemOf(subject, "node-pressure", text)];
+}
+
+/** Pure: the nodes whose clocks differ from those of the others. */
+export function clockProblems(view: StoreView): Problem[] {
+  return (view.cluster()?.agreedTime?.wrongClocks ?? []).flatMap(({ nodeId, aheadMs }) => {
+    const node = view.get("node", nodeId);
+    if (node === undefined) return [];
+    const name = hostnameOf(node);
+    const how = `${elapsedInWords(Math.abs(aheadMs)).toLowerCase()} ${aheadMs > 0 ? "ahead of" : "behind"}`;
+    const text = `the clock of node ${name} is ${how} the others: check it with "timedatectl"`;
+    return problemOf({ object: "node", objectId: nodeId, name, stack: "" }, "node-clock", text);
+  });
+}
+
+/** Pure: that managers are missing. A swarm with only one or two managers has them by choice. */
+export function quorumProblems(view: StoreView): Problem[] {
+  const voters = votersOf(view);
+  const missing = voters.filter((node) => node.managerStatus?.reachability === "UNREACHABLE");
+  if (missing.length === 0) return [];
+  const counts = `${voters.length - missing.length} of ${voters.length} managers are reachable`;
+  const text = `the quorum is at risk: ${counts}, and the swarm needs ${majorityOf(voters)}; missing: ${namesOf(missing)}`;
+  return [problemOf(theSwarm, "quorum", text)];
+}
+
+/** Pure: the only problem of a manager that reaches no leader, because all else that it knows may be out of date. */
+export function noLeaderProblem(view: StoreView): Problem {
+  const voters = votersOf(view);
+  const need =
+    voters.length > 1
+      ? `${majorityOf(voters)} of the managers ${namesOf(voters)} must run and reach each other`
+      : "its manager cannot write or is still starting";
+  const text = `the swarm has no leader, so nothing is changed or rescheduled: ${need}`;
+  return problemOf(theSwarm, "no-leader", text);
+}
+
+/** The managers that have a vote. */
+export function votersOf(view: StoreView): Node[] {
+  const voters: Node[] = [];
+  for (const node of view.all("node")) {
+    const status = node.managerStatus;
+    if (status !== null && status.reachability !== "REACHABILITY_UNKNOWN") voters.push(node);
+  }
+  return voters;
+}
+
+export function majorityOf(voters: readonly Node[]): number {
+  return Math.floor(voters.length / 2) + 1;
+}
+
+function namesOf(nodes: readonly Node[]): string {
+  return nodes
+    .map(hostnameOf)
+    .sort((a, b) => a.localeCompare(b))
+    .join(", ");
+}
+
+// A path to a node that is down is no problem of its own, because the daemon's return may repair it.
+function reachOf(view: StoreView, { id }: Node): string {
+  const cutOff = [...view.all("node")].filter(
+    ({ status, description }) =>
+      status?.state !== "DOWN" &&
+      description?.dataPaths?.broken.some((path) => path.nodeId === id && !path.passesSmallPackets),
+  );
+  if (cutOff.length === 0) return "so its tasks run on";
+  return `but the data path from ${listOf(cutOff)} to its tasks is broken`;
+}

@@ -1,0 +1,16 @@
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { homeStateOf } from "../../../../model/volumes/home-state.ts";
+import { volumeSubject } from "../../../../model/volumes/owner.ts";
+import { outdatedNote } from "../../../../model/volumes/volume-notes.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { problemOf } from "./problem.ts";
+
+/** Pure: the volumes that have gone back in time, whether a task waits for them or not. */
+export function outdatedVolumeProblems(view: StoreView): Problem[] {
+  return [...view.all("volume")].flatMap((volume) => {
+    const { name, home, transfer } = volume;
+    if (home === null || transfer !== null || homeStateOf(view, name, home).kind !== "outdated")
+      return [];
+    return problemOf(volumeSubject(volume), "volume", outdatedNote(volume));
+  });
+}

@@ -1,0 +1,77 @@
+import type { BrokenPath } from "../../../../gen/skep/BrokenPath.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { tunnelAddressOf } from "../../../../manager/encryption/tunnel-assignments.ts";
+import { defaultVxlanPort } from "../../../../model/defaults.ts";
+import { isHiddenByNat } from "../../../../model/networks/behind-nat.ts";
+import { listed } from "../../../../model/networks/clear-traffic.ts";
+import { defaultWireguardPort } from "../../../../model/networks/encrypted-network.ts";
+import { type BrokenPair, judgeDataPaths } from "../../../../model/networks/path-verdicts.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { problemOf } from "./problem.ts";
+
+/** A dead host looks like a broken path until its node is down. */
+const doubtMs = 15_000;
+/** A longer list of peers is shortened, to leave room for the remedy. */
+const namesLengthMax = 200;
+
+/** Paths of one node that are broken in the same way. */
+interface Fault {
+  readonly node: Node;
+  readonly peers: Node[];
+  readonly pair: BrokenPair;
+  readonly topic: string;
+}
+
+/** Pure: the broken paths. Each is listed once, with the node that is to blame if there is one. */
+export function pathProblems(view: StoreView, nowMs: number): Problem[] {
+  const nodes = [...view.all("node")];
+  const leader = nodes.find(({ managerStatus }) => managerStatus?.leader);
+  const faults = new Map<string, Fault>();
+  for (const pair of judgeDataPaths(nodes, nowMs, reportsIn(view, nowMs))) {
+    const hasKnownCause = (node: Node) =>
+      pair.isEncrypted
+        ? node.description?.tunnelFaults?.obstacle
+        : leader && isHiddenByNat(node, leader);
+    if (pair.nodes.some(hasKnownCause)) continue;
+    const [first, second] = pair.nodes;
+    const [node, peer] = pair.culprit === second ? [second, first] : [first, second];
+    const lost = pair.isEncrypted ? "wireguard" : "vxlan";
+    const topic = pair.passesSmallPackets ? "mtu" : lost;
+    const fault = faults.get(`${node.id}/${topic}`) ?? { node, peers: [], pair, topic };
+    if (!fault.peers.includes(peer)) fault.peers.push(peer);
+    faults.set(`${node.id}/${topic}`, fault);
+  }
+  const vxlanPort = view.cluster()?.networkDefaults?.vxlanPort || defaultVxlanPort;
+  return [...faults.values()].map((fault) => describe(fault, vxlanPort));
+}
+
+// Failed handshakes of WireGuard show before any task runs, and are all that nodes before 0.6.0 report.
+function reportsIn(view: StoreView, nowMs: number): (node: Node) => BrokenPath[] {
+  const ids = new Map([...view.all("node")].map(({ id }) => [tunnelAddressOf(id, view), id]));
+  const hasLasted = ({ sinceMs = 0 }: BrokenPath) => nowMs - sinceMs >= doubtMs;
+  return ({ description }) =>
+    (description?.tunnelFaults?.silentPeers ?? [])
+      .flatMap((address) => ids.get(address) ?? [])
+      .map((nodeId) => ({ nodeId, isEncrypted: true, passesSmallPackets: false }))
+      .concat(description?.dataPaths?.broken.filter(hasLasted) ?? []);
+}
+
+function describe({ node, peers, pair, topic }: Fault, vxlanPort: number): Problem {
+  const name = hostnameOf(node);
+  const subject = { object: "node", objectId: node.id, name, stack: "" };
+  const names = peers.map(hostnameOf).sort((a, b) => a.localeCompare(b));
+  const all = names.join(", ");
+  const path = `between node ${name} and ${all.length > namesLengthMax ? listed(names) : all}`;
+  if (pair.passesSmallPackets) {
+    const text = `overlay networks lose full-size packets ${path}, because the path's MTU is too low: raise it again, or run "skep network check", which measures it and says how to lower that of the hosts`;
+    return problemOf(subject, "data-path", text, topic);
+  }
+  const portOf = ({ description }: Node) =>
+    `${pair.isEncrypted ? description?.wireguardPort || defaultWireguardPort : vxlanPort}/udp`;
+  const ports = listed([...new Set([node, ...peers].map(portOf))]);
+  const [networks, protocol] = pair.isEncrypted ? ["encrypted", "WireGuard"] : ["overlay", "VXLAN"];
+  const text = `${networks} networks carry nothing ${path} (${ports}): open ${protocol}'s port in all firewalls between them, in both directions`;
+  return problemOf(subject, pair.isEncrypted ? "encryption" : "data-path", text, topic);
+}

@@ -1,0 +1,71 @@
+import type { StrainKind } from "../../../../api/syntax/strains.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import { stackLabel } from "../../../../model/validate/annotations.ts";
+
+/** Scripts and Prometheus rules match these words, so they never change. */
+export type ProblemKind =
+  | "no-leader"
+  | "quorum"
+  | "elections"
+  | "node-down"
+  | "node-disk"
+  | "node-pressure"
+  | "node-clock"
+  | "control-path"
+  | StrainKind
+  | "memory-kills"
+  | "data-path"
+  | "encryption"
+  | "clear-traffic"
+  | "nat"
+  | "subnet"
+  | "replicas"
+  | "crash-loop"
+  | "outage"
+  | "volume"
+  | "job"
+  | "update"
+  | "release"
+  | "route"
+  | "slow-route"
+  | "address"
+  | "certificate"
+  | "expiry"
+  | "backup"
+  | "log-collector"
+  | "webhook"
+  | "heartbeat"
+  | "more";
+
+/** What has a problem. */
+export type Subject = Pick<Problem, "object" | "objectId" | "name" | "stack">;
+
+const textLengthMax = 500;
+
+/** How long an update or deploy that has undone itself stays a problem, unless another one follows. */
+export const undoneMs = 3_600_000;
+
+export const theSwarm: Subject = { object: "swarm", objectId: "", name: "swarm", stack: "" };
+
+export function serviceSubject({ id, spec }: Service): Subject {
+  const { name = id, labels } = spec?.annotations ?? {};
+  return { object: "service", objectId: id, name, stack: labels?.[stackLabel] ?? "" };
+}
+
+/** Problems of one subject with the same `topic` are one problem to the webhook, so a subject has only one of them. */
+export function problemOf(
+  subject: Subject,
+  kind: ProblemKind,
+  text: string,
+  topic: string = kind,
+): Problem {
+  const line = text.replaceAll(/\s+/g, " ").trim();
+  return {
+    ...subject,
+    // A service that is removed and deployed again has a new id, and still the same problem. Hostnames may repeat.
+    id: `${subject.object}/${subject.object === "node" ? subject.objectId : subject.name}/${topic}`,
+    kind,
+    text: line.length > textLengthMax ? `${line.slice(0, textLengthMax - 1)}…` : line,
+  };
+}

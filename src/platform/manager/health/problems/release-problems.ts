@@ -1,0 +1,22 @@
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import type { Release } from "../../../../gen/skep/Release.ts";
+import { timestampMs } from "../../../../model/time.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { isStackGone } from "../../releases/kept.ts";
+import { problemOf, undoneMs } from "./problem.ts";
+
+/** Pure: the stacks whose latest deploy has failed. One that is being deployed again stays listed until that succeeds. */
+export function releaseProblems(view: StoreView, nowMs: number): Problem[] {
+  const latest = new Map<string, Release>();
+  for (const release of view.all("release")) {
+    const isNewer = release.number > (latest.get(release.stack)?.number ?? 0);
+    if (isNewer && release.state !== "RELEASE_DEPLOYING") latest.set(release.stack, release);
+  }
+  return [...latest.values()].flatMap(({ stack, number, failure, endedAt }) => {
+    if (failure === null || (endedAt && nowMs - timestampMs(endedAt) > undoneMs)) return [];
+    if (isStackGone(view, stack)) return [];
+    const subject = { object: "stack", objectId: stack, name: stack, stack };
+    const text = `release ${number} of stack ${stack} has failed: ${failure.message}`;
+    return problemOf(subject, "release", text);
+  });
+}

@@ -1,0 +1,37 @@
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import { timestampMs } from "../../../../model/time.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import type { Fault } from "../../standing/fault.ts";
+import { judgeService } from "../../standing/judge-service.ts";
+import { faultText, updateFaultText } from "../../standing/texts.ts";
+import { type ProblemKind, problemOf, serviceSubject, undoneMs } from "./problem.ts";
+
+const kinds: Readonly<Record<Fault["kind"], ProblemKind>> = {
+  "crash-loop": "crash-loop",
+  volume: "volume",
+  replicas: "replicas",
+  outage: "outage",
+  "job-overdue": "job",
+  "job-failed-before": "job",
+  "job-waits": "job",
+  "job-failed": "job",
+};
+
+/** Pure: at most one problem of the service's tasks, and one of its update. */
+export function serviceProblems(view: StoreView, service: Service, nowMs: number): Problem[] {
+  if (service.pendingDelete || service.stopped) return [];
+  const subject = serviceSubject(service);
+  const standing = judgeService(view, service, nowMs);
+  const { fault, updateFault } = standing;
+  const isPast =
+    updateFault?.kind === "rolled-back" &&
+    nowMs - timestampMs(service.updateStatus?.completedAt) > undoneMs;
+  const ofUpdate = isPast ? "" : updateFaultText(view, service, standing);
+  return [
+    ...(fault
+      ? [problemOf(subject, kinds[fault.kind], faultText(service, standing), "tasks")]
+      : []),
+    ...(ofUpdate ? [problemOf(subject, "update", ofUpdate)] : []),
+  ];
+}

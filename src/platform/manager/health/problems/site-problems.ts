@@ -1,0 +1,60 @@
+import { boundText, routeName } from "../../../../api/syntax/routes/route-text.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import { missingHookText } from "../../../../manager/common/hook.ts";
+import { certificateState } from "../../../../model/certificates/certificate-state.ts";
+import { rankRoutes } from "../../../../model/routes/routes-in-force.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { optionProblems } from "../../routes/check-options.ts";
+import { routeItem } from "../../routes/route-items.ts";
+import { proxyWarnings } from "../../routes/route-warnings.ts";
+import { problemOf, serviceSubject, theSwarm } from "./problem.ts";
+
+/** Pure: the routes that are not served, and the certificates that somebody must see to. */
+export function siteProblems(view: StoreView, nowMs: number): Problem[] {
+  const services = [...view.all("service")].flatMap((service) => routeItem(view, service) ?? []);
+  if (services.length === 0) return [];
+  const ofProxies = proxyWarnings(view).join("; ");
+  const problems = ofProxies === "" ? [] : [problemOf(theSwarm, "route", ofProxies)];
+  const ofHook = missingHookText(view, view.cluster()?.acme?.spec?.dns?.hook ?? "");
+  if (ofHook) problems.push(problemOf(theSwarm, "certificate", `--dns-hook: ${ofHook}`));
+  const hosts = new Set<string>();
+  const ranked = rankRoutes(services);
+  const ofOptions = optionProblems(view, ranked);
+  for (const { route, service, lostTo } of ranked) {
+    const { id, serviceName: name, stack } = service;
+    const other = lostTo?.stack === stack ? `service ${lostTo.serviceName}` : "another stack";
+    const reason = lostTo ? `${other} has it or its host` : ofOptions.get(route);
+    if (reason !== undefined) {
+      const text = `the route ${routeName(route)} of service ${name} is not served: ${reason}`;
+      const subject = { object: "service", objectId: id, name, stack };
+      problems.push(problemOf(subject, "route", text, routeName(route)));
+    } else if (!hosts.has(route.host)) {
+      hosts.add(route.host);
+      problems.push(...certificateProblems(view, route.host, stack, nowMs));
+    }
+  }
+  return problems;
+}
+
+/** Pure: the routes of a service that the leader has found slower than their bounds. */
+export function slowRouteProblems(service: Service): Problem[] {
+  if (service.pendingDelete) return [];
+  return (service.slowRoutes?.routes ?? []).map(({ route, boundMs }) => {
+    const subject = serviceSubject(service);
+    const word = route.startsWith("*") ? `'${route}'` : route;
+    const text = `the route ${route} of service ${subject.name} is slow: more than 5% of its requests get no answer within ${boundText(boundMs)}; "skep route top ${word}" shows the slowest paths`;
+    return problemOf(subject, "slow-route", text, `slow:${route}`);
+  });
+}
+
+function certificateProblems(
+  view: StoreView,
+  host: string,
+  stack: string,
+  nowMs: number,
+): Problem[] {
+  const state = certificateState(view.get("certificate", host), view.cluster()?.acme, nowMs);
+  const subject = { object: "site", objectId: host, name: host, stack };
+  return state.isProblem ? [problemOf(subject, "certificate", `site ${host}: ${state.note}`)] : [];
+}

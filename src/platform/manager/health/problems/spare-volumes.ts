@@ -1,0 +1,21 @@
+import { keptPathIn } from "../../../../api/syntax/kept-volume.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { wantedNameOf } from "../../../../model/kept/paths.ts";
+import { stackLabel } from "../../../../model/validate/annotations.ts";
+import { hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { problemOf } from "./problem.ts";
+
+/** Pure: the data that a task from before the upgrade cannot hand on, because other data has its volume's name. */
+export function spareVolumeProblems(view: StoreView): Problem[] {
+  return [...view.all("node")].flatMap((node) =>
+    (inventoryOf(node)?.copies ?? []).flatMap(({ name, labels }) => {
+      const path = keptPathIn(labels);
+      const wanted = path && wantedNameOf(name);
+      if (!wanted || view.volumesNamed(name).some(({ users }) => users.length > 0)) return [];
+      const subject = { object: "volume", objectId: name, name, stack: labels[stackLabel] ?? "" };
+      const text = `volume ${name} on node ${hostnameOf(node)} has what a task from before the upgrade wrote to ${path}, but later tasks get the other data in ${wanted}: mount it at that path by its name, or remove it`;
+      return problemOf(subject, "volume", text);
+    }),
+  );
+}

@@ -1,0 +1,26 @@
+import { isStrainKind } from "../../../../api/syntax/strains.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { strainsOf } from "../../../../model/pressure.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import { volumeSubject } from "../../../../model/volumes/owner.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { problemOf } from "./problem.ts";
+
+/** Pure: that the node's host is overloaded, or that its disk is nearly full or filling. */
+export function strainProblems(view: StoreView, node: Node): Problem[] {
+  const name = hostnameOf(node);
+  return strainsOf(node).flatMap(({ kind, message, volume, stack: labelled }) => {
+    if (!isStrainKind(kind)) return [];
+    const record = view.get("volume", volume);
+    const stack = record ? volumeSubject(record).stack : labelled;
+    const cause = volume
+      ? `volume ${volume} grows most`
+      : '"skep system df --verbose" shows what takes the space';
+    const text =
+      kind === "node-load"
+        ? `node ${name} is overloaded: ${message}; "skep top nodes" shows how much of that is its tasks`
+        : `on node ${name}, ${message}; ${cause}`;
+    return problemOf({ object: "node", objectId: node.id, name, stack }, kind, text);
+  });
+}

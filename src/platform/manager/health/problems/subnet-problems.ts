@@ -1,0 +1,22 @@
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { usesIngress } from "../../../../manager/allocator/allocate-service.ts";
+import { hiddenRouteText } from "../../../../manager/allocator/hidden-routes.ts";
+import { routesOfNodes } from "../../../../model/networks/node-routes.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { problemOf, theSwarm } from "./problem.ts";
+
+/** Pure: the networks of services that hide machines to which a node has a route. */
+export function* subnetProblems(view: StoreView): Generator<Problem[]> {
+  const routes = routesOfNodes(view.all("node"));
+  const services = routes.length === 0 ? [] : [...view.all("service")];
+  const used = new Set(
+    services.flatMap(({ spec }) => spec?.task?.networks ?? []).map(({ target }) => target),
+  );
+  for (const network of [...view.all("network")]) {
+    if (!(network.spec?.ingress ? services.some(usesIngress) : used.has(network.id))) continue;
+    const text = hiddenRouteText(view, network, routes);
+    const subject = { ...theSwarm, stack: stackOfSpec(network.spec) };
+    yield text === "" ? [] : [problemOf(subject, "subnet", text, `subnet-${network.id}`)];
+  }
+}

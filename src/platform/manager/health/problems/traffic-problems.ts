@@ -1,0 +1,87 @@
+import type { Network } from "../../../../gen/skep/Network.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import { usesIngress } from "../../../../manager/allocator/allocate-service.ts";
+import { postponesRenewal, trustOf } from "../../../../manager/encryption/tunnel-keys.ts";
+import { hasFeature } from "../../../../model/features/features.ts";
+import { mayStillRun } from "../../../../model/may-still-run.ts";
+import { isHiddenByNat } from "../../../../model/networks/behind-nat.ts";
+import {
+  describeClearTraffic,
+  encryptionRemedy,
+  listed,
+} from "../../../../model/networks/clear-traffic.ts";
+import { isEncrypted } from "../../../../model/networks/encrypted-network.ts";
+import { isOverlay } from "../../../../model/networks/network-drivers.ts";
+import { encryptsAll } from "../../../../model/networks/network-settings.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { problemOf, theSwarm } from "./problem.ts";
+
+/** Pure: the nodes on which encrypted networks do not work, or for which distrusted keys stay in use. */
+export function tunnelProblems(view: StoreView): Problem[] {
+  const cluster = view.cluster();
+  if (!cluster?.tunnelKeys) return [];
+  const isDistrusted = cluster.tunnelKeys.trust !== trustOf(cluster);
+  return [...view.all("node")].flatMap((node) => {
+    const name = hostnameOf(node);
+    const problem = (text: string) =>
+      problemOf({ object: "node", objectId: node.id, name, stack: "" }, "encryption", text);
+    if (isDistrusted && postponesRenewal(node)) {
+      return problem(
+        `a manager has left or the root CA has changed, but the keys of encrypted networks are not renewed, because that would cut node ${name} off: bring its daemon back, or let its tasks become unreachable with "skep node update --availability drain ${name}"`,
+      );
+    }
+    if (node.status?.state !== "READY_NODE") return [];
+    const { obstacle = "" } = node.description?.tunnelFaults ?? {};
+    if (encryptsAll(cluster.spec) && !hasFeature(node.description, "encryption"))
+      return problem(`node ${name} cannot use encrypted networks: upgrade Skep there`);
+    if (obstacle !== "") return problem(`node ${name} cannot use encrypted networks: ${obstacle}`);
+    return [];
+  });
+}
+
+/** Pure: that networks in use send clear text over public addresses, or against the swarm's setting. */
+export function clearTrafficProblems(view: StoreView): Problem[] {
+  const plain = plainNetworks(view);
+  if (plain.length === 0) return [];
+  // A leader of an earlier version stores the setting without applying it.
+  if (encryptsAll(view.cluster()?.spec)) {
+    const text = `the swarm shall be encrypted, but some networks are not: run "skep swarm update --encrypted" again for ${plain.map(nameOf).join(", ")}`;
+    return [problemOf(theSwarm, "clear-traffic", text)];
+  }
+  const addresses = [...view.all("node")].map((node) => node.description?.dataPathAddress ?? "");
+  const used = plain.filter((network) => isInUse(view, network));
+  const text = describeClearTraffic(used.map(nameOf), new Set(addresses));
+  return text ? [problemOf(theSwarm, "clear-traffic", `${text}: ${encryptionRemedy}`)] : [];
+}
+
+/** Pure: the workers that plain networks do not reach. Unlike WireGuard, VXLAN does not answer where packets come from. */
+export function natProblems(view: StoreView): Problem[] {
+  const nodes = [...view.all("node")];
+  const leader = nodes.find(({ managerStatus }) => managerStatus?.leader);
+  const hidden = nodes.filter((node) => leader && isHiddenByNat(node, leader));
+  if (hidden.length === 0) return [];
+  const used = plainNetworks(view).filter((network) => isInUse(view, network));
+  if (used.length === 0) return [];
+  return hidden.map((node) => {
+    const name = hostnameOf(node);
+    const text = `node ${name} is behind NAT: it connects from ${node.status?.addr}, but other nodes send to ${node.description?.dataPathAddress}. So its requests are lost in networks without encryption (${listed(used.map(nameOf))}): ${encryptionRemedy}`;
+    return problemOf({ object: "node", objectId: node.id, name, stack: "" }, "nat", text);
+  });
+}
+
+function plainNetworks(view: StoreView): Network[] {
+  return [...view.all("network")].filter((one) => isOverlay(one) && !isEncrypted(one));
+}
+
+function nameOf({ spec }: Network): string {
+  return spec?.annotations?.name ?? "";
+}
+
+function isInUse(view: StoreView, { id, spec }: Network): boolean {
+  if (spec?.ingress) return [...view.all("service")].some(usesIngress);
+  if ([...view.servicesUsingNetwork(id)].length > 0) return true;
+  return view
+    .tasksOfService("")
+    .some((task) => mayStillRun(task) && task.networks.some(({ networkId }) => networkId === id));
+}

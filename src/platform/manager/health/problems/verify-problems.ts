@@ -1,0 +1,12 @@
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { volumeSubject } from "../../../../model/volumes/owner.ts";
+import { problemOf } from "./problem.ts";
+
+/** Pure: a faulty backup is a problem until `volume verify` succeeds. */
+export function verifyProblems(volume: Volume): Problem[] {
+  const { id, backups } = volume;
+  if (!backups?.verification?.fault) return [];
+  const text = `${backups.verification.fault.slice(0, 350)}; make a new one, and run "skep volume verify ${id}"`;
+  return [problemOf(volumeSubject(volume), "backup", text, "verify")];
+}

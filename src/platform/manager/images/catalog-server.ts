@@ -1,0 +1,87 @@
+import { must } from "../../../base/assert.ts";
+import type { Clock } from "../../../base/clock.ts";
+import type { ImageCatalogHandlers } from "../../../gen/skep/ImageCatalog.ts";
+import { notLeader } from "../../../manager/common/not-leader.ts";
+import type { ServiceHandlers } from "../../../rpc/api.ts";
+import type { CallContext } from "../../../rpc/call.ts";
+import type { RoleRule } from "../../../rpc/roles.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { Holdings } from "./holdings.ts";
+import { checkReader, ImageCatalog } from "./image-catalog.ts";
+import type { LentLogins } from "./lent-logins.ts";
+import { neededImages, unusedTags } from "./needed-images.ts";
+import { pullLogin } from "./pull-login.ts";
+import { resolveTag } from "./resolve-tag.ts";
+import { locateSaved, type OfferSaved } from "./saved/locate-saved.ts";
+
+/** The manager on which the catalog runs. */
+export interface CatalogHost {
+  readonly store: { view(): StoreView };
+  readonly lentLogins: LentLogins;
+  /** Whether an administrator runs `service debug` with this image on the node. */
+  debugsWith(nodeId: string, image: string): boolean;
+  isLeader(): boolean;
+  leaderAddress(): string | undefined;
+}
+
+export const catalogRoles = {
+  ResolveTag: "worker",
+  LocateImage: "worker",
+  AbandonFetch: "worker",
+  CheckReader: "worker",
+  ReleaseImage: "worker",
+  FindNeededImages: "worker",
+} as const satisfies Record<string, RoleRule>;
+
+/** Handles the ImageCatalog service. `manager` returns undefined while the manager starts. */
+export function catalogHandlers(
+  manager: () => CatalogHost | undefined,
+  clock: Clock,
+  offerSaved: OfferSaved,
+): ServiceHandlers<ImageCatalogHandlers> {
+  const check: typeof checkReader = (state, nodeId, reference) => {
+    if (!manager()?.debugsWith(nodeId, reference)) checkReader(state, nodeId, reference);
+  };
+  const catalog = new ImageCatalog(clock, check);
+  const view = (): StoreView => {
+    const current = manager();
+    if (!current?.isLeader()) throw notLeader(current?.leaderAddress());
+    return current.store.view();
+  };
+  return {
+    resolveTag: async ({ reference, isBase }) =>
+      resolveTag(
+        { view: view(), holdings: new Holdings(), nowMs: clock.now() },
+        reference,
+        isBase === true,
+      ),
+    async locateImage(request, context) {
+      const nodeId = callerOf(context);
+      const located = catalog.locate(view(), nodeId, request);
+      const answer = locateSaved(view(), { ...request, nodeId }, located, offerSaved);
+      if (request.isInquiry || (answer.isClusterOnly && !answer.isUntrusted)) return answer;
+      const { lentLogins } = must(manager(), "the manager");
+      return { ...answer, registryAuth: pullLogin(view(), lentLogins, nodeId, request.reference) };
+    },
+    async abandonFetch({ digest }, context) {
+      catalog.abandon(callerOf(context), digest);
+      return {};
+    },
+    async checkReader({ nodeId, reference }) {
+      check(view(), nodeId, reference);
+      return {};
+    },
+    findNeededImages: async ({ images }) => ({
+      ids: neededImages(view(), images),
+      unusedTags: unusedTags(view(), images),
+    }),
+    releaseImage: async ({ image, isNamed }, context) => ({
+      neededBy:
+        image === null ? "" : catalog.release(view(), callerOf(context), image, isNamed === true),
+    }),
+  };
+}
+
+function callerOf({ peer }: CallContext): string {
+  return must(peer, "the caller's certificate").nodeId;
+}

@@ -1,0 +1,78 @@
+import type { Node } from "../../../gen/skep/Node.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { type Candidate, chooseSources } from "./choose-sources.ts";
+import { architectureOf, canServe, type Holding } from "./holdings.ts";
+
+/** Beyond this number of images, the fetches of the one that was requested least recently are forgotten. */
+const imagesMax = 256;
+
+interface Fetch {
+  readonly sourceIds: readonly string[];
+  readonly depth: number;
+}
+
+/** A node's request for sources. */
+export interface SourceRequest {
+  readonly nodeId: string;
+  readonly digest: string;
+  /** The nodes that have the whole image and can serve it. */
+  readonly holders: readonly Holding[];
+  readonly failedNodeIds: readonly string[];
+}
+
+/** Remembers which node fetches an image from which. It is only advice: a wrong entry costs a reader one attempt. */
+export class FetchTable {
+  /** The fetches by digest and node, in the order in which the nodes first asked. */
+  readonly #fetches = new Map<string, Map<string, Fetch>>();
+
+  /** Chooses the sources of a node, and records its fetch. */
+  assign(view: StoreView, { nodeId, digest, holders, failedNodeIds }: SourceRequest): Node[] {
+    if (holders.length === 0) return [];
+    const fetches = this.#fetchesOf(digest);
+    for (const { node } of holders) fetches.delete(node.id);
+    const readers = new Map<string, number>();
+    for (const [readerId, { sourceIds }] of fetches) {
+      if (readerId === nodeId) continue;
+      for (const id of sourceIds) readers.set(id, (readers.get(id) ?? 0) + 1);
+    }
+    const candidate = ({ id, role }: Node, depth: number, isOrigin: boolean): Candidate => ({
+      nodeId: id,
+      depth,
+      readers: readers.get(id) ?? 0,
+      isOrigin,
+      isManager: role === "MANAGER",
+    });
+    const candidates = holders.map(({ node, image }) => {
+      const isOrigin = image.tags.some(({ kind }) => kind === "TAG_MADE");
+      return candidate(node, 0, isOrigin);
+    });
+    const architecture = architectureOf(view.get("node", nodeId));
+    for (const [id, { depth }] of fetches) {
+      // A node reads only from those that asked before it, so that no two nodes wait for each other.
+      if (id === nodeId) break;
+      const node = view.get("node", id);
+      if (node === undefined || !canServe(node)) fetches.delete(id);
+      else if (architectureOf(node) === architecture)
+        candidates.push(candidate(node, depth, false));
+    }
+    const failed = new Set(failedNodeIds);
+    const untried = candidates.filter((one) => !failed.has(one.nodeId));
+    const sources = chooseSources(untried, failed.size > 0);
+    const sourceIds = sources.map((source) => source.nodeId);
+    fetches.set(nodeId, { sourceIds, depth: (sources[0]?.depth ?? 0) + 1 });
+    return sourceIds.flatMap((id) => view.get("node", id) ?? []);
+  }
+
+  remove(digest: string, nodeId: string): void {
+    this.#fetches.get(digest)?.delete(nodeId);
+  }
+
+  #fetchesOf(digest: string): Map<string, Fetch> {
+    const fetches = this.#fetches.get(digest) ?? new Map<string, Fetch>();
+    this.#fetches.delete(digest);
+    const [oldest] = this.#fetches.keys();
+    if (oldest !== undefined && this.#fetches.size >= imagesMax) this.#fetches.delete(oldest);
+    this.#fetches.set(digest, fetches);
+    return fetches;
+  }
+}

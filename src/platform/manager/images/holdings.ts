@@ -1,0 +1,53 @@
+import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
+import type { ImageInventory } from "../../../gen/skep/ImageInventory.ts";
+import type { Node } from "../../../gen/skep/Node.ts";
+import { normalizeArchitecture } from "../../../model/platform.ts";
+
+/** An image on a node. */
+export interface Holding {
+  readonly node: Node;
+  readonly image: HeldImage;
+}
+
+/** Finds images in the descriptions of nodes. Each inventory is indexed when it is first searched. */
+export class Holdings {
+  readonly #indexes = new WeakMap<ImageInventory, ReadonlyMap<string, HeldImage>>();
+
+  /** The images that have this id, digest or tag. */
+  find(nodes: Iterable<Node>, name: string): Holding[] {
+    const found: Holding[] = [];
+    for (const node of nodes) {
+      const inventory = node.description?.images;
+      const image = inventory ? this.#index(inventory).get(name) : undefined;
+      if (image !== undefined) found.push({ node, image });
+    }
+    return found;
+  }
+
+  #index(inventory: ImageInventory): ReadonlyMap<string, HeldImage> {
+    const index =
+      this.#indexes.get(inventory) ??
+      new Map(inventory.images.flatMap((image) => namesOf(image).map((name) => [name, image])));
+    this.#indexes.set(inventory, index);
+    return index;
+  }
+}
+
+/** The id, digests and tags of an image. */
+export function namesOf({ id, digests, tags }: HeldImage): string[] {
+  return [id, ...digests, ...tags.map(({ name }) => name)];
+}
+
+/** Whether other nodes can try to fetch from this one. A node that has not yet found a new leader counts. */
+export function canServe({ status, description }: Node): boolean {
+  return status?.state !== "DOWN" && Boolean(description?.images?.address);
+}
+
+/** The architecture of a node, as images name it. */
+export function architectureOf(node: Node | undefined): string {
+  return normalizeArchitecture(node?.description?.platform?.architecture ?? "");
+}
+
+export function hostnameOf(node: Node): string {
+  return node.description?.hostname || node.id;
+}

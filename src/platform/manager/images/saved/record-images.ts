@@ -1,0 +1,62 @@
+import { isDeepStrictEqual } from "node:util";
+import type { SavedImage } from "../../../../gen/skep/SavedImage.ts";
+import type { SavedImages } from "../../../../gen/skep/SavedImages.ts";
+import { type Reconciler, restAfter } from "../../../../store/reconcile-loop.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+import { savedImagesOf } from "../../data/repository/image-snapshots.ts";
+import { Holdings } from "../holdings.ts";
+import { planImages } from "./plan-images.ts";
+
+const tables = ["cluster", "node", "service", "release", "secret"];
+
+/** Keeps `Cluster.saved_images` up to date, from the time when a repository is first set. It has one key. */
+export function imageRecorder(): Reconciler {
+  const holdings = new Holdings();
+  const keysIn = (view: StoreView) =>
+    view.cluster()?.repository || view.cluster()?.savedImages ? [""] : [];
+  return {
+    name: "saved images",
+    keysOf: (event, view) => (tables.includes(event.table) ? keysIn(view) : []),
+    allKeys: keysIn,
+    reconcile(view, _key, { nowMs }) {
+      const isRecorded = isStored(view, planImages({ view, holdings, nowMs }));
+      const looks = (view.count("service") + view.count("release")) * view.count("node");
+      return {
+        changes: isRecorded ? [] : [(tx) => recordImages(tx, nowMs)],
+        restMs: restAfter(view.count("task") + looks / 10),
+      };
+    },
+  };
+}
+
+/** Brings the list up to date. */
+export function recordImages(tx: Transaction, nowMs: number): void {
+  const images = planImages({ view: tx, holdings: new Holdings(), nowMs });
+  if (!isStored(tx, images)) changeSavedImages(tx, { images });
+}
+
+/** Records what has become of the images with these ids. */
+export function markImages(
+  tx: Transaction,
+  ids: readonly string[],
+  change: Partial<SavedImage>,
+): void {
+  const images = savedImagesOf(tx).map((one) =>
+    ids.includes(one.id) ? { ...one, ...change } : one,
+  );
+  if (!isStored(tx, images)) changeSavedImages(tx, { images });
+}
+
+export function changeSavedImages(tx: Transaction, change: Partial<SavedImages>): void {
+  const cluster = tx.cluster();
+  if (cluster === undefined) return;
+  const savedImages = { images: [], answeredRequests: 0, ...cluster.savedImages, ...change };
+  tx.update("cluster", { ...cluster, savedImages });
+}
+
+// The order does not count, because a transaction and a view may list services differently.
+function isStored(view: StoreView, images: readonly SavedImage[]): boolean {
+  const byKey = (all: readonly SavedImage[]) =>
+    new Map(all.map((one) => [`${one.reference} ${one.id}`, { ...one }]));
+  return isDeepStrictEqual(byKey(images), byKey(savedImagesOf(view)));
+}

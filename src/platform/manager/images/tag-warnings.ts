@@ -1,0 +1,35 @@
+import { imageKey } from "../../../model/images/image-key.ts";
+import { hostnameOf } from "./holdings.ts";
+import {
+  isManagersOwn,
+  type TagClaim,
+  type TagContext,
+  tagClaims,
+  tagsOnNodes,
+} from "./tag-claims.ts";
+
+/** Pure: tells the author of a service that a worker has defined its image, or that a worker's image was passed over. */
+export function tagWarnings(context: TagContext, reference: string): string[] {
+  const { tag, digest } = imageKey(reference);
+  const all = tagsOnNodes(context, tag);
+  const [chosen] = tagClaims(context, tag);
+  const used = all.filter((one) => one.digest === (digest || chosen?.digest));
+  const source = used.find((one) => one.tag.kind !== "TAG_PULLED");
+  if (source !== undefined && !used.some(isManagersOwn)) {
+    return [`image ${tag} is the one that ${describeOrigin(source)}`];
+  }
+  const [newest] = all;
+  if (newest?.tag.kind !== "TAG_MADE" || newest.tag.isPushed) return [];
+  if (newest.digest === chosen?.digest || used.includes(newest)) return [];
+  const rule = newest.isTrusted
+    ? "only a manager can redefine a tag that the swarm has from a registry"
+    : "a worker cannot redefine the tag of a manager or a registry";
+  return [
+    `image ${tag} is not the one that ${describeOrigin(newest)}, because ${rule}; to run that image, give it another tag`,
+  ];
+}
+
+function describeOrigin({ node, tag }: TagClaim): string {
+  const verb = tag.kind === "TAG_MADE" ? "was made on" : "was copied to";
+  return `${verb} ${node.role.toLowerCase()} ${hostnameOf(node)}`;
+}

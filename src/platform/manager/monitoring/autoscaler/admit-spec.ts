@@ -1,0 +1,59 @@
+import { type AutoscalePolicy, autoscaleLabel } from "../../../../api/syntax/autoscale/policy.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import {
+  basisOf,
+  policyOf,
+  prometheusUrlOf,
+  withAutoscaledReplicas,
+} from "../../../../model/autoscale.ts";
+import { desiredReplicas } from "../../../../model/service-mode.ts";
+import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";
+import { stackLabel } from "../../../../model/validate/annotations.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { noPrometheus } from "./query-poller.ts";
+
+/**
+ * Pure: the spec to store when a client creates a service or updates `existing`. The number of replicas of an
+ * autoscaled service belongs to the autoscaler. Throws FAILED_PRECONDITION for an attempt to scale it by hand.
+ */
+export function admitSpec(
+  view: Pick<StoreView, "cluster">,
+  wanted: ServiceSpec,
+  existing?: Service,
+): { readonly spec: ServiceSpec; readonly warnings: string[] } {
+  const policy = policyOf(wanted);
+  if (policy === undefined) return { spec: wanted, warnings: [] };
+  const requested = desiredReplicas({ spec: wanted });
+  const current = existing === undefined ? requested : desiredReplicas(existing);
+  const spec = withAutoscaledReplicas(wanted, current);
+  const warnings = [...unreachableTargets(policy, spec)];
+  if (policy.query && prometheusUrlOf(view.cluster()?.spec) === undefined)
+    warnings.push(noPrometheus);
+  const kept = desiredReplicas({ spec });
+  if (requested === current || requested === kept) return { spec, warnings };
+
+  const message = `service ${spec.annotations?.name} is autoscaled, so its replicas stay at ${kept} instead of ${requested}; change min and max, or turn autoscaling off with --label-rm ${autoscaleLabel}`;
+  // `docker stack deploy` with an unchanged file sends the same request as `docker service scale`, and must not fail.
+  const isOfStack = spec.annotations?.labels[stackLabel] !== undefined;
+  if (!isOfStack && sameServiceSpec(spec, existing?.spec)) {
+    throw new ClusterError("FAILED_PRECONDITION", message);
+  }
+  return { spec, warnings: [...warnings, message] };
+}
+
+function* unreachableTargets(policy: AutoscalePolicy, spec: ServiceSpec): Generator<string> {
+  const { cpuPercent = 0, memory = { bytes: 0 }, tolerance } = policy;
+  const share = (resource: "nanoCpus" | "memoryBytes", percent: number): number =>
+    ((basisOf(spec, resource)?.amount ?? 0) * percent) / 100;
+  const limits = spec.task?.resources?.limits;
+  const memoryBytes = "bytes" in memory ? memory.bytes : share("memoryBytes", memory.percent);
+  for (const { name, target, limit } of [
+    { name: "cpu", target: share("nanoCpus", cpuPercent), limit: limits?.nanoCpus },
+    { name: "memory", target: memoryBytes, limit: limits?.memoryBytes },
+  ]) {
+    if (!limit || target * (1 + tolerance) < limit) continue;
+    yield `${name} will never scale the service up, because the limit keeps tasks from exceeding the target and its tolerance; lower the target`;
+  }
+}

@@ -1,0 +1,124 @@
+import { type AutoscalePolicy, withinBounds } from "../../../../api/syntax/autoscale/policy.ts";
+import { openWindow } from "../../../../api/syntax/autoscale/time-window.ts";
+import type { Demand } from "./demand.ts";
+
+/** A number of replicas that the metrics asked for, and the last time at which they did. */
+export interface Recommendation {
+  readonly replicas: number;
+  readonly atMs: number;
+}
+
+/** Everything that a decision depends on. Times are those of the cluster's wall clock. */
+export interface ScaleInput {
+  readonly policy: AutoscalePolicy;
+  readonly replicas: number;
+  readonly demands: readonly Demand[];
+  /** Why the service must not be scaled now, such as "an update is in progress". */
+  readonly obstacle: string | undefined;
+  /** From the previous decision; empty on a new leader. */
+  readonly history: readonly Recommendation[];
+  readonly lastChangeMs: number;
+  readonly nowMs: number;
+}
+
+interface Choice {
+  readonly replicas: number;
+  readonly reason: string;
+}
+
+/** The number of replicas that the service should have now, and the history for the next decision. */
+export interface ScaleDecision extends Choice {
+  readonly history: readonly Recommendation[];
+}
+
+/** The least time between changes, after which measurements show the effect of the last one. */
+const changeEveryMs = 15_000;
+/** A longer time between decisions means that the leader was paused or its clock jumped. */
+const gapMaxMs = 15_000;
+/** By default, one change doubles the replicas at most, or adds this many. */
+const upStepMin = 4;
+/** Keeps rounding errors from turning exactly 3 tasks into 4. */
+const epsilon = 1e-9;
+
+/** Pure: decides as Kubernetes' horizontal autoscaler does, by recommendation, stabilisation and rate limit. */
+export function decideReplicas(input: ScaleInput): ScaleDecision {
+  const { policy, replicas, obstacle, nowMs } = input;
+  if (obstacle !== undefined) return { replicas, reason: obstacle, history: [] };
+  const wanted = bounded(policy, recommend(input));
+  const history = extendHistory(input, wanted.replicas);
+  const choice = bounded(
+    policy,
+    input.demands.length === 0 ? wanted : damp(input, wanted, history),
+  );
+  const { schedule } = policy;
+  const window = schedule && openWindow(schedule.windows, schedule.localTime, nowMs);
+  if (window === undefined || window.replicas < choice.replicas) return { ...choice, history };
+  const floor = { replicas: window.replicas, reason: `the window ${window.name} is open` };
+  return { ...floor, reason: joinReasons([floor, ...input.demands]), history };
+}
+
+// The metric that needs the most replicas decides, and comes first in the reason.
+function recommend({ policy, replicas, demands }: ScaleInput): Choice {
+  const choices = demands.map((demand) => {
+    const isTolerated =
+      Math.abs(demand.replicas - replicas) <= policy.tolerance * replicas + epsilon;
+    const needed = isTolerated ? replicas : Math.ceil(demand.replicas - epsilon);
+    return { ...demand, replicas: Math.max(needed, demand.isComplete ? 0 : replicas) };
+  });
+  const [highest] = choices.sort((a, b) => b.replicas - a.replicas);
+  if (highest === undefined) return { replicas: policy.min, reason: "no window is open" };
+  return { replicas: highest.replicas, reason: joinReasons(choices) };
+}
+
+function joinReasons(choices: readonly Choice[]): string {
+  return [...new Set(choices.map(({ reason }) => reason))].join("; ");
+}
+
+function bounded(policy: AutoscalePolicy, choice: Choice): Choice {
+  const replicas = withinBounds(policy, choice.replicas);
+  if (replicas === choice.replicas) return choice;
+  const bound = replicas < choice.replicas ? "maximum" : "minimum";
+  return { replicas, reason: `${choice.reason}; the ${bound} is ${replicas}` };
+}
+
+// An unknown past counts as a recommendation of the current number, so both delays start again.
+function extendHistory(input: ScaleInput, wanted: number): Recommendation[] {
+  const { policy, history, replicas, nowMs } = input;
+  const last = history.at(-1);
+  const isKnown = last !== undefined && Math.abs(nowMs - last.atMs) <= gapMaxMs;
+  const oldestMs = nowMs - Math.max(policy.upAfterMs, policy.downAfterMs);
+  const past = isKnown ? history : [{ replicas, atMs: nowMs }];
+  const kept = past.filter((entry) => entry.atMs > oldestMs && entry.replicas !== wanted);
+  return [...kept, { replicas: wanted, atMs: nowMs }];
+}
+
+// Moves towards `wanted` only as far as all recommendations during the delay agree, and as the rate limit allows.
+function damp(input: ScaleInput, wanted: Choice, history: readonly Recommendation[]): Choice {
+  const { policy, replicas, lastChangeMs, nowMs } = input;
+  if (wanted.replicas === replicas) return wanted;
+  const { name, sign, delayMs, stepMax } =
+    wanted.replicas > replicas
+      ? {
+          name: "up",
+          sign: 1,
+          delayMs: policy.upAfterMs,
+          stepMax: policy.upStep ?? Math.max(upStepMin, replicas),
+        }
+      : {
+          name: "down",
+          sign: -1,
+          delayMs: policy.downAfterMs,
+          stepMax: policy.downStep ?? Math.ceil(replicas / 2),
+        };
+  const stepTo = (to: { readonly replicas: number }): number => sign * (to.replicas - replicas);
+  const recent = history.filter(({ atMs }) => atMs > nowMs - delayMs);
+  const objections = recent.filter((entry) => stepTo(entry) <= 0).map(({ atMs }) => atMs + delayMs);
+  const waitMs = Math.max(lastChangeMs + changeEveryMs, ...objections) - nowMs;
+  if (waitMs > 0) {
+    const plan = `scaling ${name} in ${Math.ceil(waitMs / 1000)}s if that lasts`;
+    return { replicas, reason: `${wanted.reason}; ${plan}` };
+  }
+  const step = Math.min(...[wanted, ...recent].map(stepTo));
+  const note = step > stepMax ? `; the step is limited to ${stepMax}` : "";
+  return { replicas: replicas + sign * Math.min(step, stepMax), reason: wanted.reason + note };
+}

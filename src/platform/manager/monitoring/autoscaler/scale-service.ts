@@ -1,0 +1,78 @@
+import type { AutoscalePolicy } from "../../../../api/syntax/autoscale/policy.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import { nodesOf } from "../../../../manager/orchestrator/service-reconciler.ts";
+import { hasEnded, isUnassigned, shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
+import { dirtyTest } from "../../../../manager/orchestrator/updates/dirty.ts";
+import { isPaused, isRollback } from "../../../../manager/orchestrator/updates/update-status.ts";
+import { desiredReplicas } from "../../../../model/service-mode.ts";
+import { timestampMs, toTimestamp } from "../../../../model/time.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import type { TaskSamples } from "../metrics/task-samples.ts";
+import { decideReplicas, type Recommendation, type ScaleDecision } from "./decide.ts";
+import { demandsOf, type QueryResult } from "./demand.ts";
+
+/** What the leader knows about a service besides the contents of the store. */
+export interface ScaleContext {
+  readonly policy: AutoscalePolicy;
+  readonly history: readonly Recommendation[];
+  readonly samples: TaskSamples;
+  readonly query: QueryResult | undefined;
+  readonly nowMs: number;
+  readonly monotonicMs: number;
+}
+
+/** A service keeps so many of its changes, and drops older ones. */
+const changesMax = 10;
+/** As long as the time that the samples of tasks cover. */
+const requestSeconds = 10;
+
+/** Pure: the decision for a service of the store. */
+export function planScale(view: StoreView, service: Service, context: ScaleContext): ScaleDecision {
+  const { policy, history, samples, query, nowMs, monotonicMs } = context;
+  const live = view.tasksOfService(service.id).filter((task) => shouldRun(task) && !hasEnded(task));
+  const tasks = live
+    .filter((task) => !isUnassigned(task))
+    .map(({ id }) => samples.recentSamples(id));
+  const requests = samples.requestRate(service.id, requestSeconds);
+  return decideReplicas({
+    policy,
+    replicas: desiredReplicas(service),
+    demands: demandsOf(policy, service.spec, { tasks, query, requests }, monotonicMs),
+    obstacle: obstacleOf(view, service, live),
+    history,
+    lastChangeMs: timestampMs(service.autoscale?.changes[0]?.at),
+    nowMs,
+  });
+}
+
+/**
+ * Pure: the service after the decision. The previous spec stays, for rollbacks. So does the version of the spec, so
+ * that a user's concurrent update is not out of sequence, and restart attempts are not counted from zero again.
+ */
+export function scaled(
+  service: Service,
+  { replicas, reason }: ScaleDecision,
+  nowMs: number,
+): Service {
+  const change = { at: toTimestamp(nowMs), from: desiredReplicas(service), to: replicas, reason };
+  const changes = [change, ...(service.autoscale?.changes ?? [])].slice(0, changesMax);
+  return {
+    ...service,
+    spec: service.spec && { ...service.spec, replicated: { replicas } },
+    autoscale: { changes, reason: "" },
+  };
+}
+
+function obstacleOf(view: StoreView, service: Service, live: readonly Task[]): string | undefined {
+  const what = isRollback(service) ? "a rollback" : "an update";
+  // New tasks would get the spec that has just failed, and working tasks might be removed.
+  if (isPaused(service))
+    return `${what} is paused; scaling waits until you resume it, update the service or roll it back`;
+  // Outdated tasks reveal an update whose status is not written yet.
+  const isUpdating =
+    isRollback(service) ||
+    service.updateStatus?.state === "UPDATING" ||
+    live.some(dirtyTest(service, nodesOf(view)));
+  return isUpdating ? `${what} is in progress; scaling resumes after it` : undefined;
+}

@@ -1,0 +1,94 @@
+import { CoalescedRun } from "../../../../../base/async/coalesced-run.ts";
+import type { Logger } from "../../../../../base/log.ts";
+import type { Random } from "../../../../../base/random.ts";
+import type { Reading } from "../../metrics/reading.ts";
+import type { HistoryRecord } from "../record/history-record.ts";
+import { encodeFrame, entryOf, FrameReader } from "./frame.ts";
+import {
+  type FrameTables,
+  findPieces,
+  frameId,
+  framesOf,
+  type Piece,
+  parseFrameId,
+} from "./pieces.ts";
+import { SubjectSums, subjectKey } from "./subject-sums.ts";
+import { stepStartMs, type Tier, tiers } from "./tiers.ts";
+
+export interface CurveRecorderDeps {
+  readonly record: FrameTables & Pick<HistoryRecord, "write" | "revision">;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+/**
+ * Writes the leader's readings to the record, and condenses each step that has ended into a frame of the next tier. It
+ * keeps no figures in memory, so the next leader completes the steps that this one has begun.
+ */
+export class CurveRecorder {
+  readonly #deps: CurveRecorderDeps;
+  readonly #condensing = new CoalescedRun(() => this.#condense());
+  #run = "";
+  #lastMs = Number.POSITIVE_INFINITY;
+  /** The steps that had ended at `timeMs` are condensed, as long as the run and the record's revision stay. */
+  #done = { timeMs: 0, run: "", revision: 0 };
+
+  constructor(deps: CurveRecorderDeps) {
+    this.#deps = deps;
+  }
+
+  /** Resolves when the steps before these readings are condensed. It never fails. */
+  async add(readings: readonly Reading[]): Promise<void> {
+    const { record, random, log } = this.#deps;
+    const timeMs = record.now();
+    if (timeMs <= this.#lastMs) this.#run = Buffer.from(random.bytes(6)).toString("base64url");
+    const { stepMs } = tiers[1];
+    const endsStep = stepStartMs(timeMs, stepMs) !== stepStartMs(this.#lastMs, stepMs);
+    this.#lastMs = timeMs;
+    try {
+      const value = encodeFrame(readings.map((reading) => entryOf(reading, 1)));
+      record.write(tiers[0].table, [{ timeMs, id: frameId(this.#run, 1), value }]);
+      if (endsStep) await this.#condensing.request();
+    } catch (err) {
+      log.debug({ err }, "the curves could not be condensed; the next minute tries again");
+    }
+  }
+
+  async #condense(): Promise<void> {
+    const { record } = this.#deps;
+    const now = { timeMs: this.#lastMs, run: this.#run, revision: record.revision };
+    const continues = now.run === this.#done.run && now.revision === this.#done.revision;
+    for (const tier of tiers.slice(1)) {
+      const openMs = stepStartMs(now.timeMs, tier.stepMs);
+      const range = continues
+        ? { sinceMs: stepStartMs(this.#done.timeMs, tier.stepMs), untilMs: openMs }
+        : { sinceMs: 0, untilMs: Number.POSITIVE_INFINITY };
+      if (range.sinceMs === range.untilMs) break;
+      const due = (await findPieces(record, range, tier.stepMs)).filter(
+        ({ timeMs, frames }) => timeMs !== openMs && frames[0]?.table !== tier.table,
+      );
+      for (const piece of due) await this.#write(tier, piece);
+    }
+    this.#done = now;
+  }
+
+  async #write({ table }: Tier, piece: Piece): Promise<void> {
+    const { record } = this.#deps;
+    const subjects = new Map<string, SubjectSums>();
+    const admits = (): boolean => true;
+    const reader = new FrameReader((subject) => {
+      const key = subjectKey(subject);
+      const sums = subjects.get(key) ?? new SubjectSums(subject, 1, admits);
+      subjects.set(key, sums);
+      sums.include(subject);
+      return sums;
+    });
+    let weight = 0;
+    for await (const { id, value } of framesOf(record, [piece])) {
+      if (reader.read(value, 0)) weight += parseFrameId(id).weight;
+    }
+    if (weight === 0) return;
+    const value = encodeFrame([...subjects.values()].map((sums) => sums.entry()));
+    record.write(table, [{ timeMs: piece.timeMs, id: frameId(piece.run, weight), value }]);
+  }
+}

@@ -1,0 +1,226 @@
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import type { Clock } from "../../../../../base/clock.ts";
+import { collectGarbage } from "../../../../../base/collect-garbage.ts";
+import type { DiskRoom } from "../../../../../base/disk-room.ts";
+import { ClusterError } from "../../../../../base/errors.ts";
+import type { Logger } from "../../../../../base/log.ts";
+import type { HistoryRow } from "../../../../../gen/skep/HistoryRow.ts";
+import type { HistorySegment } from "../../../../../gen/skep/HistorySegment.ts";
+import { DiskQueue } from "./disk-queue.ts";
+import { limitsOn, planExpiry } from "./plan-expiry.ts";
+import {
+  firstPage,
+  type KeyRange,
+  pageKeys,
+  type RowSource,
+  segmentStartMs,
+} from "./row-source.ts";
+import { Segment } from "./segment.ts";
+import { makeFolder } from "./segment-files.ts";
+import { type TableLimits, type TableName, tableNames } from "./tables.ts";
+
+/** Beyond this memory of open segments, the least recently used ones are closed. */
+const openBytesMax = 5e6;
+const idleMs = 90_000;
+/** This last room of a disk is left to Raft, or this share of a small one. */
+const spared = { bytes: 32e6, share: 0.02 };
+/** Buffers hardly fill the heap, so V8 would let those that were read pile up. More frequent collections would promote them. */
+const garbageBytesMax = 3e6;
+
+export interface DiskRowsDeps {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly diskRoom: (path: string) => Promise<DiskRoom>;
+  /** Called when rows turn out to be lost. */
+  readonly onLoss: () => void;
+}
+
+/** This manager's copy of the record. Its methods throw the errors of the disk, and work again when the disk does. */
+export class DiskRows implements RowSource {
+  readonly #folder: string;
+  readonly #deps: DiskRowsDeps;
+  readonly #queue: DiskQueue;
+  /** Oldest first. */
+  #segments: readonly Segment[] = [];
+  readonly #full = new WeakSet<Segment>();
+  #isListed = false;
+  #diskBytes = Number.POSITIVE_INFINITY;
+  #garbageBytes = 0;
+  #checks = 0;
+
+  constructor(folder: string, deps: DiskRowsDeps) {
+    this.#folder = folder;
+    this.#deps = deps;
+    this.#queue = new DiskQueue(deps.clock);
+  }
+
+  limits(table: TableName): TableLimits {
+    return limitsOn(table, this.#diskBytes);
+  }
+
+  async keys(table: TableName, range: KeyRange): Promise<string[]> {
+    const firstMs = segmentStartMs(table, range.after);
+    const lastMs = segmentStartMs(table, range.before);
+    const segments = (await this.#all()).filter(
+      (one) => one.table === table && one.startMs >= firstMs && one.startMs <= lastMs,
+    );
+    const page: string[] = [];
+    for (const segment of range.isNewestFirst ? segments.reverse() : segments) {
+      page.push(...firstPage((await this.#with(segment, () => segment.keys())) ?? [], range));
+      if (page.length >= pageKeys) break;
+    }
+    return page.slice(0, pageKeys);
+  }
+
+  async get(table: TableName, keys: readonly string[]): Promise<HistoryRow[]> {
+    await this.#all();
+    const rows: HistoryRow[] = [];
+    for (const startMs of new Set(keys.map((key) => segmentStartMs(table, key)))) {
+      const segment = this.#find(table, startMs);
+      const own = keys.filter((key) => segmentStartMs(table, key) === startMs);
+      if (segment) rows.push(...((await this.#with(segment, () => segment.get(own))) ?? []));
+    }
+    return rows;
+  }
+
+  async put(rows: readonly HistoryRow[]): Promise<void> {
+    await this.#all();
+    const { totalBytes, freeBytes } = await this.#queue.run(() => this.#measureDisk());
+    if (freeBytes < Math.min(spared.bytes, totalBytes * spared.share)) {
+      throw new ClusterError("RESOURCE_EXHAUSTED", "the disk is nearly full");
+    }
+    for (const table of tableNames) {
+      const ofTable = rows.filter((row) => row.table === table);
+      for (const startMs of new Set(ofTable.map(({ key }) => segmentStartMs(table, key)))) {
+        const own = ofTable.filter(({ key }) => segmentStartMs(table, key) === startMs);
+        await this.#queue.run(() => this.#putInto(this.#segment(table, startMs), own));
+      }
+    }
+  }
+
+  /** The first call opens and checks each segment. Those that cannot be opened are left out. */
+  async summaries(): Promise<HistorySegment[]> {
+    for (const segment of await this.#all()) {
+      if (segment.summary !== undefined) continue;
+      const load = async (): Promise<void> => {
+        await segment.keys();
+        await segment.close();
+      };
+      await this.#with(segment, load).catch((err: unknown) => {
+        this.#deps.log.debug({ err }, "a segment of the history cannot be opened");
+      });
+    }
+    return this.#segments.flatMap(({ summary }) => summary ?? []);
+  }
+
+  /** Deletes what is beyond the limits, closes idle segments, and checks the next one for damage. */
+  async tidy(nowMs: number): Promise<void> {
+    const summaries = await this.summaries();
+    for (const table of tableNames) {
+      const own = summaries.filter((one) => one.table === table);
+      for (const { startMs } of planExpiry(own, this.limits(table), nowMs)) {
+        await this.#queue.run(async () => {
+          const segment = this.#find(table, startMs);
+          await segment?.remove();
+          this.#segments = this.#segments.filter((one) => one !== segment);
+        });
+      }
+    }
+    const usedSinceMs = this.#deps.clock.monotonic() - idleMs;
+    for (const segment of this.#segments) {
+      if (segment.isOpen && segment.usedAtMs < usedSinceMs)
+        await this.#with(segment, () => segment.close());
+    }
+    this.#checks += 1;
+    const next = this.#segments[this.#checks % this.#segments.length];
+    if (next !== undefined) await this.#with(next, () => next.check());
+  }
+
+  /** Checks all segments for damage. */
+  async check(): Promise<void> {
+    for (const segment of await this.#all()) await this.#with(segment, () => segment.check());
+  }
+
+  /** Does not resolve while the disk stalls. */
+  async close(): Promise<void> {
+    await this.#queue.end();
+    for (const segment of this.#segments) await segment.close();
+  }
+
+  async #all(): Promise<readonly Segment[]> {
+    if (!this.#isListed) await this.#queue.run(() => this.#list());
+    return this.#segments;
+  }
+
+  async #list(): Promise<void> {
+    if (this.#isListed) return;
+    await this.#measureDisk();
+    for (const table of tableNames) {
+      await makeFolder(join(this.#folder, table));
+      for (const name of await readdir(join(this.#folder, table))) {
+        if (/^\d{1,14}$/.test(name)) this.#segment(table, Number(name));
+      }
+    }
+    this.#isListed = true;
+  }
+
+  async #measureDisk(): Promise<DiskRoom> {
+    const room = await this.#deps.diskRoom(this.#folder).catch(async () => {
+      await makeFolder(this.#folder);
+      return await this.#deps.diskRoom(this.#folder);
+    });
+    // Some file systems report no size.
+    this.#diskBytes = room.totalBytes || Number.POSITIVE_INFINITY;
+    return room;
+  }
+
+  /** Undefined if the segment has expired meanwhile. */
+  #with<T>(segment: Segment, work: () => Promise<T>): Promise<T | undefined> {
+    return this.#queue.run(async () => (this.#segments.includes(segment) ? work() : undefined));
+  }
+
+  async #putInto(segment: Segment, rows: readonly HistoryRow[]): Promise<void> {
+    const { table, startMs } = segment;
+    for (const { value } of rows) this.#countGarbage(value.length);
+    if ((await segment.put(rows, this.limits(table).bytesMax)) || this.#full.has(segment)) return;
+    this.#full.add(segment);
+    this.#deps.log.warn({ table, startMs }, "a segment of the history is full, and drops new rows");
+  }
+
+  #find(table: TableName, startMs: number): Segment | undefined {
+    return this.#segments.find((one) => one.table === table && one.startMs === startMs);
+  }
+
+  #segment(table: TableName, startMs: number): Segment {
+    const known = this.#find(table, startMs);
+    if (known !== undefined) return known;
+    const segment = new Segment(this.#folder, table, startMs, {
+      clock: this.#deps.clock,
+      makeRoom: (bytes) => this.#makeRoom(bytes),
+      onRead: (bytes) => this.#countGarbage(bytes),
+      onLoss: (folder) => {
+        this.#deps.log.warn({ folder }, "a part of the history was damaged; the rest is kept");
+        this.#deps.onLoss();
+      },
+    });
+    this.#segments = [...this.#segments, segment].sort((a, b) => a.startMs - b.startMs);
+    return segment;
+  }
+
+  async #makeRoom(neededBytes: number): Promise<void> {
+    const open = this.#segments.filter(({ isOpen }) => isOpen);
+    let bytes = neededBytes;
+    for (const segment of open.sort((a, b) => b.usedAtMs - a.usedAtMs)) {
+      if (bytes + segment.memoryBytes > openBytesMax) await segment.close();
+      else bytes += segment.memoryBytes;
+    }
+  }
+
+  #countGarbage(bytes: number): void {
+    this.#garbageBytes += bytes;
+    if (this.#garbageBytes < garbageBytesMax) return;
+    this.#garbageBytes = 0;
+    collectGarbage("young");
+  }
+}

@@ -1,0 +1,280 @@
+import { CoalescedRun } from "../../../../../base/async/coalesced-run.ts";
+import { withDeadline } from "../../../../../base/async/deadline.ts";
+import { KeyedMutex } from "../../../../../base/async/keyed-mutex.ts";
+import type { Timer } from "../../../../../base/clock.ts";
+import { diskRoomAt } from "../../../../../base/disk-room.ts";
+import { ClusterError } from "../../../../../base/errors.ts";
+import type { Logger } from "../../../../../base/log.ts";
+import type { HistoryHandlers } from "../../../../../gen/skep/History.ts";
+import type { HistoryRow } from "../../../../../gen/skep/HistoryRow.ts";
+import type { ServiceHandlers } from "../../../../../rpc/api.ts";
+import { copyRows } from "./copy-rows.ts";
+import { DiskRows } from "./disk-rows.ts";
+import { JoinedRows } from "./joined-rows.ts";
+import { PeerRows, type PeerRowsDeps } from "./peer-rows.ts";
+import { decodeKey, encodeKey, isKey, keyPages, rowBatches } from "./row-source.ts";
+import {
+  type HistoryTables,
+  isTableName,
+  type Row,
+  type RowKey,
+  type TableName,
+  type TimeRange,
+} from "./tables.ts";
+import { WaitingRows } from "./waiting-rows.ts";
+
+/** The pause between two rounds of upkeep. It begins short, and doubles, while a round leaves something undone. */
+const pauseMs = { min: 1_000, max: 60_000 };
+/** A manager that leaves is given up after so many failures to copy from it. */
+const inheritAttemptsMax = 3;
+const stopMs = 1_000;
+/** Further long reads are refused while so many wait. */
+const readersMax = 100;
+
+export const historyRoles = {
+  PushRows: "manager",
+  ListSegments: "manager",
+  ListRowKeys: "manager",
+  GetRows: "manager",
+} as const;
+
+export interface HistoryRecordDeps extends PeerRowsDeps {
+  /** The "host:port" of each other manager. */
+  readonly peers: () => readonly string[];
+  /** See `HistoryTables.now`. */
+  readonly now: () => number;
+  readonly diskRoom?: typeof diskRoomAt;
+  readonly log: Logger;
+}
+
+/** A manager's part in the record: it stores rows, sends them to the others, and fetches those that it has missed. */
+export class HistoryRecord implements HistoryTables {
+  readonly #deps: HistoryRecordDeps;
+  readonly #waiting = new WaitingRows();
+  readonly #disk: DiskRows | undefined;
+  readonly #rows: JoinedRows;
+  readonly #saving = new CoalescedRun(() => this.#save());
+  readonly #upkeep = new CoalescedRun(() => this.#keepUp());
+  #knownPeers = new Map<string, PeerRows>();
+  /** How often this manager has learned that it lacks rows, and up to which of these times it has caught up. */
+  readonly #misses = { seen: 1, mended: 0 };
+  readonly #turns = new KeyedMutex();
+  readonly #copying = new KeyedMutex();
+  #readers = 0;
+  #revision = 0;
+  #hasLoss = false;
+  #isFailing = false;
+  #isRunning = false;
+  #pauseMs = pauseMs.min;
+  #timer: Timer | undefined;
+
+  /** Without a folder, only the latest rows are kept, in memory. */
+  constructor(folder: string | undefined, deps: HistoryRecordDeps) {
+    this.#deps = deps;
+    const onLoss = (): void => {
+      this.#hasLoss = true;
+      this.#revision += 1;
+      this.#fallBehind();
+    };
+    this.#disk =
+      folder === undefined
+        ? undefined
+        : new DiskRows(folder, { diskRoom: diskRoomAt, ...deps, onLoss });
+    this.#rows = new JoinedRows({
+      waiting: this.#waiting,
+      disk: this.#disk,
+      peers: () => this.#peers(),
+      isBehind: () => this.#misses.mended < this.#misses.seen,
+    });
+  }
+
+  /** Rises when rows of the past have arrived late, or have been lost. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** Begins the upkeep. Nothing waits for the disk. */
+  start(): void {
+    this.#isRunning = true;
+    void this.keepUp();
+  }
+
+  /** Waits only briefly for a stalled disk or another manager. */
+  async stop(): Promise<void> {
+    this.#isRunning = false;
+    this.#timer?.cancel();
+    const { clock, log } = this.#deps;
+    const briefly = (work: Promise<void>) =>
+      withDeadline(clock, stopMs, "closing the history", work).catch((err: unknown) => {
+        log.debug({ err }, "the history was not closed in time");
+      });
+    await briefly(this.flush());
+    if (this.#disk !== undefined) await briefly(this.#disk.close());
+  }
+
+  now(): number {
+    return Math.floor(this.#deps.now());
+  }
+
+  write(table: TableName, rows: readonly Row[]): void {
+    const stored = rows.map((row) => ({ table, key: encodeKey(row), value: row.value }));
+    this.#accept(stored);
+    for (const peer of this.#peers()) peer.push(stored);
+  }
+
+  async *read(table: TableName, range: TimeRange): AsyncGenerator<Row> {
+    for await (const page of keyPages(this.#rows, table, range)) yield* this.#get(table, page);
+  }
+
+  /** The keys of a range, without the cost of reading their rows. */
+  async keys(table: TableName, range: TimeRange): Promise<RowKey[]> {
+    const keys: RowKey[] = [];
+    for await (const page of keyPages(this.#rows, table, range)) keys.push(...page.map(decodeKey));
+    return keys;
+  }
+
+  /** Leaves out the rows that no longer exist. */
+  get(table: TableName, keys: readonly RowKey[]): AsyncIterable<Row> {
+    return this.#get(table, keys.map(encodeKey));
+  }
+
+  /** Runs long reads one after another. Side by side, they would add up their memory and close each other's segments. */
+  async inTurn<T>(read: () => Promise<T>): Promise<T> {
+    if (this.#readers >= readersMax) {
+      throw new ClusterError("UNAVAILABLE", "too many requests wait for the history; try again");
+    }
+    this.#readers += 1;
+    try {
+      return await this.#turns.run("", read);
+    } finally {
+      this.#readers -= 1;
+    }
+  }
+
+  /** Resolves when the disk and the other managers have taken, or refused, what was written. */
+  async flush(): Promise<void> {
+    await Promise.all([this.#saving.idle(), ...this.#peers().map((peer) => peer.sent())]);
+  }
+
+  /** Runs a round of expiry, repair and copying now. It never fails. */
+  async keepUp(): Promise<void> {
+    await this.#upkeep.request();
+  }
+
+  /** Copies what this manager lacks from one that is about to leave, as far as that is possible. It never fails. */
+  async inherit(address: string): Promise<void> {
+    const peer = this.#peers().find((one) => one.address === address);
+    if (peer === undefined || this.#disk === undefined) return;
+    for (let attempt = 0; attempt < inheritAttemptsMax; attempt += 1) {
+      if (await this.#copyFrom(peer, this.#disk)) return;
+    }
+    this.#deps.log.info({ address }, "no history could be copied from a manager that leaves");
+  }
+
+  /** Answers the other managers, from this manager's rows alone. Tables of later versions are ignored. */
+  handlers(): ServiceHandlers<HistoryHandlers> {
+    const disk = this.#disk;
+    const own = new JoinedRows({
+      waiting: this.#waiting,
+      disk,
+      peers: () => [],
+      isBehind: () => false,
+    });
+    return {
+      pushRows: async ({ rows, hasMissed }) => {
+        this.#accept(rows);
+        if (hasMissed) this.#fallBehind();
+        return {};
+      },
+      listSegments: async () => ({ segments: (await disk?.summaries()) ?? [] }),
+      listRowKeys: async ({ table, ...range }) => ({
+        keys: isTableName(table) ? await own.keys(table, range) : [],
+      }),
+      getRows: async ({ table, keys }) => ({
+        rows: isTableName(table) ? await own.get(table, keys) : [],
+      }),
+    };
+  }
+
+  async *#get(table: TableName, keys: readonly string[]): AsyncGenerator<Row> {
+    for await (const rows of rowBatches(this.#rows, table, keys)) {
+      for (const { key, value } of rows) yield { ...decodeKey(key), value };
+    }
+  }
+
+  #peers(): PeerRows[] {
+    const peerAt = (address: string) =>
+      this.#knownPeers.get(address) ?? new PeerRows(address, this.#deps);
+    this.#knownPeers = new Map(this.#deps.peers().map((address) => [address, peerAt(address)]));
+    return [...this.#knownPeers.values()];
+  }
+
+  #accept(rows: readonly HistoryRow[]): void {
+    if (!this.#waiting.add(rows.filter(({ key }) => isKey(key)))) this.#misses.seen += 1;
+    void this.#saving.request();
+  }
+
+  #fallBehind(): void {
+    this.#misses.seen += 1;
+    this.#pauseMs = pauseMs.min;
+    if (this.#isRunning) void this.keepUp();
+  }
+
+  async #save(): Promise<void> {
+    const rows = this.#waiting.all();
+    if (this.#disk === undefined || rows.length === 0) return;
+    const { log } = this.#deps;
+    try {
+      await this.#disk.put(rows);
+      this.#waiting.remove(rows);
+      if (this.#isFailing) log.info({}, "the history is written to the disk again");
+      this.#isFailing = false;
+    } catch (err) {
+      if (!this.#isFailing && this.#isRunning)
+        log.warn({ err }, "the history cannot be written to the disk");
+      this.#isFailing = true;
+    }
+  }
+
+  async #keepUp(): Promise<void> {
+    const disk = this.#disk;
+    if (disk === undefined) return;
+    this.#timer?.cancel();
+    const { seen } = this.#misses;
+    if (this.#hasLoss) {
+      this.#hasLoss = false;
+      for (const peer of this.#peers()) peer.copied.clear();
+      await this.#succeeds(disk.check());
+    }
+    await this.#succeeds(disk.tidy(this.now()));
+    await this.#saving.request();
+    const results: boolean[] = [];
+    for (const peer of this.#peers()) {
+      results.push(await this.#copyFrom(peer, disk));
+    }
+    if (results.includes(true)) this.#misses.mended = seen;
+    // A new manager may not know the others yet.
+    if (results.length > 0 && !results.includes(false)) this.#pauseMs = pauseMs.max;
+    if (!this.#isRunning) return;
+    this.#timer = this.#deps.clock.setTimer(this.#pauseMs, () => void this.keepUp());
+    this.#pauseMs = Math.min(2 * this.#pauseMs, pauseMs.max);
+  }
+
+  async #copyFrom(peer: PeerRows, disk: DiskRows): Promise<boolean> {
+    const onCopied = (): void => {
+      this.#revision += 1;
+    };
+    const copy = () => copyRows(peer, disk, this.now(), onCopied);
+    return await this.#succeeds(this.#copying.run(peer.address, copy));
+  }
+
+  async #succeeds(work: Promise<void>): Promise<boolean> {
+    try {
+      await work;
+      return true;
+    } catch (err) {
+      this.#deps.log.debug({ err }, "a step in the upkeep of the history has failed");
+      return false;
+    }
+  }
+}

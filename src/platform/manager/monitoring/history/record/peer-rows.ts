@@ -1,0 +1,94 @@
+import { CoalescedRun } from "../../../../../base/async/coalesced-run.ts";
+import type { Clock } from "../../../../../base/clock.ts";
+import { ClusterError } from "../../../../../base/errors.ts";
+import type { GetRowsResponse } from "../../../../../gen/skep/GetRowsResponse.ts";
+import type { HistoryRow } from "../../../../../gen/skep/HistoryRow.ts";
+import type { HistorySegment } from "../../../../../gen/skep/HistorySegment.ts";
+import type { ListSegmentsResponse } from "../../../../../gen/skep/ListSegmentsResponse.ts";
+import type { RowKeys } from "../../../../../gen/skep/RowKeys.ts";
+import type { ChannelPool } from "../../../../../rpc/channel-pool.ts";
+import { isKey, type KeyRange, type RowSource } from "./row-source.ts";
+import type { TableName } from "./tables.ts";
+import { WaitingRows } from "./waiting-rows.ts";
+
+const timeoutMs = 4_000;
+/** After a failed call, reads do not wait for that manager for so long, unless it answers another call. */
+const avoidMs = 30_000;
+
+export interface PeerRowsDeps {
+  readonly channels: Pick<ChannelPool, "unary">;
+  readonly clock: Clock;
+}
+
+/** Another manager's copy of the record. One that is too old to have it counts as unreachable. */
+export class PeerRows implements RowSource {
+  /** The digest that each of its segments had when this manager last copied from it. */
+  copied = new Map<string, number>();
+  readonly address: string;
+  readonly #deps: PeerRowsDeps;
+  readonly #unsent = new WaitingRows();
+  readonly #sending = new CoalescedRun(() => this.#send());
+  #hasMissed = false;
+  #failedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(address: string, deps: PeerRowsDeps) {
+    this.address = address;
+    this.#deps = deps;
+  }
+
+  /** Sends rows in the background. If that fails, the next delivery tells the manager to fetch them. */
+  push(rows: readonly HistoryRow[]): void {
+    if (!this.#unsent.add(rows)) this.#hasMissed = true;
+    void this.#sending.request();
+  }
+
+  async sent(): Promise<void> {
+    await this.#sending.idle();
+  }
+
+  async summaries(): Promise<readonly HistorySegment[]> {
+    return (await this.#call<ListSegmentsResponse>("ListSegments", {})).segments;
+  }
+
+  async keys(table: TableName, range: KeyRange): Promise<readonly string[]> {
+    return (await this.#read<RowKeys>("ListRowKeys", { table, ...range })).keys.filter(isKey);
+  }
+
+  async get(table: TableName, keys: readonly string[]): Promise<readonly HistoryRow[]> {
+    return (await this.#read<GetRowsResponse>("GetRows", { table, keys })).rows;
+  }
+
+  async #send(): Promise<void> {
+    const request = { rows: this.#unsent.all(), hasMissed: this.#hasMissed };
+    this.#unsent.remove(request.rows);
+    this.#hasMissed = false;
+    await this.#call("PushRows", request).catch(() => {
+      this.#hasMissed = true;
+    });
+  }
+
+  async #read<Response>(method: string, request: object): Promise<Response> {
+    if (this.#deps.clock.monotonic() - this.#failedAtMs < avoidMs) {
+      throw new ClusterError("UNAVAILABLE", `the manager at ${this.address} does not answer`);
+    }
+    return await this.#call(method, request);
+  }
+
+  async #call<Response>(method: string, request: object): Promise<Response> {
+    const { channels, clock } = this.#deps;
+    try {
+      const response = await channels.unary<object, Response>(
+        this.address,
+        "History",
+        method,
+        request,
+        { timeoutMs },
+      );
+      this.#failedAtMs = Number.NEGATIVE_INFINITY;
+      return response;
+    } catch (error) {
+      this.#failedAtMs = clock.monotonic();
+      throw error;
+    }
+  }
+}

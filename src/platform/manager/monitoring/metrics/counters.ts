@@ -1,0 +1,68 @@
+import { BigMap } from "../../../../base/big-map.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import type { Usage } from "../../../../gen/skep/Usage.ts";
+import { addKnown, currentMs, usageIntervalMs } from "../../../../model/usage.ts";
+import type { Store } from "../../../../store/store.ts";
+
+/** A figure is NaN until it has been measured. */
+const noCounts = {
+  cpuSeconds: Number.NaN,
+  receivedBytes: Number.NaN,
+  sentBytes: Number.NaN,
+  connections: Number.NaN,
+  restarts: 0,
+  memoryKills: 0,
+  measuredAtMs: Number.NaN,
+};
+
+export type Counts = typeof noCounts;
+
+/** What each task, service and node has used since this manager became the leader, for Prometheus's counters. */
+export class Counters {
+  readonly #counts = new BigMap<string, Counts>();
+  readonly #store: Pick<Store, "view">;
+
+  constructor(store: Pick<Store, "view">) {
+    this.#store = store;
+  }
+
+  of(id: string): Readonly<Counts> {
+    return this.#counts.get(id) ?? noCounts;
+  }
+
+  /** Nodes report rates since their previous measurement. What a task has used during a silence is not guessed. */
+  addUsage({ id, serviceId, nodeId }: Task, usage: Usage, nowMs: number): void {
+    const elapsedMs = nowMs - this.of(id).measuredAtMs;
+    const seconds = (elapsedMs <= currentMs ? elapsedMs : usageIntervalMs) / 1_000;
+    for (const one of [id, serviceId, nodeId]) {
+      const counts = this.#open(one);
+      if (counts === undefined) continue;
+      counts.cpuSeconds = addKnown(counts.cpuSeconds, usage.cpus * seconds);
+      counts.receivedBytes = addKnown(counts.receivedBytes, usage.receivedBytesPerSecond * seconds);
+      counts.sentBytes = addKnown(counts.sentBytes, usage.sentBytesPerSecond * seconds);
+      counts.connections = addKnown(counts.connections, usage.connectionsPerSecond * seconds);
+      counts.measuredAtMs = nowMs;
+    }
+  }
+
+  /** Counts for the task's service and node. */
+  add({ serviceId, nodeId }: Task, figure: "restarts" | "memoryKills", count: number): void {
+    for (const counts of [this.#open(serviceId), this.#open(nodeId)])
+      if (counts) counts[figure] += count;
+  }
+
+  remove(id: string): void {
+    this.#counts.delete(id);
+  }
+
+  // Tasks outlive their service and node, whose entries must not come back.
+  #open(id: string): Counts | undefined {
+    if (!this.#counts.has(id) && this.#exists(id)) this.#counts.set(id, { ...noCounts });
+    return this.#counts.get(id);
+  }
+
+  #exists(id: string): boolean {
+    const view = this.#store.view();
+    return (view.get("task", id) ?? view.get("service", id) ?? view.get("node", id)) !== undefined;
+  }
+}

@@ -1,0 +1,64 @@
+import type { GetMetricsResponse } from "../../../../gen/skep/GetMetricsResponse.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import type { TaskMetrics } from "../../../../gen/skep/TaskMetrics.ts";
+import { strainsOf } from "../../../../model/pressure.ts";
+import type { ClusterMetrics } from "./cluster-metrics.ts";
+import { rowNameOf, type Scope, type Totals } from "./tally.ts";
+
+/** Of more tasks, an answer lists those that use the most CPU. */
+const tasksMax = 5_000;
+
+/** Collects the current values of the nodes, services, tasks and volumes in `scope`. */
+export async function currentRows(
+  metrics: Pick<ClusterMetrics, "visit" | "volumes">,
+  scope: Scope,
+  withTasks: boolean,
+  stateOf: (service: Service) => string = () => "",
+): Promise<GetMetricsResponse> {
+  const rows: GetMetricsResponse = {
+    nodes: [],
+    services: [],
+    tasks: [],
+    volumes: metrics.volumes(scope),
+    omittedTasks: 0,
+  };
+  const keepBusiest = (): void => {
+    rows.tasks.sort((a, b) => (b.row?.usage?.cpus ?? -1) - (a.row?.usage?.cpus ?? -1));
+    rows.omittedTasks += rows.tasks.splice(tasksMax).length;
+  };
+  await metrics.visit(scope, {
+    task(task, totals) {
+      if (withTasks) rows.tasks.push(taskRow(task, totals));
+      if (rows.tasks.length >= 2 * tasksMax) keepBusiest();
+    },
+    service(service, totals) {
+      const name = service.spec?.annotations?.name ?? "";
+      rows.services.push({ id: service.id, name, state: stateOf(service), ...totals });
+    },
+    node(node, totals) {
+      const { id, description, status } = node;
+      rows.nodes.push({
+        row: { id, name: description?.hostname || id, ...totals },
+        state: status?.state ?? "UNKNOWN",
+        strainKinds: strainsOf(node).map(({ kind }) => kind),
+        nanoCpus: description?.resources?.nanoCpus ?? 0,
+        memoryBytes: description?.resources?.memoryBytes ?? 0,
+      });
+    },
+  });
+  if (rows.tasks.length > tasksMax) keepBusiest();
+  return rows;
+}
+
+function taskRow(task: Task, totals: Totals): TaskMetrics {
+  const { id, serviceId, nodeId } = task;
+  const limits = task.spec?.resources?.limits;
+  return {
+    row: { id, name: rowNameOf(task), ...totals },
+    serviceId,
+    nodeId,
+    limitNanoCpus: limits?.nanoCpus ?? 0,
+    limitMemoryBytes: limits?.memoryBytes ?? 0,
+  };
+}

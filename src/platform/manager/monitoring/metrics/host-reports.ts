@@ -1,0 +1,59 @@
+import type { Clock } from "../../../../base/clock.ts";
+import type { HostReport } from "../../../../gen/skep/HostReport.ts";
+import type { HostUsage } from "../../../../gen/skep/HostUsage.ts";
+import type { VolumeMetrics } from "../../../../gen/skep/VolumeMetrics.ts";
+import { currentMs, isPossible } from "../../../../model/usage.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import { volumeSubject } from "../../../../model/volumes/owner.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+
+/** What each node has last reported of its host and its volumes. */
+export class HostReports {
+  readonly #clock: Clock;
+  readonly #reports = new Map<string, HostReport & { readonly atMs: number }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Impossible values are ignored. */
+  add(nodeId: string, { usage, volumes }: HostReport): void {
+    this.#reports.set(nodeId, {
+      usage: usage && Object.values(usage).every(isPossible) ? usage : null,
+      volumes: volumes.filter(({ bytes }) => bytes >= 0 && isPossible(bytes)),
+      atMs: this.#clock.monotonic(),
+    });
+  }
+
+  remove(nodeId: string): void {
+    this.#reports.delete(nodeId);
+  }
+
+  /** Undefined if the node has fallen silent, or runs a version that does not measure its host. */
+  usageOf(nodeId: string): HostUsage | undefined {
+    return this.#current(nodeId)?.usage ?? undefined;
+  }
+
+  /** One row for each volume on each node. */
+  volumes(view: StoreView): VolumeMetrics[] {
+    return [...view.all("node")].flatMap((node) =>
+      (this.#current(node.id)?.volumes ?? []).map(({ name, bytes, stack, services }) => {
+        const record = view.get("volume", name);
+        const users = record?.users.filter((one) => one.isCurrent).map((one) => one.service) ?? [];
+        return {
+          name,
+          bytes,
+          stack: record ? volumeSubject(record).stack : stack,
+          services: [...new Set([...users, ...services])],
+          nodeId: node.id,
+          hostname: hostnameOf(node),
+        };
+      }),
+    );
+  }
+
+  #current(nodeId: string): HostReport | undefined {
+    const report = this.#reports.get(nodeId);
+    return report && this.#clock.monotonic() - report.atMs <= currentMs ? report : undefined;
+  }
+}

@@ -1,0 +1,67 @@
+import type { Traffic } from "../../../../gen/skep/Traffic.ts";
+import type { TrafficCount } from "../../../../gen/skep/TrafficCount.ts";
+
+/** Rates end so many seconds ago, because the reports about later ones may still be on their way. */
+export const lagSeconds = 3;
+export const noTraffic: Traffic = {
+  requestsPerSecond: 0,
+  errorsPerSecond: 0,
+  latencyMs: Number.NaN,
+};
+const length = 16;
+/** A second's requests, errors and milliseconds of latency. */
+const width = 3;
+
+/** The traffic of the last seconds, from the reports of any number of nodes. */
+export class RateWindow {
+  readonly #ring = new Float32Array(length * width);
+  #lastSecond = 0;
+
+  /** Spreads the count evenly over its time, so that rates do not depend on when the reports arrive. */
+  add(nowMs: number, durationMs: number, { requests, errors, latencyMs }: TrafficCount): void {
+    const last = this.#advanceTo(nowMs);
+    const fromMs = nowMs - durationMs;
+    const first = Math.max(0, last - length + 1, Math.floor(fromMs / 1_000));
+    for (let second = first; second <= last; second += 1) {
+      const overlapMs = Math.min(nowMs, (second + 1) * 1_000) - Math.max(fromMs, second * 1_000);
+      for (const [index, value] of [requests, errors, requests * latencyMs].entries()) {
+        const offset = offsetOf(second) + index;
+        this.#ring[offset] = (this.#ring[offset] ?? 0) + (value * overlapMs) / durationMs;
+      }
+    }
+  }
+
+  /** The means of up to 12 seconds. */
+  traffic(nowMs: number, seconds: number): Traffic {
+    const end = this.#advanceTo(nowMs) - lagSeconds;
+    const sum = (index: number): number => {
+      let total = 0;
+      for (let second = Math.max(0, end - seconds + 1); second <= end; second += 1) {
+        total += this.#ring[offsetOf(second) + index] ?? 0;
+      }
+      return total;
+    };
+    return {
+      requestsPerSecond: sum(0) / seconds,
+      errorsPerSecond: sum(1) / seconds,
+      latencyMs: sum(2) / sum(0),
+    };
+  }
+
+  #advanceTo(nowMs: number): number {
+    const now = Math.floor(nowMs / 1_000);
+    for (
+      let second = Math.max(this.#lastSecond + 1, now - length + 1);
+      second <= now;
+      second += 1
+    ) {
+      this.#ring.fill(0, offsetOf(second), offsetOf(second) + width);
+    }
+    this.#lastSecond = now;
+    return now;
+  }
+}
+
+function offsetOf(second: number): number {
+  return (second % length) * width;
+}

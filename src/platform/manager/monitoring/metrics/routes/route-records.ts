@@ -1,0 +1,101 @@
+import { routeName } from "../../../../../api/syntax/routes/route-text.ts";
+import type { Clock } from "../../../../../base/clock.ts";
+import type { Percentiles } from "../../../../../gen/skep/Percentiles.ts";
+import type { Route } from "../../../../../gen/skep/Route.ts";
+import type { RouteCount } from "../../../../../gen/skep/RouteCount.ts";
+import type { Traffic } from "../../../../../gen/skep/Traffic.ts";
+import { percentilesOf } from "../../../../../model/routes/latency-buckets.ts";
+import { routesOf } from "../../../../../model/routes/service-routes.ts";
+import type { Store } from "../../../../../store/store.ts";
+import { emptyTotals, RouteRecord, type RouteTotals } from "./route-record.ts";
+
+export interface RouteRecordsDeps {
+  readonly store: Pick<Store, "view">;
+  readonly clock: Pick<Clock, "monotonic">;
+}
+
+interface OfService {
+  readonly routes: readonly Route[];
+  readonly byName: ReadonlyMap<string, Route>;
+  readonly records: Map<string, RouteRecord>;
+}
+
+/**
+ * The requests of each route on all nodes. A route is named by its service's id and its `routeName`. It gets a record with
+ * its first request or its bound, and loses it when it leaves the service's spec.
+ */
+export class RouteRecords {
+  readonly #deps: RouteRecordsDeps;
+  readonly #services = new Map<string, OfService>();
+
+  constructor(deps: RouteRecordsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Impossible values and unknown routes are ignored. */
+  report(nodeId: string, counts: readonly RouteCount[], durationMs: number): void {
+    const nowMs = this.#deps.clock.monotonic();
+    for (const count of counts.filter(isPossible)) {
+      this.#open(count.serviceId, count.route)?.add(nodeId, count, nowMs, durationMs);
+    }
+  }
+
+  /** For Prometheus's counters and histograms. */
+  totalsOf(serviceId: string, route: string): Readonly<RouteTotals> {
+    return this.#ofService(serviceId)?.records.get(route)?.totals ?? emptyTotals();
+  }
+
+  /** The recent means and percentiles; undefined if this leader has heard of no request. */
+  trafficOf(serviceId: string, route: string, seconds: number): Traffic | undefined {
+    const record = this.#ofService(serviceId)?.records.get(route);
+    if (!record?.totals.requests) return undefined;
+    const nowMs = this.#deps.clock.monotonic();
+    const percentiles = percentilesOf(record.recentBuckets(nowMs));
+    return { ...record.traffic(nowMs, seconds), ...(percentiles && { percentiles }) };
+  }
+
+  /** Of all routes of the service together. */
+  percentilesOf(serviceId: string): Percentiles | undefined {
+    const records = this.#services.has(serviceId) && this.#ofService(serviceId)?.records;
+    if (!records) return undefined;
+    const nowMs = this.#deps.clock.monotonic();
+    return percentilesOf([...records.values()].flatMap((one) => one.recentBuckets(nowMs)));
+  }
+
+  /** Whether the route is slower than its bound; undefined while this leader cannot tell. */
+  isSlow(serviceId: string, route: string): boolean | undefined {
+    return this.#open(serviceId, route)?.isSlow(this.#deps.clock.monotonic());
+  }
+
+  remove(serviceId: string): void {
+    this.#services.delete(serviceId);
+  }
+
+  #open(serviceId: string, route: string): RouteRecord | undefined {
+    const known = this.#ofService(serviceId);
+    if (!known?.byName.has(route)) return undefined;
+    const record = known.records.get(route) ?? new RouteRecord(this.#deps.clock.monotonic());
+    known.records.set(route, record);
+    return record;
+  }
+
+  #ofService(id: string): OfService | undefined {
+    const routes = routesOf(this.#deps.store.view().get("service", id)?.spec?.annotations?.labels);
+    const before = this.#services.get(id);
+    if (before?.routes === routes) return before;
+    this.#services.delete(id);
+    if (routes.length === 0) return undefined;
+    const byName = new Map(routes.map((route) => [routeName(route), route]));
+    const records = new Map([...(before?.records ?? [])].filter(([name]) => byName.has(name)));
+    for (const [name, record] of records) {
+      if (byName.get(name)?.slowMs !== before?.byName.get(name)?.slowMs) record.judgeAnew();
+    }
+    const known = { routes, byName, records };
+    this.#services.set(id, known);
+    return known;
+  }
+}
+
+function isPossible({ requests, errors, latencySumMs }: RouteCount): boolean {
+  return errors <= requests && latencySumMs >= 0 && latencySumMs <= requests * 86_400_000;
+}

@@ -1,0 +1,127 @@
+import type { HostUsage } from "../../../../gen/skep/HostUsage.ts";
+import type { KillCount } from "../../../../gen/skep/KillCount.ts";
+import type { MetricsRow } from "../../../../gen/skep/MetricsRow.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import type { Traffic } from "../../../../gen/skep/Traffic.ts";
+import type { Usage } from "../../../../gen/skep/Usage.ts";
+import { killsOf, memoryLimitOf } from "../../../../model/memory-kills.ts";
+import { isRouted } from "../../../../model/routes/service-routes.ts";
+import { addUsage, usageAt } from "../../../../model/usage.ts";
+import type { Store } from "../../../../store/store.ts";
+import type { Restarts } from "./restarts.ts";
+
+export type Totals = Omit<MetricsRow, "id" | "name">;
+
+/** Only the tasks of this service on this node count; "" means all. */
+export interface Scope {
+  readonly serviceId: string;
+  readonly nodeId: string;
+}
+
+export interface TallySource {
+  readonly store: Pick<Store, "view">;
+  readonly restarts: Pick<Restarts, "of" | "ofSlot">;
+  readonly usageOf: (taskId: string) => Usage | null;
+  readonly throttlingOf: (taskId: string) => number;
+  readonly hostOf: (nodeId: string) => HostUsage | undefined;
+  readonly recentKillsOf: (service: Service) => readonly KillCount[];
+  /** Of a service with a route, or of one of its tasks; undefined if it is not known yet. */
+  readonly trafficOf: (id: string) => Traffic | undefined;
+}
+
+export interface TallyVisitor {
+  task(task: Task, totals: Totals): void;
+  node(node: Node, totals: Totals): void;
+  service(service: Service, totals: Totals): void;
+}
+
+const noUsage = usageAt([0, 0, 0, 0, 0], 0);
+
+/**
+ * Visits the running tasks, and the nodes and services with their sums. Tasks on nodes that are down do not count as
+ * running. The caller may let the store change at each `yield`; a visited object always exists.
+ */
+export function* tally(source: TallySource, scope: Scope, visit: TallyVisitor): Generator<void> {
+  const { store, restarts, usageOf } = source;
+  const idsOf = (table: "node" | "service", only: string): string[] =>
+    only === "" ? Array.from(store.view().all(table), ({ id }) => id) : [only];
+  const services = new Map<string, Totals>();
+  const nodeKills = new Map<string, number>();
+  const routed = new Set<string>();
+  for (const id of idsOf("service", scope.serviceId)) {
+    const service = store.view().get("service", id);
+    if (service?.pendingDelete) continue;
+    if (isRouted(service?.spec ?? null)) routed.add(id);
+    const totals = emptyTotals(restarts.of(id, scope.nodeId));
+    services.set(id, totals);
+    for (const { nodeId, count } of service ? source.recentKillsOf(service) : []) {
+      if (scope.nodeId === "" || scope.nodeId === nodeId) addKills(totals, count);
+      nodeKills.set(nodeId, (nodeKills.get(nodeId) ?? 0) + count);
+    }
+    yield;
+  }
+  for (const id of idsOf("node", scope.nodeId)) {
+    const node = store.view().get("node", id);
+    if (node === undefined) continue;
+    const ofNode = emptyTotals(restarts.of(scope.serviceId, id));
+    const host = node.status?.state === "DOWN" ? undefined : source.hostOf(id);
+    if (host) ofNode.host = host;
+    addKills(ofNode, nodeKills.get(id) ?? 0);
+    for (const task of node.status?.state === "DOWN" ? [] : store.view().tasksOfNode(id)) {
+      const ofService = services.get(task.serviceId);
+      if (ofService === undefined || task.status?.state !== "RUNNING") continue;
+      const usage = usageOf(task.id);
+      const ofTask = emptyTotals(restarts.ofSlot(task));
+      for (const totals of [ofTask, ofService, ofNode]) addTask(totals, usage);
+      if (routed.has(task.serviceId)) setTraffic(ofTask, source.trafficOf(task.id));
+      addKills(ofTask, killsOf(task));
+      // A node that does not measure its host is too old to measure throttling.
+      if (usage && host && task.spec?.resources?.limits?.nanoCpus) {
+        ofTask.throttled = source.throttlingOf(task.id);
+        ofService.throttled = Math.max(ofService.throttled ?? 0, ofTask.throttled);
+      }
+      if (usage) compareWithLimit(ofService, task, usage);
+      visit.task(task, ofTask);
+    }
+    visit.node(node, ofNode);
+    yield;
+  }
+  for (const [id, totals] of services) {
+    const service = store.view().get("service", id);
+    if (routed.has(id) && scope.nodeId === "") setTraffic(totals, source.trafficOf(id));
+    if (service !== undefined) visit.service(service, totals);
+    yield;
+  }
+}
+
+/** Such as "web.2". */
+export function rowNameOf({ serviceAnnotations, slot, nodeId }: Task): string {
+  return `${serviceAnnotations?.name ?? ""}.${slot || nodeId}`;
+}
+
+function compareWithLimit(ofService: Totals, task: Task, { memoryBytes }: Usage): void {
+  const share = memoryBytes / memoryLimitOf(task.spec);
+  if (Number.isFinite(share) && share > (ofService.nearestLimit?.share ?? -1))
+    ofService.nearestLimit = { taskName: rowNameOf(task), share };
+}
+
+function addKills(totals: Totals, count: number): void {
+  if (count > 0) totals.memoryKills = (totals.memoryKills ?? 0) + count;
+}
+
+function emptyTotals(restarts: number): Totals {
+  return { usage: noUsage, restarts, runningTasks: 0, measuredTasks: 0 };
+}
+
+function setTraffic(totals: Totals, traffic: Traffic | undefined): void {
+  if (traffic !== undefined) totals.traffic = traffic;
+}
+
+function addTask(totals: Totals, usage: Usage | null): void {
+  if (totals.measuredTasks === 0) totals.usage = usage;
+  else if (totals.usage !== null && usage !== null) totals.usage = addUsage(totals.usage, usage);
+  totals.runningTasks += 1;
+  if (usage !== null) totals.measuredTasks += 1;
+}

@@ -1,0 +1,31 @@
+import type { Visit } from "../../../../gen/skep/Visit.ts";
+import type {
+  FailedVisit,
+  Visitors,
+} from "../../../../manager/orchestrator/judging/task-answers.ts";
+
+/** Beyond these numbers, the oldest go. */
+const failedMax = 400;
+const servedMax = 50;
+
+/** The latest clients of one task. */
+export class TaskVisitors implements Visitors {
+  readonly failed: FailedVisit[] = [];
+  readonly served = new Map<string, number>();
+
+  /** Impossible values are ignored. */
+  add({ client, failedRequest: request, answers }: Visit, at: number): void {
+    const isPossible = answers > 0 && answers < 2 ** 32 && client.length <= 32;
+    if (!isPossible || !/^[ -~]{0,80}$/.test(request)) return;
+    if (request !== "") {
+      if (this.failed.push({ at, client, request, errors: answers }) > failedMax)
+        this.failed.shift();
+      return;
+    }
+    const before = this.served.get(client) ?? 0;
+    this.served.delete(client);
+    this.served.set(client, before + answers);
+    const [oldest = ""] = this.served.keys();
+    if (this.served.size > servedMax) this.served.delete(oldest);
+  }
+}

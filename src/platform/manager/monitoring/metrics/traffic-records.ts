@@ -1,0 +1,246 @@
+import type { Clock } from "../../../../base/clock.ts";
+import type { ReportTrafficRequest } from "../../../../gen/skep/ReportTrafficRequest.ts";
+import type { RouteProbe } from "../../../../gen/skep/RouteProbe.ts";
+import type { TaskWaits } from "../../../../gen/skep/TaskWaits.ts";
+import type { Traffic } from "../../../../gen/skep/Traffic.ts";
+import type { TrafficCount } from "../../../../gen/skep/TrafficCount.ts";
+import type { Visit } from "../../../../gen/skep/Visit.ts";
+import type {
+  Probe,
+  TaskAnswers,
+  Visitors,
+  WaitSecond,
+} from "../../../../manager/orchestrator/judging/task-answers.ts";
+import type { Second } from "../../../../manager/orchestrator/judging/verdict.ts";
+import {
+  nextStreak,
+  type Outcomes,
+  type Streak,
+} from "../../../../manager/orchestrator/outages/streak.ts";
+import { shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
+import { isProxyNode, proxySettingsOf } from "../../../../model/routes/proxy-nodes.ts";
+import { isWell, probedRoutesMax } from "../../../../model/routes/update-probe.ts";
+import type { Store } from "../../../../store/store.ts";
+import { lagSeconds, noTraffic, RateWindow } from "./rate-window.ts";
+import { RouteRecords } from "./routes/route-records.ts";
+import { TaskVisitors } from "./task-visitors.ts";
+
+/** What a service or task has answered since this manager became the leader. */
+export interface TrafficTotals {
+  requests: number;
+  errors: number;
+  responseSeconds: number;
+}
+
+export interface TrafficRecordsDeps {
+  readonly store: Pick<Store, "view">;
+  readonly clock: Pick<Clock, "monotonic">;
+}
+
+/** A task keeps so many seconds with answers. Even with one request each, they must be enough to pass an update. */
+const secondsMax = 150;
+/** The answers of so many ended tasks are kept as the measure for their successors. Beyond that, the oldest go. */
+const endedMax = 1_000;
+/** How long nodes may need to find a new leader. */
+const connectMs = 5_000;
+const latencyMaxMs = 86_400_000;
+
+/** The requests of routes, as the proxies of all nodes report them. It has no timer, and nothing without traffic. */
+export class TrafficRecords implements TaskAnswers {
+  readonly routes: RouteRecords;
+  readonly #deps: TrafficRecordsDeps;
+  readonly #rates = new Map<string, RateWindow>();
+  readonly #totals = new Map<string, TrafficTotals>();
+  readonly #seconds = new Map<string, Second[]>();
+  readonly #waits = new Map<string, WaitSecond[]>();
+  readonly #probes = new Map<string, (Probe & { readonly atMs: number })[]>();
+  readonly #visitors = new Map<string, TaskVisitors>();
+  readonly #streaks = new Map<string, Streak>();
+  readonly #ended = new Set<string>();
+  readonly #startedAtMs: number;
+
+  constructor(deps: TrafficRecordsDeps) {
+    this.#deps = deps;
+    this.routes = new RouteRecords(deps);
+    this.#startedAtMs = deps.clock.monotonic();
+  }
+
+  /** Takes the counts of a proxy. Impossible values, unknown objects and nodes without a proxy are ignored. */
+  report(nodeId: string, request: Partial<ReportTrafficRequest>): void {
+    const { durationMs = 0, services = [], tasks = [], waits = [], probes = [] } = request;
+    for (const probe of probes) this.#addProbe(nodeId, probe);
+    const view = this.#deps.store.view();
+    const node = view.get("node", nodeId);
+    if (durationMs === 0 || !node || !isProxyNode(node, proxySettingsOf(view.cluster()?.spec)))
+      return;
+    this.routes.report(nodeId, request.routes ?? [], durationMs);
+    for (const count of services.filter(isPossible)) {
+      if (view.get("service", count.id) === undefined) continue;
+      this.#addRate(count, durationMs);
+      this.#addTotals(count);
+      this.#addOutcomes(count.id, { errors: count.errors });
+    }
+    for (const visit of request.visits ?? []) this.#addVisit(visit);
+    for (const ofTask of waits) this.#addWaits(ofTask);
+    for (const count of tasks.filter(isPossible)) {
+      const serviceId = this.#serviceOf(count.id);
+      if (serviceId === undefined) continue;
+      this.#addOutcomes(serviceId, { good: count.requests - count.errors });
+      this.#addRate(count, durationMs);
+      this.#addTotals(count);
+      this.#addSecond(count);
+    }
+  }
+
+  /** The recent means of a service or task, and a service's percentiles. */
+  trafficOf(id: string, seconds: number): Traffic {
+    const means = this.#rates.get(id)?.traffic(this.#deps.clock.monotonic(), seconds) ?? noTraffic;
+    const percentiles = this.routes.percentilesOf(id);
+    return percentiles ? { ...means, percentiles } : means;
+  }
+
+  /** Whether this leader has listened long enough for the means of so many seconds. Before, they are too low. */
+  covers(seconds: number): boolean {
+    return this.listenedMs() >= (seconds + lagSeconds) * 1_000;
+  }
+
+  totalsOf(id: string): TrafficTotals {
+    return this.#totals.get(id) ?? { requests: 0, errors: 0, responseSeconds: 0 };
+  }
+
+  secondsOf(taskId: string): readonly Second[] {
+    return this.#seconds.get(taskId) ?? [];
+  }
+
+  waitsOf(taskId: string): readonly WaitSecond[] {
+    return this.#waits.get(taskId) ?? [];
+  }
+
+  visitorsOf(taskId: string): Visitors {
+    const { failed, served } = this.#visitors.get(taskId) ?? new TaskVisitors();
+    const fromAt = this.secondsOf(taskId)[0]?.at ?? 0;
+    return { failed: failed.filter(({ at }) => at >= fromAt), served };
+  }
+
+  probesOf(taskId: string, ageMaxMs: number): readonly Probe[] {
+    const sinceMs = this.#deps.clock.monotonic() - ageMaxMs;
+    return this.#probes.get(taskId)?.filter(({ atMs }) => atMs >= sinceMs) ?? [];
+  }
+
+  streakOf(serviceId: string): Streak | undefined {
+    return this.#streaks.get(serviceId);
+  }
+
+  nowSecond(): number {
+    return Math.floor(this.#deps.clock.monotonic() / 1_000);
+  }
+
+  listenedMs(): number {
+    return this.#deps.clock.monotonic() - this.#startedAtMs - connectMs;
+  }
+
+  /** Must be called when a task no longer runs. */
+  end(taskId: string): void {
+    this.#rates.delete(taskId);
+    if (!this.#seconds.has(taskId) && !this.#waits.has(taskId)) return;
+    this.#ended.add(taskId);
+    const [oldest = ""] = this.#ended;
+    if (this.#ended.size > endedMax) this.remove(oldest);
+  }
+
+  /** Must be called when a service or task leaves the store. */
+  remove(id: string): void {
+    this.routes.remove(id);
+    for (const table of [this.#rates, this.#totals, this.#seconds, this.#ended]) table.delete(id);
+    for (const table of [this.#waits, this.#probes, this.#streaks, this.#visitors])
+      table.delete(id);
+  }
+
+  /** Undefined for a task that stops, because the requests that are cut off then say nothing about its version. */
+  #serviceOf(taskId: string): string | undefined {
+    const task = this.#deps.store.view().get("task", taskId);
+    return task && shouldRun(task) && !this.#ended.has(taskId) ? task.serviceId : undefined;
+  }
+
+  #addOutcomes(
+    serviceId: string,
+    { good = 0, errors = 0, abandoned = 0 }: Partial<Outcomes>,
+  ): void {
+    if (good + errors + abandoned === 0) return;
+    const streak = nextStreak(
+      this.streakOf(serviceId),
+      { good, errors, abandoned },
+      this.nowSecond(),
+    );
+    this.#streaks.set(serviceId, streak);
+  }
+
+  #addWaits({ id, waiting, abandoned, dropped }: TaskWaits): void {
+    const serviceId = this.#serviceOf(id);
+    if (serviceId === undefined) return;
+    this.#addOutcomes(serviceId, { errors: dropped, abandoned });
+    if (dropped > 0) this.#addSecond({ id, requests: dropped, errors: dropped, latencyMs: 0 });
+    if (waiting + abandoned === 0) return;
+    const at = this.nowSecond();
+    const seconds = this.#waits.get(id) ?? [];
+    const same = seconds.at(-1)?.at === at ? seconds.pop() : undefined;
+    seconds.push({
+      at,
+      waiting: waiting + (same?.waiting ?? 0),
+      abandoned: abandoned + (same?.abandoned ?? 0),
+    });
+    this.#waits.set(id, seconds.slice(-secondsMax));
+  }
+
+  #addVisit(visit: Visit): void {
+    if (this.#serviceOf(visit.taskId) === undefined) return;
+    const visitors = this.#visitors.get(visit.taskId) ?? new TaskVisitors();
+    visitors.add(visit, this.nowSecond());
+    this.#visitors.set(visit.taskId, visitors);
+  }
+
+  #addProbe(nodeId: string, { taskId, route, status, isChecked = false }: RouteProbe): void {
+    const { store, clock } = this.#deps;
+    if (store.view().get("task", taskId)?.nodeId !== nodeId) return;
+    const known = this.#probes.get(taskId) ?? [];
+    const before = known.find((probe) => probe.route === route);
+    const hasRecovered = before !== undefined && !isWell(before.status) && isWell(status);
+    const recoveredAt = hasRecovered ? this.nowSecond() : before?.recoveredAt;
+    const others = known.filter((probe) => probe !== before).slice(1 - probedRoutesMax);
+    this.#probes.set(taskId, [
+      ...others,
+      { route, status, recoveredAt, isChecked, atMs: clock.monotonic() },
+    ]);
+  }
+
+  #addTotals({ id, requests, errors, latencyMs }: TrafficCount): void {
+    const totals = this.totalsOf(id);
+    totals.requests += requests;
+    totals.errors += errors;
+    totals.responseSeconds += (requests * latencyMs) / 1_000;
+    this.#totals.set(id, totals);
+  }
+
+  #addRate(count: TrafficCount, durationMs: number): void {
+    const rates = this.#rates.get(count.id) ?? new RateWindow();
+    rates.add(this.#deps.clock.monotonic(), durationMs, count);
+    this.#rates.set(count.id, rates);
+  }
+
+  #addSecond({ id, requests, errors }: TrafficCount): void {
+    const at = this.nowSecond();
+    const seconds = this.#seconds.get(id) ?? [];
+    const same = seconds.at(-1)?.at === at ? seconds.pop() : undefined;
+    seconds.push({
+      at,
+      requests: requests + (same?.requests ?? 0),
+      errors: errors + (same?.errors ?? 0),
+    });
+    if (seconds.length > secondsMax) seconds.shift();
+    this.#seconds.set(id, seconds);
+  }
+}
+
+function isPossible({ requests, errors, latencyMs }: TrafficCount): boolean {
+  return requests > 0 && errors <= requests && latencyMs >= 0 && latencyMs <= latencyMaxMs;
+}

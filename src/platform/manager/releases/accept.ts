@@ -1,0 +1,254 @@
+import { createHash } from "node:crypto";
+import { ClusterError, isClusterError } from "../../../base/errors.ts";
+import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
+import type { CreateReleaseResponse } from "../../../gen/skep/CreateReleaseResponse.ts";
+import type { Release } from "../../../gen/skep/Release.ts";
+import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
+import { recordFeature } from "../../../manager/features/record-features.ts";
+import { isFeatureAvailable, requireFeature } from "../../../model/features/availability.ts";
+import { isFormerBuildKey } from "../../../model/images/build-request.ts";
+import { hasSucceeded, isUnderWay, releaseId, releasesOf } from "../../../model/releases.ts";
+import { isRouted } from "../../../model/routes/service-routes.ts";
+import { objectCodecs } from "../../../store/object-codecs.ts";
+import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import { checkStackEdit } from "../data/handover/check-edit.ts";
+import { withRenewals } from "../data/kept/renewals.ts";
+import { admitExpiry } from "../stacks/expiry/admit.ts";
+import { type FileTable, filesOf, fileTables } from "../stacks/file-versions/references.ts";
+import { withPresentContent } from "../stacks/variables/based-request.ts";
+import { admitInputs, storeChanged, withInputsOf } from "../stacks/variables/release-inputs.ts";
+import { checkRevision } from "../stacks/variables/revision.ts";
+import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
+import { carriedChanges } from "./by-hand.ts";
+import { contentOf, haveSameContent } from "./content.ts";
+import { damageWarnings, withDamage } from "./damage.ts";
+import { assertRelease } from "./invariants.ts";
+import { dropSurplus } from "./kept.ts";
+import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
+import { encryptionWarnings, putObjects } from "./put-objects.ts";
+import { withGivenValues } from "./rollback-values.ts";
+import { formerFilesWarnings, withUntouched } from "./untouched.ts";
+
+/** A release must fit into one entry of the log. */
+const releaseBytesMax = 4 * 1024 * 1024;
+/** Patches keep managers from returning to 0.3.0, which is not worth it for fewer changed services (decision 0101). */
+const patchedStepsMin = 10;
+const defaultTimeoutMs = 600_000;
+
+export interface AcceptContext extends MoveContext {
+  /** Begins another transaction on the same state, which is never committed. */
+  begin(): Transaction;
+}
+
+/** Writes a release with the objects that its services need. Throws if the cluster would refuse any part of it. */
+export function acceptRelease(
+  tx: Transaction,
+  given: CreateReleaseRequest,
+  context: AcceptContext,
+): CreateReleaseResponse {
+  const { stack } = given;
+  requireFeature(tx, "releases", `stack ${stack}`);
+  const releases = releasesOf(tx, stack);
+  const serving = releases.find(hasSucceeded);
+  const renewed = withRenewals(tx, given, () => context.newId());
+  const request = withUntouched(tx, withPresentContent(tx, renewed, serving), serving);
+  const requestId = request.origin?.requestId;
+  const repeated = releases.find(({ origin }) => requestId && origin?.requestId === requestId);
+  if (repeated)
+    return {
+      release: repeated,
+      isUnchanged: false,
+      warnings: repeated.warnings?.texts ?? [],
+      basis: "",
+    };
+  const [newest] = releases;
+  if (newest !== undefined && isUnderWay(newest)) throw oneAtATime(newest);
+  checkRevision(tx, request);
+
+  const content = withGivenValues(contentOf(request, releases), request);
+  const ids = new Map<string, string>();
+  const idOf = (key: string) => ids.set(key, ids.get(key) ?? context.newId()).get(key) ?? "";
+  const put = (into: Transaction) => putObjects(into, content, { ...context, stack, idOf });
+  const objects = put(tx);
+  const { removals, strays } = otherServices(tx, request, content, releases);
+  const number = (newest?.number ?? 0) + 1;
+  const draft: Release = {
+    ...objects,
+    id: releaseId(stack, number),
+    meta: null,
+    stack,
+    number,
+    origin: content.origin,
+    rollbackTo: content.rollbackTo,
+    steps: [],
+    timeoutMs: request.timeoutMs || defaultTimeoutMs,
+    isLimited: request.isLimited,
+    ...(request.ignoresTraffic && { ignoresTraffic: true }),
+    ...carriedChanges(releases, request, content),
+    state: "RELEASE_DEPLOYING",
+    failure: null,
+    endedAt: null,
+  };
+  const { steps, warnings } = inOrder(
+    serviceSteps(tx, request, content, objects),
+    removals,
+    (tried) => {
+      const trial = context.begin();
+      put(trial);
+      // The checks of a step ask where the other services are heading.
+      trial.create("release", { ...draft, steps: [...tried] });
+      return trySteps(trial, tried, request.isRollback, context);
+    },
+  );
+  const release = { ...draft, steps: withDamage(tx, steps, context.nowMs) };
+  const basis = basisOf(context.begin(), release);
+  if (request.basis !== "" && request.basis !== basis) {
+    throw new ClusterError("OUT_OF_DATE", `stack ${stack} was changed a moment ago; try again`);
+  }
+  if (release.files.some(({ outcome }) => outcome === "changed")) {
+    const trial = context.begin();
+    put(trial);
+    for (const file of release.files) rollOutToOthers(trial, release, file, context.writes);
+  }
+  const specs = steps.flatMap(
+    ({ action, spec, serviceId }) =>
+      (action === "STEP_KEEP" ? tx.get("service", serviceId)?.spec : spec) ?? [],
+  );
+  const removed = removals.map(({ name }) => name);
+  const ofData = checkStackEdit(tx, stack, specs, removed);
+  warnings.push(
+    ...ofData.warnings,
+    ...admitExpiry(tx, given, specs),
+    ...strays.map(
+      (name) => `service ${name} is not part of this release and stays; --prune removes it`,
+    ),
+    ...steps
+      .filter(({ action, wasStopped }) => wasStopped && action === "STEP_KEEP")
+      .map(({ name }) => `service ${name} stays stopped; \`skep stack start\` starts it`),
+    ...(request.isRollback ? encryptionWarnings(tx, content) : []),
+    ...admitInputs(tx, request, release, serving),
+    ...damageWarnings(release.steps),
+    ...formerFilesWarnings(tx, release),
+    ...outsiderWarnings(tx, release, context),
+  );
+  const last = request.origin?.inputs?.basedOn ? serving : newest;
+  const present = last && withRenewedKeys(withInputsOf(last, request), release);
+  if (present !== undefined && changesNothing(release, present)) {
+    if (present !== last) {
+      checkSize(present);
+      tx.update("release", present);
+    }
+    storeChanged(tx, release, context.nowMs);
+    return { release: present, isUnchanged: true, warnings, basis };
+  }
+  const stored =
+    requestId && warnings.length > 0 ? { ...release, warnings: { texts: [...warnings] } } : release;
+  checkSize(stored);
+  assertRelease(tx, stored);
+  tx.create("release", stored);
+  allowPatches(tx, stored);
+  dropSurplus(tx, stack);
+  return { release, isUnchanged: false, warnings, basis, dataChanges: { texts: ofData.changes } };
+}
+
+function allowPatches(tx: Transaction, { steps }: Release): void {
+  const changing = steps.filter(({ action }) => action !== "STEP_KEEP");
+  if (changing.length >= patchedStepsMin && isFeatureAvailable(tx, "release-patches"))
+    recordFeature(tx, "release-patches");
+}
+
+function oneAtATime({ stack, number, origin }: Release): ClusterError {
+  const message = `release ${number} of stack ${stack}, by ${origin?.user}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${stack}\``;
+  return new ClusterError("FAILED_PRECONDITION", message);
+}
+
+// Services are removed last. If a step needs a port or the like, those that may have it go just before that step, so
+// that they still serve while a migration runs.
+function inOrder(
+  services: readonly ReleaseStep[],
+  removals: readonly ReleaseStep[],
+  tryOut: (steps: readonly ReleaseStep[]) => string[],
+): { steps: ReleaseStep[]; warnings: string[] } {
+  const tried = (early: readonly ReleaseStep[], at: number) => {
+    const late = removals.filter((step) => !early.includes(step));
+    const steps = [...services.toSpliced(at, 0, ...early), ...late];
+    return { steps, warnings: tryOut(steps) };
+  };
+  try {
+    return tried([], 0);
+  } catch (error) {
+    if (!isClusterError(error) || removals.length === 0) throw error;
+    const at = services.findIndex(({ name }) => name === error.details["service"]);
+    const reachable = removals.filter(
+      ({ before }) => isRouted(before) || before?.endpoint?.ports.length,
+    );
+    try {
+      return tried(reachable, at);
+    } catch (again) {
+      if (!isClusterError(again)) throw again;
+      return tried(removals, at);
+    }
+  }
+}
+
+// It names the existing objects that the release uses or changes, on which the rights of a deployer were judged.
+function basisOf(before: StoreView, { number, steps, networks }: Release): string {
+  const facts = [
+    number,
+    networks.map(({ id, isNew }) => (isNew ? "" : id)),
+    steps.map(({ name, action, serviceId, spec }) => [
+      name,
+      action,
+      action === "STEP_KEEP" ? 0 : before.get("service", serviceId)?.specVersion?.index,
+      fileTables.map((table) =>
+        filesOf(spec?.task, table).map(([id]) => before.get(table, id)?.id),
+      ),
+    ]),
+  ];
+  return createHash("sha256").update(JSON.stringify(facts)).digest("hex");
+}
+
+function outsiderWarnings(tx: Transaction, release: Release, { writes }: MoveContext): string[] {
+  const own = new Set(release.steps.map(({ serviceId }) => serviceId));
+  const fate = release.isLimited
+    ? "keeps the former content"
+    : "is updated when the release has succeeded";
+  return release.files.flatMap(({ table, name, id, outcome }) => {
+    if (outcome !== "changed") return [];
+    // With no service chosen, this writes nothing and only lists the users.
+    const users = writes.rollOutFile(tx, table as FileTable, id, () => false).kept;
+    return users
+      .filter((user) => !own.has(user.id))
+      .map(
+        ({ spec }) =>
+          `service ${spec?.annotations?.name} also uses the ${table} ${name}, and ${fate}`,
+      );
+  });
+}
+
+// The first deploy after an upgrade brings the same images with keys of the present form, which is no change.
+function withRenewedKeys(stored: Release, wanted: Release): Release {
+  const steps = stored.steps.map((step) => {
+    if (!isFormerBuildKey(step.buildKey)) return step;
+    const { buildKey } = wanted.steps.find(({ name }) => name === step.name) ?? step;
+    return isFormerBuildKey(buildKey) ? step : { ...step, buildKey };
+  });
+  return steps.every((step, at) => step === stored.steps[at]) ? stored : { ...stored, steps };
+}
+
+// A stack that was changed by other means gets a release at a deploy, so that a later rollback returns to what really ran.
+function changesNothing(release: Release, newest: Release): boolean {
+  return (
+    hasSucceeded(newest) &&
+    release.steps.every(({ action }) => action === "STEP_KEEP") &&
+    release.files.every(({ outcome }) => outcome === "unchanged") &&
+    !release.networks.some(({ isNew, getsEncrypted }) => isNew || getsEncrypted) &&
+    (Boolean(release.origin?.inputs?.basedOn) || haveSameContent(release, newest))
+  );
+}
+
+function checkSize(release: Release): void {
+  if (objectCodecs.release.encode(release).length <= releaseBytesMax) return;
+  const message = `the specs and files of stack ${release.stack} are larger than 4 MiB; split it, or use \`skep stack deploy\``;
+  throw new ClusterError("INVALID_ARGUMENT", message);
+}

@@ -1,0 +1,174 @@
+import { isDeepStrictEqual } from "node:util";
+import { ClusterError } from "../../../base/errors.ts";
+import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
+import type { NetworkSpec } from "../../../gen/skep/NetworkSpec.ts";
+import type { Release } from "../../../gen/skep/Release.ts";
+import type { ReleaseOrigin } from "../../../gen/skep/ReleaseOrigin.ts";
+import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { hasSucceeded, stackOfSpec } from "../../../model/releases.ts";
+import { normalService } from "../../../model/specs/normal-form.ts";
+import type { FileTable } from "../stacks/file-versions/references.ts";
+import type { FileSpec } from "../stacks/file-versions/versions.ts";
+import { inputsOf, withFormerInputs } from "../stacks/variables/release-inputs.ts";
+import { conditions } from "./judge-step.ts";
+import { findRelease, noReleases } from "./kept.ts";
+
+const objectsMax = 1_000;
+
+/** A secret or config: with its data, or as a version that the store has. */
+export type FileContent = { readonly table: FileTable; readonly name: string } & (
+  | { readonly spec: FileSpec }
+  | { readonly id: string }
+);
+
+/** What a release shall contain. The specs of its services refer to other objects by name. */
+export interface Content {
+  readonly origin: ReleaseOrigin | null;
+  readonly rollbackTo: number;
+  readonly services: readonly ReleaseStep[];
+  /** In a rollback: the services that ran to their end in the earlier release. */
+  readonly completed: readonly string[];
+  readonly networks: readonly NetworkSpec[];
+  readonly files: readonly FileContent[];
+}
+
+/** Pure: `releases` are those of the stack, newest first. Throws INVALID_ARGUMENT, NOT_FOUND and FAILED_PRECONDITION. */
+export function contentOf(request: CreateReleaseRequest, releases: readonly Release[]): Content {
+  if (request.isRollback) return earlierContent(request, releases);
+  const { networks, secrets, configs } = request;
+  const origin = withFormerInputs(request.origin, releases.find(hasSucceeded));
+  const services = request.services.map((step) => ({ ...step, name: nameOf(step.spec) }));
+  checkObjects(
+    request.stack,
+    "service",
+    services.map(({ spec }) => spec),
+  );
+  checkObjects(request.stack, "network", networks);
+  checkObjects(request.stack, "secret", secrets);
+  checkObjects(request.stack, "config", configs);
+  checkOrder(services);
+  const filesOf = (table: FileTable, specs: readonly FileSpec[]) =>
+    specs.map((spec) => ({ table, name: nameOf(spec), spec }));
+  const files = [...filesOf("secret", secrets), ...filesOf("config", configs)];
+  return { origin, rollbackTo: 0, services, completed: [], networks, files };
+}
+
+/** Pure: whether two releases have the same services, and the same versions of secrets and configs. */
+export function haveSameContent(a: Release, b: Release): boolean {
+  // A restart counts up `forceUpdate`, which is no setting.
+  const settingsOf = (spec: ServiceSpec | null) =>
+    normalService(spec && { ...spec, task: spec.task && { ...spec.task, forceUpdate: 0 } });
+  const comparable = ({ steps, files }: Release) => [
+    new Map(
+      steps
+        .filter(({ spec }) => spec)
+        .map(({ name, spec, dependsOn, buildKey }) => [
+          name,
+          { spec: settingsOf(spec), dependsOn, buildKey },
+        ]),
+    ),
+    new Set(files.map(({ id }) => id)),
+  ];
+  return isDeepStrictEqual(comparable(a), comparable(b));
+}
+
+/**
+ * Pure: without a number, each rollback goes further back. It never returns to a release that one has left, and passes
+ * those that equal the present one, as after a failed deploy that was followed by the former files.
+ */
+function rollbackTarget(
+  { stack, rollbackTo }: Pick<CreateReleaseRequest, "stack" | "rollbackTo">,
+  releases: readonly Release[],
+): Release {
+  if (rollbackTo > 0) {
+    const named = findRelease(releases, stack, rollbackTo);
+    if (hasSucceeded(named)) return named;
+    const message = `release ${rollbackTo} of stack ${stack} has failed; \`skep stack history ${stack}\` shows those that have succeeded`;
+    throw new ClusterError("FAILED_PRECONDITION", message);
+  }
+  if (releases.length === 0) throw noReleases(stack);
+  const good = releases.filter(hasSucceeded);
+  const [present] = good;
+  const found =
+    present &&
+    good.find(
+      (one) =>
+        one.number < (present.rollbackTo || present.number) && !haveSameContent(one, present),
+    );
+  if (found !== undefined) return found;
+  const message = `stack ${stack} keeps no good release from before the present one; see \`skep stack history ${stack}\``;
+  throw new ClusterError("FAILED_PRECONDITION", message);
+}
+
+function earlierContent(request: CreateReleaseRequest, releases: readonly Release[]): Content {
+  const { origin } = request;
+  const earlier = rollbackTarget(request, releases);
+  const following = releases.findLast(({ number }) => number > earlier.number);
+  const names = new Map(earlier.networks.map(({ id, name }) => [id, name]));
+  const { gitCommit = "", files = [], compose = "", place } = earlier.origin ?? {};
+  return {
+    origin: origin && {
+      ...origin,
+      gitCommit,
+      files,
+      compose,
+      ...(place && { place }),
+      ...inputsOf(earlier),
+    },
+    rollbackTo: earlier.rollbackTo || earlier.number,
+    services: earlier.steps.flatMap((step) =>
+      step.spec === null
+        ? []
+        : { ...step, spec: withNetworks(step.spec, (id) => names.get(id) ?? id) },
+    ),
+    completed:
+      following?.steps.flatMap(({ name, hadCompleted }) => (hadCompleted ? name : [])) ?? [],
+    networks: earlier.networks.flatMap(({ spec }) => spec ?? []),
+    files: earlier.files.map(({ table, name, id }) => ({ table: table as FileTable, name, id })),
+  };
+}
+
+/** Pure: the spec with other targets for its networks. */
+export function withNetworks(spec: ServiceSpec, targetOf: (target: string) => string): ServiceSpec {
+  if (spec.task === null) return spec;
+  const networks = spec.task.networks.map((one) => ({ ...one, target: targetOf(one.target) }));
+  return { ...spec, task: { ...spec.task, networks } };
+}
+
+type Named = Parameters<typeof stackOfSpec>[0];
+
+function checkObjects(stack: string, noun: string, specs: readonly Named[]): void {
+  if (specs.length > objectsMax) throw invalid(`a release may have ${objectsMax} ${noun}s at most`);
+  const names = new Set<string>();
+  for (const spec of specs) {
+    const name = nameOf(spec);
+    if (stackOfSpec(spec) !== stack)
+      throw invalid(`${noun} ${name} lacks the label of stack ${stack}`);
+    if (names.has(name.toLowerCase())) throw invalid(`${noun} ${name} is defined twice`);
+    names.add(name.toLowerCase());
+  }
+}
+
+function checkOrder(services: readonly ReleaseStep[]): void {
+  if (services.length === 0) throw invalid("a release needs a service");
+  const earlier = new Set<string>();
+  for (const { name, dependsOn } of services) {
+    for (const { service, condition } of dependsOn) {
+      if (!earlier.has(service))
+        throw invalid(`service ${name} depends on ${service}, which must come before it`);
+      if (!conditions.includes(condition)) {
+        throw invalid(`service ${name}: "${condition}" is not one of ${conditions.join(", ")}`);
+      }
+    }
+    earlier.add(name);
+  }
+}
+
+function nameOf(spec: Named): string {
+  return spec?.annotations?.name ?? "";
+}
+
+function invalid(message: string): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", message);
+}

@@ -1,0 +1,52 @@
+import type { Release } from "../../../gen/skep/Release.ts";
+import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
+import { hasEnded, isUnassigned } from "../../../manager/orchestrator/task-facts.ts";
+import { wantedPathsOf } from "../../../model/handover/storages.ts";
+import { hasSucceeded, releasesOf } from "../../../model/releases.ts";
+import { isJob } from "../../../model/service-mode.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { judgeService } from "../standing/judge-service.ts";
+import { lastRunOf } from "./last-run.ts";
+
+// A database sets itself up at its first start. Many applications exit until it has, and many databases never finish a
+// setup that was interrupted.
+
+/** How long a server may take for that once it runs. Without a health check, nothing tells when it is done. */
+const setupMs = 120_000;
+
+/** Pure: until when the tasks of a new service may keep exiting, because another one may still be setting itself up. */
+export function patientUntilMs(
+  view: StoreView,
+  release: Release,
+  step: ReleaseStep,
+  nowMs: number,
+): number {
+  if (step.action !== "STEP_CREATE") return 0;
+  const isFirst = isFirstDeploy(view, release);
+  const times = release.steps.map((other) => {
+    const service =
+      other === step || isJob(other) ? undefined : view.get("service", other.serviceId);
+    const isNewWithData = other.action === "STEP_CREATE" && wantedPathsOf(other.spec).length > 0;
+    if (service === undefined || !(isFirst || isNewWithData)) return 0;
+    const { hasCrashed, ready, wanted, upAtMs, quietSinceMs } = judgeService(view, service, nowMs);
+    if (hasCrashed) return 0;
+    if (ready < wanted) return Math.min(nowMs, quietSinceMs) + release.timeoutMs;
+    return upAtMs + Math.min(setupMs, release.timeoutMs);
+  });
+  return Math.max(...times);
+}
+
+/** Pure: whether a service stays after the failure of a first deploy, because it may be setting up its data. */
+export function staysForSetup(view: StoreView, release: Release, step: ReleaseStep): boolean {
+  if (isJob(step) || wantedPathsOf(step.spec).length === 0 || !isFirstDeploy(view, release))
+    return false;
+  // It must not keep the data or the port of a service that goes back.
+  if (release.steps.some(({ before }) => before !== null)) return false;
+  const service = view.get("service", step.serviceId);
+  if (service === undefined || lastRunOf(view, service).hasCrashed) return false;
+  return view.tasksOfService(service.id).some((task) => !isUnassigned(task) && !hasEnded(task));
+}
+
+function isFirstDeploy(view: StoreView, { stack }: Release): boolean {
+  return !releasesOf(view, stack).some(hasSucceeded);
+}

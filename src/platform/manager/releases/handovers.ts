@@ -1,0 +1,53 @@
+import type { Release } from "../../../gen/skep/Release.ts";
+import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { isBarred } from "../../../model/handover/bars.ts";
+import { wantedPathsOf } from "../../../model/handover/storages.ts";
+import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import { type Goals, gainedPaths, takeOver } from "../data/handover/take-over.ts";
+import { assertHandedOver } from "./invariants.ts";
+import { serviceOf } from "./judge-step.ts";
+
+/** Pure: the specs that the steps lead to. */
+export function goalsAhead(steps: readonly ReleaseStep[]): Goals {
+  const changing = steps.filter(({ action }) => action !== "STEP_KEEP");
+  return new Map(changing.map(({ serviceId, spec }) => [serviceId, spec]));
+}
+
+/** Pure: the specs that a failed release goes back to. */
+export function goalsBack(steps: readonly ReleaseStep[]): Goals {
+  const begun = steps.filter(({ begunAt }) => begunAt !== null);
+  return new Map(begun.map((step) => [step.serviceId, step.wasBarred ? null : step.before]));
+}
+
+/**
+ * Must precede each write of a spec: gets the spec's data from the services that give it up on their way to the goals.
+ * Returns the service of the step as it is then.
+ */
+export function handOverTo(
+  tx: Transaction,
+  step: ReleaseStep,
+  spec: ServiceSpec | null,
+  goals: Goals,
+): Service | undefined {
+  const service = serviceOf(tx, step);
+  const paths = gainedPaths(service, spec);
+  const taken = takeOver(tx, { id: "", ...service, spec }, paths, goals);
+  if (service !== undefined && taken.handover) tx.update("service", { ...service, ...taken });
+  assertHandedOver(tx, { id: step.serviceId, spec }, paths, goals);
+  return serviceOf(tx, step);
+}
+
+/** Pure: a step whose service was stopped for a handover before its turn, and must run again as the release is undone. */
+export function stoppedEarly(view: StoreView, { steps }: Release): ReleaseStep | undefined {
+  return steps.find((step) => {
+    const service = step.undoneAt || step.wasBarred ? undefined : serviceOf(view, step);
+    return service !== undefined && isStoppedByBar(service);
+  });
+}
+
+/** Whether the service would run, had it not yielded its data. */
+export function isStoppedByBar(service: Service): boolean {
+  return isBarred(service) && wantedPathsOf(service.spec).length > 0;
+}

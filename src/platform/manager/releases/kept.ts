@@ -1,0 +1,71 @@
+import { ClusterError } from "../../../base/errors.ts";
+import type { Release } from "../../../gen/skep/Release.ts";
+import { servicesThatNeed } from "../../../manager/orchestrator/needed-objects.ts";
+import { hasSucceeded, releasesOf, stackOfSpec } from "../../../model/releases.ts";
+import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import { checkNotForRepository } from "../data/repository/spec.ts";
+import { isHeld } from "../stacks/file-versions/holders.ts";
+import { type FileTable, usesFile } from "../stacks/file-versions/references.ts";
+import { servicesRouting } from "../stacks/file-versions/route-files.ts";
+
+/** The most releases of a stack. The oldest are dropped, but failed deploys never push out the last good ones. */
+const releasesMax = 10;
+const goodKept = 3;
+
+/** Pure: those of a stack's releases (newest first) that are too many. */
+function surplusOf(releases: readonly Release[]): Release[] {
+  const good = releases.filter(hasSucceeded).slice(0, goodKept);
+  return releases.filter((one) => !good.includes(one)).slice(releasesMax - good.length);
+}
+
+/** Removes the releases that are too many, and the secrets and configs that only they have defined. */
+export function dropSurplus(tx: Transaction, stack: string): void {
+  const dropped = surplusOf(releasesOf(tx, stack));
+  for (const { id } of dropped) tx.remove("release", id);
+  for (const { id, ...file } of dropped.flatMap(({ files }) => files)) {
+    const table = file.table as FileTable;
+    if (isLeftOver(tx, stack, table, id)) tx.remove(table, id);
+  }
+}
+
+/** Throws NOT_FOUND with the numbers that are kept. */
+export function findRelease(releases: readonly Release[], stack: string, number: number): Release {
+  const found = releases.find((release) => release.number === number);
+  if (found !== undefined) return found;
+  const [newest] = releases;
+  if (newest === undefined) throw noReleases(stack);
+  const fate = number < newest.number ? "is no longer kept" : "does not exist";
+  const kept = releases.map((release) => release.number).toReversed();
+  const message = `release ${number} of stack ${stack} ${fate}; the kept ones are ${kept.join(", ")}`;
+  throw new ClusterError("NOT_FOUND", message);
+}
+
+export function noReleases(stack: string): ClusterError {
+  return new ClusterError(
+    "NOT_FOUND",
+    `stack ${stack} has no releases; \`skep deploy\` makes them`,
+  );
+}
+
+/** Whether all objects of a stack have been removed, as by `docker stack rm`. */
+export function isStackGone(view: StoreView, stack: string): boolean {
+  return (["service", "network", "secret", "config"] as const).every((table) =>
+    [...view.all(table)].every(({ spec }) => stackOfSpec(spec) !== stack),
+  );
+}
+
+// Earlier versions have a collector of their own.
+function isLeftOver(view: StoreView, stack: string, table: FileTable, id: string): boolean {
+  const file = view.get(table, id);
+  if (file === undefined || file.superseded || stackOfSpec(file.spec) !== stack) return false;
+  if (isHeld(view, table, id)) return false;
+  if (servicesThatNeed(view, [], (spec) => usesFile(spec, table, id)).length > 0) return false;
+  const name = file.spec?.annotations?.name ?? "";
+  if (servicesRouting(view, { kind: table, name }).length > 0) return false;
+  try {
+    if (table === "secret") checkNotForRepository(view, name);
+    return true;
+  } catch {
+    return false;
+  }
+}

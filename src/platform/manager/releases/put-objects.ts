@@ -1,0 +1,167 @@
+import { hasOwnEncryption } from "../../../api/syntax/network-settings.ts";
+import { buildFilesName } from "../../../api/syntax/project-files/path-names.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import type { Network } from "../../../gen/skep/Network.ts";
+import type { NetworkSpec } from "../../../gen/skep/NetworkSpec.ts";
+import type { ReleaseFile } from "../../../gen/skep/ReleaseFile.ts";
+import type { ReleaseNetwork } from "../../../gen/skep/ReleaseNetwork.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { tryResolve } from "../../../manager/common/resolve.ts";
+import { subjectOf, switchNetwork } from "../../../manager/encryption/switch-encryption.ts";
+import { isEncrypted } from "../../../model/networks/encrypted-network.ts";
+import { hostNetwork } from "../../../model/networks/host-network.ts";
+import { stackOfSpec } from "../../../model/releases.ts";
+import { filesOfRoutes } from "../../../model/routes/route-options.ts";
+import { routesOf } from "../../../model/routes/service-routes.ts";
+import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import { filesOf, fileTables, withFileIds } from "../stacks/file-versions/references.ts";
+import { makeCurrent, putVersion } from "../stacks/file-versions/versions.ts";
+import { type Content, type FileContent, withNetworks } from "./content.ts";
+import type { Writes } from "./writes.ts";
+
+export interface PutContext {
+  readonly stack: string;
+  readonly writes: Writes;
+  readonly nowMs: number;
+  /** Gives the same id whenever it gets the same key, so that a trial has the ids of the real thing. */
+  idOf(key: string): string;
+}
+
+/** What the services of a release need. */
+export interface Objects {
+  readonly networks: ReleaseNetwork[];
+  readonly files: ReleaseFile[];
+}
+
+/** Creates the missing networks, and makes the content of secrets and configs the current one. No service changes. */
+export function putObjects(tx: Transaction, content: Content, context: PutContext): Objects {
+  const { stack, writes, idOf } = context;
+  const networks = new Map<string, ReleaseNetwork>();
+  for (const spec of content.networks) {
+    const name = spec.annotations?.name ?? "";
+    const present = tx.byName("network", name);
+    const id = present?.id ?? idOf(`network/${name}`);
+    if (present === undefined) writes.createNetwork(tx, id, spec);
+    else encryptIfAsked(tx, present, spec, stack);
+    // As with `stack deploy`, a network that exists keeps all its other settings.
+    const kept = present === undefined ? spec : (tx.get("network", id)?.spec ?? null);
+    networks.set(id, {
+      id,
+      name,
+      spec: stackOfSpec(kept) === stack ? kept : null,
+      isNew: !present,
+      ...(present &&
+        !isEncrypted(present) &&
+        isEncrypted({ spec: kept }) && { getsEncrypted: true }),
+    });
+  }
+  for (const { target } of content.services.flatMap(({ spec }) => spec?.task?.networks ?? [])) {
+    const found = target === hostNetwork ? undefined : tryResolve(tx, "network", target);
+    if (found === undefined || networks.has(found.id)) continue;
+    const name = found.spec?.annotations?.name ?? "";
+    networks.set(found.id, { id: found.id, name, spec: null, isNew: false });
+  }
+  const files = content.files.map((file) => putFile(tx, file, context));
+  files.push(...undefinedFiles(tx, content, stack));
+  return { networks: [...networks.values()], files };
+}
+
+// No release turns encryption off, not even a rollback.
+function encryptIfAsked(tx: Transaction, present: Network, spec: NetworkSpec, stack: string): void {
+  if (!hasOwnEncryption(spec.driver?.options) || hasOwnEncryption(present.spec?.driver?.options))
+    return;
+  if (stackOfSpec(present.spec) === stack) switchNetwork(tx, present, true);
+  else if (!isEncrypted(present)) {
+    const message = `${subjectOf(present)} is not encrypted, and does not belong to the stack ${stack}; run \`skep network update --encrypted ${spec.annotations?.name}\` first`;
+    throw new ClusterError("FAILED_PRECONDITION", message);
+  }
+}
+
+/** Pure: names the networks that stay encrypted, although the content does not ask for that. */
+export function encryptionWarnings(view: StoreView, { networks }: Content): string[] {
+  return networks.flatMap(({ annotations, driver }) => {
+    const name = annotations?.name ?? "";
+    const stays = hasOwnEncryption(view.byName("network", name)?.spec?.driver?.options);
+    return stays && !hasOwnEncryption(driver?.options) ? `network ${name} stays encrypted` : [];
+  });
+}
+
+// The console's editor calls the stack's own secrets external, because it cannot know their data. A rollback must still
+// find the versions that the release had.
+function undefinedFiles(
+  view: StoreView,
+  { services, files }: Content,
+  stack: string,
+): ReleaseFile[] {
+  const ofRoutes = filesOfRoutes(
+    services.flatMap(({ spec }) => routesOf(spec?.annotations?.labels)),
+  );
+  return fileTables.flatMap((table) => {
+    const defined = files.flatMap((file) => (file.table === table ? file.name.toLowerCase() : []));
+    const used = services.flatMap(({ spec }) => filesOf(spec?.task, table).map(([, name]) => name));
+    used.push(...ofRoutes.flatMap(({ kind, name }) => (kind === table ? name : [])));
+    if (table === "secret") used.push(buildFilesName(stack));
+    return [...new Set(used)].flatMap((name) => {
+      const current = defined.includes(name.toLowerCase()) ? undefined : view.byName(table, name);
+      if (current === undefined || stackOfSpec(current.spec) !== stack) return [];
+      return { table, name, id: current.id, outcome: "unchanged", beforeId: "" };
+    });
+  });
+}
+
+/**
+ * Pure: the spec with the ids of the release's own objects, and with the current versions of all others. A spec that
+ * `hasRun` keeps its versions of the own ones: a service that a deploy has left out may have older ones than the rest.
+ */
+export function withObjectIds(
+  view: StoreView,
+  spec: ServiceSpec,
+  { files }: Objects,
+  hasRun: boolean,
+): ServiceSpec {
+  let bound = withNetworks(spec, (target) =>
+    target === hostNetwork ? target : (tryResolve(view, "network", target)?.id ?? target),
+  );
+  for (const table of fileTables) {
+    bound = withFileIds(bound, table, ([given, name]) => {
+      const isOwn = (file: ReleaseFile) =>
+        file.table === table && file.name.toLowerCase() === name.toLowerCase();
+      if (hasRun && files.some(isOwn) && view.get(table, given)) return given;
+      return files.find(isOwn)?.id ?? view.byName(table, name)?.id ?? given;
+    });
+  }
+  return bound;
+}
+
+/** Throws FAILED_PRECONDITION if a name belongs to an object outside the stack. */
+export function checkOwner(
+  stack: string,
+  noun: string,
+  spec: Parameters<typeof stackOfSpec>[0],
+): void {
+  if (!spec || stackOfSpec(spec) === stack) return;
+  const owner = stackOfSpec(spec) === "" ? "no stack" : `the stack ${stackOfSpec(spec)}`;
+  const way =
+    noun === "service" ? "remove it, or rename yours" : "declare it as external, or rename yours";
+  const message = `${noun} ${spec.annotations?.name} exists and belongs to ${owner}; ${way}`;
+  throw new ClusterError("FAILED_PRECONDITION", message);
+}
+
+function putFile(tx: Transaction, file: FileContent, context: PutContext): ReleaseFile {
+  const { table, name } = file;
+  const { stack, nowMs, idOf } = context;
+  const current = tx.byName(table, name);
+  checkOwner(stack, table, current?.spec);
+  const result = (id: string, outcome: string): ReleaseFile => {
+    const beforeId = outcome === "changed" ? (current?.id ?? "") : "";
+    return { table, name, id, outcome, beforeId };
+  };
+  if ("spec" in file) {
+    const newId = () => idOf(`${table}/${name}`);
+    const { id, outcome } = putVersion(tx, table, file.spec, { nowMs, newId });
+    return result(id, outcome);
+  }
+  // A version that a user has removed matters only if a service uses it, and then that service is refused.
+  const isChanged = tx.get(table, file.id) !== undefined && makeCurrent(tx, table, file.id, nowMs);
+  return result(file.id, isChanged ? "changed" : "unchanged");
+}

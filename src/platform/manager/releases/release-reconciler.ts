@@ -1,0 +1,74 @@
+import { isUnderWay, releasesOf, stackOfSpec } from "../../../model/releases.ts";
+import { timestampMs } from "../../../model/time.ts";
+import type { StoreEvent } from "../../../store/objects.ts";
+import type { Decision, Reconciler } from "../../../store/reconcile-loop.ts";
+import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import { applyMove } from "./apply-move.ts";
+import { isStackGone } from "./kept.ts";
+import { nextMove } from "./next-move.ts";
+import { checkRoutes, nextLookMs, probeOnly, type RouteAnswers } from "./route-checks.ts";
+import type { Writes } from "./writes.ts";
+
+/** A first deploy that fails may leave no object, and its client must still find the release. */
+const keptWithoutStackMs = 60_000;
+
+/** Drives the releases that are under way, and forgets those of removed stacks. Its keys are the names of stacks. */
+export function releaseReconciler(writes: Writes, answers?: RouteAnswers): Reconciler {
+  // The many events of tasks concern only these stacks.
+  const busy = new Set<string>();
+  return {
+    name: "releases",
+    keysOf(event, view) {
+      if (view.count("release") === 0) return [];
+      const stack = stackOfEvent(event);
+      const mayBeLast = event.kind === "remove" && event.table !== "task";
+      const concerns = event.table === "release" || mayBeLast || busy.has(stack);
+      return stack !== "" && concerns ? [stack] : [];
+    },
+    allKeys: (view) => new Set([...view.all("release")].map(({ stack }) => stack)),
+    reconcile(view, stack, context) {
+      const [release] = releasesOf(view, stack);
+      if (release === undefined || !isUnderWay(release)) {
+        busy.delete(stack);
+        return forget(view, stack, context.nowMs);
+      }
+      busy.add(stack);
+      const check = answers && checkRoutes({ view, release, answers, nowMs: context.nowMs });
+      if (check !== undefined) return check;
+      const move = nextMove(release, view, context.nowMs);
+      if (move.kind === "wait") {
+        const wakeAtMs = Math.min(move.untilMs, nextLookMs(release, context.nowMs));
+        return { changes: [], ...(Number.isFinite(wakeAtMs) && { wakeAtMs }) };
+      }
+      const change = (tx: Transaction) => {
+        applyMove(tx, release, move, { ...context, writes });
+        if (move.kind === "end") for (const stop of probeOnly(tx, release, [])) stop(tx);
+      };
+      // Steps that wait for nothing share an entry of the log.
+      return { changes: [change], ...(move.kind !== "end" && { alsoDecide: [stack] }) };
+    },
+  };
+}
+
+function forget(view: StoreView, stack: string, nowMs: number): Decision {
+  const releases = releasesOf(view, stack);
+  if (releases[0] === undefined || !isStackGone(view, stack)) return { changes: [] };
+  const wakeAtMs = timestampMs(releases[0].endedAt) + keptWithoutStackMs;
+  if (nowMs < wakeAtMs) return { changes: [], wakeAtMs };
+  return {
+    changes: releases.map(
+      ({ id }) =>
+        (tx) =>
+          tx.remove("release", id),
+    ),
+  };
+}
+
+function stackOfEvent(event: StoreEvent): string {
+  if (event.table === "release") return event.object.stack;
+  if (event.table === "task") return stackOfSpec({ annotations: event.object.serviceAnnotations });
+  const { table } = event;
+  const isOfStack =
+    table === "service" || table === "network" || table === "secret" || table === "config";
+  return isOfStack ? stackOfSpec(event.object.spec) : "";
+}

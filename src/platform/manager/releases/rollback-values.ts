@@ -1,0 +1,47 @@
+import { ClusterError } from "../../../base/errors.ts";
+import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
+import { stackOfSpec } from "../../../model/releases.ts";
+import { fileTables, withFileIds } from "../stacks/file-versions/references.ts";
+import type { FileSpec } from "../stacks/file-versions/versions.ts";
+import type { Content } from "./content.ts";
+
+/** Pure: the content of a rollback, with the specs and files into which its client has filled today's variables. */
+export function withGivenValues(content: Content, request: CreateReleaseRequest): Content {
+  const { inputs, compose = "" } = request.origin ?? {};
+  if (!request.isRollback || !inputs) return content;
+  const named = <T extends Parameters<typeof stackOfSpec>[0]>(
+    specs: readonly T[],
+    name: string,
+  ) => {
+    const found = specs.find((spec) => spec?.annotations?.name === name);
+    if (!found || stackOfSpec(found) === request.stack) return found;
+    throw new ClusterError("INVALID_ARGUMENT", `${name} lacks the label of stack ${request.stack}`);
+  };
+  const specs = request.services.map(({ spec }) => spec);
+  return {
+    ...content,
+    origin: content.origin && { ...content.origin, inputs, compose },
+    services: content.services.map((step) => {
+      const given = named(specs, step.name);
+      if (!given) return step;
+      // Without its ID, a reference gets the new version.
+      const spec = fileTables.reduce(
+        (one, table) =>
+          withFileIds(one, table, ([id, name]) =>
+            named<FileSpec>(request[`${table}s`], name) ? "" : id,
+          ),
+        given,
+      );
+      return {
+        ...step,
+        spec,
+        buildKey: spec.task?.container?.image === step.image ? step.buildKey : "",
+      };
+    }),
+    files: content.files.map((file) => {
+      const { table, name } = file;
+      const spec = named<FileSpec>(request[`${table}s`], name);
+      return spec ? { table, name, spec } : file;
+    }),
+  };
+}

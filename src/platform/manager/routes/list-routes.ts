@@ -1,0 +1,49 @@
+import { routeName } from "../../../api/syntax/routes/route-text.ts";
+import type { ListedRoute } from "../../../gen/skep/ListedRoute.ts";
+import type { ListRoutesResponse } from "../../../gen/skep/ListRoutesResponse.ts";
+import { certificateState } from "../../../model/certificates/certificate-state.ts";
+import { isServing } from "../../../model/networks/endpoint-assignments.ts";
+import { maintenanceOf } from "../../../model/routes/maintenance.ts";
+import { rankRoutes } from "../../../model/routes/routes-in-force.ts";
+import { portOnTask, routedPorts } from "../../../model/routes/service-routes.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { optionProblems } from "./check-options.ts";
+import { routeItem } from "./route-items.ts";
+import { listProxies, proxyWarnings } from "./route-warnings.ts";
+
+/** Pure: all routes by name, with the tasks and the nodes that serve them. */
+export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
+  const services = [...view.all("service")].flatMap((service) => routeItem(view, service) ?? []);
+  if (services.length === 0) return { routes: [], proxies: [], warnings: [] };
+  const portsOfTasks = new Map(
+    services.map(({ id }) => [
+      id,
+      view
+        .tasksOfService(id)
+        .filter(isServing)
+        .map(({ serviceAnnotations }) => routedPorts(serviceAnnotations?.labels)),
+    ]),
+  );
+  const acme = view.cluster()?.acme;
+  const ranked = rankRoutes(services);
+  const problems = optionProblems(view, ranked);
+  const routes = ranked.map(
+    ({ route, service, lostTo }): ListedRoute => ({
+      route,
+      serviceId: service.id,
+      serviceName: service.serviceName,
+      stack: service.stack,
+      certificate: certificateState(view.get("certificate", route.host), acme, nowMs),
+      servingTasks: (portsOfTasks.get(service.id) ?? []).filter(
+        (ports) => portOnTask(route.port, ports, service) !== undefined,
+      ).length,
+      problem: lostTo
+        ? `the older service ${lostTo.serviceName} has this route or its host`
+        : (problems.get(route) ?? ""),
+      ...(maintenanceOf(view.cluster(), route.host, service.stack) && { isInMaintenance: true }),
+    }),
+  );
+  const nameOf = ({ route }: ListedRoute) => (route ? routeName(route) : "");
+  routes.sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : Number(nameOf(a) > nameOf(b))));
+  return { routes, proxies: listProxies(view), warnings: proxyWarnings(view) };
+}

@@ -1,0 +1,65 @@
+import { readPage } from "../../../api/syntax/routes/route-files.ts";
+import { readSubnet, refusal } from "../../../api/syntax/routes/route-text.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import type { Maintenance } from "../../../gen/skep/Maintenance.ts";
+import type { SetMaintenanceRequest } from "../../../gen/skep/SetMaintenanceRequest.ts";
+import { requireFeature } from "../../../model/features/availability.ts";
+import { stackOfSpec } from "../../../model/releases.ts";
+import { invalid } from "../../../model/validate/common-checks.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { RoutedHosts } from "../certificates/routed-hosts.ts";
+import { requireOfProxies } from "./check-options.ts";
+
+/** They stand in one line of HAProxy's configuration, which has at most 64 words. */
+const subnetsMax = 20;
+/** The list is part of the cluster's object. Beyond this, hosts without a route are dropped, and then requests refused. */
+const listBytesMax = 256 * 1024;
+
+/** Pure: the sites in maintenance after the request. Throws a ClusterError that says why it cannot be. */
+export function planMaintenance(view: StoreView, request: SetMaintenanceRequest): Maintenance[] {
+  const present = view.cluster()?.maintenance?.sites ?? [];
+  const routed = new RoutedHosts().all(view);
+  const hosts = new Set(request.hosts.map((host) => host.toLowerCase()));
+  if (hosts.size === 0) throw invalid("maintenance", "name at least one host");
+  for (const host of hosts) {
+    if (routed.has(host) || (!request.isOn && present.some((one) => one.host === host))) continue;
+    const text = `no route has the host ${JSON.stringify(host.slice(0, 253))}: give one of "skep route ls", without a path`;
+    throw new ClusterError("NOT_FOUND", text);
+  }
+  const others = present.filter(({ host }) => !hosts.has(host));
+  if (!request.isOn) return others;
+  requireFeature(view, "route-options", "maintenance");
+  requireOfProxies(view, "maintenance");
+  const page = request.page === "" ? "" : readPage(Buffer.from(request.page), "--page");
+  const allowed = subnetsOf(request.allowed);
+  const added = [...hosts].map((host) => ({
+    host,
+    stack: stackOfSpec(routed.get(host)?.spec),
+    page,
+    allowed,
+  }));
+  const all = [...others, ...added];
+  const fitting = [all, all.filter(({ host }) => routed.has(host))].find(fits);
+  if (fitting !== undefined) return fitting;
+  throw invalid(
+    "maintenance",
+    `all hosts and their pages may have ${listBytesMax / 1024} KiB: leave out --page, and give the routes an error-page`,
+  );
+}
+
+function fits(sites: readonly Maintenance[]): boolean {
+  let bytes = 0;
+  return sites.every((site) => {
+    bytes += Buffer.byteLength(JSON.stringify(site));
+    return bytes <= listBytesMax;
+  });
+}
+
+function subnetsOf(texts: readonly string[]): string[] {
+  if (texts.length > subnetsMax) throw invalid("--allow", `give at most ${subnetsMax} subnets`);
+  return texts.map((text) => {
+    const subnet = readSubnet(text);
+    if (subnet !== undefined) return subnet;
+    throw refusal("--allow", text, "give an address or a subnet, such as 10.0.0.0/8");
+  });
+}

@@ -1,0 +1,61 @@
+import { createHash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
+import { readLogins, readPage } from "../../../api/syntax/routes/route-files.ts";
+import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
+import type { RouteExtras } from "../../../gen/skep/RouteExtras.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import { maintenanceOf } from "../../../model/routes/maintenance.ts";
+import { filesOfRoutes, masked, needsMask } from "../../../model/routes/route-options.ts";
+import type { StoreEvent } from "../../../store/objects.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { isSameFile, routeFileProblem } from "../stacks/file-versions/route-files.ts";
+import { routeItem } from "./route-items.ts";
+
+/** Pure: a service's `routeItem` with its logins, pages and maintenance, as the proxies get it. */
+export function routeAssignment(view: StoreView, service: Service): RouteAssignment | undefined {
+  const item = routeItem(view, service);
+  if (item === undefined) return undefined;
+  const hosts = [...new Set(item.routes.map(({ host }) => host))];
+  const maintenance = hosts.flatMap(
+    (host) => maintenanceOf(view.cluster(), host, item.stack) ?? [],
+  );
+  const routes = item.routes.map((route) =>
+    needsMask(route) || maintenance.some(({ host }) => host === route.host) ? masked(route) : route,
+  );
+  const files = filesOfRoutes(routes).filter((file) => routeFileProblem(view, file) === "");
+  if (files.length + maintenance.length === 0) return { ...item, routes };
+  const extras: RouteExtras = { logins: [], pages: [], maintenance };
+  for (const { kind, name } of files) {
+    const { id: salt = "", spec } = view.byName(kind, name) ?? {};
+    if (!spec) continue;
+    if (kind === "config") extras.pages.push({ config: name, html: readPage(spec.data, name) });
+    else
+      extras.logins.push({ secret: name, salt, users: usersOf(readLogins(spec.data, name), salt) });
+  }
+  return { ...item, routes, extras };
+}
+
+/** Pure: the ids of those assignments that an event of a secret, a config or the cluster may change. */
+export function routesConcerned(
+  event: StoreEvent,
+  items: ReadonlyMap<string, RouteAssignment>,
+): string[] {
+  if (event.table === "cluster") {
+    return isDeepStrictEqual(event.object.maintenance, event.previous?.maintenance)
+      ? []
+      : [...items.keys()];
+  }
+  if (event.table !== "secret" && event.table !== "config") return [];
+  const file = { kind: event.table, name: event.object.spec?.annotations?.name ?? "" };
+  return [...items.values()].flatMap(({ id, routes }) =>
+    filesOfRoutes(routes).some((one) => isSameFile(one, file)) ? id : [],
+  );
+}
+
+function usersOf(lines: readonly string[], salt: string): Record<string, string> {
+  const entries = lines.map((line) => {
+    const hash = createHash("sha256").update(`${Buffer.from(line).toString("base64")}:${salt}`);
+    return [hash.digest("hex").toUpperCase(), line.slice(0, line.indexOf(":"))];
+  });
+  return Object.fromEntries(entries);
+}

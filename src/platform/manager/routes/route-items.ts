@@ -1,0 +1,58 @@
+import { hasAccessLog } from "../../../api/syntax/routes/access-log.ts";
+import type { CertificateAssignment } from "../../../gen/skep/CertificateAssignment.ts";
+import type { Node } from "../../../gen/skep/Node.ts";
+import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
+import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import { routeWeights } from "../../../manager/orchestrator/judging/weights.ts";
+import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
+import { hasFeature } from "../../../model/features/features.ts";
+import { stackOfSpec } from "../../../model/releases.ts";
+import { isProxyNode, proxySettingsOf } from "../../../model/routes/proxy-nodes.ts";
+import { formerPortsOf, routesOf } from "../../../model/routes/service-routes.ts";
+import { timestampMs } from "../../../model/time.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+
+/** The routes of a service, to which `routeAssignment` adds for the proxies; undefined if it has none. */
+export function routeItem(view: StoreView, service: Service): RouteAssignment | undefined {
+  const { id, meta, spec, pendingDelete } = service;
+  const routes = pendingDelete ? [] : routesOf(spec?.annotations?.labels);
+  if (routes.length === 0) return undefined;
+  return {
+    id,
+    serviceName: spec?.annotations?.name ?? "",
+    stack: stackOfSpec(spec),
+    createdMs: Math.floor(timestampMs(meta?.createdAt ?? null)),
+    routes: [...routes],
+    formerPorts: formerPortsOf(routes, service.previousSpec),
+    weights: routeWeights(service, view.tasksOfService(id), nodesOf(view)),
+    ...(hasAccessLog(spec?.annotations?.labels) && { hasAccessLog: true }),
+  };
+}
+
+export function proxyItem(view: StoreView): ProxyAssignment {
+  const cluster = view.cluster();
+  const { proxyProtocolFrom, trustedProxies, headerBytesMax } = proxySettingsOf(cluster?.spec);
+  return {
+    id: "proxy",
+    proxyProtocolFrom,
+    trustedProxies,
+    headerBytesMax,
+    acmeThumbprint: cluster?.acme?.thumbprint ?? "",
+  };
+}
+
+/** Undefined if the host has no certificate to serve. */
+export function certificateItem(view: StoreView, host: string): CertificateAssignment | undefined {
+  const served = view.get("certificate", host)?.served;
+  return served ? { id: host, chain: served.chain, key: served.key } : undefined;
+}
+
+/** Whether the node gets these assignments. An older version would fail on them. */
+export function getsRoutes(view: StoreView, node: Node | undefined): boolean {
+  return (
+    node !== undefined &&
+    hasFeature(node.description, "routes") &&
+    isProxyNode(node, proxySettingsOf(view.cluster()?.spec))
+  );
+}

@@ -1,0 +1,148 @@
+import { routeName } from "../../../api/syntax/routes/route-text.ts";
+import type { ListedProxy } from "../../../gen/skep/ListedProxy.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { type Feature, hasFeature } from "../../../model/features/features.ts";
+import { stopsAllAtOnce } from "../../../model/networks/proxy-gap.ts";
+import {
+  hasNewerSettings,
+  isProxyNode,
+  proxySettingsOf,
+} from "../../../model/routes/proxy-nodes.ts";
+import { hasNewerOptions, limitOptionsOf } from "../../../model/routes/route-options.ts";
+import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
+import { sameTaskSpec } from "../../../model/specs/same-specs.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { lostOptionWarnings } from "./lost-options.ts";
+
+/** A warning names this many nodes, and counts the others. */
+const namedMax = 5;
+const tooOld = { ports: [], problems: ["this version of Skep has no routes: upgrade it"] };
+const lacksBounds = "this version of Skep does not measure its requests for slow=: upgrade it";
+const lacksSettings =
+  "this version of Skep ignores --route-trusted-proxies and --route-max-header-size: upgrade it";
+const lacksLimits =
+  "this version of Skep ignores rate and compress, and answers 403 to all clients of a route with deny: upgrade it";
+const lacksOptions =
+  "this version of Skep ignores hsts, http2 and error-page, and answers 403 in place of a login, redirect, strip or maintenance: upgrade it";
+
+/** The nodes that should run the proxy. The status of one that has not reported yet is null. */
+export function listProxies(view: StoreView): ListedProxy[] {
+  const settings = proxySettingsOf(view.cluster()?.spec);
+  return [...view.all("node")]
+    .filter((node) => node.status?.state !== "DOWN" && isProxyNode(node, settings))
+    .flatMap(({ id, description }) => {
+      if (description === null) return [];
+      const status = hasFeature(description, "routes") ? (description.proxy ?? null) : tooOld;
+      return { nodeId: id, hostname: description.hostname || id, status };
+    })
+    .sort((a, b) => a.hostname.localeCompare(b.hostname, "en", { numeric: true }));
+}
+
+/** Pure: what keeps nodes from serving the routes. Nodes with the same problem share a warning. */
+export function proxyWarnings(view: StoreView): string[] {
+  const proxies = listProxies(view);
+  const selector = proxySettingsOf(view.cluster()?.spec).nodes;
+  if (proxies.length === 0 && selector !== undefined) {
+    const label = `${selector.key}=${selector.value ?? "true"}`;
+    return [
+      `no node serves routes, because none that is up has the label of --route-nodes: run skep node update --label-add ${label} NODE`,
+    ];
+  }
+  const nodesOf = new Map<string, string[]>();
+  for (const { nodeId, hostname, status } of proxies) {
+    const lacks = (feature: Feature) =>
+      status !== tooOld && !hasFeature(view.get("node", nodeId)?.description ?? null, feature);
+    for (const problem of [
+      ...(status?.problems ?? []),
+      ...(lacks("route-options") && usesOptions(view) ? [lacksOptions] : []),
+      ...(lacks("route-limits") && usesLimits(view) ? [lacksLimits] : []),
+      ...(lacks("route-latency") && usesBounds(view) ? [lacksBounds] : []),
+      ...(lacks("proxy-settings") && hasNewerSettings(view.cluster()?.spec) ? [lacksSettings] : []),
+    ]) {
+      const names = nodesOf.get(problem) ?? [];
+      names.push(hostname);
+      nodesOf.set(problem, names);
+    }
+  }
+  return [...nodesOf].map(([problem, names]) => `routes on ${someOf(names)}: ${problem}`);
+}
+
+/** Pure: warnings about the routes of a spec that replaces `before`. */
+export function routeWarnings(
+  view: StoreView,
+  { id, spec }: Pick<Service, "id" | "spec">,
+  before: ServiceSpec | null,
+): string[] {
+  if (spec === null || !isRouted(spec)) return [];
+  return [
+    ...proxyWarnings(view),
+    ...gapWarnings(spec, before),
+    ...lostOptionWarnings(
+      routesOf(before?.annotations?.labels),
+      routesOf(spec.annotations?.labels),
+    ),
+    ...twinWarnings(view, id, spec),
+    ...grpcWarnings(view, spec),
+  ];
+}
+
+function someOf(names: readonly string[]): string {
+  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : "";
+  return `${names.slice(0, namedMax).join(", ")}${more}`;
+}
+
+// Decision 0103 says why. It is no problem of the node, which serves all other routes as it should.
+function grpcWarnings(view: StoreView, spec: ServiceSpec): string[] {
+  const route = routesOf(spec.annotations?.labels).find(({ isHttp2 }) => isHttp2);
+  if (route === undefined) return [];
+  const old = listProxies(view).flatMap(({ nodeId, hostname }) => {
+    const version = view.get("node", nodeId)?.description?.haproxyVersion;
+    return version?.startsWith("2.") ? `${hostname} (${version})` : [];
+  });
+  if (old.length === 0) return [];
+  return [
+    `a call of gRPC to ${routeName(route)} can run twice if its task dies before it answers, because HAProxy is older than 3.0 on ${someOf(old)}: make the calls safe to repeat, or upgrade HAProxy; Debian 13 has 3.0`,
+  ];
+}
+
+function usesOptions(view: StoreView): boolean {
+  if (view.cluster()?.maintenance?.sites.length) return true;
+  return [...view.all("service")].some(({ spec }) =>
+    routesOf(spec?.annotations?.labels).some(hasNewerOptions),
+  );
+}
+
+function usesLimits(view: StoreView): boolean {
+  return [...view.all("service")].some(
+    ({ spec }) => limitOptionsOf(routesOf(spec?.annotations?.labels)).length > 0,
+  );
+}
+
+function usesBounds(view: StoreView): boolean {
+  return [...view.all("service")].some(({ spec }) =>
+    routesOf(spec?.annotations?.labels).some(({ slowMs }) => slowMs),
+  );
+}
+
+function gapWarnings(spec: ServiceSpec, before: ServiceSpec | null): string[] {
+  const hadGap = before !== null && isRouted(before) && stopsAllAtOnce(before);
+  if (!stopsAllAtOnce(spec) || (hadGap && sameTaskSpec(before.task, spec.task))) return [];
+  return [
+    `an update of service ${spec.annotations?.name} stops all its tasks before new ones run, and its routes answer 503 meanwhile; use the update order start-first, or more replicas than an update replaces at a time`,
+  ];
+}
+
+function twinWarnings(view: StoreView, id: string, spec: ServiceSpec): string[] {
+  const names = new Set(routesOf(spec.annotations?.labels).map(routeName));
+  for (const other of view.all("service")) {
+    if (other.id === id || other.pendingDelete) continue;
+    const { name, labels } = other.spec?.annotations ?? {};
+    const twin = routesOf(labels).find((route) => names.has(routeName(route)));
+    if (twin === undefined) continue;
+    return [
+      `service ${name} has the route ${routeName(twin)} too: the older of the two gets its requests until you remove it from one`,
+    ];
+  }
+  return [];
+}

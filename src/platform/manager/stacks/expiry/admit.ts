@@ -1,0 +1,117 @@
+import { createdWithoutExpiry } from "../../../../api/syntax/lifetime.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import type { StackExpiry } from "../../../../gen/skep/StackExpiry.ts";
+import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
+import { requireFeature } from "../../../../model/features/availability.ts";
+import { isUnderWay, releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import { routesOf } from "../../../../model/routes/service-routes.ts";
+import { completeObject } from "../../../../store/object-codecs.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+import { recordExternalVolumes } from "./external-volumes.ts";
+import { borrowedVolumes, earlierVolumes } from "./own-volumes.ts";
+
+/** The certificates of earlier hosts stay until they run out. */
+const hostsMax = 1_000;
+
+/** Writes what a release means for its stack's expiry, and returns warnings. Throws FAILED_PRECONDITION. */
+export function admitExpiry(
+  tx: Transaction,
+  { stack, lifetimeMs }: Pick<CreateReleaseRequest, "stack" | "lifetimeMs">,
+  specs: readonly ServiceSpec[],
+): string[] {
+  checkNotEnding(tx, stack);
+  recordExternalVolumes(tx, stack, specs, { haveRun: false });
+  if (lifetimeMs === undefined) admitService(tx, stack);
+  const stored = tx.get("expiry", stack);
+  if (!lifetimeMs) {
+    if (stored === undefined) return [];
+    if (lifetimeMs === 0) {
+      tx.remove("expiry", stack);
+      return [];
+    }
+    tx.update("expiry", withSpecs(tx, stored, specs));
+    return [
+      `stack ${stack} still expires with its volumes, and \`skep stack ls\` says when; a deploy with \`--expires never\` keeps it`,
+    ];
+  }
+  if (stored === undefined && servicesOfStack(tx, stack).length > 0)
+    throw new ClusterError("FAILED_PRECONDITION", createdWithoutExpiry(stack));
+  const before = stored ?? { ...newExpiry(tx, stack), keptVolumes: earlierVolumes(tx, stack) };
+  const expiry = withSpecs(tx, { ...before, lifetimeMs, at: null }, specs);
+  put(tx, expiry);
+  return [
+    ...expiry.keptVolumes
+      .filter((name) => !stored?.keptVolumes.includes(name))
+      .map((name) => `volume ${name} exists already, so it stays when stack ${stack} expires`),
+    ...(stored === undefined ? backupWarnings(specs) : []),
+  ];
+}
+
+/** For a service that comes without an expiry: if it begins the stack anew, that does not inherit the former one's. */
+export function admitService(tx: Transaction, stack: string): void {
+  checkNotEnding(tx, stack);
+  if (tx.get("expiry", stack) === undefined || servicesOfStack(tx, stack).length > 0) return;
+  if (!releasesOf(tx, stack).some(isUnderWay)) tx.remove("expiry", stack);
+}
+
+/** Before a service is removed: records what a later `stack rm --volumes` must know of its stack. */
+export function admitRemoval(tx: Transaction, stack: string): void {
+  const specs = servicesOfStack(tx, stack).flatMap(({ spec }) => spec ?? []);
+  recordExternalVolumes(tx, stack, specs, { haveRun: true });
+}
+
+/** Begins `stack rm --volumes`. */
+export function requestEnd(tx: Transaction, stack: string): void {
+  if (stack === "") throw new ClusterError("INVALID_ARGUMENT", "the stack needs a name");
+  put(tx, { ...(tx.get("expiry", stack) ?? newExpiry(tx, stack)), isEnding: true });
+}
+
+/** Pure: the expiry, with what must be known of these specs when they are gone. */
+export function withSpecs(
+  view: StoreView,
+  expiry: StackExpiry,
+  specs: readonly ServiceSpec[],
+): StackExpiry {
+  const hosts = specs.flatMap((spec) => routesOf(spec.annotations?.labels)).map(({ host }) => host);
+  return {
+    ...expiry,
+    keptVolumes: [...new Set([...expiry.keptVolumes, ...borrowedVolumes(view, expiry.id, specs)])],
+    hosts: [...new Set([...hosts, ...expiry.hosts])].slice(0, hostsMax),
+  };
+}
+
+/** Those that are not being removed. */
+export function servicesOfStack(view: StoreView, stack: string): Service[] {
+  return [...view.all("service")].filter(
+    ({ spec, pendingDelete }) => !pendingDelete && stackOfSpec(spec) === stack,
+  );
+}
+
+function newExpiry(view: StoreView, stack: string): StackExpiry {
+  requireFeature(view, "expiries", `stack ${stack}`);
+  return completeObject("expiry", { id: stack });
+}
+
+function put(tx: Transaction, expiry: StackExpiry): void {
+  if (tx.get("expiry", expiry.id) === undefined) tx.create("expiry", expiry);
+  else tx.update("expiry", expiry);
+}
+
+function checkNotEnding(view: StoreView, stack: string): void {
+  if (!view.get("expiry", stack)?.isEnding) return;
+  const message = `stack ${stack} is being removed; try again when \`skep stack ls\` no longer lists it`;
+  throw new ClusterError("FAILED_PRECONDITION", message);
+}
+
+function backupWarnings(specs: readonly ServiceSpec[]): string[] {
+  return specs
+    .flatMap(({ task }) => task?.container?.mounts ?? [])
+    .filter(({ volume }) => hasBackupSchedule(volume?.labels ?? {}))
+    .map(
+      ({ source }) =>
+        `the backups of volume ${source} will outlast the stack; turn them off, or let an administrator delete them later with \`skep volume forget\``,
+    );
+}

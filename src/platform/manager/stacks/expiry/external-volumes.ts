@@ -1,0 +1,34 @@
+import { isDeepStrictEqual } from "node:util";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
+import type { Transaction } from "../../../../store/store-view.ts";
+import { listVolumes } from "../../data/volumes/list-volumes.ts";
+import { volumeMountsOf } from "./own-volumes.ts";
+
+/**
+ * Records which of the volumes that a stack has created its specs mount only as external ones. Their labels still name
+ * the stack, so nothing else tells that once the specs are gone.
+ *
+ * `haveRun` lets the specs take a volume back by declaring it. Those of a new release cannot, because it may fail.
+ */
+export function recordExternalVolumes(
+  tx: Transaction,
+  stack: string,
+  specs: readonly ServiceSpec[],
+  { haveRun }: { readonly haveRun: boolean },
+): void {
+  const cluster = tx.cluster();
+  if (cluster === undefined || stack === "") return;
+  const before = cluster.externalVolumes?.names ?? [];
+  const mounts = volumeMountsOf(stack, specs);
+  if (before.length === 0 && mounts.every(({ declares }) => declares)) return;
+  const external = listVolumes(tx).filter((volume) => {
+    const naming = mounts.filter(({ fits }) => fits(volume.name));
+    const wasExternal = before.includes(volume.name);
+    if (naming.length === 0 || declaredOwnerOf(volume) !== stack) return wasExternal;
+    return naming.every(({ declares }) => !declares) || (wasExternal && !haveRun);
+  });
+  const names = [...new Set(external.map(({ name }) => name))];
+  if (!isDeepStrictEqual(names, before))
+    tx.update("cluster", { ...cluster, externalVolumes: { names } });
+}

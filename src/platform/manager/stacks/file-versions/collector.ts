@@ -1,0 +1,44 @@
+import { servicesThatNeed } from "../../../../manager/orchestrator/needed-objects.ts";
+import { mayStillRun } from "../../../../model/may-still-run.ts";
+import type { Reconciler } from "../../../../store/reconcile-loop.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { heldIds, holderTables, isHeld } from "./holders.ts";
+import { type FileTable, fileTables, usesFile } from "./references.ts";
+
+/** How often a version is looked at while only tasks need it. So the many events of tasks cost nothing here. */
+const recheckMs = 5_000;
+
+/** Removes the earlier versions of secrets and configs that nothing needs. A key is "secret/ID" or "config/ID". */
+export const versionCollector: Reconciler = {
+  name: "file versions",
+  keysOf(event, view) {
+    if (event.table === "secret" || event.table === "config") {
+      return event.object.superseded ? [`${event.table}/${event.object.id}`] : [];
+    }
+    const { table: kind, previous } = event;
+    if (previous === undefined || !holderTables.includes(kind)) return [];
+    return fileTables.flatMap((table) =>
+      heldIds(kind, previous, table)
+        .filter((id) => view.get(table, id)?.superseded)
+        .map((id) => `${table}/${id}`),
+    );
+  },
+  allKeys: (view) =>
+    fileTables.flatMap((table) =>
+      [...view.all(table)].filter(({ superseded }) => superseded).map(({ id }) => `${table}/${id}`),
+    ),
+  reconcile(view, key, { nowMs }) {
+    const [table, id] = key.split("/") as [FileTable, string];
+    if (!view.get(table, id)?.superseded || isHeld(view, table, id)) return { changes: [] };
+    if (isNeededByTask(view, table, id)) return { changes: [], wakeAtMs: nowMs + recheckMs };
+    return { changes: [(tx) => tx.remove(table, id)] };
+  },
+};
+
+// A task that has ended may be restarted with its own spec, which the orchestrator knows.
+function isNeededByTask(view: StoreView, table: FileTable, id: string): boolean {
+  for (const task of view.all("task")) {
+    if (mayStillRun(task) && usesFile(task.spec, table, id)) return true;
+  }
+  return servicesThatNeed(view, [], (spec) => usesFile(spec, table, id)).length > 0;
+}

@@ -1,0 +1,61 @@
+import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
+import type { Release } from "../../../../gen/skep/Release.ts";
+import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+
+/**
+ * Pure: a request of `skep env` with the order, builds, objects and commit of the present release. So a deploy of the
+ * same files afterwards finds nothing to change. Other requests stay as they are.
+ */
+export function withPresentContent(
+  view: StoreView,
+  request: CreateReleaseRequest,
+  present: Release | undefined,
+): CreateReleaseRequest {
+  const { origin, stack } = request;
+  if (!origin?.inputs?.basedOn || !present?.origin) return request;
+  const given = new Map(request.services.map((step) => [step.spec?.annotations?.name, step]));
+  const services: ReleaseStep[] = [];
+  for (const step of present.steps) {
+    const running = view.byName("service", step.name)?.spec ?? null;
+    if (step.spec === null || stackOfSpec(running) !== stack) continue;
+    const spec = given.get(step.name)?.spec ?? running;
+    services.push({
+      ...step,
+      spec,
+      buildKey: spec?.task?.container?.image === step.image ? step.buildKey : "",
+      dependsOn: step.dependsOn.filter(({ service }) =>
+        services.some(({ name }) => name === service),
+      ),
+    });
+  }
+  const added = [...given].flatMap(([name, step]) =>
+    services.some((one) => one.name === name) ? [] : step,
+  );
+  const untouched = services.flatMap(({ name }) => (given.has(name) ? [] : name));
+  const otherFiles = (table: "secret" | "config") =>
+    present.files
+      .flatMap((file) => (file.table === table ? file.name : []))
+      .filter((name) => stackOfSpec(view.byName(table, name)?.spec) === stack)
+      .filter(
+        (name) => !request[`${table}s`].some(({ annotations }) => annotations?.name === name),
+      );
+  const { user, requestId, inputs, compose } = origin;
+  return {
+    ...request,
+    origin: { ...present.origin, user, requestId, inputs, compose },
+    services: [...services, ...added],
+    networks: present.networks.flatMap(({ spec }) => spec ?? []),
+    secrets: [
+      ...request.secrets,
+      ...otherFiles("secret").flatMap((name) => view.byName("secret", name)?.spec ?? []),
+    ],
+    configs: [
+      ...request.configs,
+      ...otherFiles("config").flatMap((name) => view.byName("config", name)?.spec ?? []),
+    ],
+    untouchedServices: [...request.untouchedServices, ...untouched],
+    keptServices: [...request.keptServices, ...untouched],
+  };
+}

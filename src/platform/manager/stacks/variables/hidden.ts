@@ -1,0 +1,93 @@
+import { type Mask, maskOf } from "../../../../api/syntax/variables/mask.ts";
+import type { HiddenValues } from "../../../../gen/skep/HiddenValues.ts";
+import type { Release } from "../../../../gen/skep/Release.ts";
+import type { ReleaseInputs } from "../../../../gen/skep/ReleaseInputs.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import type { TaskStatus } from "../../../../gen/skep/TaskStatus.ts";
+import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { importedValues, storedImports, storedValues } from "./stored.ts";
+
+/** Pure: the stored variables of a stack, and those of its kept releases. */
+export function hiddenOf(
+  view: StoreView,
+  stack: string,
+  releases = releasesOf(view, stack),
+): HiddenValues {
+  const inputs = releases.flatMap(({ origin }) => origin?.inputs ?? []);
+  const all = [
+    ...storedValues(view, stack),
+    ...importedValues(storedImports(view, stack)),
+    ...inputs.flatMap(({ stored, imports }) => [
+      ...Object.entries(stored),
+      ...importedValues(imports),
+    ]),
+  ];
+  const known = new Set(inputs.flatMap(publicValues));
+  return {
+    stack,
+    names: [...new Set(all.map(([name]) => name))],
+    values: [...new Set(all.map(([, value]) => value))].filter(
+      (value) => !known.has(value) && !stack.includes(value),
+    ),
+  };
+}
+
+/** Pure: the same for all stacks that have any. */
+export function listHidden(view: StoreView): { stacks: HiddenValues[] } {
+  const byStack = new Map(
+    [...view.all("variables")].map(({ id }): [string, Release[]] => [id, []]),
+  );
+  for (const release of view.all("release"))
+    byStack.set(release.stack, [...(byStack.get(release.stack) ?? []), release]);
+  const stacks = [...byStack].map(([stack, releases]) => hiddenOf(view, stack, releases));
+  return { stacks: stacks.filter(({ names }) => names.length > 0) };
+}
+
+export function stackMask(view: StoreView, stack: string): Mask {
+  return maskOf(stack === "" ? [] : hiddenOf(view, stack).values);
+}
+
+/** Pure: a node's error may quote the spec. Problems, alerts, events and releases all repeat it from the task. */
+export function maskedStatus(view: StoreView, task: Task, status: TaskStatus): TaskStatus {
+  if (!status.err) return status;
+  return {
+    ...status,
+    err: stackMask(view, stackOfSpec({ annotations: task.serviceAnnotations }))(status.err),
+  };
+}
+
+/** Pure: a release for lists. Of its inputs, only the names of the changed variables are left. */
+export function maskedRelease(release: Release, mask: Mask): Release {
+  const { origin, failure } = release;
+  return {
+    ...release,
+    failure: failure && { ...failure, message: mask(failure.message), log: mask(failure.log) },
+    origin: origin && {
+      ...origin,
+      compose: mask(origin.compose),
+      ...(origin.inputs && {
+        inputs: {
+          ...origin.inputs,
+          stored: {},
+          shell: {},
+          files: [],
+          imports: null,
+          nextImports: null,
+        },
+      }),
+    },
+  };
+}
+
+// What the compose files spell out is no secret.
+function publicValues({ publicNames, stored, imports, files }: ReleaseInputs): string[] {
+  const isWritten = (value: string) =>
+    files.some(({ kind, text }) => kind === "compose" && text.includes(value));
+  return [
+    ...publicNames.flatMap((name) => stored[name] ?? []),
+    ...importedValues(imports)
+      .map(([, value]) => value)
+      .filter(isWritten),
+  ];
+}

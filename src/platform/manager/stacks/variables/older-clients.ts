@@ -1,0 +1,80 @@
+import { maskOf } from "../../../../api/syntax/variables/mask.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
+import type { Release } from "../../../../gen/skep/Release.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { hiddenOf } from "./hidden.ts";
+import { stackChanged } from "./revision.ts";
+import { decideValues, importedValues, storedImports, storedValues } from "./stored.ts";
+
+/**
+ * Returns the warnings for a request that names no revision. Version 0.5.0 reads only the single values, and earlier
+ * clients and the console read none. Throws FAILED_PRECONDITION if the release would undo what its client has not read.
+ */
+export function admitOlderRequest(
+  view: StoreView,
+  request: CreateReleaseRequest,
+  release: Release,
+  present: Release | undefined,
+): string[] {
+  const { stack } = release;
+  const [stored, imports] = [storedValues(view, stack), storedImports(view, stack)];
+  const used = new Map(Object.entries(release.origin?.inputs?.stored ?? {}));
+  const differing = [...new Set([...stored.keys(), ...used.keys()])].filter(
+    (name) => stored.get(name) !== used.get(name),
+  );
+  const { inputs, files = [] } = request.origin ?? {};
+  const unread = [...(inputs ? [] : stored), ...importedValues(imports)];
+  if (request.isRollback) {
+    const names = [...new Set([...differing, ...lostNames(view, release, unread)])];
+    if (names.length === 0) return [];
+    return [
+      `the services get the values of release ${release.rollbackTo} for ${names.join(", ")}, but a rollback leaves the stored variables alone, and the next deploy applies them again; \`skep env set\` and \`skep env unset\` change them`,
+    ];
+  }
+  const isOutdated = inputs?.basedOn
+    ? inputs.basedOn !== present?.number
+    : inputs && differing.some((name) => !inputs.changed.includes(name));
+  if (isOutdated) throw stackChanged(stack);
+  if (unread.length === 0 && !decideValues(imports)) return [];
+  const fact = `does not read the stored variables of stack ${stack}`;
+  if (inputs?.basedOn) throw refusal(`this client ${fact} from their files`);
+  // The console names no files. Its editor begins with the values that run, so a change there is meant.
+  const lost = files.length > 0 ? lostNames(view, release, unread) : [];
+  if (lost.length > 0) throw refusal(`this client ${fact}, and would undo ${lost.join(", ")}`);
+  return [`this deploy ${fact}; \`skep deploy\` does, from version 0.6.0 on`];
+}
+
+// The variables whose values a service or secret has before the release, and not after it.
+function lostNames(
+  view: StoreView,
+  { stack, steps, files }: Release,
+  values: readonly (readonly [string, string])[],
+): string[] {
+  const ofSecret = (id: string) => [String(view.get("secret", id)?.spec?.data)];
+  const changes = [
+    ...steps.flatMap(({ before, spec }) =>
+      before && spec ? [[textsOf(before), textsOf(spec)]] : [],
+    ),
+    ...files.flatMap(({ beforeId, id }) => (beforeId ? [[ofSecret(beforeId), ofSecret(id)]] : [])),
+  ];
+  const secret = new Set(hiddenOf(view, stack).values);
+  const lost = values.filter(([name, value]) => {
+    const mask = maskOf(secret.has(value) ? [value] : []);
+    const has = (text: string) => text.endsWith(`${name}=${value}`) || mask(text) !== text;
+    return changes.some(([before, after]) => before?.some(has) && !after?.some(has));
+  });
+  return [...new Set(lost.map(([name]) => name))];
+}
+
+function textsOf({ task }: ServiceSpec): string[] {
+  return [...(task?.container?.env ?? []), JSON.stringify(task?.container ?? "")];
+}
+
+function refusal(fact: string): ClusterError {
+  return new ClusterError(
+    "FAILED_PRECONDITION",
+    `nothing was changed: ${fact}; upgrade it to Skep 0.6.0 or later`,
+  );
+}

@@ -1,0 +1,31 @@
+import { createHash } from "node:crypto";
+import { because } from "../../../../api/syntax/reasons/kinds.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import { hasSucceeded, releasesOf } from "../../../../model/releases.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+
+/** Pure: a digest of what a client's plan rests on: the present release, the changes by hand since, and the variables. */
+export function revisionOf(view: StoreView, stack: string): string {
+  const releases = releasesOf(view, stack);
+  const present = releases.find(hasSucceeded);
+  const facts = [
+    present?.number,
+    present?.meta?.createdAt,
+    releases.flatMap(({ number, byHand }) => (number >= (present?.number ?? 0) && byHand) || []),
+    view.get("variables", stack)?.meta?.version?.index,
+  ];
+  return createHash("sha256").update(JSON.stringify(facts)).digest("hex");
+}
+
+/** Throws FAILED_PRECONDITION if a request names a revision that its stack no longer has. */
+export function checkRevision(
+  view: StoreView,
+  { stack, revision }: { readonly stack: string; readonly revision?: string },
+): void {
+  if (revision && revision !== revisionOf(view, stack)) throw stackChanged(stack);
+}
+
+export function stackChanged(stack: string): ClusterError {
+  const message = `stack ${stack} or its variables have changed since this command began; run it again`;
+  return new ClusterError("FAILED_PRECONDITION", message, because("stack-changed"));
+}

@@ -1,0 +1,86 @@
+import { isDeepStrictEqual } from "node:util";
+import { checkVariables } from "../../../../api/syntax/variables/limits.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import type { ChangeVariablesRequest } from "../../../../gen/skep/ChangeVariablesRequest.ts";
+import type { Imports } from "../../../../gen/skep/Imports.ts";
+import { recordFeature } from "../../../../manager/features/record-features.ts";
+import { requireFeature } from "../../../../model/features/availability.ts";
+import { toTimestamp } from "../../../../model/time.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
+
+/** Further stacks get no variables. */
+const stacksMax = 1_000;
+
+export function storedValues(view: StoreView, stack: string): Map<string, string> {
+  return new Map(view.get("variables", stack)?.variables.map(({ name, value }) => [name, value]));
+}
+
+export function storedImports(view: StoreView, stack: string): Imports {
+  return view.get("variables", stack)?.imports ?? { files: [], marks: {} };
+}
+
+/** Pure: the names and values in the files. A name may come several times. */
+export function importedValues(imports: Imports | null | undefined): [string, string][] {
+  return (imports?.files ?? []).flatMap(({ values }) => Object.entries(values));
+}
+
+/** Pure: whether version 0.5.0, which ignores the imports, would read a project differently. */
+export function decideValues({ files, marks }: Imports): boolean {
+  return files.length > 0 || Object.values(marks).includes("removed");
+}
+
+/** Throws INVALID_ARGUMENT past a limit, and FAILED_PRECONDITION while a manager is too old. */
+export function admitChange(
+  tx: Transaction,
+  { stack, values, removed, imports }: ChangeVariablesRequest,
+): void {
+  if (imports && decideValues(imports)) {
+    requireFeature(tx, "env-files", `stack ${stack}`);
+    recordFeature(tx, "env-files");
+  }
+  if (Object.keys(values).length === 0 && isEmpty(imports)) return;
+  requireFeature(tx, "variables", `stack ${stack}`);
+  const staying = [...storedValues(tx, stack)].filter(([name]) => !removed.includes(name));
+  const imported = importedValues(imports ?? storedImports(tx, stack));
+  checkVariables({ ...Object.fromEntries([...imported, ...staying]), ...values });
+  if (tx.get("variables", stack) === undefined && tx.count("variables") >= stacksMax) {
+    const message = `${stacksMax} stacks have variables, which is the limit; \`skep env unset --all -p STACK\` removes those of one`;
+    throw new ClusterError("INVALID_ARGUMENT", message);
+  }
+}
+
+/** Writes a change that was checked. A variable or file that stays as it is keeps its author. */
+export function writeChange(
+  tx: Transaction,
+  { stack, values, removed, imports: given, user }: ChangeVariablesRequest,
+  nowMs: number,
+): void {
+  const stored = tx.get("variables", stack);
+  const byName = new Map(stored?.variables.map((one) => [one.name, one]));
+  for (const name of removed) byName.delete(name);
+  for (const [name, value] of Object.entries(values))
+    if (byName.get(name)?.value !== value)
+      byName.set(name, { name, value, user, at: toTimestamp(nowMs) });
+  const variables = [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const before = storedImports(tx, stack);
+  const { files, marks } = given ?? before;
+  const imports = {
+    marks,
+    files: files.map((file) => {
+      const same = before.files.find(({ path, text }) => path === file.path && text === file.text);
+      return { ...file, user: same?.user ?? user, at: same?.at ?? toTimestamp(nowMs) };
+    }),
+  };
+  if (variables.length === 0 && isEmpty(imports)) removeVariables(tx, stack);
+  else if (stored === undefined) tx.create("variables", { id: stack, variables, imports });
+  else if (!isDeepStrictEqual([variables, imports], [stored.variables, before]))
+    tx.update("variables", { ...stored, variables, imports });
+}
+
+function isEmpty(imports: Imports | null | undefined): boolean {
+  return !imports || imports.files.length + Object.keys(imports.marks).length === 0;
+}
+
+export function removeVariables(tx: Transaction, stack: string): void {
+  if (tx.get("variables", stack) !== undefined) tx.remove("variables", stack);
+}

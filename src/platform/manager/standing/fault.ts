@@ -1,0 +1,26 @@
+import type { FailedRun } from "../../../gen/skep/FailedRun.ts";
+import type { Node } from "../../../gen/skep/Node.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+
+/** Why a slot has no running task. */
+export type Cause =
+  | { readonly kind: "failure" | "obstacle" | "stuck"; readonly task: Task }
+  | { readonly kind: "node-down"; readonly node: Node }
+  | { readonly kind: "given-up"; readonly after: Cause | undefined }
+  /** A global service has no slot: no node meets its constraints, or none of those takes tasks. */
+  | { readonly kind: "no-match" | "no-active-node" };
+
+/** What is wrong with the tasks of a service. */
+export type Fault =
+  | { readonly kind: "crash-loop" | "volume" | "replicas" | "job-waits"; readonly cause: Cause }
+  /** Its tasks run, but fail the requests of its routes. */
+  | { readonly kind: "outage" }
+  | { readonly kind: "job-overdue"; readonly sinceMs: number }
+  | { readonly kind: "job-failed-before"; readonly run: FailedRun }
+  | { readonly kind: "job-failed"; readonly task: Task };
+
+/** What is wrong with the update of a service. */
+export type UpdateFault =
+  | { readonly kind: "held" | "stuck" }
+  /** The task may be gone, and older managers do not always name it. */
+  | { readonly kind: "paused" | "rolling-back" | "rolled-back"; readonly taskId: string };

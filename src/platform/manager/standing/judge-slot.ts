@@ -1,0 +1,109 @@
+import { isAboutVolume, isPull } from "../../../api/syntax/reasons/kinds.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import type { Slot } from "../../../manager/orchestrator/slots.ts";
+import {
+  hasEnded,
+  isUnassigned,
+  observedAtMs,
+  observedState,
+  runningAtMs,
+} from "../../../manager/orchestrator/task-facts.ts";
+import { haveSameSpec } from "../../../manager/orchestrator/updates/dirty.ts";
+import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
+import { waitOf } from "../../../model/reasons.ts";
+import { isUpOn } from "../../../model/unreachable.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { withVolumeNote } from "../data/volumes/task-notes.ts";
+import { hasFailed } from "../failures/task-failure.ts";
+import type { Cause } from "./fault.ts";
+import { changedAtMs, slotQuietSinceMs } from "./quiet-since.ts";
+
+/** So long a time without progress is a problem. */
+export const patienceMs = 300_000;
+/** So many failures of one slot in a row, within `loopWindowMs`, are a crash loop. */
+const loopFailures = 3;
+const loopWindowMs = 1_800_000;
+/** The loop is over when a task has run this long, and twice as long as any of those that failed. */
+const recoveredMs = 60_000;
+
+export type SlotVerdict =
+  | { readonly state: "running" | "starting" | "completed" }
+  | { readonly state: "missing" | "volume"; readonly cause: Cause };
+
+/** Pure: whether the slot runs, and if not, whether that is in order. */
+export function judgeSlot(
+  view: StoreView,
+  service: Service,
+  slot: Slot,
+  nowMs: number,
+): SlotVerdict {
+  if (slot.tasks.some((task) => isUp(task, view))) return { state: "running" };
+  const live = slot.clean.at(-1) ?? slot.dirty.at(-1);
+  const before = slot.tasks.findLast(({ id }) => id !== live?.id);
+  const quietMs = nowMs - slotQuietSinceMs(view, service, slot);
+  const obstacle = live && obstacleOf(service, withVolumeNote(view, live), quietMs, nowMs);
+  if (obstacle !== undefined) return obstacle;
+  if (live && before && getsMoreTime(live))
+    return { state: "missing", cause: { kind: "obstacle", task: live } };
+  const isLate = live !== undefined && quietMs > patienceMs;
+  const hasCompleted =
+    before !== undefined && observedState(before) === "COMPLETE" && !hasFailed(before);
+  if (hasCompleted && !isLate && live?.desiredState !== "RUNNING") return { state: "completed" };
+  const loss = before && lossOf(before, view);
+  if (slot.finished) return { state: "missing", cause: { kind: "given-up", after: loss } };
+  if (loss !== undefined) return { state: "missing", cause: loss };
+  return isLate
+    ? { state: "missing", cause: { kind: "stuck", task: live } }
+    : { state: "starting" };
+}
+
+/** Pure: the latest failed task of a slot that is in a crash loop; undefined if it is in none. */
+export function crashOf(slot: Slot, nowMs: number): Task | undefined {
+  if (slot.finished || slot.tasks.length < loopFailures) return undefined;
+  const ended = slot.tasks.filter(hasEnded).slice(-loopFailures);
+  const [first, last] = [ended[0], ended[loopFailures - 1]];
+  if (first === undefined || last === undefined || !ended.every(hasFailed)) return undefined;
+  const current = slot.clean.at(-1) ?? slot.dirty.at(-1) ?? last;
+  if (observedAtMs(last) - observedAtMs(first) > loopWindowMs) return undefined;
+  if (!ended.every((task) => haveSameSpec(task, current))) return undefined;
+  if (observedState(current) !== "RUNNING") return getsMoreTime(current) ? undefined : last;
+  const lives = ended.map((task) => observedAtMs(task) - (runningAtMs(task) ?? observedAtMs(task)));
+  const hasRunMs = nowMs - (runningAtMs(current) ?? nowMs);
+  return hasRunMs < Math.max(recoveredMs, 2 * Math.max(...lives)) ? last : undefined;
+}
+
+/** Whether the task runs, as far as the managers can tell. */
+export function isUp(task: Task, view: StoreView): boolean {
+  return isUpOn(view.get("node", task.nodeId), task);
+}
+
+/** Whether its health check would have failed it by now, if it had no data. */
+function getsMoreTime(task: Task): boolean {
+  return waitOf(task) === "health-check" && Boolean(task.status?.err);
+}
+
+function obstacleOf(
+  service: Service,
+  task: Task,
+  quietMs: number,
+  nowMs: number,
+): SlotVerdict | undefined {
+  const wait = waitOf(task);
+  if (!task.status?.err || isPull(wait)) return undefined;
+  const cause = { kind: "obstacle", task } as const;
+  // A transfer takes as long as it must. But if the service is down for long meanwhile, somebody should know.
+  if (wait === "volume-transfer" && nowMs - changedAtMs(task) <= patienceMs) return undefined;
+  if (wait === "handover" && quietMs < 0) return undefined;
+  if (isAboutVolume(wait)) return { state: "volume", cause };
+  // During an update, successors wait for the places of the tasks that they replace.
+  const isPlaceless = isUnassigned(task) && !isUpdating(service);
+  return isPlaceless || quietMs > patienceMs ? { state: "missing", cause } : undefined;
+}
+
+/** Why the slot has lost this task; undefined if it was stopped on request. */
+function lossOf(task: Task, view: StoreView): Cause | undefined {
+  if (hasFailed(task)) return { kind: "failure", task };
+  const node = view.get("node", task.nodeId);
+  return node?.status?.state === "DOWN" ? { kind: "node-down", node } : undefined;
+}

@@ -1,0 +1,130 @@
+import { isPull } from "../../../api/syntax/reasons/kinds.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
+import { isCompleted, isRunning, type Slot } from "../../../manager/orchestrator/slots.ts";
+import {
+  createdAtMs,
+  endedByItself,
+  hasEnded,
+  observedAtMs,
+  observedState,
+  runningAtMs,
+  specVersionOf,
+} from "../../../manager/orchestrator/task-facts.ts";
+import { dirtyTest } from "../../../manager/orchestrator/updates/dirty.ts";
+import { restartPolicyOf } from "../../../model/defaults.ts";
+import { patientStartMs, slowStartMs } from "../../../model/health-time.ts";
+import { isNodeFault } from "../../../model/pressure.ts";
+import { waitOf } from "../../../model/reasons.ts";
+import { isJob } from "../../../model/service-mode.ts";
+import { servesUnreachable } from "../../../model/unreachable.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { withVolumeNote } from "../data/volumes/task-notes.ts";
+import { hasFailed } from "../failures/task-failure.ts";
+
+/**
+ * A slot that is restarted without limit has failed after so many attempts, over at least this time. A program may
+ * crash a few times while its database starts.
+ */
+export const attemptsMax = 3;
+const crashingMs = 20_000;
+
+/** How far the tasks of a service are with its present spec. */
+export interface Rollout {
+  readonly wanted: number;
+  /** Slots that run the spec or have completed. For a job only the latter count. */
+  readonly ready: number;
+  readonly completed: number;
+  /** Whether a task of the spec runs or has completed. */
+  readonly hasStarted: boolean;
+  /** When the last of the running tasks began to run; 0 without any. */
+  readonly upAtMs: number;
+  /** The last task of a slot that gets no further one, or whose tasks keep failing. */
+  readonly failed: Task | undefined;
+  /** Whether a task of the spec has failed, even if another one runs now. */
+  readonly hasCrashed: boolean;
+  /** The last task of a slot that gets no further one, although it has not completed. */
+  readonly givenUp: Task | undefined;
+  /** The task that says most about why the service is not ready. */
+  readonly troubled: Task | undefined;
+}
+
+/** Pure: looks only at the tasks of the service's present spec, and of a job's present run, which began at `sinceMs`. */
+export function rolloutOf(
+  view: StoreView,
+  service: Service,
+  { slots, wanted }: { readonly slots: readonly Slot[]; readonly wanted: number },
+  sinceMs: number,
+): Rollout {
+  const isDone = (slot: Slot) => (isJob(service) ? isCompleted(slot) : hasCompleted(service, slot));
+  const open = slots.filter((slot) => !isDone(slot));
+  const servesOn = (task: Task) =>
+    servesUnreachable(view, task) && !dirtyTest(service, nodesOf(view))(task);
+  const up = open.filter(
+    (slot) => (isRunning(slot) || slot.tasks.some(servesOn)) && !slot.outdated,
+  );
+  const completed = slots.length - open.length;
+  const behind = isJob(service) ? open : open.filter((slot) => !up.includes(slot));
+  const calm = slots.filter((slot) => isDone(slot) || failuresOf(service, slot).length === 0);
+  const notes = open
+    .flatMap(({ clean }) => clean)
+    .map((task) => withVolumeNote(view, task))
+    .filter(({ status }) => status?.err && status.state !== "RUNNING");
+  return {
+    wanted,
+    ready: slots.length - behind.length,
+    completed,
+    hasStarted: wanted === 0 || up.length + completed > 0,
+    upAtMs: latest(
+      up.flatMap(({ clean }) => clean),
+      (task) => runningAtMs(task) ?? 0,
+    ),
+    failed: behind.map((slot) => failedTaskOf(service, slot, sinceMs)).find(Boolean),
+    hasCrashed: calm.length < slots.length,
+    givenUp: behind.find(({ finished }) => finished)?.tasks.at(-1),
+    troubled:
+      notes.find((task) => !isPull(waitOf(task))) ??
+      behind.map((slot) => failuresOf(service, slot).at(-1)).find(Boolean) ??
+      notes[0],
+  };
+}
+
+function failedTaskOf(service: Service, slot: Slot, sinceMs: number): Task | undefined {
+  if (slot.finished) return slot.tasks.at(-1);
+  const failures = failuresOf(service, slot);
+  const [first, last] = [failures[0], failures.at(-1)];
+  if (first === undefined || last === undefined) return undefined;
+  // Each further attempt would take twice as long.
+  if (last.startPeriodMs && !last.status?.runningAt && slowStartMs(last) >= patientStartMs)
+    return last;
+  if (restartPolicyOf(last.spec).maxAttempts > 0 || failures.length < attemptsMax) return undefined;
+  // The history of a slot is short, so its first failure may be gone.
+  const firstMs = Math.min(createdAtMs(first), sinceMs);
+  return observedAtMs(last) - firstMs >= crashingMs ? last : undefined;
+}
+
+/** The tasks of the present spec that have ended by themselves, and not through their node. */
+export function failuresOf(service: Service, { tasks }: Slot): Task[] {
+  return tasks.filter(
+    (task) =>
+      specVersionOf(task) === specVersionOf(service) && endedByItself(task) && !isNodeFault(task),
+  );
+}
+
+// A service with a long restart delay rests between its runs.
+function hasCompleted(service: Service, { tasks, clean, finished }: Slot): boolean {
+  const last = tasks.findLast(hasEnded);
+  if (last === undefined || observedState(last) !== "COMPLETE" || hasFailed(last)) return false;
+  if (finished) return last === tasks.at(-1);
+  return (
+    specVersionOf(last) === specVersionOf(service) &&
+    restartPolicyOf(last.spec).condition === "RESTART_ANY" &&
+    clean.every(({ desiredState }) => desiredState === "READY")
+  );
+}
+
+/** The greatest of some times; 0 without any. */
+export function latest<T>(items: readonly T[], timeOf: (item: T) => number): number {
+  return items.reduce((atMs, item) => Math.max(atMs, timeOf(item)), 0);
+}

@@ -1,0 +1,110 @@
+import { realpath, stat } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { adoptedLabel, adoptedText } from "../../../api/syntax/adopted-label.ts";
+import { marksIn } from "../../../api/syntax/project-files/marks.ts";
+import { must } from "../../../base/assert.ts";
+import { writeFileAtomic } from "../../../base/atomic-file.ts";
+import type { Clock } from "../../../base/clock.ts";
+import { runCommand } from "../../../base/command.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
+import { formatBytes } from "../../../base/size.ts";
+import type { AdoptionItem } from "../../../gen/skep/AdoptionItem.ts";
+import { stackLabel } from "../../../model/validate/annotations.ts";
+import { ownDataText } from "../../../model/volumes/volume-notes.ts";
+import { adoptionPaths, writeAdoptionMark } from "../../../worker/volumes/copies/adoption-mark.ts";
+import type { Copy } from "../../../worker/volumes/copies/copy.ts";
+import { runPass } from "../../../worker/volumes/transfer/rsync/pass.ts";
+import { folderSender } from "../../../worker/volumes/transfer/rsync/sender.ts";
+import type { Volumes } from "../../../worker/volumes/volumes.ts";
+import type { DockerEngine, DockerVolumeJson } from "./docker-engine.ts";
+import { containersOf, isWithin, isWritten, kindOf, replicaOf, writersOf } from "./project.ts";
+
+const fileTimeoutMs = 86_400_000;
+
+export interface AdoptVolumeDeps {
+  readonly docker: Pick<DockerEngine, "containers">;
+  readonly volumes: Volumes;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** Makes this node's volume of that name equal to Docker's. Throws FAILED_PRECONDITION if it has data of its own. */
+export async function adoptVolume(
+  project: string,
+  volume: DockerVolumeJson,
+  deps: AdoptVolumeDeps,
+): Promise<Pick<AdoptionItem, "outcome" | "detail">> {
+  const { Name: name, Driver, Labels, Options } = volume;
+  const { docker, volumes, clock, signal } = deps;
+  const labels = { ...Labels, ...(kindOf(project, Labels) && { [stackLabel]: project }) };
+  if (Driver !== "local") {
+    const detail = `its data stays with the plugin ${Driver}, which the node needs too`;
+    return { outcome: "warning", detail };
+  }
+  if (Options?.["device"] !== undefined) {
+    await volumes.ensure(name, { driver: "local", labels, options: Options });
+    return { outcome: "copied", detail: "only its options; the data stays on its device" };
+  }
+  const source = await realpath(volume.Mountpoint);
+  if (source.startsWith(`${volumes.copies.root}/`)) {
+    throw new ClusterError("FAILED_PRECONDITION", "skepd has Docker's data-root; give it its own");
+  }
+  const { folder, isFile } = marksIn(labels);
+  if (isWithin(volumes.copies.root, source)) {
+    throw new ClusterError(
+      "FAILED_PRECONDITION",
+      `${source} contains skepd's data-root; keep it in place with "x-skep-mounts: {${folder}: bind}"`,
+    );
+  }
+  const writers = writersOf(volume, containersOf(project, await docker.containers())).flatMap(
+    (one) => replicaOf(one) ?? [],
+  );
+  await volumes.ensure(name, {
+    driver: "local",
+    labels: { ...labels, ...(writers.length > 0 && { [adoptedLabel]: adoptedText(writers) }) },
+  });
+  const mark = { project, source, isFinished: false };
+  const [{ dataPath }, release] = await volumes.copies.change(name, async () => {
+    const copy = must(volumes.copies.underName(name), `the volume ${name}`);
+    checkReplaceable(project, copy, volumes.copies.isBusy(copy));
+    await writeAdoptionMark(copy.dataPath, mark);
+    return [copy, volumes.copies.hold(copy.id, { writes: true })] as const;
+  });
+  try {
+    const { begun, work: workFolder } = adoptionPaths(dataPath);
+    await writeFileAtomic(begun, "");
+    const isLive = isWritten(volume, await docker.containers());
+    let changedBytes = 0;
+    const onProgress = (_done: number, total: number) => {
+      changedBytes = total;
+    };
+    const from = folderSender(source, clock);
+    if (isFile) changedBytes = await copyFile(source, join(dataPath, basename(volume.Mountpoint)));
+    else await runPass({ from, to: dataPath, workFolder, isLive, onProgress, signal, clock });
+    // After a live pass this leaves less to write for the last one, during which the service is down.
+    await syncFileSystemOf(dataPath);
+    const detail = `${formatBytes(changedBytes)} in new or changed files${folder ? ` of ${folder}` : ""}`;
+    if (isLive || isWritten(volume, await docker.containers())) {
+      return { outcome: "unfinished", detail };
+    }
+    const finished = { ...mark, isFinished: true };
+    await volumes.copies.change(name, () => writeAdoptionMark(dataPath, finished));
+    return { outcome: "copied", detail };
+  } finally {
+    release();
+  }
+}
+
+async function copyFile(from: string, to: string): Promise<number> {
+  await runCommand("cp", ["-aT", "--", from, to], { timeoutMs: fileTimeoutMs });
+  return (await stat(to)).size;
+}
+
+function checkReplaceable(project: string, copy: Copy, isBusy: boolean): void {
+  const isUnused = copy.adoption !== undefined || (copy.isEmpty && !isBusy);
+  if (!isUnused) throw new ClusterError("FAILED_PRECONDITION", ownDataText(copy.name, project));
+  if (isBusy || copy.isSealed) {
+    throw new ClusterError("FAILED_PRECONDITION", "it is being moved or read; try again later");
+  }
+}

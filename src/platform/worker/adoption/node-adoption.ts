@@ -1,0 +1,203 @@
+import { adoptedWriters } from "../../../api/syntax/adopted-label.ts";
+import { KeyedMutex } from "../../../base/async/keyed-mutex.ts";
+import { type Clock, sleep } from "../../../base/clock.ts";
+import { errorMessage } from "../../../base/errors.ts";
+import type { AdoptionItem } from "../../../gen/skep/AdoptionItem.ts";
+import type { AdoptionOrder } from "../../../gen/skep/AdoptionOrder.ts";
+import type { AdoptionReportInput } from "../../../gen/skep/AdoptionReport.ts";
+import type { AdoptionWork } from "../../../gen/skep/AdoptionWork.ts";
+import type { DockerFacts } from "../../../gen/skep/DockerFacts.ts";
+import type { DockerNetwork } from "../../../gen/skep/DockerNetwork.ts";
+import type { ImageStore } from "../../../image/image-store.ts";
+import { isUnderName } from "../../../worker/volumes/copies/copy.ts";
+import type { Volumes } from "../../../worker/volumes/volumes.ts";
+import { adoptImages } from "./adopt-images.ts";
+import { adoptVolume } from "./adopt-volume.ts";
+import {
+  type DockerContainer,
+  DockerEngine,
+  type DockerVolumeJson,
+  type Labels,
+} from "./docker-engine.ts";
+import { type DockerPlace, DockerWatch, hasDockerSocket } from "./docker-watch.ts";
+import {
+  containersOf,
+  isLive,
+  kindOf,
+  swarmServiceLabel,
+  uncopiedData,
+  volumesOf,
+} from "./project.ts";
+import { readHost } from "./read-host.ts";
+import { readSecrets } from "./read-secrets.ts";
+import { surveySwarm } from "./survey-swarm.ts";
+import { unnamedVolumes } from "./unnamed-data.ts";
+
+/** `docker stack rm` returns before the tasks have ended. After this time, their volumes are copied as unfinished. */
+const stopWaitMs = 120_000;
+const stopPollMs = 200;
+
+export interface NodeAdoptionDeps {
+  readonly docker: DockerPlace;
+  readonly volumes: Volumes;
+  readonly images: ImageStore;
+  readonly clock: Clock;
+}
+
+interface DockerInfo {
+  readonly Swarm?: { readonly NodeID?: string; readonly ControlAvailable?: boolean };
+  readonly SecurityOptions?: readonly string[] | null;
+}
+
+/** This node's part of `skep adopt`. */
+export class NodeAdoption {
+  readonly #deps: NodeAdoptionDeps;
+  readonly #docker: DockerEngine;
+  readonly #watch: DockerWatch;
+  /** A client that was interrupted leaves its pass running, and two projects may share a volume. */
+  readonly #passes = new KeyedMutex();
+  readonly #stop = new AbortController();
+
+  constructor(deps: NodeAdoptionDeps) {
+    this.#deps = deps;
+    this.#docker = new DockerEngine(deps.docker.socket);
+    this.#watch = new DockerWatch(deps.docker);
+  }
+
+  get facts(): DockerFacts {
+    return this.#watch.facts;
+  }
+
+  start(onFacts: () => void): void {
+    void this.#watch.run(onFacts, this.#deps.clock, this.#stop.signal);
+  }
+
+  stop(): void {
+    this.#stop.abort(new Error("the daemon has stopped"));
+  }
+
+  /** Never rejects. */
+  async carryOut({ project, work }: AdoptionOrder): Promise<AdoptionReportInput> {
+    try {
+      if (work) return await this.#copy(project, work);
+      if (await hasDockerSocket(this.#deps.docker)) return await this.#survey(project);
+      if (!this.facts.volumes.some((name) => name.startsWith(`${project}_`))) return {};
+      const { socket } = this.#deps.docker;
+      return {
+        error: `Docker has volumes of ${project} there, but no socket at ${socket}: start it, or name its socket with skepd's option docker-socket`,
+      };
+    } catch (error) {
+      return { error: errorMessage(error) };
+    }
+  }
+
+  async #survey(project: string): Promise<AdoptionReportInput> {
+    const docker = this.#docker;
+    const [info, all, volumes] = await Promise.all([
+      docker.json<DockerInfo>("/info"),
+      docker.containers(),
+      docker.volumes(),
+    ]);
+    const containers = containersOf(project, all);
+    const begun = this.#deps.volumes.copies
+      .all()
+      .filter((one) => one.adoption?.project === project);
+    const ofSwarm = info.Swarm?.ControlAvailable ? await surveySwarm(docker, project) : undefined;
+    const kinds = [...containers, ...volumes].map(({ Labels }) => kindOf(project, Labels));
+    const wasCompose = begun.some(({ labels }) => adoptedWriters(labels));
+    const survey = {
+      dockerNodeId: info.Swarm?.NodeID ?? "",
+      kind: kinds.find(Boolean) ?? (wasCompose ? "compose" : ""),
+      volumes: volumesOf(
+        project,
+        containers,
+        await this.#withUnnamed(project, containers, volumes),
+        new Set(begun.map(({ name }) => name)),
+      ),
+      services: containers
+        .filter(isLive)
+        .flatMap(({ Labels }) => Labels?.[swarmServiceLabel] ?? []),
+      networks: await this.#externalNetworks(project, containers),
+      swarm: ofSwarm?.swarm ?? null,
+    };
+    const items = [...uncopiedData(containers), ...(ofSwarm?.items ?? [])];
+    if (survey.kind === "compose" && containers.length + begun.length === 0) {
+      const detail = `the project has no containers, so only its named volumes are found: if it has data in folders such as ./data, run "docker compose create" and adopt it again`;
+      items.push({ kind: "node", name: "", outcome: "warning", detail });
+    }
+    if (survey.volumes.length > 0 && info.SecurityOptions?.includes("name=userns")) {
+      const detail = "its Docker remaps users, and the copied files keep their remapped owners";
+      items.push({ kind: "node", name: "", outcome: "warning", detail });
+    }
+    return { survey, items };
+  }
+
+  async #withUnnamed(
+    project: string,
+    containers: readonly DockerContainer[],
+    volumes: readonly DockerVolumeJson[],
+  ): Promise<DockerVolumeJson[]> {
+    const copies = this.#deps.volumes.copies.all().filter(isUnderName);
+    return [
+      ...volumes,
+      ...unnamedVolumes(await readHost({ project, containers, volumes, copies })),
+    ];
+  }
+
+  async #externalNetworks(
+    project: string,
+    containers: readonly DockerContainer[],
+  ): Promise<DockerNetwork[]> {
+    const used = containers.flatMap((one) => Object.keys(one.NetworkSettings?.Networks ?? {}));
+    if (used.length === 0) return [];
+    const networks =
+      await this.#docker.json<
+        {
+          Name: string;
+          Driver: string;
+          Labels: Labels;
+          Options: Labels;
+          Internal: boolean;
+          Ingress: boolean;
+        }[]
+      >("/networks");
+    return networks
+      .filter(({ Name, Labels }) => used.includes(Name) && kindOf(project, Labels) === "")
+      .filter(
+        ({ Name, Driver, Ingress }) =>
+          /^(overlay|bridge)$/.test(Driver) && Name !== "bridge" && !Ingress,
+      )
+      .map(({ Name, Internal, Options }) => ({
+        name: Name,
+        isInternal: Internal,
+        isEncrypted: Options?.["encrypted"] !== undefined,
+      }));
+  }
+
+  async #copy(project: string, work: AdoptionWork): Promise<AdoptionReportInput> {
+    const docker = this.#docker;
+    const containers = containersOf(project, await docker.containers());
+    const secrets = await readSecrets(work.secrets, containers, docker);
+    const items: AdoptionItem[] = await adoptImages(containers, docker, this.#deps.images);
+    if (work.waitsForStop && work.volumes.length > 0) await this.#untilTasksEnd(project);
+    const deps = { ...this.#deps, docker, signal: this.#stop.signal };
+    for (const volume of await this.#withUnnamed(project, containers, await docker.volumes())) {
+      const name = volume.Name;
+      if (!work.volumes.includes(name)) continue;
+      const result = await this.#passes
+        .run(name, () => adoptVolume(project, volume, deps))
+        .catch((error: unknown) => ({ outcome: "failed", detail: errorMessage(error) }));
+      items.push({ kind: "volume", name, ...result });
+    }
+    return { items, secrets };
+  }
+
+  async #untilTasksEnd(project: string): Promise<void> {
+    const { clock } = this.#deps;
+    for (const endMs = clock.monotonic() + stopWaitMs; clock.monotonic() < endMs; ) {
+      const live = (await this.#docker.containers()).filter(isLive);
+      if (!live.some(({ Labels }) => kindOf(project, Labels) === "stack")) return;
+      await sleep(clock, stopPollMs, this.#stop.signal);
+    }
+  }
+}

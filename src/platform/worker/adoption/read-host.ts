@@ -1,0 +1,45 @@
+import { readFile, stat } from "node:fs/promises";
+import { resolve } from "node:path";
+import { ifPresent, isEmptyFolder } from "../../../worker/volumes/copies/files.ts";
+import type { DockerContainer } from "./docker-engine.ts";
+import { isAnonymousName, workingDirLabel } from "./project.ts";
+import { type HostFacts, type PathFacts, projectPaths } from "./unnamed-data.ts";
+
+const filesLabel = "com.docker.compose.project.config_files";
+/** A larger compose file counts as missing. */
+const fileBytesMax = 1024 * 1024;
+
+/** Adds what the host's disk says about a project to what Docker has said. */
+export async function readHost(known: Omit<HostFacts, "paths" | "text">): Promise<HostFacts> {
+  const { containers, volumes, copies } = known;
+  const text = await readProjectText(containers);
+  const mounted = containers.flatMap(({ Mounts }) => Mounts?.map(({ Name }) => Name) ?? []);
+  const paths = new Map<string, PathFacts>();
+  for (const path of [
+    ...projectPaths({ containers, text }).values(),
+    ...volumes.flatMap(({ Name, Mountpoint }) =>
+      isAnonymousName(Name) && mounted.includes(Name) ? Mountpoint : [],
+    ),
+    ...copies.flatMap(({ adoption }) => adoption?.source ?? []),
+  ]) {
+    const stats = await ifPresent(stat(path));
+    if (!stats?.isFile() && !stats?.isDirectory()) continue;
+    const type = stats.isFile() ? "file" : (await isEmptyFolder(path)) ? "empty-folder" : "folder";
+    paths.set(path, { type, changedAtMs: stats.mtimeMs });
+  }
+  return { ...known, paths, text };
+}
+
+async function readProjectText(
+  containers: readonly DockerContainer[],
+): Promise<string | undefined> {
+  const labels = containers.find(({ Labels }) => Labels?.[filesLabel])?.Labels;
+  if (!labels) return undefined;
+  const read = async (name: string) => {
+    const path = resolve(labels[workingDirLabel] ?? "/", name);
+    const stats = await stat(path).catch(() => undefined);
+    return stats?.isFile() && stats.size <= fileBytesMax ? await readFile(path, "utf8") : undefined;
+  };
+  const texts = await Promise.all((labels[filesLabel] ?? "").split(",").map(read));
+  return texts.includes(undefined) ? undefined : [...texts, await read(".env")].join("\n");
+}

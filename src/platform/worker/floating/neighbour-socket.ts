@@ -1,0 +1,109 @@
+import { close } from "node:fs";
+import koffi from "koffi";
+import { familyOf } from "../../../base/cidr.ts";
+import { systemError } from "../../../base/kernel/linux.ts";
+import {
+  type Claim,
+  claimIn,
+  groupOf,
+  neighbourAdvertisement,
+  type PacketKind,
+  packetOf,
+} from "./packets.ts";
+
+// Node.js has no sockets for ARP or ICMPv6. The numbers are those of packet(7), ipv6(7) and socket(7).
+const domains = { packet: 17, ipv6: 10 };
+const types = { datagram: 2, raw: 3 };
+const nonblockingCloexec = 0x800 | 0x80000;
+const arp = 0x0806;
+const icmpv6 = 58;
+const options = {
+  bindToIndex: [1, 62],
+  multicastHops: [41, 18],
+  multicastLoop: [41, 19],
+  blockedTypes: [icmpv6, 1],
+} as const;
+/** One call of `claims` reads at most so many packets, and leaves the others for the next. */
+const readsMax = 500;
+
+const libc = koffi.load(null);
+const sysSocket = libc.func("int socket(int domain, int type, int protocol)");
+const sysBind = libc.func("int bind(int fd, const void *address, uint32_t length)");
+const sysSetsockopt = libc.func(
+  "int setsockopt(int fd, int level, int name, const int *value, uint32_t length)",
+);
+const sysSendto = libc.func(
+  "long sendto(int fd, const void *data, size_t size, int flags, const void *to, uint32_t length)",
+);
+const sysRecv = libc.func("long recv(int fd, void *data, size_t size, int flags)");
+
+/** Speaks about one address with the machines on one link. No call blocks. */
+export class NeighbourSocket {
+  readonly linkIndex: number;
+  readonly #ip: string;
+  readonly #fd: number;
+
+  /** Throws INTERNAL. */
+  constructor(ip: string, linkIndex: number) {
+    this.#ip = ip;
+    this.linkIndex = linkIndex;
+    const isArp = familyOf(ip) === 4;
+    this.#fd = isArp
+      ? sysSocket(domains.packet, types.datagram | nonblockingCloexec, 0)
+      : sysSocket(domains.ipv6, types.raw | nonblockingCloexec, icmpv6);
+    if (this.#fd < 0) throw systemError("open a socket for announcements", koffi.errno());
+    if (isArp) {
+      const link = this.#destination("probe");
+      sysBind(this.#fd, link, link.length);
+      return;
+    }
+    const set = (name: keyof typeof options, ...values: number[]) =>
+      sysSetsockopt(this.#fd, ...options[name], values, 4 * values.length);
+    const blocked = new Array<number>(8).fill(-1);
+    blocked[neighbourAdvertisement >> 5] = ~(1 << (neighbourAdvertisement & 31));
+    set("blockedTypes", ...blocked);
+    set("bindToIndex", linkIndex);
+    set("multicastHops", 255); // Neighbours ignore packets that may have passed a router.
+    set("multicastLoop", 0);
+  }
+
+  /** A packet that the kernel refuses is lost, as it may be on the link. */
+  send(kind: PacketKind, mac: string): void {
+    const [packet, to] = [packetOf(kind, this.#ip, mac), this.#destination(kind)];
+    sysSendto(this.#fd, packet, packet.length, 0, to, to.length);
+  }
+
+  /** The claims to the address that have arrived since the last call. */
+  claims(): Claim[] {
+    const found: Claim[] = [];
+    const packet = Buffer.alloc(64);
+    for (let reads = 0; reads < readsMax; reads += 1) {
+      const length: number = sysRecv(this.#fd, packet, packet.length, 0);
+      if (length < 0) break;
+      const claim = claimIn(packet.subarray(0, length), this.#ip);
+      if (claim !== undefined) found.push(claim);
+    }
+    return found;
+  }
+
+  close(): void {
+    // The kernel takes tens of milliseconds to close a packet socket.
+    close(this.#fd, () => {});
+  }
+
+  /** A sockaddr_ll for a broadcast, or a sockaddr_in6. */
+  #destination(kind: PacketKind): Buffer {
+    const to = Buffer.alloc(28);
+    if (familyOf(this.#ip) === 4) {
+      to.writeUInt16LE(domains.packet, 0);
+      to.writeUInt16BE(arp, 2);
+      to.writeUInt32LE(this.linkIndex, 4);
+      to.writeUInt8(6, 11);
+      return to.fill(0xff, 12, 18);
+    }
+    to.writeUInt16LE(domains.ipv6, 0);
+    groupOf(kind, this.#ip).copy(to, 8);
+    to.writeUInt32LE(this.linkIndex, 24);
+    return to;
+  }
+}

@@ -1,0 +1,59 @@
+import { bigIntToIp, familyOf, ipToBigInt } from "../../../base/cidr.ts";
+
+// The packets of ARP (RFC 826 and 5227) and of neighbour discovery (RFC 4861). All functions are pure.
+
+/** A probe asks who has an address, and changes no cache. An announcement makes all caches lead to its sender. */
+export type PacketKind = "probe" | "announcement";
+
+/** A packet's sender has the address. */
+export interface Claim {
+  readonly mac: string;
+  readonly isAnnouncement: boolean;
+}
+
+export const neighbourAdvertisement = 136;
+const neighbourSolicitation = 135;
+const solicitedFlag = 0x40;
+const overrideFlag = 0x20;
+const linkOption = { source: 1, target: 2 };
+/** Ethernet, IPv4, the lengths of their addresses, and a request. */
+const arpHead = Buffer.from([0, 1, 8, 0, 6, 4, 0, 1]);
+
+/** The kernel adds the headers below ARP or ICMPv6, and the checksum. */
+export function packetOf(kind: PacketKind, ip: string, mac: string): Buffer {
+  const [target, sender] = [bytesOf(ip), Buffer.from(mac.replaceAll(":", ""), "hex")];
+  const isProbe = kind === "probe";
+  if (familyOf(ip) === 4) {
+    const source = isProbe ? Buffer.alloc(4) : target;
+    return Buffer.concat([arpHead, sender, source, Buffer.alloc(6), target]);
+  }
+  const head = Buffer.alloc(8);
+  head[0] = isProbe ? neighbourSolicitation : neighbourAdvertisement;
+  head[4] = isProbe ? 0 : overrideFlag;
+  const option = Buffer.from([isProbe ? linkOption.source : linkOption.target, 1]);
+  return Buffer.concat([head, target, option, sender]);
+}
+
+/** The multicast group for a packet about an IPv6 address. */
+export function groupOf(kind: PacketKind, ip: string): Buffer {
+  if (kind === "announcement") return bytesOf("ff02::1");
+  return bytesOf(bigIntToIp(ipToBigInt("ff02::1:ff00:0") | (ipToBigInt(ip) & 0xffffffn), 6));
+}
+
+/** Undefined for any packet but one whose sender has `ip`. */
+export function claimIn(packet: Buffer, ip: string): Claim | undefined {
+  const wanted = bytesOf(ip);
+  const hasIpAt = (at: number) => packet.subarray(at, at + wanted.length).equals(wanted);
+  const macAt = (at: number) => packet.toString("hex", at, at + 6).replace(/..(?!$)/g, "$&:");
+  if (familyOf(ip) === 4) {
+    return hasIpAt(14) ? { mac: macAt(8), isAnnouncement: hasIpAt(24) } : undefined;
+  }
+  if (packet[0] !== neighbourAdvertisement || !hasIpAt(8)) return undefined;
+  if (packet.length < 32 || packet[24] !== linkOption.target) return undefined;
+  return { mac: macAt(26), isAnnouncement: (packet.readUInt8(4) & solicitedFlag) === 0 };
+}
+
+function bytesOf(ip: string): Buffer {
+  const digits = familyOf(ip) === 4 ? 8 : 32;
+  return Buffer.from(ipToBigInt(ip).toString(16).padStart(digits, "0"), "hex");
+}

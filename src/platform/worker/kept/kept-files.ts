@@ -1,0 +1,178 @@
+import { copyFile, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { Owner } from "../../../api/syntax/project-files/archive.ts";
+import { overwrites } from "../../../api/syntax/project-files/marks.ts";
+import { publish } from "../../../base/atomic-file.ts";
+import type { Clock } from "../../../base/clock.ts";
+import type { Mount } from "../../../gen/skep/Mount.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { keeperOf, keptFilesOf, keptNameOf } from "../../../model/kept/paths.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
+import type { MountSpec } from "../../../runtime/container-spec.ts";
+import type { Copy } from "../../../worker/volumes/copies/copy.ts";
+import { giveFiles } from "../../../worker/volumes/copies/untouched.ts";
+import type { PlannedVolume } from "../../../worker/volumes/plan-mounts.ts";
+import type { Volumes } from "../../../worker/volumes/volumes.ts";
+import { createEntry, look, readFlags, statOf, withOpen } from "../project-files/entry-files.ts";
+import type { Files } from "../project-files/lay-files.ts";
+import { asideFor } from "../project-files/set-aside.ts";
+import type { FileVersion } from "./file-versions.ts";
+import { chooseVersion, dropOtherVersions, readVersions } from "./file-versions.ts";
+import { keptMount, newLabelsOf } from "./kept-mounts.ts";
+
+export interface KeptFilesDeps {
+  readonly volumes: Volumes;
+  readonly runtime: Pick<ContainerRuntime, "find" | "spec">;
+  readonly clock: Clock;
+}
+
+/** Lets `use` read what the project has for a path of the task. */
+export type WithFiles = <T>(path: string, use: (files: Files) => Promise<T>) => Promise<T>;
+
+/** Whether a prepared container has a file that would not be kept: one in memory, or one that was replaced since. */
+export async function hasOutdatedFile(task: Task, mounts: readonly MountSpec[]): Promise<boolean> {
+  for (const { target, source, isManaged } of mounts) {
+    const stats =
+      isManaged || keptFilesOf(task.spec).includes(target) ? await statOf(source) : undefined;
+    if (stats?.isFile() && (!isManaged || stats.nlink === 0)) return true;
+  }
+  return false;
+}
+
+/** The mount of a writable file. */
+export interface KeptFile {
+  readonly mount: Mount;
+  /** Whether it is a file that a task has written, and the project has changed since. */
+  readonly isConflict: boolean;
+}
+
+/** Keeps the writable files of a project. Each is named by the hash of the version that it began as (decision 0128). */
+export class KeptFiles {
+  readonly #deps: KeptFilesDeps;
+  /** By the mounts of files in memory: their version, and their time when they were last saved. */
+  readonly #saved = new WeakMap<MountSpec, { version: string; changedMs: number }>();
+
+  constructor(deps: KeptFilesDeps) {
+    this.#deps = deps;
+  }
+
+  /** The mounts of the task's writable files. */
+  async filesOf(task: Task, withFiles: WithFiles): Promise<KeptFile[]> {
+    const [keeper, { copies }] = [keeperOf(task), this.#deps.volumes];
+    const files: KeptFile[] = [];
+    for (const path of keeper ? keptFilesOf(task.spec) : []) {
+      const wanted = await withFiles(path, versionOf);
+      if (!keeper || wanted === "") continue;
+      const copy = copies.underName(keptNameOf(keeper, path));
+      const found =
+        copy && !overwrites(task.spec?.container?.labels, path) ? await this.#versionsIn(copy) : [];
+      const subpath = chooseVersion(found, wanted);
+      files.push({
+        mount: keptMount(keeper, path, copies, { subpath, noCopy: true }),
+        isConflict: subpath !== wanted,
+      });
+    }
+    return files;
+  }
+
+  /** For a task that starts: takes all other versions out of the volume. Returns whether `prepared` has the right one. */
+  async settle(
+    task: Task,
+    { source: name, volume }: Mount,
+    prepared: MountSpec | undefined,
+  ): Promise<boolean> {
+    const { copies } = this.#deps.volumes;
+    return await copies.change(name, async () => {
+      const [copy, chosen = ""] = [copies.underName(name), volume?.subpath];
+      if (!copy || !prepared) return false;
+      const own = await statOf(join(copy.dataPath, chosen));
+      if (!own || own.ino !== (await statOf(prepared.source))?.ino) return false;
+      const found = await this.#versionsIn(copy);
+      await giveFiles(copy.dataPath, () =>
+        dropOtherVersions(copy.dataPath, found, chosen, asideFor(this.#deps, task, name)),
+      );
+      return true;
+    });
+  }
+
+  /** Writes the project's file, unless the volume has this version. The caller has the volume's lock. */
+  async furnish(mount: PlannedVolume, root: string, user: Owner, files: Files): Promise<void> {
+    const place = join(root, mount.subpath);
+    for await (const { entry, chunks } of files.read()) {
+      const owner = entry.owner ?? user;
+      if (!(await statOf(place))?.isFile())
+        await put(place, (draft) => createEntry(draft, entry, chunks, owner, files.time));
+      await withOpen(place, readFlags, async (file) => {
+        // A program that starts as root may have given the file to another user, and may still run.
+        if (owner.uid !== 0) await file.chown(owner.uid, owner.gid);
+        await file.chmod(entry.mode & 0o7777);
+      });
+      break;
+    }
+  }
+
+  /** The mounts of writable files that a started container has only in memory, as those of 0.4.0 do. */
+  inMemory(task: Task): MountSpec[] {
+    const paths = keeperOf(task) ? keptFilesOf(task.spec) : [];
+    const id = containerIdOf(task.id);
+    if (paths.length === 0 || !this.#deps.runtime.find(id)?.startedAtMs) return [];
+    return this.#deps.runtime
+      .spec(id)
+      .mounts.filter(({ target, volume }) => !volume && paths.includes(target));
+  }
+
+  /** Copies what the task has written to such files into their volumes. */
+  async save(task: Task, withFiles: WithFiles): Promise<void> {
+    const keeper = keeperOf(task);
+    const { volumes, runtime } = this.#deps;
+    const id = containerIdOf(task.id);
+    for (const mount of this.inMemory(task)) {
+      const { source, target } = mount;
+      const [stats, last] = [await statOf(source), this.#saved.get(mount)];
+      if (!keeper || !stats?.isFile() || stats.ctimeMs === last?.changedMs) continue;
+      const version = last?.version ?? (await withFiles(target, versionOf));
+      const name = keptNameOf(keeper, target);
+      const hasData = volumes.copies.underName(name)?.isUntouched === false;
+      if (hasData || (await look(source))?.content !== version) {
+        const { mountpoint } = await volumes.ensure(name, { labels: newLabelsOf(keeper, target) });
+        await volumes.copies.change(name, async () => {
+          if (volumes.users.runningWith(name).some((other) => other !== id)) return;
+          await put(join(mountpoint, version), (draft) => copyFile(source, draft));
+          if (runtime.find(id)?.state !== "running") return;
+          // So a move waits for the last copy.
+          volumes.users.hold(id, name);
+          volumes.users.markStarted(id);
+        });
+      }
+      this.#saved.set(mount, { version, changedMs: stats.ctimeMs });
+    }
+  }
+
+  async #versionsIn({ name, dataPath }: Copy): Promise<FileVersion[]> {
+    const { volumes, runtime } = this.#deps;
+    const mounts = volumes.users
+      .runningWith(name)
+      .flatMap((id) => (runtime.find(id)?.state === "running" ? runtime.spec(id).mounts : []))
+      .filter(({ volume }) => volume === name);
+    return await readVersions(
+      dataPath,
+      await Promise.all(mounts.map(async ({ source }) => (await statOf(source))?.ino)),
+    );
+  }
+}
+
+// "" for a folder.
+async function versionOf(files: Files): Promise<string> {
+  for await (const { entry } of files.read())
+    return entry.type === "file" && /^[0-9a-f]{64}$/.test(entry.content) ? entry.content : "";
+  return "";
+}
+
+// The draft lies outside the volume, where no container can reach it.
+async function put(place: string, write: (draft: string) => Promise<void>): Promise<void> {
+  const draft = join(dirname(dirname(place)), "draft");
+  await rm(draft, { force: true });
+  await write(draft);
+  await publish(draft, place);
+}

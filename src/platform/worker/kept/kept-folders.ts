@@ -1,0 +1,194 @@
+import { stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { Clock } from "../../../base/clock.ts";
+import { ClusterError, errorMessage } from "../../../base/errors.ts";
+import type { Mount } from "../../../gen/skep/Mount.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { mountPointsOf, pathsInside } from "../../../model/kept/mount-points.ts";
+import {
+  isOfCompose,
+  type Keeper,
+  keeperOf,
+  keptFilesOf,
+  keptFoldersOf,
+  keptNameOf,
+  namesKept,
+  targetOf,
+} from "../../../model/kept/paths.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import type { MountSpec } from "../../../runtime/container-spec.ts";
+import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
+import type { VolumeAgent } from "../../../worker/volumes/orders/volume-agent.ts";
+import { openSubpath } from "../../../worker/volumes/subpath.ts";
+import type { NeighbourTask, TaskVolumes } from "../../../worker/volumes/task-volumes.ts";
+import { anonymousVolumeName } from "../../../worker/volumes/volume.ts";
+import { makeParents } from "../project-files/entry-files.ts";
+import { asideFor } from "../project-files/set-aside.ts";
+import { endHanding, forgetHanding, handOn, isHandedOn } from "./hand-on.ts";
+import { type Source, sourcesOf, volumeMount, withKeptMounts, withoutFill } from "./kept-mounts.ts";
+import { type NamingDeps, nameVolume } from "./name-volume.ts";
+
+export interface KeptFoldersDeps extends NamingDeps {
+  readonly taskVolumes: Pick<TaskVolumes, "beforeStart">;
+  readonly agent: Pick<VolumeAgent, "until">;
+  readonly clock: Clock;
+  readonly tasks: () => readonly NeighbourTask[];
+}
+
+/** For a daemon that starts: names the anonymous volumes of the tasks that were in service. Never rejects. */
+export async function adoptKeptFolders(tasks: Iterable<Task>, deps: NamingDeps): Promise<void> {
+  for (const task of tasks) {
+    const [keeper, info] = [keeperOf(task), deps.runtime.find(containerIdOf(task.id))];
+    if (!keeper || !info?.startedAtMs) continue;
+    if (info.state !== "running" && task.desiredState !== "RUNNING") continue;
+    try {
+      for (const path of anonymousPathsOf(task, deps))
+        await nameVolume(info.id, keeper, path, deps);
+    } catch (error) {
+      const fields = { taskId: task.id, err: errorMessage(error) };
+      deps.log.warn(fields, "could not name the volume of a task; the next task will retry");
+    }
+  }
+}
+
+/** Gives tasks the folders that their predecessors have written. Requests have the mounts of the task's spec. */
+export class KeptFolders {
+  readonly #deps: KeptFoldersDeps;
+
+  constructor(deps: KeptFoldersDeps) {
+    this.#deps = deps;
+  }
+
+  /** The request with a named volume for each kept folder. */
+  async prepare(task: Task, request: PrepareMounts): Promise<PrepareMounts> {
+    const keeper = keeperOf(task);
+    if (keeper !== undefined) await this.#inherit(task, keeper);
+    const mounts = withKeptMounts(task, request, this.#deps.volumes.copies);
+    return { ...request, mounts, mountPoints: mountPointsOf(task.spec, request.mounts) };
+  }
+
+  /** Copies kept data into new mounts. Returns whether the prepared container must be created again to see its data. */
+  async beforeStart(task: Task, request: PrepareMounts, signal: AbortSignal): Promise<boolean> {
+    const keeper = keeperOf(task);
+    if (!isOfCompose(task.spec)) return false;
+    const { volumes, runtime } = this.#deps;
+    if (keeper !== undefined) await this.#inherit(task, keeper);
+    const actual = runtime.spec(request.containerId).mounts;
+    const preparedFor = (mount: Mount) => actual.find(({ target }) => target === targetOf(mount));
+    let isOutdated = false;
+    for (const source of sourcesOf(task, request.mounts, volumes.copies)) {
+      const prepared = preparedFor(source.mount);
+      if (prepared && (await this.#handOn(task, request, source, prepared, signal)))
+        isOutdated = true;
+    }
+    for (const mount of this.mountsOf(task, request).filter(
+      ({ type, source }) => type === "VOLUME" && source,
+    )) {
+      if ((preparedFor(mount)?.volume ?? mount.source) !== mount.source) isOutdated = true;
+      const copy = volumes.copies.underName(mount.source);
+      if (copy && keeper && namesKept(keeper, mount)) await forgetHanding(copy.dataPath);
+    }
+    return isOutdated;
+  }
+
+  /** The mounts that a prepared container should have, with those of its kept files. */
+  mountsOf(task: Task, { containerId, mounts }: PrepareMounts): Mount[] {
+    const { volumes, runtime } = this.#deps;
+    const actual = runtime.spec(containerId).mounts.filter(({ volume }) => volume !== undefined);
+    const imageVolumes = actual.map(({ target }) => target);
+    const files = actual.filter(({ target }) => keptFilesOf(task.spec).includes(target));
+    return [
+      ...withKeptMounts(task, { mounts, imageVolumes }, volumes.copies),
+      ...files.map(({ volume = "", target }) => volumeMount(volume, target, { noCopy: true })),
+    ];
+  }
+
+  // The slot's last container may have ended before the upgrade, or have had Swarm's meaning.
+  async #inherit({ serviceId, slot }: Task, keeper: Keeper): Promise<void> {
+    const { runtime, tasks, volumes } = this.#deps;
+    const ran = tasks()
+      .filter(({ task }) => task.serviceId === serviceId && task.slot === slot)
+      .flatMap(({ task }) => {
+        const info = runtime.find(containerIdOf(task.id));
+        return info?.startedAtMs
+          ? { task, endMs: info.exit?.finishedAtMs ?? Number.MAX_VALUE }
+          : [];
+      });
+    const last = ran.sort((a, b) => b.endMs - a.endMs)[0]?.task;
+    if (last === undefined) return;
+    for (const path of anonymousPathsOf(last, this.#deps)) {
+      const present = volumes.copies.underName(keptNameOf(keeper, path));
+      if (!present || present.isUntouched)
+        await nameVolume(containerIdOf(last.id), keeper, path, this.#deps);
+    }
+  }
+
+  async #handOn(
+    task: Task,
+    request: PrepareMounts,
+    { from: { name, dataPath }, path, mount, recorded }: Source,
+    prepared: MountSpec,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { volumes, taskVolumes, agent, tasks } = this.#deps;
+    const { copies, users } = volumes;
+    if (!recorded && (await isHandedOn(dataPath))) return false;
+    // The copy must have the last writes of the path's service, which may still be about to stop.
+    const isWriter = ({ task: one }: NeighbourTask) =>
+      one.id !== task.id && users.runningWith(name).includes(containerIdOf(one.id));
+    if (recorded && tasks().some(isWriter)) {
+      request.waiter?.onWait?.(
+        `waiting for the tasks with volume ${name} to stop, to copy it to ${path}`,
+      );
+      await agent.until(() => !tasks().some(isWriter), signal);
+      request.waiter?.onWait?.("");
+    }
+    if (copies.underName(name) === undefined) return true; // Another task has moved it meanwhile.
+    const both = [mount, volumeMount(name, join(path, name), {})].map(withoutFill);
+    await taskVolumes.beforeStart({ ...request, mounts: both }, task, signal);
+    const begin = (): void => {
+      if (users.runningWith(name).length > 0) {
+        const message = `volume ${name} is in use, so its data cannot be copied into the new mount at ${path}; stop its containers, and deploy again`;
+        throw new ClusterError("FAILED_PRECONDITION", message);
+      }
+      request.waiter?.onWait?.(`copying volume ${name} into the new mount at ${path}`);
+    };
+    const work = async (): Promise<boolean> => {
+      const from = copies.underName(name);
+      if (from === undefined || from.isUntouched) return from === undefined;
+      const to = prepared.isManaged ? copies.underName(mount.source) : undefined;
+      const below = path.slice(prepared.target.length + 1);
+      const subpath = join(mount.volume?.subpath ?? "", below);
+      const [mountpoint, inside] = to ? [to.dataPath, subpath] : [prepared.source, below || "."];
+      if (!(await stat(mountpoint)).isDirectory()) return false;
+      await makeParents(mountpoint, `${inside}/file`);
+      const part = openSubpath({ name: mount.source, mountpoint }, inside);
+      const taker = {
+        id: join(to?.id ?? mount.source, subpath),
+        folder: part.path,
+        mountPoints: pathsInside(path, mountPointsOf(task.spec, request.mounts)),
+        staging: to ? join(dirname(to.dataPath), "fill") : join(part.path, `.skep-fill-${from.id}`),
+        isRetry: recorded?.isRetry === true,
+        setAside: asideFor(this.#deps, task, join(mount.source, subpath)),
+      };
+      if (!(await handOn(from.dataPath, taker, begin, signal).finally(() => part.close())))
+        return false;
+      // Only if the leader knows the heir does a task without the mount find the data there.
+      if (recorded?.heir?.name === mount.source) await copies.folders.discard(from);
+      else await endHanding(from.dataPath, taker);
+      request.waiter?.onWait?.("");
+      return true;
+    };
+    return await copies.change(mount.source, () => copies.change(name, work));
+  }
+}
+
+function anonymousPathsOf(task: Task, { runtime }: NamingDeps): string[] {
+  const id = containerIdOf(task.id);
+  const paths = runtime
+    .spec(id)
+    .mounts.flatMap(({ volume, target }) =>
+      volume === anonymousVolumeName(id, target) ? target : [],
+    );
+  return keptFoldersOf(task.spec, paths).filter((path) => paths.includes(path));
+}

@@ -1,0 +1,130 @@
+import { keptLabel, keptPathIn } from "../../../api/syntax/kept-volume.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import type { KeptVolume } from "../../../gen/skep/KeptVolume.ts";
+import type { Mount } from "../../../gen/skep/Mount.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import {
+  type Keeper,
+  keeperOf,
+  keptFoldersOf,
+  keptNameOf,
+  mountAround,
+  namesKept,
+  takersOf,
+  targetOf,
+} from "../../../model/kept/paths.ts";
+import { stackLabel } from "../../../model/validate/annotations.ts";
+import type { Copy } from "../../../worker/volumes/copies/copy.ts";
+import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
+
+/** The copies that this node has under the names of volumes. */
+export interface NamedCopies {
+  underName(name: string): Copy | undefined;
+}
+
+const plainOptions = { noCopy: false, labels: {}, driver: "", driverOptions: {}, subpath: "" };
+
+/** Pure: the mounts of the task with a named volume for each kept folder. Those of its spec keep their positions. */
+export function withKeptMounts(
+  task: Task,
+  { mounts, imageVolumes }: Pick<PrepareMounts, "mounts" | "imageVolumes">,
+  copies: NamedCopies,
+): readonly Mount[] {
+  const keeper = keeperOf(task);
+  // With the image's files, a volume would look as if it had data of its own.
+  const targets = sourcesOf(task, mounts, copies).flatMap(({ from, mount }) =>
+    from.isUntouched ? [] : mount,
+  );
+  const unfilled = mounts.map((one) =>
+    one.type === "VOLUME" && targets.includes(one) ? withoutFill(one) : one,
+  );
+  if (keeper === undefined) return unfilled;
+  const paths = keptFoldersOf(task.spec, imageVolumes, mounts);
+  const heirAt = (path: string): Mount | undefined => {
+    const { heir, name } =
+      task.kept?.volumes.find((one) => one.path === path && !one.isSource) ?? {};
+    if (!heir || (name !== heir.name && copies.underName(keptNameOf(keeper, path))))
+      return undefined;
+    return volumeMount(heir.name, path, { subpath: heir.subpath });
+  };
+  const mountAt = (path: string, options: Mount["volume"] = null) =>
+    heirAt(path) ?? keptMount(keeper, path, copies, options);
+  const ofSpec = unfilled.map((mount) => {
+    if (paths.includes(targetOf(mount))) return mountAt(targetOf(mount), mount.volume);
+    return (namesKept(keeper, mount) && heirAt(targetOf(mount))) || mount;
+  });
+  const added = paths.filter((path) => !mounts.some((mount) => targetOf(mount) === path));
+  return [...ofSpec, ...added.map((path) => mountAt(path))];
+}
+
+/** Data that must be at a path of a task before it starts. */
+export interface Source {
+  readonly from: Copy;
+  readonly path: string;
+  /** At or above the path. */
+  readonly mount: Mount;
+  /** Undefined if the leader does not know of the data, as when the last task wrote it while it stopped. */
+  readonly recorded: KeptVolume | undefined;
+}
+
+/** Pure: the kept volumes on this node whose paths have got the task's mounts. */
+export function sourcesOf(task: Task, mounts: readonly Mount[], copies: NamedCopies): Source[] {
+  const [keeper, all = []] = [keeperOf(task), task.kept?.volumes];
+  const own = takersOf(keeper, [...mounts])
+    .map(targetOf)
+    .flatMap((path) => (keeper ? { name: keptNameOf(keeper, path), path } : []));
+  const ofOthers = all.filter(
+    ({ name, isSource }) => isSource && !own.some((one) => one.name === name),
+  );
+  return [...own, ...ofOthers].flatMap(({ name, path }) => {
+    const [from, mount] = [copies.underName(name), mountAround(mounts, path)];
+    if (from?.state !== "COPY_ACTIVE" || mount === undefined) return [];
+    const recorded = all.find((one) => one.name === name && one.path === path);
+    const isLabelled =
+      keptPathIn(from.labels) !== undefined && from.labels[stackLabel] === keeper?.stack;
+    return recorded || isLabelled ? { from, path, mount, recorded } : [];
+  });
+}
+
+/** Pure: the mount of the volume that keeps a path. Throws ALREADY_EXISTS if another stack has one of that name. */
+export function keptMount(
+  keeper: Keeper,
+  path: string,
+  copies: NamedCopies,
+  options: Partial<Mount["volume"]>,
+): Mount {
+  const name = keptNameOf(keeper, path);
+  if ((copies.underName(name)?.labels[stackLabel] ?? keeper.stack) !== keeper.stack) {
+    const message = `volume ${name}, which would keep ${path}, belongs to another stack; mount a named volume at that path`;
+    throw new ClusterError("ALREADY_EXISTS", message);
+  }
+  return volumeMount(name, path, { ...options, labels: newLabelsOf(keeper, path) });
+}
+
+/** The labels with which a kept volume is created. */
+export function newLabelsOf({ stack }: Keeper, path: string): Record<string, string> {
+  return { [stackLabel]: stack, [keptLabel]: path };
+}
+
+export function volumeMount(
+  source: string,
+  target: string,
+  options: Partial<Mount["volume"]>,
+): Mount {
+  const volume = { ...plainOptions, ...options };
+  return {
+    type: "VOLUME",
+    source,
+    target,
+    readOnly: false,
+    consistency: "",
+    bind: null,
+    tmpfs: null,
+    volume,
+  };
+}
+
+/** The mount of a volume that does not get the image's files. */
+export function withoutFill(mount: Mount): Mount {
+  return { ...mount, volume: { ...plainOptions, ...mount.volume, noCopy: true } };
+}

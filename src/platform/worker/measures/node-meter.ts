@@ -1,0 +1,132 @@
+import { join } from "node:path";
+import type { Timer } from "../../../base/clock.ts";
+import type { HostReport } from "../../../gen/skep/HostReport.ts";
+import type { HostUsage } from "../../../gen/skep/HostUsage.ts";
+import type { NodeDescription } from "../../../gen/skep/NodeDescription.ts";
+import type { TaskUsage } from "../../../gen/skep/TaskUsage.ts";
+import type { VolumeSize } from "../../../gen/skep/VolumeSize.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import { usageIntervalMs } from "../../../model/usage.ts";
+import { readIfPresent } from "../../../runtime/cgroups/counters.ts";
+import { UsageMeter } from "../../../worker/agent/usage-meter.ts";
+import type { Executor } from "../../../worker/executor/executor.ts";
+import type { VolumeAgent } from "../../../worker/volumes/orders/volume-agent.ts";
+import type { WorkerDeps, WorkerOptions } from "../../../worker/worker-options.ts";
+import { type HostCounters, hostUsageBetween, readHostCounters } from "./host-counters.ts";
+import { type Disk, readDisks } from "./read-disks.ts";
+import { StrainWatch } from "./strain-watch.ts";
+import { isPlainFolder, tasksByVolume, volumeSizes } from "./volume-sizes.ts";
+
+/** The first look comes early, so that the first heartbeats have something to tell. */
+const firstLookMs = 1_000;
+
+/** Measures this node's tasks, host and volumes. It looks at the host also while there is no leader. */
+export class NodeMeter {
+  readonly #deps: WorkerDeps;
+  readonly #executor: Executor;
+  readonly #agent: VolumeAgent;
+  readonly #tasks: UsageMeter;
+  readonly #watch: StrainWatch;
+  #onStrains = (): void => {};
+  #usage: HostUsage | undefined;
+  #disks: readonly Disk[] = [];
+  #reading: Promise<void> | undefined;
+  #timer: Timer | undefined;
+
+  constructor(
+    { stateDir }: WorkerOptions,
+    deps: WorkerDeps,
+    executor: Executor,
+    agent: VolumeAgent,
+  ) {
+    this.#deps = deps;
+    this.#executor = executor;
+    this.#agent = agent;
+    this.#watch = new StrainWatch(join(stateDir, "strains"), deps);
+    this.#tasks = new UsageMeter({
+      statuses: () => executor.statuses(),
+      readerOf: (taskId) => deps.runtime.counters(containerIdOf(taskId)),
+      clock: deps.clock,
+    });
+  }
+
+  /** `onStrains` is called when `describe` has changed. Never rejects. */
+  async start(onStrains: () => void): Promise<void> {
+    this.#onStrains = onStrains;
+    await Promise.all([this.#watch.load(), this.#readDisks()]);
+    this.#lookAfter(firstLookMs, readHostCounters(readIfPresent));
+  }
+
+  async stop(): Promise<void> {
+    if (this.#timer === undefined) return;
+    this.#timer.cancel();
+    this.#timer = undefined;
+    await this.#watch.save();
+  }
+
+  describe(): Pick<NodeDescription, "strains"> {
+    const list = this.#watch.strains;
+    return list.length > 0 ? { strains: { list } } : {};
+  }
+
+  /** See `UsageMeter.measure`. */
+  measure(): Promise<TaskUsage[]> {
+    return this.#tasks.measure();
+  }
+
+  /** The last look at the host, unless it was taken already. */
+  takeHost(): HostReport | undefined {
+    const usage = this.#usage;
+    this.#usage = undefined;
+    return usage && { usage, volumes: this.#volumeSizes() };
+  }
+
+  #lookAfter(delayMs: number, before: HostCounters): void {
+    const { clock } = this.#deps;
+    const sinceMs = clock.monotonic();
+    this.#timer = clock.setTimer(delayMs, () => {
+      const counters = readHostCounters(readIfPresent);
+      this.#lookAfter(usageIntervalMs, counters);
+      this.#executor.reportKills();
+      const elapsedMs = clock.monotonic() - sinceMs;
+      const look = () => this.#timer && this.#look(before, counters, elapsedMs);
+      // A disk that has stalled must not hide the other figures.
+      if (this.#reading !== undefined) look();
+      else void this.#readDisks().then(look);
+    });
+  }
+
+  #readDisks(): Promise<void> {
+    this.#reading = readDisks(this.#deps.dataFolders, this.#agent.copies.root).then((disks) => {
+      this.#disks = disks;
+      this.#reading = undefined;
+    });
+    return this.#reading;
+  }
+
+  #look(before: HostCounters, counters: HostCounters, elapsedMs: number): void {
+    const disks = this.#disks;
+    const volumes = this.#volumeSizes();
+    this.#usage = {
+      ...hostUsageBetween(before, counters, elapsedMs),
+      diskUsedBytes: disks[0]?.usedBytes ?? Number.NaN,
+      diskFreeBytes: disks[0]?.freeBytes ?? Number.NaN,
+    };
+    const isBusy =
+      this.#deps.images.isBusy ||
+      this.#agent.copies.all().some(({ state }) => state === "COPY_INCOMING");
+    if (this.#watch.add({ ...counters, elapsedMs, disks, volumes, isBusy })) this.#onStrains();
+  }
+
+  #volumeSizes(): VolumeSize[] {
+    const { copies, sizes } = this.#agent;
+    const tasksOf = tasksByVolume(this.#executor.tasks(), this.#deps.volumes.users.all());
+    const anonymous = [...tasksOf]
+      .filter(([name]) => /^[0-9a-f]{64}$/.test(name) && !copies.underName(name))
+      .flatMap(([name, tasks]) => (tasks.every((task) => isPlainFolder(name, task)) ? name : []));
+    sizes.alsoMeasure(
+      anonymous.map((name) => ({ name, dataPath: join(copies.root, name, "_data") })),
+    );
+    return volumeSizes(copies.all(), anonymous, tasksOf, (id) => sizes.exactOf(id));
+  }
+}

@@ -1,0 +1,59 @@
+import { closeSync, createReadStream, fstatSync, readSync } from "node:fs";
+import { Readable } from "node:stream";
+import { readArchive } from "../../../api/syntax/project-files/archive.ts";
+import { archiveName, cipherOf, saltBytes } from "../../../api/syntax/project-files/cipher.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import { openInRoot, openPathOnly } from "../../../base/kernel/open-in-root.ts";
+import type { Secret } from "../../../gen/skep/Secret.ts";
+import type { ImageStore } from "../../../image/image-store.ts";
+import { archiveImageOf } from "../../../model/project-files.ts";
+import { timestampMs } from "../../../model/time.ts";
+import type { TaskImages } from "../../../worker/images/task-images.ts";
+import type { Files } from "./lay-files.ts";
+
+export interface OpenFilesDeps {
+  readonly images: Pick<ImageStore, "lease" | "layerPaths">;
+  readonly taskImages: Pick<TaskImages, "obtain" | "isInCluster">;
+}
+
+/** The files of a secret. Large ones are fetched from other nodes only when they are read. */
+export function openFiles(secret: Secret, deps: OpenFilesDeps, signal: AbortSignal): Files {
+  const data = Buffer.from(secret.spec?.data ?? []);
+  const image = archiveImageOf(secret);
+  return {
+    version: secret.id,
+    // Web servers derive their ETags from it, so it is the same on all nodes.
+    time: new Date(timestampMs(secret.meta?.createdAt)),
+    read: () => readArchive(image ? decrypted(image, data, deps, signal) : Readable.from([data])),
+  };
+}
+
+async function* decrypted(
+  id: string,
+  key: Buffer,
+  { images, taskImages }: OpenFilesDeps,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const lost = () =>
+    new ClusterError("NOT_FOUND", "no node has them; run `skep deploy` in the project again");
+  if (!(await taskImages.isInCluster(id))) throw lost();
+  const fd = await images.lease(async () => {
+    const [layer] = images.layerPaths(await taskImages.obtain(id, "", signal));
+    return layer !== undefined && hasArchive(layer) ? openInRoot(layer, archiveName) : undefined;
+  });
+  if (fd === undefined) throw lost();
+  const salt = Buffer.alloc(saltBytes);
+  readSync(fd, salt);
+  const cipher = cipherOf(key, salt);
+  for await (const chunk of createReadStream("", { fd, start: saltBytes, signal }))
+    yield cipher.update(chunk);
+}
+
+// Users write the label, so it may name any image, in which that file could be a device.
+function hasArchive(layer: string): boolean {
+  const fd = openInRoot(layer, archiveName, openPathOnly);
+  if (fd === undefined) return false;
+  const isFile = fstatSync(fd).isFile();
+  closeSync(fd);
+  return isFile;
+}

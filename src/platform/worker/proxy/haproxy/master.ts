@@ -1,0 +1,180 @@
+import { spawn } from "node:child_process";
+import { closeSync, openSync } from "node:fs";
+import { readdir, readFile, stat, truncate, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { type Clock, sleep } from "../../../../base/clock.ts";
+import { tryCommand } from "../../../../base/command.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import { withoutInheritedFiles } from "../../../../base/without-inherited-files.ts";
+import { copyFileOf } from "../../../../runtime/container/kept-socket.ts";
+import {
+  identifyProcess,
+  isAlive,
+  type ProcessIdentity,
+} from "../../../../runtime/container/process-identity.ts";
+import { findProgram } from "../../../../runtime/find-program.ts";
+import { configFile } from "../plans/config.ts";
+import { ask } from "./ask.ts";
+import { proxyUid, socketFolder } from "./folder.ts";
+import { closeAll, inherited } from "./site-sockets.ts";
+
+const masterSocket = `${socketFolder}/master.sock`;
+/** Time to read the files; a thousand certificates take seconds. */
+const loadMs = 60_000;
+const pollMs = 20;
+/** How long the requests that are under way may take when the proxy ends. */
+const finishMs = 3_000;
+/** HAProxy's messages are dropped when they have this size. */
+const outputBytesMax = 1024 * 1024;
+const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" };
+const unprivileged = [
+  ...[`--reuid=${proxyUid}`, `--regid=${proxyUid}`, "--clear-groups"],
+  ...["--no-new-privs", "--inh-caps=-all", "--bounding-set=-all"],
+];
+
+/** HAProxy's first process, which starts a worker for each configuration. It outlives the daemon. */
+export class Master {
+  readonly #folder: string;
+  readonly #clock: Clock;
+
+  constructor(folder: string, clock: Clock) {
+    this.#folder = folder;
+    this.#clock = clock;
+  }
+
+  /**
+   * Duplicates the sockets that it has inherited. The caller closes them. Undefined unless it runs, and does so in this
+   * network namespace.
+   */
+  async copySockets(namespacePath: string): Promise<number[] | undefined> {
+    const master = await this.#recorded();
+    if (!master || !(await isSameFile(`/proc/${master.pid}/ns/net`, namespacePath)))
+      return undefined;
+    const copies = await Promise.all(inherited.map(({ fd }) => copyFileOf(master, fd)));
+    const fds = copies.filter((fd) => fd !== undefined);
+    if (fds.length === inherited.length) return fds;
+    closeAll(fds);
+    return undefined;
+  }
+
+  /** HAProxy's complaints about the files; "" if it accepts them. */
+  async check(): Promise<string> {
+    const args = [...unprivileged, await findProgram("haproxy"), "-c", "-f", configFile];
+    const options = { cwd: this.#folder, env: { ...env, SOCKET_KIND: "abns" }, timeoutMs: loadMs };
+    const { exitCode, stderr } = await tryCommand("setpriv", args, options);
+    return exitCode === 0 ? "" : alertsIn(stderr) || `exit code ${exitCode}`;
+  }
+
+  async start(namespacePath: string, sockets: readonly number[]): Promise<void> {
+    const haproxy = [await findProgram("haproxy"), "-W", "-S", `unix@${masterSocket},mode,600`];
+    const args = [`--net=${namespacePath}`, "setpriv", ...unprivileged, ...haproxy];
+    const output = openSync(this.#path("output"), "a", 0o600);
+    try {
+      const [shell, ...closing] = withoutInheritedFiles(3 + inherited.length);
+      const child = spawn(shell, [...closing, "nsenter", ...args, "-f", configFile], {
+        cwd: this.#folder,
+        detached: true,
+        stdio: ["ignore", output, output, ...sockets],
+        env: { ...env, SOCKET_KIND: "fd" },
+      });
+      child.unref();
+      await new Promise((resolve, reject) => child.on("spawn", resolve).on("error", reject));
+      await writeFile(
+        this.#path("master"),
+        JSON.stringify((await identifyProcess(child.pid ?? 0)) ?? {}),
+      );
+    } finally {
+      closeSync(output);
+    }
+  }
+
+  /** Makes it read the files again. */
+  async reload(): Promise<void> {
+    // It drops the signal until it has finished the previous reload.
+    const { master } = await this.answerOf(masterSocket, "show version;quit");
+    process.kill(master.pid, "SIGUSR2");
+  }
+
+  /** Asks a socket in the folder until it answers. Throws if the process ends meanwhile. */
+  async answerOf(socket: string, line: string) {
+    const endMs = this.#clock.monotonic() + loadMs;
+    for (;;) {
+      const answer = await ask(this.#path(socket), line).catch(() => "");
+      const master = await this.#recorded();
+      if (master !== undefined && answer !== "") return { master, answer };
+      if (master === undefined || this.#clock.monotonic() > endMs) {
+        const output = await readFile(this.#path("output"), "utf8").catch(() => "");
+        throw new ClusterError("INTERNAL", alertsIn(output) || "it has ended or does not answer");
+      }
+      await sleep(this.#clock, pollMs);
+    }
+  }
+
+  async limitOutput(): Promise<void> {
+    const { size } = await stat(this.#path("output"));
+    if (size > outputBytesMax) await truncate(this.#path("output"));
+  }
+
+  /** Ends all its processes, also those whose master has died. */
+  async end(): Promise<void> {
+    const master = await this.#recorded();
+    if (master !== undefined) signal(master.pid, "SIGUSR1");
+    await this.#waitWhile(async () => master !== undefined && (await isAlive(master)));
+    await this.#waitWhile(async () => {
+      const pids = await this.#processes();
+      for (const pid of pids) signal(pid, "SIGKILL");
+      return pids.length > 0;
+    });
+  }
+
+  async #waitWhile(condition: () => Promise<boolean>): Promise<void> {
+    const endMs = this.#clock.monotonic() + finishMs;
+    while ((await condition()) && this.#clock.monotonic() < endMs) await sleep(this.#clock, pollMs);
+  }
+
+  async #processes(): Promise<number[]> {
+    const pids: number[] = [];
+    for (const name of (await readdir("/proc")).filter((entry) => /^\d+$/.test(entry))) {
+      const owner = await stat(`/proc/${name}`).catch(() => undefined);
+      if (owner?.uid !== proxyUid) continue;
+      if (await isSameFile(`/proc/${name}/cwd`, this.#folder)) pids.push(Number(name));
+    }
+    return pids;
+  }
+
+  async #recorded(): Promise<ProcessIdentity | undefined> {
+    try {
+      const master = JSON.parse(await readFile(this.#path("master"), "utf8")) as ProcessIdentity;
+      return (await isAlive(master)) ? master : undefined;
+    } catch {
+      return undefined; // None was started.
+    }
+  }
+
+  #path(name: string): string {
+    return join(this.#folder, name);
+  }
+}
+
+async function isSameFile(a: string, b: string): Promise<boolean> {
+  const [one, other] = await Promise.all([a, b].map((path) => stat(path).catch(() => undefined)));
+  return one !== undefined && one.ino === other?.ino && one.dev === other.dev;
+}
+
+function signal(pid: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(pid, name);
+  } catch {
+    // It has ended by itself.
+  }
+}
+
+/** Without the process ids, so that the same fault has the same text. */
+function alertsIn(output: string): string {
+  const alerts = [...output.matchAll(/^(?:\[ALERT\][^:]*:|setpriv:|nsenter:) (.*)$/gm)];
+  // The backends for other proxies are down whenever they are not needed.
+  return alerts
+    .filter(([line]) => !line.includes("has no server available"))
+    .flatMap(([, text = ""]) => (/no server available/.test(text) ? [] : text))
+    .join("; ");
+}

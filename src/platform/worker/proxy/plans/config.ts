@@ -1,0 +1,160 @@
+import { createHash } from "node:crypto";
+import type { CertificateAssignment } from "../../../../gen/skep/CertificateAssignment.ts";
+import { compressionLines } from "./compression.ts";
+import { type Content, type LoadedBackend, mapNames, type SiteCertificate } from "./content.ts";
+import { type FrontendSettings, frontendLines } from "./frontends.ts";
+import { pageAnswer } from "./pages.ts";
+import { openRequestLine, requestLogGlobal } from "./request-log.ts";
+import { sampleBackendLine } from "./samples.ts";
+import { singleRunGlobals, singleRunServerWords } from "./single-run.ts";
+import type { Backend, Server } from "./sites.ts";
+
+export const configFile = "haproxy.cfg";
+
+/** The certificate for clients that name no host, or one without a certificate. It must be the first of the list. */
+export const placeholderFile = "placeholder.pem";
+
+/**
+ * Half of the idle connections to a task are closed after each such delay. A stopping task counts on that, because it
+ * takes every connection of a proxy for a request under way.
+ */
+export const idleOption = "pool-purge-delay 250ms";
+
+/** How much a client of HTTP/2 may send in one round trip. It is above TCP's own window, and takes no memory. */
+const uploadWindowBytes = 16 * 2 ** 20;
+
+const globalLines = [
+  "master-worker no-exit-on-failure",
+  // A former process lives as long as its connections. After so many reloads it is ended.
+  "mworker-max-reloads 50",
+  // This allows some 32,000 connections. Further ones wait in the kernel.
+  "fd-hard-limit 65536",
+  "ssl-default-bind-options ssl-min-ver TLSv1.2",
+  "ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20",
+  "ssl-load-extra-files none",
+  requestLogGlobal,
+  ...singleRunGlobals,
+  ".if version_atleast(2.8)",
+  `tune.h2.fe.initial-window-size ${uploadWindowBytes}`,
+  ".else",
+  `tune.h2.initial-window-size ${uploadWindowBytes}`,
+  ".endif",
+];
+
+const everyBackend = [openRequestLine, sampleBackendLine];
+
+const defaultLines = [
+  "mode http",
+  "balance roundrobin",
+  // Only a request that has not been sent is tried again, so none runs twice.
+  "retry-on conn-failure",
+  "retries 5",
+  "option redispatch 1",
+  `default-server ${idleOption}`,
+  // The connection to the task is closed when the client leaves.
+  "option abortonclose",
+  "timeout connect 1s",
+  "timeout http-request 30s",
+  // For earlier versions, see `HandshakeSweeper`.
+  ".if version_atleast(2.9)",
+  "timeout client-hs 30s",
+  ".endif",
+  "timeout http-keep-alive 2m",
+  "timeout client 1h",
+  "timeout server 1h",
+  "timeout tunnel 24h",
+  "timeout client-fin 30s",
+  // These find the peers that have vanished long before the timeouts do.
+  "option tcpka",
+  "clitcpka-idle 60s",
+  "srvtcpka-idle 10s",
+  "srvtcpka-intvl 5s",
+  "srvtcpka-cnt 3",
+  "option idle-close-on-response",
+  // Without this, the kernel holds back each piece of a streamed body for 200 ms.
+  "option http-no-delay",
+  'http-error status 503 content-type text/plain string "This site has no running task at the moment.\\n"',
+];
+
+/** Pure: the part of the configuration that does not depend on the content. A change of it takes a reload. */
+export function planHead(settings: FrontendSettings): string {
+  return [
+    "defaults",
+    ...defaultLines.map(indented),
+    ...frontendLines(settings),
+    "global",
+    ...[...globalLines, ...headerLines(settings.headerBytesMax)].map(indented),
+  ].join("\n");
+}
+
+/** Pure: the files of a process by their names. It takes commands at `socket`. */
+export function planFiles(head: string, content: Content, socket: string): Map<string, string> {
+  const certificates = [...content.certificates.values()];
+  const config = [
+    head,
+    indented(`stats socket unix@${socket} mode 600 level admin`),
+    ...[...content.backends].flatMap(([name, backend]) => backendLines(name, backend)),
+    ...content.spares.flatMap((name) => [`backend ${name}`, ...everyBackend.map(indented)]),
+  ];
+  const text = (lines: readonly string[]) => lines.map((line) => `${line}\n`).join("");
+  return new Map([
+    [configFile, text(config)],
+    ["certificates", text([`${placeholderFile} !*`, ...certificates.map(certificateLine)])],
+    ...certificates.map((one) => [certificateFile(one.id), pemOf(one)] as const),
+    ...mapNames.map(
+      (name) =>
+        [`${name}.map`, text([...content.maps[name]].map((entry) => entry.join(" ")))] as const,
+    ),
+  ]);
+}
+
+export function serverText({ isHttp2 }: Backend, { target, weight }: Server): string {
+  return `${target} weight ${weight}${isHttp2 ? " proto h2" : ""}`;
+}
+
+/** A host name may be too long for a file's name. */
+export function certificateFile(host: string): string {
+  return `${digestOf(host)}.pem`;
+}
+
+export function certificateLine({ id, refusesHttp2 }: SiteCertificate): string {
+  return `${certificateFile(id)}${refusesHttp2 ? " [alpn http/1.1]" : ""} ${id}`;
+}
+
+/** An empty line would end the payload of a command. */
+export function pemOf({ chain, key }: CertificateAssignment): string {
+  return `${chain}\n${key}\n`.replace(/\s*\n/g, "\n").trimStart();
+}
+
+/** A buffer holds all headers of a message, 8 more bytes for each, and those that the proxy adds. */
+function headerLines(bytes: number): string[] {
+  if (bytes === 0) return [];
+  const count = Math.ceil(bytes / 128);
+  return [`tune.bufsize ${bytes + 8 * count + 2048}`, `tune.http.maxhdr ${count}`];
+}
+
+function backendLines(name: string, backend: LoadedBackend): string[] {
+  // The value of the cookie follows from the key and the server's address, so all nodes agree on it.
+  const digest = digestOf(backend.key.replace(/\/.*/, ""));
+  const sticky = [
+    `cookie skep_${digest.slice(0, 8)} insert indirect nocache httponly dynamic attr SameSite=Lax`,
+    `dynamic-cookie-key ${digest}`,
+  ];
+  const servers = [...backend.servers].map(
+    ([server, state]) => `server ${server} ${serverText(backend, state)} ${singleRunServerWords}`,
+  );
+  const page = backend.errorPage ? [`http-error ${pageAnswer(backend.errorPage)}`] : [];
+  return [
+    `backend ${name}`,
+    ...(backend.compresses ? compressionLines.map(indented) : []),
+    ...[...(backend.isSticky ? sticky : []), ...page, ...servers, ...everyBackend].map(indented),
+  ];
+}
+
+function digestOf(text: string): string {
+  return createHash("sha256").update(text).digest("hex").slice(0, 32);
+}
+
+function indented(line: string): string {
+  return `  ${line}`;
+}

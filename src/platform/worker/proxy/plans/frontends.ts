@@ -1,0 +1,169 @@
+import type { ProxyAssignment } from "../../../../gen/skep/ProxyAssignment.ts";
+import { accessLogFormat, accessLogLine, accessLogRules, accessLogSection } from "./access-log.ts";
+import { rateSections } from "./client-limits.ts";
+import { openRoute } from "./content.ts";
+import {
+  forwardingRules,
+  hasOtherScheme,
+  otherScheme,
+  portOf,
+  type Scheme,
+  trustLines,
+} from "./forwarding.ts";
+import { healthSection, passingChoices, passingLines, peerSections } from "./passing.ts";
+import {
+  requestFields,
+  requestLogLines,
+  requestLogRules,
+  requestLogSections,
+  wholeHostRules,
+} from "./request-log.ts";
+import { sampleAnswerLines, sampleRequestLines } from "./samples.ts";
+import { singleRunLines, takesHop } from "./single-run.ts";
+import { smallBodyRule } from "./small-bodies.ts";
+import { clientRules, isListed } from "./subnets.ts";
+
+const challengePath = "/.well-known/acme-challenge/";
+const plainHost = "req.fhdr(host),field(1,:),rtrim(.),lower";
+/** Applications build links from this header, and may read "shop.test:1,other.test" as the second name. */
+const isOneHost = "{ req.fhdr(host) -m reg '^[A-Za-z0-9_.-]+(:[0-9]*)?$' }";
+
+/** An inherited socket that listens. */
+export interface Listening {
+  readonly fd: number;
+  readonly port: number;
+}
+
+/** What only a reload can change. */
+export interface FrontendSettings extends Omit<ProxyAssignment, "id"> {
+  readonly sockets: readonly Listening[];
+  /** Whether there are `guardedHosts`. */
+  readonly hasGuards: boolean;
+  readonly hasAccessLogs: boolean;
+  readonly hasRates?: boolean;
+  readonly optionLines?: readonly string[];
+}
+
+/** Pure: the sections of the configuration that receive requests. */
+export function frontendLines(settings: FrontendSettings): string[] {
+  return [
+    ...(settings.hasAccessLogs ? accessLogSection : []),
+    ...(settings.hasRates ? rateSections : []),
+    ...requestLogSections,
+    ...frontend("http", settings),
+    ...frontend("https", settings),
+    ...peerSections,
+    ...healthSection,
+    "backend no_route",
+    '  http-request return status 404 content-type text/plain string "No route has this host and path.\\n"',
+  ];
+}
+
+function frontend(scheme: Scheme, settings: FrontendSettings): string[] {
+  const { sockets, proxyProtocolFrom, acmeThumbprint, hasGuards, hasAccessLogs } = settings;
+  const tls = scheme === "https" ? " ssl crt-list certificates alpn h2,http/1.1" : "";
+  const hasTrust = settings.trustedProxies.length > 0;
+  const wholeHost = (one: Scheme) => `set-var(txn.backend) req.fhdr(host),map_str(${one}.map)`;
+  const rules = [
+    ...challengeRules(acmeThumbprint),
+    ...forwardingRules(scheme, hasTrust),
+    // Each further rule costs speed, and a host with a single open route needs none of them.
+    ...(hasTrust
+      ? [
+          `${wholeHost(scheme)} unless ${hasOtherScheme}`,
+          `${wholeHost(otherScheme(scheme))} if ${hasOtherScheme}`,
+        ]
+      : [wholeHost(scheme)]),
+    ...wholeHostRules,
+    ...routeRules(),
+    ...requestLogRules,
+    ...(hasAccessLogs ? accessLogRules : []),
+    ...redirectRules(scheme, settings),
+    ...(hasGuards ? guardRules : []),
+    "set-var(txn.backend) var(txn.route),field(1,:)",
+  ];
+  return [
+    `frontend ${scheme}`,
+    // The kind is "fd", except in a check of the files, which inherits no sockets.
+    ...sockets
+      .filter((socket) => socket.port === portOf[scheme])
+      .map(({ fd }) => `  bind "$\{SOCKET_KIND}@${fd}"${tls}`),
+    `  bind abns@skep-${scheme} accept-proxy`,
+    ...(proxyProtocolFrom.length === 0
+      ? []
+      : [`  tcp-request connection expect-proxy layer4 if { src ${proxyProtocolFrom.join(" ")} }`]),
+    ...logLines(hasAccessLogs).map((line) => `  ${line}`),
+    `  http-request ${smallBodyRule}`,
+    // The current process judges the requests that a former one passes on.
+    "  http-request allow if { stopping }",
+    ...[
+      ...singleRunLines,
+      ...passingLines(scheme, routeRules),
+      ...sampleRequestLines,
+      ...trustLines(settings.trustedProxies),
+    ].map((line) => `  ${line}`),
+    ...rules.map((rule) => `  http-request ${rule}`),
+    ...[...(settings.optionLines ?? []), ...sampleAnswerLines].map((line) => `  ${line}`),
+    `  use_backend hop_${scheme} if { stopping } || ${takesHop}`,
+    ...passingChoices(scheme).map((line) => `  ${line}`),
+    "  use_backend %[var(txn.backend)]",
+    "  default_backend no_route",
+    `backend hop_${scheme}`,
+    "  retries 1",
+    "  http-reuse never",
+    "  option http-server-close",
+    `  server current abns@skep-${scheme} send-proxy-v2`,
+  ];
+}
+
+/** The rules that find the route of the requests for which `condition` holds. */
+function routeRules(condition = ""): string[] {
+  const only = condition && ` if ${condition}`;
+  return [
+    `set-var(txn.path) path${only}`,
+    `set-var(txn.host) ${plainHost}${only || " if"} ${isOneHost}`,
+    `set-var(txn.site) var(txn.host),map_str(hosts.map)${only}`,
+    `set-var(txn.site) var(txn.host),field(2,.,0),map_str(wildcards.map)${only || " if"} !{ var(txn.site) -m found }`,
+    `set-var(txn.route) var(txn.site),concat(,txn.path,/),map_beg(routes.map)${only}`,
+  ];
+}
+
+function logLines(hasAccessLogs: boolean): string[] {
+  const format = [...requestFields, ...(hasAccessLogs ? [accessLogFormat] : [])].join(" ");
+  return [`log-format '${format}'`, ...(hasAccessLogs ? [accessLogLine] : []), ...requestLogLines];
+}
+
+/** For the clients that have come without TLS. */
+function redirectRules(scheme: Scheme, { sockets, trustedProxies }: FrontendSettings): string[] {
+  if (!sockets.some(({ port }) => port === portOf.https)) return [];
+  const rule = `redirect location https://%[${plainHost}]%[pathq] code 308 if { var(txn.route),field(2,:) -m str redirect }`;
+  if (trustedProxies.length === 0) return scheme === "http" ? [rule] : [];
+  return [`${rule} ${scheme === "http" ? "!" : ""}${hasOtherScheme}`];
+}
+
+/** The answer to HTTP-01 needs no knowledge of the order (RFC 8555, section 8.3). */
+function challengeRules(thumbprint: string): string[] {
+  if (!/^[\w-]+$/.test(thumbprint)) return [];
+  const isChallenge = `{ path_beg ${challengePath} } { path_reg '^${challengePath}[A-Za-z0-9_-]{1,256}$' }`;
+  return [
+    `return status 200 content-type text/plain lf-string "%[path,field(4,/)].${thumbprint}" if ${isChallenge}`,
+  ];
+}
+
+const isGuarded = "{ var(txn.route),field(3,:) -m reg ^[^-] }";
+const lacksEntry = (guard: string) => `!${isListed(guard, "allowed")}`;
+
+/**
+ * An application may read "/%41dmin", "//admin" or "/x/../admin" as "/admin". So a client must also be allowed on the
+ * route of the path as such an application reads it.
+ */
+const guardRules = [
+  ...clientRules(isGuarded),
+  `set-var(txn.read) 'path,url_dec,lower,regsub(";[^/]*","",g),regsub("[/\\x5c]+","/",g)' if ${isGuarded}`,
+  `deny deny_status 403 if ${isGuarded} ${lacksEntry("var(txn.route),field(3,:)")}`,
+  `deny deny_status 400 if ${isGuarded} !{ var(txn.read) -m found }`,
+  `deny deny_status 400 if ${isGuarded} { var(txn.read) -m reg '/[.][.]?(/|$)' }`,
+  `deny deny_status 403 if ${isGuarded} ${lacksEntry(`var(txn.site),concat(,txn.read,/),map_beg(guards.map,${openRoute})`)}`,
+  // Parsers of URLs read "//x/admin" as a host and "/admin", and they disagree on where a parameter after ";" ends.
+  `deny deny_status 400 if ${isGuarded} { path -m reg -i '^/[/\\x5c]|;[^/]*(\\x5c|%2f|%5c)' }`,
+];

@@ -1,0 +1,151 @@
+import { routeName } from "../../../../api/syntax/routes/route-text.ts";
+import type { Route } from "../../../../gen/skep/Route.ts";
+import type { RouteAssignment } from "../../../../gen/skep/RouteAssignment.ts";
+import type { RouteLogin } from "../../../../gen/skep/RouteLogin.ts";
+import { limitRules, limitsOf } from "./client-limits.ts";
+import { defaultMaintenancePage, keyOfText, pageAnswer } from "./pages.ts";
+
+/** A route, with what its service's assignment adds to it. */
+export interface RouteWithExtras {
+  readonly route: Route;
+  readonly login?: Pick<RouteLogin, "salt" | "users">;
+  readonly errorPage?: { readonly key: string; readonly html: string };
+  readonly maintenance?: {
+    readonly key: string;
+    readonly html: string;
+    readonly allowed: readonly string[];
+  };
+}
+
+/** The fields of a value of routes.map, from the fifth on. So one command changes a route together with its options. */
+const fields = {
+  salt: ({ login }) => login?.salt,
+  maintenance: ({ maintenance }) => maintenance?.key,
+  prefix: ({ route }) => route.stripsPrefix && route.path,
+  depth: ({ route }) => route.stripsPrefix && `${route.path.split("/").length - 1}`,
+  target: ({ route }) => route.redirectTo,
+  hstsSeconds: ({ route }) => route.hsts && `${route.hsts.seconds}`,
+  hstsScope: ({ route }) => route.hsts?.scope,
+  limits: ({ route }) => limitsOf(route),
+} satisfies Record<string, (site: RouteWithExtras) => unknown>;
+type Field = keyof typeof fields;
+
+const none = "-";
+/** For a login whose secret is missing. */
+const lockedOut = { salt: "missing", users: {} };
+const hstsSuffixes: Readonly<Record<string, string>> = {
+  subdomains: "; includeSubDomains",
+  preload: "; includeSubDomains; preload",
+};
+
+const read = (field: Field) => `var(txn.route),field(${5 + Object.keys(fields).indexOf(field)},:)`;
+const is = (field: Field, value: string) => `{ ${read(field)} -m str ${value} }`;
+/** Only for fields whose values are longer than `none`. */
+const has = (field: Field) => `{ ${read(field)} -m len 2: }`;
+
+export function withExtras(route: Route, { extras }: RouteAssignment): RouteWithExtras {
+  const page = extras?.pages.find(({ config }) => config === route.errorPage)?.html;
+  const site = extras?.maintenance.find(({ host }) => host === route.host);
+  const html = site?.page || page || defaultMaintenancePage;
+  return {
+    route,
+    ...(route.login && {
+      login: extras?.logins.find(({ secret }) => secret === route.login) ?? lockedOut,
+    }),
+    ...(page && { errorPage: { key: keyOfText(page), html: page } }),
+    ...(site && {
+      maintenance: { key: keyOfText(`${site.allowed} ${html}`), html, allowed: site.allowed },
+    }),
+  };
+}
+
+/** Pure: the route's further fields in routes.map; none if no rule below concerns it. */
+export function optionFields(site: RouteWithExtras): string[] {
+  const values = Object.values(fields).map((valueIn) => valueIn(site));
+  return values.some(Boolean) ? values.map((value) => value || none) : [];
+}
+
+/** Pure: the hosts with `allow`, and those on which another spelling of a path could get round a login or a limit. */
+export function guardedHosts(sites: readonly RouteWithExtras[]): Set<string> {
+  const counts = new Map<string, number>();
+  for (const { route } of sites) counts.set(route.host, 1 + (counts.get(route.host) ?? 0));
+  return new Set(
+    sites.flatMap(({ route, login }) =>
+      route.allowed.length > 0 || ((login || limitsOf(route)) && counts.get(route.host) !== 1)
+        ? route.host
+        : [],
+    ),
+  );
+}
+
+/** Pure: `users` has the name for each digest of a login, and `salts` the salt for each "HOST/PATH/" in lower case. */
+export function loginMaps(sites: readonly RouteWithExtras[]) {
+  const hosts = new Set(sites.flatMap(({ route, login }) => (login ? route.host : [])));
+  const logins = [...new Set(sites.flatMap(({ login }) => login ?? []))];
+  const salts = new Map<string, string>();
+  for (const { route, login } of sites.filter((one) => hosts.has(one.route.host))) {
+    const key = `${routeName(route).toLowerCase()}/`;
+    salts.set(key, login?.salt ?? salts.get(key) ?? none);
+  }
+  return { users: new Map(logins.flatMap(({ users }) => Object.entries(users))), salts };
+}
+
+/** Pure: the lines of a frontend that follow the guards. Options that no route has get none. */
+export function optionLines(sites: readonly RouteWithExtras[]): string[] {
+  const used = (field: Field) =>
+    [...new Set(sites.flatMap((site) => fields[field](site) || []))].sort((a, b) =>
+      a < b ? -1 : 1,
+    );
+  const ifUsed = (field: Field, ...rules: string[]) => (used(field).length > 0 ? rules : []);
+  const scheme = "req.hdr(x-forwarded-proto)";
+  const rules = [
+    ...ifUsed("hstsScope", `set-var(txn.hsts) ${read("hstsScope")} if { ${scheme} -m str https }`),
+    // Before the login, so that a rate also limits the guessing of passwords.
+    ...limitRules(
+      sites.map(({ route }) => route),
+      read("limits"),
+    ),
+    ...ifUsed("salt", ...loginRules),
+    ...maintenanceRules(sites),
+    ...used("depth").map(
+      (depth) => `set-path /%[path,field(${Number(depth) + 2},/,0)] if ${is("depth", depth)}`,
+    ),
+    ...ifUsed("prefix", `set-header X-Forwarded-Prefix %[${read("prefix")}] if ${has("prefix")}`),
+    ...ifUsed(
+      "target",
+      `redirect location %[${scheme}]://%[${read("target")}]%[pathq] code 308 if ${has("target")}`,
+    ),
+  ];
+  const headers = used("hstsScope").map(
+    (scope) =>
+      `http-after-response set-header Strict-Transport-Security "max-age=%[${read("hstsSeconds")}]${hstsSuffixes[scope] ?? ""}" if { var(txn.hsts) -m str ${scope} }`,
+  );
+  return [...rules.map((rule) => `http-request ${rule}`), ...headers];
+}
+
+// The header begins with "Basic ".
+const userBy = (salt: string) =>
+  `req.fhdr(authorization),bytes(6),concat(:,${salt}),sha2(256),hex,map_str(users.map)`;
+const askForLogin = `return status 401 content-type text/plain string "This site needs a login.\\n" hdr WWW-Authenticate 'Basic realm="Login", charset="UTF-8"'`;
+const hasUser = "{ var(txn.user) -m found }";
+
+const loginRules = [
+  `set-var(txn.salt) ${read("salt")}`,
+  `set-var(txn.user) ${userBy("txn.salt")} if ${has("salt")}`,
+  `${askForLogin} if !${hasUser} ${has("salt")}`,
+  // On a guarded host, `txn.read` is the path as an application may read it.
+  "set-var(txn.read_salt) var(txn.site),concat(,txn.read,/),map_beg(salts.map) if { var(txn.read) -m found }",
+  `${askForLogin} if { var(txn.read_salt) -m len 2: } !{ ${userBy("txn.read_salt")} -m found }`,
+  `del-header Authorization if ${hasUser}`,
+  `set-header X-Forwarded-User %[var(txn.user)] if ${hasUser}`,
+];
+
+function maintenanceRules(sites: readonly RouteWithExtras[]): string[] {
+  const distinct = new Map(
+    sites.flatMap(({ maintenance }) => maintenance ?? []).map((one) => [one.key, one]),
+  );
+  return [...distinct.values()].map(({ key, html, allowed }) => {
+    const isVisitor = allowed.length === 0 ? "" : ` !{ src ${allowed.join(" ")} }`;
+    return `return ${pageAnswer(html)} hdr Retry-After 120 if ${is("maintenance", key)}${isVisitor}`;
+  });
+}

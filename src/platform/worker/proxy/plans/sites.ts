@@ -1,0 +1,98 @@
+import { addressOf } from "../../../../base/ip.ts";
+import type { EndpointAssignment } from "../../../../gen/skep/EndpointAssignment.ts";
+import type { RouteAssignment } from "../../../../gen/skep/RouteAssignment.ts";
+import { unmasked } from "../../../../model/routes/route-options.ts";
+import { rankRoutes } from "../../../../model/routes/routes-in-force.ts";
+import { defaultWeight, portOnTask } from "../../../../model/routes/service-routes.ts";
+import type { UsableSet } from "../../../../worker/paths/usable-set.ts";
+import { type RouteWithExtras, withExtras } from "./route-options.ts";
+
+export interface Server {
+  /** "address:port" */
+  readonly target: string;
+  readonly weight: number;
+}
+
+/** The serving tasks behind all routes of a service that have the same port and options. */
+export interface Backend {
+  readonly serviceId: string;
+  readonly isHttp2: boolean;
+  readonly isSticky: boolean;
+  /** The HTML of its answer 503. */
+  readonly errorPage?: string;
+  readonly compresses?: true;
+  /** By "task id:port". */
+  readonly servers: ReadonlyMap<string, Server>;
+}
+
+/** What the proxy shall serve. */
+export interface Sites {
+  /** By a key that is the same on all nodes. What follows "/" in it stands for the error page and compression. */
+  readonly backends: ReadonlyMap<string, Backend>;
+  readonly routes: readonly (RouteWithExtras & {
+    readonly backendKey: string;
+    /** The id of the service if it has an access log, and otherwise "". */
+    readonly logsAs: string;
+  })[];
+  /** See `unreachedServices`. */
+  readonly unreached?: ReadonlySet<string>;
+}
+
+/** Pure: the routes that are in force, and their tasks. */
+export function planSites(set: Pick<UsableSet, "route" | "endpoint" | "silent">): Sites {
+  const tasks = new Map<string, EndpointAssignment[]>();
+  for (const endpoint of set.endpoint.values()) {
+    if (!endpoint.routed || !endpoint.serving) continue;
+    const others = tasks.get(endpoint.serviceId);
+    if (others === undefined) tasks.set(endpoint.serviceId, [endpoint]);
+    else others.push(endpoint);
+  }
+  const backends = new Map<string, Backend>();
+  const routes = rankRoutes(set.route.values()).flatMap(({ route, service, lostTo }) => {
+    if (lostTo !== undefined) return [];
+    const { port, isHttp2, isSticky } = route;
+    const site = withExtras(unmasked(route), service);
+    const page = site.errorPage;
+    const backendKey = `${service.id}:${port}${isHttp2 ? ":h2" : ""}${isSticky ? ":sticky" : ""}${page ? `/${page.key}` : ""}${route.compresses ? "/gzip" : ""}`;
+    if (!backends.has(backendKey)) {
+      const servers = serversOf(service, port, tasks.get(service.id) ?? []);
+      backends.set(backendKey, {
+        serviceId: service.id,
+        isHttp2,
+        isSticky,
+        servers,
+        ...(page && { errorPage: page.html }),
+        ...(route.compresses && { compresses: true }),
+      });
+    }
+    return { ...site, backendKey, logsAs: service.hasAccessLog ? service.id : "" };
+  });
+  return { backends, routes, unreached: unreachedServices(set) };
+}
+
+/** Pure: the ids of the routed services that have serving tasks, of which this node reaches none. */
+export function unreachedServices({
+  endpoint,
+  silent,
+}: Pick<UsableSet, "endpoint" | "silent">): Set<string> {
+  if (!silent?.size) return new Set();
+  const tasks = [...endpoint.values()].filter(({ routed, serving }) => routed && serving);
+  const services = new Set(tasks.map(({ serviceId }) => serviceId));
+  for (const { id, serviceId } of tasks) if (!silent.has(id)) services.delete(serviceId);
+  return services;
+}
+
+function serversOf(
+  service: RouteAssignment,
+  routePort: number,
+  tasks: readonly EndpointAssignment[],
+): Map<string, Server> {
+  const servers = new Map<string, Server>();
+  for (const { taskId, address, routed } of tasks) {
+    const port = portOnTask(routePort, routed?.ports ?? [], service);
+    if (port === undefined) continue;
+    const weight = service.weights[taskId] ?? defaultWeight;
+    servers.set(`${taskId}:${port}`, { target: `${addressOf(address)}:${port}`, weight });
+  }
+  return servers;
+}

@@ -1,0 +1,40 @@
+import type { ProxyAssignment } from "../../../../gen/skep/ProxyAssignment.ts";
+import type { AssignmentSet } from "../../../../worker/agent/assignment-set.ts";
+import { planHead } from "./config.ts";
+import type { Content, SiteCertificate } from "./content.ts";
+import type { Listening } from "./frontends.ts";
+import { guardedHosts, optionLines } from "./route-options.ts";
+import { planSites, type Sites } from "./sites.ts";
+
+/** What HAProxy shall serve. */
+export interface Wanted {
+  readonly head: string;
+  readonly sites: Sites;
+  readonly certificates: Content["certificates"];
+}
+
+/** Pure: that for a node with these assignments and listening sockets. */
+export function planWanted(
+  set: AssignmentSet,
+  settings: ProxyAssignment,
+  sockets: readonly Listening[],
+): Wanted {
+  const sites = planSites(set);
+  const hasGuards = guardedHosts(sites.routes).size > 0;
+  const hasAccessLogs = sites.routes.some(({ logsAs }) => logsAs !== "");
+  const head = planHead({
+    ...settings,
+    sockets,
+    hasGuards,
+    hasAccessLogs,
+    hasRates: sites.routes.some(({ route }) => route.rate),
+    optionLines: optionLines(sites.routes),
+  });
+  const hasTls = sockets.some(({ port }) => port === 443);
+  const certificates = new Map<string, SiteCertificate>(hasTls ? set.certificate : []);
+  for (const { route } of sites.routes) {
+    const certificate = route.refusesHttp2 && certificates.get(route.host);
+    if (certificate) certificates.set(route.host, { ...certificate, refusesHttp2: true });
+  }
+  return { head, sites, certificates };
+}

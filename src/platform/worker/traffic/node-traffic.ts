@@ -1,0 +1,115 @@
+import { join } from "node:path";
+import { pollDelayMs } from "../../../base/async/poll-delay.ts";
+import type { Timer } from "../../../base/clock.ts";
+import type { RouteTopOrder } from "../../../gen/skep/RouteTopOrder.ts";
+import type { RouteTopReport } from "../../../gen/skep/RouteTopReport.ts";
+import type { AssignmentSet } from "../../../worker/agent/assignment-set.ts";
+import type { RunningProxy } from "../proxy/proxy-deps.ts";
+import { AccessLogFiles } from "./access-log-files.ts";
+import { AccessLogTap } from "./access-log-tap.ts";
+import type { RouteWatch } from "./requests/route-watch.ts";
+import { RouteProber, type RouteProberDeps } from "./route-prober.ts";
+import { TrafficMeter, type TrafficMeterDeps } from "./traffic-meter.ts";
+
+const intervalMs = 1_000;
+const logFileBytes = 10 * 2 ** 20;
+
+export interface NodeTrafficDeps extends TrafficMeterDeps, RouteProberDeps {
+  readonly stateDir: string;
+  readonly proxy: () => RunningProxy | undefined;
+}
+
+/** Reads the counters and the logs of this node's proxy. It has a timer only while the node should run one. */
+export class NodeTraffic {
+  readonly meter: TrafficMeter;
+  readonly prober: RouteProber;
+  readonly accessLogs: AccessLogFiles;
+  readonly #deps: NodeTrafficDeps;
+  readonly #tap: AccessLogTap;
+  /** Undefined until the first complete set. */
+  #routes: AssignmentSet["route"] | undefined;
+  readonly #startedAtMs: number;
+  #watch: RouteWatch | undefined;
+  #hasLogs = false;
+  #timer: Timer | undefined;
+
+  constructor(deps: NodeTrafficDeps) {
+    const { stateDir, clock, log } = deps;
+    this.#deps = deps;
+    this.#startedAtMs = clock.monotonic();
+    this.meter = new TrafficMeter(deps);
+    this.prober = new RouteProber(deps, (probe) => this.meter.send({ probes: [probe] }));
+    const folder = join(stateDir, "access-logs");
+    this.accessLogs = new AccessLogFiles({ folder, fileBytes: logFileBytes, clock, log });
+    const isKnown = (serviceId: string): boolean => this.#routes?.has(serviceId) === true;
+    this.#tap = new AccessLogTap({ files: this.accessLogs, isKnown, clock });
+  }
+
+  follow(set: AssignmentSet): void {
+    const { isComplete, proxy, route } = set;
+    if (!isComplete) return;
+    this.prober.follow(set);
+    const before = this.#routes;
+    this.#routes = route;
+    if (route !== before) {
+      this.#hasLogs = [...route.values()].some(({ hasAccessLog }) => hasAccessLog);
+      const hasLost = before === undefined || [...before.keys()].some((id) => !route.has(id));
+      if (hasLost) void this.accessLogs.keepOnly((serviceId) => route.has(serviceId));
+    }
+    if (proxy.size === 0) this.#stopLooking();
+    else if (this.#timer === undefined) this.#startLooking();
+  }
+
+  /** This node's part of `skep route top`. */
+  async top(order: RouteTopOrder): Promise<RouteTopReport> {
+    const uptimeSeconds = Math.ceil((this.#deps.clock.monotonic() - this.#startedAtMs) / 1_000);
+    return { top: (await this.#watch?.top(order)) ?? null, uptimeSeconds };
+  }
+
+  stop(): void {
+    this.prober.follow(undefined);
+    this.#stopLooking();
+  }
+
+  #startLooking(): void {
+    const { clock, proxy, log } = this.#deps;
+    const deps = { clock, proxy, sinceMs: clock.now(), routes: () => this.#routes };
+    this.#lookLater();
+    import("./requests/route-watch.ts").then(
+      (loaded) => {
+        if (this.#timer === undefined) return;
+        this.#watch ??= new loaded.RouteWatch({
+          ...deps,
+          onRequest: () => this.meter.noteRequest(),
+          send: (report) => this.meter.send(report),
+        });
+      },
+      (err: unknown) => log.error({ err }, "could not load the code that measures routes"),
+    );
+  }
+
+  #stopLooking(): void {
+    this.#watch?.stop();
+    this.#watch = undefined;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#tap.listenTo(undefined);
+  }
+
+  #lookLater(): void {
+    const look = async (): Promise<void> => {
+      const proxy = this.#deps.proxy();
+      if (proxy !== undefined) {
+        this.#tap.listenTo(this.#hasLogs ? proxy.socketPath : undefined);
+        await this.meter.measure(proxy);
+      }
+      await this.#watch?.look();
+      if (this.#timer === timer) this.#lookLater();
+    };
+    const timer = this.#deps.clock.setTimer(
+      pollDelayMs(this.#deps.clock, intervalMs),
+      () => void look(),
+    );
+    this.#timer = timer;
+  }
+}

@@ -1,0 +1,81 @@
+import type { RouteCount } from "../../../../gen/skep/RouteCount.ts";
+import type { RouteRef } from "../../../../gen/skep/RouteRef.ts";
+import { addLatency, type LatencyBuckets } from "../../../../model/routes/latency-buckets.ts";
+import type { SeenRequest } from "./read-requests.ts";
+
+/** A route that is in force. */
+export interface WatchedRoute extends RouteRef {
+  readonly slowMs: number | undefined;
+}
+
+interface Counting extends Omit<RouteCount, "bucketMs" | "bucketRequests"> {
+  readonly buckets: LatencyBuckets;
+}
+
+/** The leader accepts 64 KiB. */
+const reportBytesMax = 56_000;
+
+/** What the leader has not been told yet. */
+export class RouteCounts {
+  readonly #counts = new Map<WatchedRoute, Counting>();
+  /** The ids of the requests that were counted as late while they waited. */
+  #overdue = new Set<string>();
+
+  addEnded(route: WatchedRoute, { id, weight, outcome, latencyMs }: SeenRequest): void {
+    const count = this.#countOf(route);
+    count.requests += weight;
+    if (outcome === "errors") count.errors += weight;
+    if (latencyMs === undefined) return;
+    addLatency(count.buckets, latencyMs, weight);
+    count.latencySumMs += weight * latencyMs;
+    if (!route.slowMs || this.#overdue.delete(id)) return;
+    if (latencyMs > route.slowMs) count.late += weight;
+    // Neither a quick failure nor an impatient client shows that the route is fast.
+    else if (outcome !== "errors" && outcome !== "unanswered") count.timely += weight;
+  }
+
+  /** Takes all requests that have passed their route's bound, and still wait. */
+  setOverdue(requests: readonly (readonly [WatchedRoute, SeenRequest])[]): void {
+    for (const [route, { id, weight }] of requests) {
+      const count = this.#countOf(route);
+      count.overdue += weight;
+      if (!this.#overdue.has(id)) count.late += weight;
+    }
+    this.#overdue = new Set(requests.map(([, { id }]) => id));
+  }
+
+  /** Returns the counts, divided into reports, and starts again from 0. */
+  take(): RouteCount[][] {
+    const reports: RouteCount[][] = [];
+    let bytes = reportBytesMax;
+    for (const { buckets, ...count } of this.#counts.values()) {
+      if (bytes >= reportBytesMax) {
+        reports.push([]);
+        bytes = 0;
+      }
+      bytes += 100 + count.route.length + 10 * buckets.size;
+      reports
+        .at(-1)
+        ?.push({ ...count, bucketMs: [...buckets.keys()], bucketRequests: [...buckets.values()] });
+    }
+    this.#counts.clear();
+    return reports;
+  }
+
+  #countOf(watched: WatchedRoute): Counting {
+    const { serviceId, route } = watched;
+    const count = this.#counts.get(watched) ?? {
+      serviceId,
+      route,
+      requests: 0,
+      errors: 0,
+      buckets: new Map(),
+      latencySumMs: 0,
+      timely: 0,
+      late: 0,
+      overdue: 0,
+    };
+    this.#counts.set(watched, count);
+    return count;
+  }
+}
