@@ -2,8 +2,11 @@ import { join } from "node:path";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { LogOwner } from "../../model/log-selector.ts";
-import { LogCollection } from "./collector/log-collection.ts";
-import { type LogSourcesDeps, NodeLogSources } from "./collector/log-sources.ts";
+import { LogCollection } from "../../platform/worker/collector/log-collection.ts";
+import {
+  type LogSourcesDeps,
+  NodeLogSources,
+} from "../../platform/worker/collector/log-sources.ts";
 import { KeptLogs } from "./kept-logs.ts";
 import { LogPublisher, type LogPublisherDeps } from "./log-publisher.ts";
 

@@ -5,11 +5,11 @@ import type { Task } from "../../../gen/skep/Task.ts";
 import { logOwnerOf } from "../../../model/log-selector.ts";
 import { usesHostNetwork } from "../../../model/networks/host-network.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
-import type { AccessLogFiles } from "../../../platform/worker/traffic/access-log-files.ts";
 import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
 import type { FeedSource } from "../../../runtime/logs/forward/log-feed.ts";
-import type { AssignmentSet } from "../../agent/assignment-set.ts";
-import type { KeptLogs } from "../kept-logs.ts";
+import type { AssignmentSet } from "../../../worker/agent/assignment-set.ts";
+import type { KeptLogs } from "../../../worker/logs/kept-logs.ts";
+import type { AccessLogFiles } from "../traffic/access-log-files.ts";
 import { listens, publishes } from "./own-output.ts";
 
 /** Whose log it is. Nodes store this. */
