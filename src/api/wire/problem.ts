@@ -13,6 +13,12 @@ export interface ProblemJson {
   readonly Stack: string;
   /** One line that names the object. */
   readonly Text: string;
+  /** "critical" if visitors or data are affected now, or the swarm cannot act. Absent before version 0.6.0. */
+  readonly Severity?: "critical" | "warning";
+  /** When it began. Absent if that is not known. */
+  readonly Since?: string;
+  /** Until then it sends no alert. Absent unless it is silenced. */
+  readonly SilencedUntil?: string;
 }
 
 /** The answer to GET /swarm/problems, which is not part of Docker's API. A manager answers also without a leader. */
