@@ -1,6 +1,6 @@
 import type { Entry } from "../syntax/project-files/entry.ts";
 
-// The files of projects, which are not part of Docker's API. docs/reference/data-api.md lists the routes.
+// The files of projects, which are not part of Docker's API. docs/reference/api.md lists the routes.
 
 /** Body of POST /stacks/{name}/files/dry-run. */
 export interface FilesQueryJson {

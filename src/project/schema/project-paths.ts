@@ -8,7 +8,7 @@ import { Problems } from "../problems.ts";
 export const mountsKey = "x-skep-mounts";
 export const kinds = ["release", "volume", "volume-with-files", "import", "bind"] as const;
 
-/** What a path becomes in the cluster. docs/reference/folders.md explains each. */
+/** What a path becomes in the cluster. docs/reference/project-files.md explains each. */
 export type Kind = (typeof kinds)[number];
 
 /** What the compose files say of the sources of bind mounts. All paths are absolute. */
