@@ -1,5 +1,5 @@
 // Creates dist/skep/skep.cjs from the built command line, and V8's code cache for it. With both `skep` needs little
-// more time than Node itself (docs/decisions/0019-one-file-for-the-cli.md). Without them bin/skep runs the modules.
+// more time than Node itself (docs/decisions/0019-bundles.md). Without them bin/skep runs the modules.
 import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";

@@ -1,5 +1,5 @@
 // Creates dist/skep/skepd.cjs and its code cache from the built daemon, which start faster than its modules
-// (docs/decisions/0019-one-file-for-the-cli.md), and copies the native code that it loads, so that dist/skep needs no
+// (docs/decisions/0019-bundles.md), and copies the native code that it loads, so that dist/skep needs no
 // node_modules. If the bundle is missing or older than the build, bin/skepd runs the modules.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

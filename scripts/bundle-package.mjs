@@ -1,5 +1,5 @@
 // Creates dist/skep/package: all that a Debian package has besides the programs and Node. Each installation of Skep
-// contains this folder, so each can make the package (docs/decisions/0117-the-cli-makes-the-package.md).
+// contains this folder, so each can make the package (docs/decisions/0026-packages.md).
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -1,4 +1,4 @@
-// Keeps packages that most runs of skepd never use out of the daemon's bundle (docs/decisions/0088). Each gets a bundle of its
+// Keeps packages that most runs of skepd never use out of the daemon's bundle (docs/decisions/0019). Each gets a bundle of its
 // own in dist/skep/lib, which is loaded when one of its exports is first read. The code imports them as usual, but must
 // not use them at the top level of a module.
 import { createRequire } from "node:module";

@@ -29,7 +29,7 @@ const checkIntervalMs = 5_000;
 /**
  * Makes V8 collect the young generation when it is 25 % full (4 of 16 MB) instead of 80 %, which reduces the pauses to
  * a third. The main thread collects alone, because starting helper threads takes longer than they save with so little
- * data (docs/decisions/0021). Applies to the whole process.
+ * data (docs/decisions/0032). Applies to the whole process.
  */
 export function shortenMinorCollections(): void {
   setFlagsFromString(`--minor-gc-task-trigger=${collectAtPercent}`);

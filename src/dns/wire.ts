@@ -2,7 +2,7 @@ import dns2 from "dns2";
 import { ipToBigInt } from "../base/cidr.ts";
 import { bareOptBytes, type Edns, plainUdpBytes, readOpt, writeOpt } from "./edns.ts";
 
-// The parts of DNS messages (RFC 1035 §4) that the resolver needs. docs/decisions/0010-dns-messages.md explains why
+// The parts of DNS messages (RFC 1035 §4) that the resolver needs. docs/decisions/0010-dns-resolver.md explains why
 // only the constants come from the package dns2.
 
 const { TYPE, CLASS } = dns2.Packet;

@@ -21,7 +21,7 @@ export interface ExpectedBlob {
 /** Stores blobs by their sha256 digest. That of an uncompressed layer is usually only an outline, which readers do not see. */
 export class ContentStore {
   readonly thread = new LayerThread();
-  /** What is damaged counts as missing, so that the next load, pull or build replaces it (decision 0145). */
+  /** What is damaged counts as missing, so that the next load, pull or build replaces it (decision 0071). */
   readonly damaged: { readonly blobs: DamageMarks; readonly layers: DamageMarks };
   readonly #outlines: Outlines;
   readonly #blobs: string;

@@ -31,7 +31,7 @@ export function defaultNetworkOptions({ isolates, mtu }: BridgeDefaults): Record
 
 /**
  * Pure: the default network gets the half with the address that `bip` names, as its gateway. If that is no host's address,
- * as in 10.9.0.0/16, the egress bridge gets the first half, and so has the first address (decision 0062).
+ * as in 10.9.0.0/16, the egress bridge gets the first half, and so has the first address (decision 0063).
  */
 export function splitBip(bip: string): BipHalves {
   const whole = parseSubnet(bip);

@@ -1,4 +1,4 @@
-// Skep's own protocol for remote clients (decision 0152). The client upgrades a GET of `linkPath`, and the connection then
+// Skep's own protocol for remote clients (decision 0151). The client upgrades a GET of `linkPath`, and the connection then
 // carries the frames of `base/channels`. Each channel is a connection to the API. Other daemons just answer the ping.
 
 export const linkPath = "/_ping";

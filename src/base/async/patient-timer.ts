@@ -6,7 +6,7 @@ const extensionsMax = 9;
 const lostShareMin = 0.1;
 
 /**
- * A timer for timeouts of other processes (decision 0200). Time in which this process waited for a processor does not
+ * A timer for timeouts of other processes (decision 0199). Time in which this process waited for a processor does not
  * count. It runs in `steps`, so that time in which this process was suspended counts as one step at most. Messages that
  * have arrived meanwhile are then read before the timeout.
  */

@@ -26,7 +26,7 @@ export function slowdownMeter(
   };
 }
 
-/** How many times longer than usual the pauses of routine work should be (decision 0200). */
+/** How many times longer than usual the pauses of routine work should be (decision 0199). */
 export function slowdownOf(clock: Pick<Clock, "slowdown">): number {
   return clock.slowdown?.() ?? 1;
 }

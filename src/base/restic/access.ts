@@ -57,7 +57,7 @@ export function parseLocation(text: string): Location {
   return { kind: "sftp", user: found["user"] ?? "", host, port };
 }
 
-/** Pure: whether requests to the repository may cost money, so that routine work must make few (decision 0132). */
+/** Pure: whether requests to the repository may cost money, so that routine work must make few (decision 0053). */
 export function chargesForRequests({ location }: Pick<ResticAccess, "location">): boolean {
   return location.startsWith("s3:");
 }

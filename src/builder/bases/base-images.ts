@@ -69,7 +69,7 @@ export interface BaseImageDeps {
   readonly ended: AbortSignal;
 }
 
-/** Finds the base images of one build (decision 0135). */
+/** Finds the base images of one build (decision 0083). */
 export class BaseImages {
   readonly #deps: BaseImageDeps;
   readonly #found = new Map<string, Base>();

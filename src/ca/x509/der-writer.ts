@@ -1,7 +1,7 @@
 import type forge from "node-forge";
 import asn1 from "node-forge/lib/asn1.js";
 
-/** A value of forge's ASN.1 builder. No other part of forge is used (decision 0005). */
+/** A value of forge's ASN.1 builder. No other part of forge is used (decision 0016). */
 export type Asn1 = forge.asn1.Asn1;
 
 const universal = asn1.Class.UNIVERSAL;

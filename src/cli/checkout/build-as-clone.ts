@@ -20,7 +20,7 @@ export interface CloneDeps {
 }
 
 /**
- * Builds so that all checkouts of a commit get the same image (decision 0164). The key is that of a clean clone with the
+ * Builds so that all checkouts of a commit get the same image (decision 0083). The key is that of a clean clone with the
  * private files. A build that does run gets the other files too.
  */
 export async function buildAsClone(

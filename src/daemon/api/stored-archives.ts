@@ -10,7 +10,7 @@ import { type OpenFilesDeps, openFiles } from "../../platform/worker/project-fil
 import type { ProjectArchives } from "../../rest/backend/project-files.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
-/** Lets a deploy see the files that another checkout has sent (decision 0162). No other secret is opened. */
+/** Lets a deploy see the files that another checkout has sent (decision 0096). No other secret is opened. */
 export function storedArchives(
   viewOf: () => StoreView,
   images: OpenFilesDeps["images"],

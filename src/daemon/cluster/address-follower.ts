@@ -23,7 +23,7 @@ export interface AddressFollowerDeps {
   readonly log: Logger;
 }
 
-/** Gives the node the address that its host has now, as after a boot with DHCP, and tells the swarm (decision 0068). */
+/** Gives the node the address that its host has now, as after a boot with DHCP, and tells the swarm (decision 0074). */
 export class AddressFollower {
   readonly #deps: AddressFollowerDeps;
   #timer: Timer | undefined;

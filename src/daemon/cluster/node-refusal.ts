@@ -10,7 +10,7 @@ export interface NodeRefusalDeps {
   readonly log: Logger;
 }
 
-/** Knows whether the cluster refuses this node, and stops what must not run then (decision 0198). */
+/** Knows whether the cluster refuses this node, and stops what must not run then (decision 0074). */
 export class NodeRefusal {
   readonly #deps: NodeRefusalDeps;
   #reason = "";

@@ -2,7 +2,7 @@ import type { Cipher } from "node:crypto";
 import { cipherOf, saltBytes } from "../../api/syntax/project-files/cipher.ts";
 
 // Each version of a project's large folder has another key, so restic would store it whole. It is therefore saved
-// without that encryption, under restic's own (decision 0138).
+// without that encryption, under restic's own (decision 0095).
 
 const tarHeaderBytes = 512;
 const headBytes = tarHeaderBytes + saltBytes;

@@ -23,7 +23,7 @@ export type ResolverPorts = Readonly<Record<keyof typeof protocols, number>>;
 
 /**
  * Makes the resolver's ports appear as port 53 in a sandbox. The rules see only loopback packets, and need no
- * connection tracking (decision 0048).
+ * connection tracking (decision 0010).
  */
 export async function redirectPorts(namespacePath: string, ports: ResolverPorts): Promise<void> {
   const rules = [

@@ -12,7 +12,7 @@ const periodMaxMs = 86_400_000;
 
 /**
  * Pure: the least start period of a new task's health check, given the earlier tasks of its slot, oldest first. A program
- * with data may have to load or recover it, and begins again each time that it is killed (decision 0129).
+ * with data may have to load or recover it, and begins again each time that it is killed (decision 0082).
  */
 export function startPeriodMs(service: Service, before: readonly Task[]): number {
   const hasData = writesToMounts(service.spec) || Boolean(service.kept?.volumes.length);

@@ -28,7 +28,7 @@ export function hasData({ spec }: Service, task: Task): boolean {
   return writesToMounts(spec) || Boolean(task.kept?.volumes.length);
 }
 
-/** Pure: the hostname that a task with a node takes over from its slot; undefined if it gets a new one (decision 0127). */
+/** Pure: the hostname that a task with a node takes over from its slot; undefined if it gets a new one (decision 0125). */
 export function inheritedHostname(view: VolumeView, task: Task): string | undefined {
   const service = keeperOf(task) && view.get("service", task.serviceId);
   if (!service || !canKeep(view.get("node", task.nodeId))) return undefined;

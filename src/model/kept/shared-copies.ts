@@ -18,7 +18,7 @@ import { isOfCompose, targetOf } from "./paths.ts";
 import { dataOwnerNamed, recordsOf } from "./records.ts";
 
 // A release may give the new mount of a service to another one first, such as its migration. Then that one's task makes
-// the copy, and the service stops writing until it has the mount too (decision 0126).
+// the copy, and the service stops writing until it has the mount too (decision 0125).
 
 /** Pure: all volumes that a task needs beside those of its spec: its own, and those that it copies for others. */
 export function wantedKeptOf(

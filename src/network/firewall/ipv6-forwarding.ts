@@ -11,7 +11,7 @@ const settingsFolder = "/proc/sys/net/ipv6/conf";
 /** As for IPv4, the value 2 shows that Skep turned forwarding on: see `HostForwarding`. */
 const forSkep = "2";
 
-/** Controls the host's IPv6 forwarding, which stays untouched until a network with IPv6 needs it (decision 0036). */
+/** Controls the host's IPv6 forwarding, which stays untouched until a network with IPv6 needs it (decision 0027). */
 export class Ipv6Forwarding {
   readonly #guard = new RuleTable(undefined, guardTable, "ip6");
   #isInUse = false;

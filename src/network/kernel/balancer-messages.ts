@@ -11,7 +11,7 @@ import {
 import type { Balancer, Chain } from "./plan-table.ts";
 
 // Each task that comes or goes changes a load balancer in every container of its networks, on all nodes. Running `nft`
-// for each would be most of what that costs (decision 0201).
+// for each would be most of what that costs (decision 0024).
 
 const protocolNumbers = { tcp: 6, udp: 17, sctp: 132 } as const;
 /** A write must fit into the socket's buffer, by default 208 KiB. */

@@ -3,7 +3,7 @@ import { ipToNumber, macOf } from "../../base/ip.ts";
 import type { Chain } from "../../network/kernel/plan-table.ts";
 import { checksum } from "./packets.ts";
 
-// What lets a container answer a task that its node has not been told of (decision 0192). All functions are pure.
+// What lets a container answer a task that its node has not been told of (decision 0193). All functions are pure.
 
 /** A task's addresses on a network, without prefix lengths. */
 export interface Neighbour {

@@ -3,7 +3,7 @@ import { isIPv4 } from "node:net";
 import { macOf } from "../../base/ip.ts";
 import type { NetworkState, OverlayNetwork } from "./network-state.ts";
 
-/** Pure: the MAC address that leads to a node on every overlay network, whichever tasks it has (decision 0192). */
+/** Pure: the MAC address that leads to a node on every overlay network, whichever tasks it has (decision 0193). */
 export function nodeMacOf(dataPathAddress: string): string {
   const fourBytes = isIPv4(dataPathAddress)
     ? dataPathAddress

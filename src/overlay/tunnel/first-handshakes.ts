@@ -23,7 +23,7 @@ export interface FirstHandshakesDeps {
 /**
  * Sees the first handshake with each new peer through. Two nodes get each other's keys at the same moment. If their
  * first messages cross, both handshakes fail, and WireGuard would try again only after 5 s. A peer that is added anew
- * begins a handshake at once (decision 0068).
+ * begins a handshake at once (decision 0035).
  */
 export class FirstHandshakes {
   readonly #deps: FirstHandshakesDeps;

@@ -14,7 +14,7 @@ export type RequestBytesMax = (path: string, caller: AuthContext) => number;
 
 /**
  * Makes calls cheaper than grpc-js does. The certificate of a connection is read once, and not for each call.
- * `bytesMax` gives each call its own size limit. Decision 0023 lists the private fields that this needs.
+ * `bytesMax` gives each call its own size limit. Decision 0020 lists the private fields that this needs.
  */
 export function shortcutInterceptor(bytesMax?: RequestBytesMax): ServerInterceptor {
   const authContexts = new WeakMap<object, AuthContext>();

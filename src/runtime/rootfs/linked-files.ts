@@ -7,7 +7,7 @@ import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import type { MountSpec } from "../container-spec.ts";
 
 // SQLite writes its log beside its file, which for a mounted file is the container's layer. But it follows a symbolic
-// link first. So the file's folder is mounted under a hidden name, and the file's path is a link into it (decision 0202).
+// link first. So the file's folder is mounted under a hidden name, and the file's path is a link into it (decision 0096).
 
 const systemMounts = ["/dev", "/proc", "/sys"];
 const mayLack = { throwIfNoEntry: false } as const;

@@ -20,7 +20,7 @@ const hostRootOnDisk: IdRange = { containerID: 2 ** 31 - 1, hostID: 0, size: 1 }
 
 /**
  * Runs containers in a user namespace whose root is an unprivileged user of the host. Layers and volumes keep the
- * container's ids on the disk, and are translated by idmapped mounts (decision 0040).
+ * container's ids on the disk, and are translated by idmapped mounts (decision 0065).
  */
 export class UserRemap {
   readonly maps: IdMaps;

@@ -31,7 +31,7 @@ export interface RestarterDeps {
 
 /**
  * Restarts tasks in place while no leader answers. The end of a run is either reported or followed by a restart, and
- * never both, so no leader has acted on the failure of a task that runs again (decision 0197).
+ * never both, so no leader has acted on the failure of a task that runs again (decision 0190).
  */
 export class Restarter implements TaskSupervisor {
   readonly #deps: RestarterDeps;

@@ -30,7 +30,7 @@ interface Network {
   readonly announced: Map<string, Pair & { rounds: number }>;
 }
 
-/** Tells the tasks on nodes that get no assignments how to answer this node's tasks (decision 0192). */
+/** Tells the tasks on nodes that get no assignments how to answer this node's tasks (decision 0193). */
 export class Announcer {
   readonly #deps: AnnouncerDeps;
   /** For how many more rounds each node counts as absent. */

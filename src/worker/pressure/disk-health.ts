@@ -19,7 +19,7 @@ interface Watched {
   probing: Promise<void> | undefined;
 }
 
-/** Knows whether the node's disks take writes (decision 0144). Until `start`, they count as sound. */
+/** Knows whether the node's disks take writes (decision 0143). Until `start`, they count as sound. */
 export class DiskHealth {
   readonly #deps: { readonly clock: Clock; readonly log: Logger };
   readonly #changes = new EventEmitter().setMaxListeners(0);

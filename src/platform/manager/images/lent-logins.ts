@@ -16,7 +16,7 @@ export interface LentLoginsDeps {
   readonly clock: Clock;
 }
 
-/** The registry logins that clients have lent for their deploys. They are only in the leader's memory (decision 0157). */
+/** The registry logins that clients have lent for their deploys. They are only in the leader's memory (decision 0037). */
 export class LentLogins {
   readonly #deps: LentLoginsDeps;
   readonly #stacks = new Map<string, { logins: readonly ImageLogin[]; timer: Timer }>();

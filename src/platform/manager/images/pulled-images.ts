@@ -13,7 +13,7 @@ export function pulledHoldings(context: TagContext, reference: string): Holding[
 
 /**
  * Pure: the digest that a node takes for a tag whose registry does not answer; "" if there is none. The word of a worker
- * without trust counts only for its like, and only where a tag of its own making would (decision 0069).
+ * without trust counts only for its like, and only where a tag of its own making would (decision 0039).
  */
 export function pulledDigestFor(context: TagContext, nodeId: string, name: string): string {
   const reader = context.view.get("node", nodeId);

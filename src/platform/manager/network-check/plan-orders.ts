@@ -10,7 +10,7 @@ import type { Order } from "./probe-orders.ts";
 export const trialId = "(vxlan)";
 /** The trial network has a namespace of its own, so its addresses conflict with no others. */
 const firstAddress = ipToNumber("100.64.0.1");
-/** Its identifiers lie between Docker's and those of Skep's networks (decision 0028). */
+/** Its identifiers lie between Docker's and those of Skep's networks (decision 0029). */
 const firstVni = 4_194_304;
 
 const codec = messageCodec<NetworkInput, Network>("Network");

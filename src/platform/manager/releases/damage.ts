@@ -11,7 +11,7 @@ import { wantedSlots } from "../standing/wanted-slots.ts";
 import { runsOnce, serviceOf } from "./judge-step.ts";
 import { lastRunOf } from "./last-run.ts";
 
-/** Pure: the steps of a new release, each with what is broken in its service now (decision 0141). */
+/** Pure: the steps of a new release, each with what is broken in its service now (decision 0082). */
 export function withDamage(
   view: StoreView,
   steps: readonly ReleaseStep[],

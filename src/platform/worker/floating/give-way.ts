@@ -2,7 +2,7 @@ import { familyOf, ipToBigInt } from "../../../base/cidr.ts";
 import { nftApply } from "../../../network/kernel/commands.ts";
 
 // An address outlasts its daemon, and the leader moves it if that daemon stays stopped. These rules then keep the kernel
-// from answering beside the new holder (decision 0108).
+// from answering beside the new holder (decision 0105).
 
 /** packaging/debian/postrm knows this name too. */
 const table = "skep_floating";

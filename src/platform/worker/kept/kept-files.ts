@@ -47,7 +47,7 @@ export interface KeptFile {
   readonly isConflict: boolean;
 }
 
-/** Keeps the writable files of a project. Each is named by the hash of the version that it began as (decision 0128). */
+/** Keeps the writable files of a project. Each is named by the hash of the version that it began as (decision 0096). */
 export class KeptFiles {
   readonly #deps: KeptFilesDeps;
   /** By the mounts of files in memory: their version, and their time when they were last saved. */

@@ -32,7 +32,7 @@ const fullShare = 0.99;
 
 type Use = Pick<Disk, "usedBytes" | "freeBytes">;
 
-/** Pure: whether the disk is filling, given its past up to now and the verdict before the newest span (decision 0174). */
+/** Pure: whether the disk is filling, given its past up to now and the verdict before the newest span (decision 0086). */
 export function nextForecast(
   before: DiskForecast | null,
   past: readonly DiskSpan[],

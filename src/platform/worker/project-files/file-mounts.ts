@@ -26,7 +26,7 @@ const contentName = "files";
 type OwnerOf = (owner?: Owner) => Owner;
 
 /**
- * Unpacks files into a tmpfs, so that no disk has them, unless they are too large for that (decision 0134). Tasks that
+ * Unpacks files into a tmpfs, so that no disk has them, unless they are too large for that (decision 0096). Tasks that
  * only read them share one copy by bind mounts, which ends with the last of these.
  */
 export class FileMounts {

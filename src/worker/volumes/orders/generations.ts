@@ -37,7 +37,7 @@ export function isOutdatedBy({ home }: VolumeOrder, copy: CopyFacts | undefined)
   return copy !== undefined && home?.copyId === copy.id && isOlder(copy, home);
 }
 
-/** Raises the generations of the homes on this node while their data changes (decision 0093). */
+/** Raises the generations of the homes on this node while their data changes (decision 0050). */
 export class Generations {
   readonly #deps: GenerationsDeps;
   #pauseMs = 0;

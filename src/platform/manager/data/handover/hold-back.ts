@@ -8,7 +8,7 @@ import { areAlike, nameOf, usesOf } from "./edit.ts";
 import { neighboursOf, takeOver } from "./take-over.ts";
 
 // `docker stack deploy` sends its services one by one in any order, and drops the warnings for a new one. So a renamed
-// service looks like an added one until the deploy has ended without naming the old one (decision 0107).
+// service looks like an added one until the deploy has ended without naming the old one (decision 0122).
 
 /** Bars a service that a deploy has just created, if it may be another one under a new name. */
 export function holdBack(tx: Transaction, id: string, { serviceIds }: DockerDeploy): void {

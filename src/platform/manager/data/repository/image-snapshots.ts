@@ -2,7 +2,7 @@ import type { Snapshot } from "../../../../base/restic/output.ts";
 import type { SavedImage } from "../../../../gen/skep/SavedImage.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
-/** The tag of the snapshots of images. Each has one file, an archive for `skep load` unless decision 0138 applies. */
+/** The tag of the snapshots of images. Each has one file, an archive for `skep load` unless decision 0095 applies. */
 export const imageTag = "skep-image";
 export const imageFile = "image.tar";
 

@@ -1,4 +1,4 @@
-// The options `deny` and `rate` (decision 0182). Their values stand in maps, so changing them takes no reload.
+// The options `deny` and `rate` (decision 0104). Their values stand in maps, so changing them takes no reload.
 
 import { ratePeriods, routeName } from "../../../../api/syntax/routes/route-text.ts";
 import type { Route } from "../../../../gen/skep/Route.ts";

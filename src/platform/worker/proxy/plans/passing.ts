@@ -1,5 +1,5 @@
 // A proxy passes requests to that of another node while its own routes may be out of date, or while it reaches none of a
-// route's tasks. It does so before any rule has judged or changed them, and needs no daemon for it (decision 0195).
+// route's tasks. It does so before any rule has judged or changed them, and needs no daemon for it (decision 0193).
 import type { Scheme } from "./forwarding.ts";
 
 /** The ports at the nodes' addresses in the ingress network. */

@@ -1,5 +1,5 @@
 // HAProxy's counters do not say who has got an error, or for which path. So it also appends the first answers after
-// each reading to two variables. Once those are full, a request costs only a few comparisons (decision 0139).
+// each reading to two variables. Once those are full, a request costs only a few comparisons (decision 0080).
 
 /** Of each kind. So many fit into one of HAProxy's buffers. */
 const samplesMax = 64;

@@ -1,5 +1,5 @@
 // A server such as gunicorn gives each request a worker from its first byte, so a few clients that stall can take them
-// all. The proxy therefore holds a small request until its body is complete, or fills a buffer (decision 0131).
+// all. The proxy therefore holds a small request until its body is complete, or fills a buffer (decision 0103).
 
 const hasSmallLength = "{ req.hdr_val(content-length) 1:65536 }";
 const isGrpc = "{ req.fhdr(content-type) -m beg -i application/grpc }";
