@@ -1,7 +1,7 @@
 import type { ContentStore } from "./content-store.ts";
 import { diskBytes } from "./folders.ts";
 import { blobsOf, type StoredImage, type StoredLayer } from "./image-index.ts";
-import type { LayerStore } from "./layers/layer-store.ts";
+import type { LayerStore } from "./layer-store.ts";
 
 export interface DiskSizesDeps {
   readonly content: ContentStore;

@@ -1,7 +1,7 @@
 import type { Logger } from "../base/log.ts";
 import type { ContentStore } from "./content-store.ts";
 import { blobsOf, type StoredImage, type StoredLayer } from "./image-index.ts";
-import type { LayerStore } from "./layers/layer-store.ts";
+import type { LayerStore } from "./layer-store.ts";
 
 export interface GarbageCollectorDeps {
   readonly content: ContentStore;

@@ -3,7 +3,7 @@ import type { Logger } from "../base/log.ts";
 import type { ContentStore } from "./content-store.ts";
 import { describeImage, type Image } from "./image.ts";
 import { readIndex, type StoredImage, writeIndex } from "./image-index.ts";
-import type { LayerStore } from "./layers/layer-store.ts";
+import type { LayerStore } from "./layer-store.ts";
 import { withLostTags } from "./spare-images.ts";
 
 export interface ImageListDeps {

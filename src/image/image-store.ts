@@ -26,7 +26,7 @@ import {
 import { ImageList } from "./image-list.ts";
 import { findStored, mustFind, planRemoval, planSave } from "./image-lookup.ts";
 import { ImageUpkeep } from "./image-upkeep.ts";
-import { LayerStore } from "./layers/layer-store.ts";
+import { LayerStore } from "./layer-store.ts";
 import { goArchitecture } from "./parse-image-config.ts";
 import { withOrigin } from "./peers/tag-origin.ts";
 import { familiarTag, parseReference } from "./reference.ts";

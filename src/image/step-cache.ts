@@ -7,7 +7,7 @@ import { errnoCode } from "../base/errors.ts";
 import type { Logger } from "../base/log.ts";
 import type { ContentStore } from "./content-store.ts";
 import type { StoredLayer } from "./image-index.ts";
-import type { LayerStore } from "./layers/layer-store.ts";
+import type { LayerStore } from "./layer-store.ts";
 
 /** Beyond these, the results that were used least recently and the oldest keys of a result are forgotten. */
 const resultsMax = 5000;

@@ -1,5 +1,5 @@
 import { cidrContains, familyOf, type IpFamily, parseCidr } from "../base/cidr.ts";
-import type { EndpointOptions } from "../model/networks/endpoint-options.ts";
+import type { EndpointOptions } from "../model/containers/endpoint-options.ts";
 
 /** Drivers of local networks, by Docker's names. */
 export type LocalDriver = "bridge" | "macvlan" | "ipvlan" | "host" | "null";

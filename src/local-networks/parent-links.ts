@@ -1,5 +1,5 @@
 import { ClusterError } from "../base/errors.ts";
-import { isLinkName } from "../model/networks/endpoint-options.ts";
+import { isLinkName } from "../model/containers/endpoint-options.ts";
 import type { LocalEndpoint, LocalNetwork } from "./local-state.ts";
 
 // Containers on macvlan and ipvlan networks appear directly on a link of the host, the parent.

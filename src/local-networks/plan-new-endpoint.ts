@@ -1,7 +1,7 @@
 import { defined } from "../base/defined.ts";
 import { ClusterError } from "../base/errors.ts";
 import { macOf } from "../base/ip.ts";
-import { type EndpointOptions, requestedLinkName } from "../model/networks/endpoint-options.ts";
+import { type EndpointOptions, requestedLinkName } from "../model/containers/endpoint-options.ts";
 import { freeLinkName } from "./free-link-name.ts";
 import { defaultNetworkName, type LocalEndpoint, type LocalNetwork } from "./local-state.ts";
 import { nextAddress, wantedAddress } from "./subnet-pool.ts";

@@ -1,5 +1,5 @@
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
-import type { EndpointOptions } from "../model/networks/endpoint-options.ts";
+import type { EndpointOptions } from "../model/containers/endpoint-options.ts";
 import { listLinks } from "../network/kernel/list-links.ts";
 import { namespaceExists } from "../network/kernel/namespace-file.ts";
 import type { LocalNetworkRequest, LocalSandbox } from "./local-state.ts";

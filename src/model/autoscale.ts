@@ -8,10 +8,10 @@ import {
 import { invalidPolicy } from "../api/syntax/autoscale/policy-fields.ts";
 import type { ClusterSpec } from "../gen/skep/ClusterSpec.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import { invalid } from "./common-checks.ts";
 import { usesHostNetwork } from "./networks/host-network.ts";
 import { isRouted } from "./routes/service-routes.ts";
 import { isReplicated } from "./service-mode.ts";
-import { invalid } from "./validate/common-checks.ts";
 
 /** The amount of a resource that counts as 100%, in nano-CPUs or bytes. */
 export interface Basis {

@@ -6,7 +6,7 @@ import type { Service } from "../gen/skep/Service.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import type { UpdateConfig } from "../gen/skep/UpdateConfig.ts";
 import type { UpdateOrder } from "../gen/skep/UpdateOrder.ts";
-import { mustStopFirst } from "./kept/update-order.ts";
+import { mustStopFirst } from "./mounts/update-order.ts";
 import { isRouted } from "./routes/service-routes.ts";
 import { desiredReplicas, type HasServiceSpec } from "./service-mode.ts";
 import { durationMs } from "./time.ts";

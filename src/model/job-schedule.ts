@@ -4,10 +4,10 @@ import { errorMessage } from "../base/errors.ts";
 import type { Service } from "../gen/skep/Service.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { Task } from "../gen/skep/Task.ts";
+import { invalid } from "./common-checks.ts";
 import { type RestartPolicyValues, restartPolicyOf } from "./defaults.ts";
 import { type HasServiceSpec, isJob } from "./service-mode.ts";
 import { timestampMs } from "./time.ts";
-import { invalid } from "./validate/common-checks.ts";
 
 /**
  * What happens when a run is due while the previous one is still running: skip it, start it afterwards, or replace the

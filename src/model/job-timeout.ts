@@ -1,8 +1,8 @@
 import { serviceLabels } from "../api/syntax/service-labels.ts";
 import { readDurationNanos } from "../base/duration.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import { invalid } from "./common-checks.ts";
 import { isJob } from "./service-mode.ts";
-import { invalid } from "./validate/common-checks.ts";
 
 const label = serviceLabels.jobTimeout;
 const limitMs = { min: 1_000, max: 8_760 * 3_600_000 };

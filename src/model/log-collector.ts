@@ -8,7 +8,7 @@ import {
 import type { Labels } from "../api/syntax/service-labels.ts";
 import type { ClusterSpec } from "../gen/skep/ClusterSpec.ts";
 import type { LogCollector } from "../gen/skep/LogCollector.ts";
-import { invalid } from "./validate/common-checks.ts";
+import { invalid } from "./common-checks.ts";
 
 /** Each node gets the certificates with every message of its session. */
 const caLengthMax = 16 * 1024;

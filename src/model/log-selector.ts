@@ -1,7 +1,7 @@
+import { stackLabel } from "../api/syntax/stack-label.ts";
 import type { LogSelector } from "../gen/skep/LogSelector.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { taskName } from "./task-name.ts";
-import { stackLabel } from "./validate/annotations.ts";
 
 /** Whose log it is. Nodes store this with the log of a task that is removed. */
 export interface LogOwner {

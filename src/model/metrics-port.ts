@@ -1,7 +1,7 @@
 import type { Labels } from "../api/syntax/service-labels.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import { invalid } from "./common-checks.ts";
 import { usesHostNetwork } from "./networks/host-network.ts";
-import { invalid } from "./validate/common-checks.ts";
 
 /** A label of a service's containers. With this prefix it has needed `admin` in all versions. */
 const metricsPortLabel = "io.skep.metrics-port";

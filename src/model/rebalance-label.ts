@@ -1,7 +1,7 @@
 import { serviceLabels } from "../api/syntax/service-labels.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import { invalid } from "./common-checks.ts";
 import { isReplicated } from "./service-mode.ts";
-import { invalid } from "./validate/common-checks.ts";
 
 const label = serviceLabels.rebalance;
 const values = ["auto", "manual"];

@@ -1,7 +1,7 @@
+import { stackLabel } from "../api/syntax/stack-label.ts";
 import type { Annotations } from "../gen/skep/Annotations.ts";
 import type { Release } from "../gen/skep/Release.ts";
 import { imagesOfSpec } from "./images/spec-images.ts";
-import { stackLabel } from "./validate/annotations.ts";
 
 /** The part of the store that has the releases. */
 export interface ReleaseView {

@@ -9,8 +9,8 @@ import {
 import { routesIn } from "../api/syntax/service-labels.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
+import { invalid } from "./common-checks.ts";
 import { parseDeviceRule, type Throttle, throttleKinds } from "./containers/host-options.ts";
-import { invalid } from "./validate/common-checks.ts";
 
 type Spec = TaskSpec | null | undefined;
 type Syntax = readonly [isValid: (text: string) => boolean, wanted: string];

@@ -1,6 +1,6 @@
 import { IncomingMessage } from "node:http";
+import { stackLabel } from "../api/syntax/stack-label.ts";
 import type { CreateServiceRequest } from "../gen/skep/CreateServiceRequest.ts";
-import { stackLabel } from "../model/validate/annotations.ts";
 
 interface Request {
   readonly headers: Readonly<Record<string, string | undefined>>;

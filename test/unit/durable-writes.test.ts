@@ -23,7 +23,7 @@ const exceptions: Readonly<Record<string, string>> = {
   "they write drafts or trees, which are synced before they count": `
     builder/cache/cache-mounts builder/files/copy-source builder/run/step-folder cli/relay/local-files
     cli/volumes/fetch-path image/arrivals/partial-blob image/content-store image/layers/blocking-files
-    image/layers/entry-files image/layers/layer-store image/layers/outline-file image/layers/outlines
+    image/layers/entry-files image/layer-store image/layers/outline-file image/layers/outlines
     worker/containers/archive-write platform/worker/project-files/entry-files
     platform/worker/project-files/drafts platform/worker/kept/hand-on platform/worker/kept/kept-files worker/volumes/fill-volume`,
   "logs may lose their last lines": `

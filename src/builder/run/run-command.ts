@@ -3,7 +3,7 @@ import { runCommand } from "../../base/command.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { unmount } from "../../base/kernel/linux.ts";
 import { formatMemory } from "../../base/size.ts";
-import { builderLabel } from "../../model/images/build-nodes.ts";
+import { builderLabel } from "../../model/build-nodes.ts";
 import { withIdmappedMounts } from "../../runtime/userns/idmapped-mounts.ts";
 import type { WantedCache } from "../cache/cache-mounts.ts";
 import { scopeOf } from "../cache/step-keys.ts";

@@ -1,7 +1,7 @@
 import { must } from "../../base/assert.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import type { StepResult } from "../../image/step-cache.ts";
-import { builderLabel } from "../../model/images/build-nodes.ts";
+import { builderLabel } from "../../model/build-nodes.ts";
 import { Limiter } from "../../runtime/limiter.ts";
 import { platformOf } from "../bases/base-images.ts";
 import { type FileAction, isLinked } from "../cache/step-keys.ts";

@@ -7,7 +7,7 @@ import {
   type LocalNetworkRequest,
 } from "../../local-networks/local-state.ts";
 import type { LocalEndpointRequest } from "../../local-networks/plan-new-endpoint.ts";
-import type { EndpointOptions } from "../../model/networks/endpoint-options.ts";
+import type { EndpointOptions } from "../../model/containers/endpoint-options.ts";
 import type { SwarmEndpoints } from "./swarm-endpoints.ts";
 
 /** Containers on networks of the swarm reach the outside through this bridge, but not each other. */

@@ -5,7 +5,7 @@ import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { addressOf, macOf, parseSubnet } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
 import { freeLink } from "../../local-networks/plan-new-endpoint.ts";
-import type { EndpointOptions } from "../../model/networks/endpoint-options.ts";
+import type { EndpointOptions } from "../../model/containers/endpoint-options.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
 import { fromCluster } from "../../rest/http/http-error.ts";
 import type { AssignmentSet } from "../../worker/agent/assignment-set.ts";

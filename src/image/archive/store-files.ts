@@ -2,8 +2,8 @@ import { posix } from "node:path";
 import type { Readable } from "node:stream";
 import { ClusterError, isClusterError, isDiskFailure, isShortage } from "../../base/errors.ts";
 import type { ContentStore } from "../content-store.ts";
+import type { LayerStore } from "../layer-store.ts";
 import { decompress, peek } from "../layers/decompress.ts";
-import type { LayerStore } from "../layers/layer-store.ts";
 import { readTar, type TarEntry } from "../layers/read-tar.ts";
 import { blockBytes, isTarHeader } from "../layers/tar-header.ts";
 

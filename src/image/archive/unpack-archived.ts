@@ -3,7 +3,7 @@ import { ClusterError } from "../../base/errors.ts";
 import type { ContentStore } from "../content-store.ts";
 import type { OnProgress } from "../image.ts";
 import type { StoredImage, StoredLayer } from "../image-index.ts";
-import type { LayerStore } from "../layers/layer-store.ts";
+import type { LayerStore } from "../layer-store.ts";
 import { checkPlatform, parseConfigJson, parseImageConfig } from "../parse-image-config.ts";
 import { familiarTag, parseReference } from "../reference.ts";
 import type { ArchivedImage } from "./archive-reader.ts";

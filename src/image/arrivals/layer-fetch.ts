@@ -4,7 +4,7 @@ import { ClusterError, isShortage } from "../../base/errors.ts";
 import type { ContentStore } from "../content-store.ts";
 import type { OnProgress } from "../image.ts";
 import type { StoredLayer } from "../image-index.ts";
-import type { LayerStore } from "../layers/layer-store.ts";
+import type { LayerStore } from "../layer-store.ts";
 import type { Arrivals } from "./arrivals.ts";
 import type { PartialBlob } from "./partial-blob.ts";
 

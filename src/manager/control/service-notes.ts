@@ -1,8 +1,8 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import { idleSettingWarnings } from "../../model/idle-settings.ts";
-import { proxyGapWarnings } from "../../model/networks/proxy-gap.ts";
-import { privilegeWarnings } from "../../model/privileges/withheld-keys.ts";
+import { proxyGapWarnings } from "../../model/proxy-gap.ts";
 import { rollbackWarnings } from "../../model/rollback-settings.ts";
+import { privilegeWarnings } from "../../model/withheld-keys.ts";
 import { awaitRouteWarnings } from "../../platform/manager/control/routes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { hiddenRouteWarnings } from "../allocator/hidden-routes.ts";

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { must } from "../../base/assert.ts";
 import type { Assignment } from "../../gen/skep/Assignment.ts";
 import type { Endpoint } from "../../gen/skep/Endpoint.ts";
@@ -29,7 +30,6 @@ import { taskName } from "../../model/task-name.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { toDuration } from "../../model/time.ts";
 import { servesIfReachable } from "../../model/unreachable.ts";
-import { stackLabel } from "../../model/validate/annotations.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import { nodeSources, taskSources } from "./vxlan-senders.ts";
 

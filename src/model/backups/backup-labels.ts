@@ -3,7 +3,7 @@ import type { Labels } from "../../api/syntax/service-labels.ts";
 import { backupLabels, policyLabel, volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
 import { readDurationNanos } from "../../base/duration.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { policyOf } from "../volumes/volume-policy.ts";
+import { policyOf } from "../mounts/volume-policy.ts";
 import { parseRetention } from "./retention.ts";
 
 const pauseMs = { min: 100, usual: 30_000, max: 3_600_000 };

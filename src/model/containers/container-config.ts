@@ -1,7 +1,7 @@
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { HealthcheckConfig } from "../images/image-config.ts";
-import type { EndpointOptions } from "../networks/endpoint-options.ts";
 import type { ContainerLink } from "./container-link.ts";
+import type { EndpointOptions } from "./endpoint-options.ts";
 import type { HostOptions } from "./host-options.ts";
 
 export type RestartPolicyName = "no" | "on-failure" | "always" | "unless-stopped";

@@ -16,6 +16,7 @@ import { policyTextOf, prometheusUrlOf } from "../autoscale.ts";
 import { jobTimeoutMs } from "../job-timeout.ts";
 import { logCollectorOf } from "../log-collector.ts";
 import { metricsPortIn } from "../metrics-port.ts";
+import { policyOf } from "../mounts/volume-policy.ts";
 import { hasBalancerLabels, hasStopDelayLabel } from "../networks/balancer-labels.ts";
 import { isEncrypted } from "../networks/encrypted-network.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
@@ -28,7 +29,6 @@ import { hasNewerSettings } from "../routes/proxy-nodes.ts";
 import { hasNewerOptions, limitOptionsOf } from "../routes/route-options.ts";
 import { routesOf } from "../routes/service-routes.ts";
 import { hasOptions, optionOf } from "../task-options.ts";
-import { policyOf } from "../volumes/volume-policy.ts";
 
 /** A feature, and how to tell that something uses it. Managers need every feature that is in use. */
 export interface FeatureRow {

@@ -1,17 +1,17 @@
 import { adoptedWriters } from "../../api/syntax/adopted-label.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { Kept } from "../../gen/skep/Kept.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { writesToMounts } from "../defaults.ts";
+import { keeperOf } from "../mounts/kept-paths.ts";
 import { isReplicated } from "../service-mode.ts";
 import { containerIdOf } from "../task-name.ts";
 import { timestampMs } from "../time.ts";
-import { stackLabel } from "../validate/annotations.ts";
 import { inventoryOf } from "../volumes/copies.ts";
 import { isSingle } from "../volumes/sharing.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import { canKeep, isInService } from "./kept-volumes.ts";
-import { keeperOf } from "./paths.ts";
 
 /** The hostname of a task whose spec chooses none. */
 export function defaultHostnameOf({ id, hostname }: Task): string {

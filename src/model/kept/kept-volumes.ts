@@ -1,4 +1,5 @@
 import { keptPathIn } from "../../api/syntax/kept-volume.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { overlapsAny } from "../../api/syntax/storage-path.ts";
 import type { Heir } from "../../gen/skep/Heir.ts";
 import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
@@ -10,13 +11,6 @@ import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { hasFeature } from "../features/features.ts";
 import { imageKey } from "../images/image-key.ts";
-import { hasSucceeded, releasesOf } from "../releases.ts";
-import { isJob } from "../service-mode.ts";
-import { stackLabel } from "../validate/annotations.ts";
-import { inventoryOf } from "../volumes/copies.ts";
-import { namedVolumesOf, type TaskOfSlot, taskOfSlot } from "../volumes/task-volumes.ts";
-import type { VolumeView } from "../volumes/volume-view.ts";
-import { keptLabelsOf } from "./labels.ts";
 import {
   keeperOf,
   keptFilesOf,
@@ -25,7 +19,13 @@ import {
   namesKept,
   takersOf,
   targetOf,
-} from "./paths.ts";
+} from "../mounts/kept-paths.ts";
+import { hasSucceeded, releasesOf } from "../releases.ts";
+import { isJob } from "../service-mode.ts";
+import { inventoryOf } from "../volumes/copies.ts";
+import { namedVolumesOf, type TaskOfSlot, taskOfSlot } from "../volumes/task-volumes.ts";
+import type { VolumeView } from "../volumes/volume-view.ts";
+import { keptLabelsOf } from "./labels.ts";
 
 /** A node reports no more VOLUME paths of one image. So an image with that many may have others. */
 export const imageVolumesMax = 8;

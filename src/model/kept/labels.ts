@@ -1,14 +1,14 @@
 import { keptBackupLabel, keptLabel } from "../../api/syntax/kept-volume.ts";
 import type { Labels } from "../../api/syntax/service-labels.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { backupLabels, policyLabel, volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hasBackupSchedule, refusesBackups } from "../backups/backup-labels.ts";
+import { mountAround } from "../mounts/kept-paths.ts";
+import { policyOf } from "../mounts/volume-policy.ts";
 import { stackOfSpec } from "../releases.ts";
-import { stackLabel } from "../validate/annotations.ts";
 import { namedVolumesOf, taskOfSlot } from "../volumes/task-volumes.ts";
-import { policyOf } from "../volumes/volume-policy.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
-import { mountAround } from "./paths.ts";
 
 /** Pure: the labels of a kept volume. Who has labelled the mount of a parent folder has meant this data too. */
 export function keptLabelsOf(view: VolumeView, spec: ServiceSpec | null, path: string): Labels {

@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
-import { targetOf } from "./paths.ts";
+import { targetOf } from "../mounts/kept-paths.ts";
 
 // To mount a file inside a volume, the runtime creates an empty one there. That is no data.
 

@@ -4,14 +4,14 @@ import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
 import type { MadeFolder } from "../../gen/skep/MadeFolder.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { storagesOf } from "../handover/storages.ts";
+import { keeperOf, keptFilesOf, keptNameOf, namesKept, targetOf } from "../mounts/kept-paths.ts";
+import { policyOf } from "../mounts/volume-policy.ts";
 import { desiredReplicas } from "../service-mode.ts";
 import { copiesOf } from "../volumes/copies.ts";
 import { taskOfSlot } from "../volumes/task-volumes.ts";
-import { policyOf } from "../volumes/volume-policy.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import type { DataOwner } from "./kept-volumes.ts";
 import { findData, keptVolumesOf } from "./kept-volumes.ts";
-import { keeperOf, keptFilesOf, keptNameOf, namesKept, targetOf } from "./paths.ts";
 
 /** Which data one slot of a service has at one path. */
 export interface DataRecord {

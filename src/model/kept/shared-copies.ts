@@ -8,13 +8,13 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { hasFeature } from "../features/features.ts";
+import { isOfCompose, targetOf } from "../mounts/kept-paths.ts";
 import { releasesOf, stackOfSpec } from "../releases.ts";
 import { isGlobal } from "../service-mode.ts";
 import { namedVolumesOf } from "../volumes/task-volumes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
 import type { DataOwner, FoundData } from "./kept-volumes.ts";
 import { keptVolumesOf, takerOf } from "./kept-volumes.ts";
-import { isOfCompose, targetOf } from "./paths.ts";
 import { dataOwnerNamed, recordsOf } from "./records.ts";
 
 // A release may give the new mount of a service to another one first, such as its migration. Then that one's task makes

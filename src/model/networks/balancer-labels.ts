@@ -5,7 +5,7 @@ import {
   serviceLabels,
 } from "../../api/syntax/service-labels.ts";
 import { readDurationNanos } from "../../base/duration.ts";
-import { invalid } from "../validate/common-checks.ts";
+import { invalid } from "../common-checks.ts";
 
 const drainLabel = serviceLabels.stopDrainPeriod;
 const delayLabel = serviceLabels.stopDelay;

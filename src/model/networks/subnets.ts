@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { type Cidr, cidrsOverlap, familyOf, formatCidr, parseCidr } from "../../base/cidr.ts";
-import { invalid } from "../validate/common-checks.ts";
+import { invalid } from "../common-checks.ts";
 
 /** A network with more subnets is refused. Each one is a route in every container on the network. */
 const subnetsMax = 16;

@@ -13,8 +13,8 @@ import {
 } from "../../api/syntax/privileges/privilege-labels.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { readPositiveBytes } from "../../base/size.ts";
+import { invalid } from "../common-checks.ts";
 import { parseSeccompProfile } from "../containers/seccomp-profile.ts";
-import { invalid } from "../validate/common-checks.ts";
 import { type PrivilegeSource, privilegesOf, usedPrivilegeKeys } from "./task-privileges.ts";
 
 const itemsMax = 256;

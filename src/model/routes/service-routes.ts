@@ -5,9 +5,9 @@ import { routesIn, routesLabel } from "../../api/syntax/service-labels.ts";
 import type { Route } from "../../gen/skep/Route.ts";
 import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { invalid } from "../common-checks.ts";
 import { usesHostNetwork } from "../networks/host-network.ts";
 import { isJob } from "../service-mode.ts";
-import { invalid } from "../validate/common-checks.ts";
 
 /** The weight of a task that `RouteAssignment.weights` does not list. The leader and the proxies must agree on it. */
 export const defaultWeight = 100;

@@ -4,7 +4,7 @@ import type { ProbedRoutes } from "../../gen/skep/ProbedRoutes.ts";
 import type { Route } from "../../gen/skep/Route.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { invalid } from "../validate/common-checks.ts";
+import { invalid } from "../common-checks.ts";
 import { routesOf } from "./service-routes.ts";
 
 const label = serviceLabels.updateProbe;

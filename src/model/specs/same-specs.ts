@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { backupLabels } from "../../api/syntax/volume-labels.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
-import { stackLabel } from "../validate/annotations.ts";
 import { normalEndpoint, normalPlacement, normalService, normalTask } from "./normal-form.ts";
 
 export const sameServiceSpec = comparing(normalService);

@@ -1,10 +1,9 @@
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { Annotations } from "../../gen/skep/Annotations.ts";
-import { checkSize, invalid } from "./common-checks.ts";
+import { checkSize, invalid } from "../common-checks.ts";
 
 const dnsNameMax = 63;
 const fileNameMax = 64;
-/** Docker's label for the objects of a stack. */
-export const stackLabel = "com.docker.stack.namespace";
 
 /** Validates the name of a service or network, which is used in DNS, and its labels. */
 export function checkDnsName(kind: string, annotations: Annotations | null): void {

@@ -3,13 +3,13 @@ import { parseSubnet, type Subnet, subnetsOverlap } from "../../base/ip.ts";
 import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 import type { ExternalCa } from "../../gen/skep/ExternalCa.ts";
 import { checkPrometheusUrl } from "../autoscale.ts";
+import { checkInteger, checkSize, invalid } from "../common-checks.ts";
 import { defaultAddressPools, defaultSubnetSize } from "../defaults.ts";
 import { checkLogCollector } from "../log-collector.ts";
 import { checkNetworkSettings } from "../networks/network-settings.ts";
 import { parseProxySettings } from "../routes/proxy-nodes.ts";
 import { durationMs } from "../time.ts";
 import { checkLabels } from "./annotations.ts";
-import { checkInteger, checkSize, invalid } from "./common-checks.ts";
 
 const heartbeatMinMs = 1_000;
 const externalCasMax = 8;

@@ -3,8 +3,8 @@ import { portAddressShape, readPortAddress } from "../../api/syntax/port-address
 import { conflictWithin, PortUses, portName } from "../../api/syntax/port-addresses/port-uses.ts";
 import type { EndpointSpec } from "../../gen/skep/EndpointSpec.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
+import { checkInteger, firstDuplicate, invalid } from "../common-checks.ts";
 import { portUseOf } from "../networks/service-ports.ts";
-import { checkInteger, firstDuplicate, invalid } from "./common-checks.ts";
 
 /** Validates the published ports of one service. The control API checks for conflicts with other services. */
 export function checkEndpoint(endpoint: EndpointSpec | null): void {

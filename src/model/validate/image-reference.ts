@@ -1,4 +1,4 @@
-import { invalid } from "./common-checks.ts";
+import { invalid } from "../common-checks.ts";
 
 const lengthMax = 255;
 /** The longest accepted reference: registry, name, tag and digest together. */

@@ -1,8 +1,8 @@
 import { posix } from "node:path";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import { checkBackupLabels } from "../backups/backup-labels.ts";
-import { checkPolicy } from "../volumes/volume-policy.ts";
-import { checkInteger, firstDuplicate, invalid, unimplemented } from "./common-checks.ts";
+import { checkInteger, firstDuplicate, invalid, unimplemented } from "../common-checks.ts";
+import { checkPolicy } from "../mounts/volume-policy.ts";
 
 const propagations = ["", "rprivate", "private", "rshared", "shared", "rslave", "slave"];
 

@@ -1,9 +1,9 @@
 import { familyOf } from "../../base/cidr.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
+import { checkSize, invalid, unimplemented } from "../common-checks.ts";
 import { isNodeDriver, isOverlay } from "../networks/network-drivers.ts";
 import { checkIpv6Mtu, checkSubnetList } from "../networks/subnets.ts";
 import { checkDnsName } from "./annotations.ts";
-import { checkSize, invalid, unimplemented } from "./common-checks.ts";
 import { checkIpamConfig } from "./subnet.ts";
 
 const mtuOption = "com.docker.network.driver.mtu";

@@ -1,5 +1,5 @@
 import type { Driver } from "../../gen/skep/Driver.ts";
-import { invalid } from "./common-checks.ts";
+import { invalid } from "../common-checks.ts";
 
 /** Validates the size of a secret's or config's data. */
 export function checkPayload(kind: string, data: Uint8Array | string, bytesMax: number): void {

@@ -1,7 +1,7 @@
 import type { Placement } from "../../gen/skep/Placement.ts";
+import { checkInteger, invalid } from "../common-checks.ts";
 import { isPlainAttribute, parseConstraint } from "../constraint.ts";
 import { spreadLabel } from "../spread-label.ts";
-import { checkInteger, invalid } from "./common-checks.ts";
 
 /** Validates constraints, preferences and the limit of tasks for each node. */
 export function checkPlacement(placement: Placement | null): void {

@@ -2,8 +2,8 @@ import { isClusterError } from "../../base/errors.ts";
 import { capabilityName, isCapability } from "../../base/kernel/capability-names.ts";
 import { oomScoreRange } from "../../base/kernel/oom-score.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
+import { checkInteger, firstDuplicate, invalid } from "../common-checks.ts";
 import { signalNumber } from "../containers/signal.ts";
-import { checkInteger, firstDuplicate, invalid } from "./common-checks.ts";
 
 /** The names of resource limits without "RLIMIT_" (getrlimit(2)). */
 const limitNames = new Set(

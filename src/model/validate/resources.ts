@@ -1,7 +1,7 @@
 import type { ResourceRequirements } from "../../gen/skep/ResourceRequirements.ts";
 import type { Resources } from "../../gen/skep/Resources.ts";
+import { checkInteger, firstDuplicate, invalid } from "../common-checks.ts";
 import { pidsMax } from "../resources.ts";
-import { checkInteger, firstDuplicate, invalid } from "./common-checks.ts";
 
 const nanoCpusMin = 1_000_000;
 const memoryBytesMin = 4 * 1024 * 1024;

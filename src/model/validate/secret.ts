@@ -1,6 +1,6 @@
 import type { SecretSpec } from "../../gen/skep/SecretSpec.ts";
+import { unimplemented } from "../common-checks.ts";
 import { checkFileName } from "./annotations.ts";
-import { unimplemented } from "./common-checks.ts";
 import { checkPayload, checkTemplating } from "./payload.ts";
 
 /** Docker's limit: 500 KiB. */

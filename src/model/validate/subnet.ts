@@ -10,8 +10,8 @@ import {
 import { errorMessage } from "../../base/errors.ts";
 import { addressOf } from "../../base/ip.ts";
 import type { IpamConfig } from "../../gen/skep/IpamConfig.ts";
+import { invalid } from "../common-checks.ts";
 import { hasSpecialAddresses } from "../networks/subnets.ts";
-import { invalid } from "./common-checks.ts";
 
 /**
  * The smallest subnet has eight addresses, as in Docker's address pools. With IPv4, five of them are free for nodes and

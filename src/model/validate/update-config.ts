@@ -1,6 +1,6 @@
 import type { RestartPolicy } from "../../gen/skep/RestartPolicy.ts";
 import type { UpdateConfig } from "../../gen/skep/UpdateConfig.ts";
-import { checkDuration, checkInteger, invalid } from "./common-checks.ts";
+import { checkDuration, checkInteger, invalid } from "../common-checks.ts";
 
 /** Validates an update or rollback configuration. `prefix` is the first part of the flags' names. */
 export function checkUpdateConfig(

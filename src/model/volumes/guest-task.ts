@@ -1,4 +1,4 @@
-import { stackLabel } from "../validate/annotations.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { namedVolumesOf, type TaskOfSlot } from "./task-volumes.ts";
 
 /** The stack of a task's service; "" for none. */

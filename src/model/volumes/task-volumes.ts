@@ -4,7 +4,7 @@ import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
-import { isOfCompose, takerAt, targetOf } from "../kept/paths.ts";
+import { isOfCompose, takerAt, targetOf } from "../mounts/kept-paths.ts";
 import { type PlaceholderContext, placeholderFiller, templateLimits } from "../placeholder.ts";
 
 /** A named volume of the local driver without a device, whose name is the same for each task of a slot. */

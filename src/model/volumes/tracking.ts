@@ -2,11 +2,11 @@ import { policyLabel } from "../../api/syntax/volume-labels.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
+import { policyOf } from "../mounts/volume-policy.ts";
 import { isGlobal, isGlobalJob } from "../service-mode.ts";
 import { copiesOf } from "./copies.ts";
 import { splitReasonOf, type VolumeService } from "./sharing.ts";
 import { type NamedVolume, namedVolumesOf, type TaskOfSlot } from "./task-volumes.ts";
-import { policyOf } from "./volume-policy.ts";
 import type { VolumeView } from "./volume-view.ts";
 
 /** The volumes of a task whose data matters: those that are neither caches nor kept outside the node. */

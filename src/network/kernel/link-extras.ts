@@ -3,7 +3,7 @@ import { cidrContains, familyOf, parseCidr } from "../../base/cidr.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { addressOf } from "../../base/ip.ts";
 import { inNetworkNamespace } from "../../base/kernel/linux.ts";
-import { type EndpointOptions, linkSysctls } from "../../model/networks/endpoint-options.ts";
+import { type EndpointOptions, linkSysctls } from "../../model/containers/endpoint-options.ts";
 import { ipBatch, setSysctls } from "./commands.ts";
 import { enableIpv6 } from "./ipv6-links.ts";
 

@@ -1,4 +1,4 @@
-import type { EndpointOptions } from "../../model/networks/endpoint-options.ts";
+import type { EndpointOptions } from "../../model/containers/endpoint-options.ts";
 import type { PortProtocol } from "../../network/ports/port-protocol.ts";
 import type { TunnelEnd, TunnelPeer } from "./tunnel-ends.ts";
 

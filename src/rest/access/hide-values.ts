@@ -1,11 +1,11 @@
 import { hiddenValue } from "../../api/syntax/diff-values.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { covers } from "../../api/syntax/users/rights.ts";
 import { type Mask, maskOf } from "../../api/syntax/variables/mask.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import { field } from "../../base/json-field.ts";
 import type { HiddenValues } from "../../gen/skep/HiddenValues.ts";
 import { clockToleranceMs } from "../../model/agreed-time.ts";
-import { stackLabel } from "../../model/validate/annotations.ts";
 import type { Reply } from "../http/reply.ts";
 import type { RestContext, Route } from "../http/request.ts";
 

@@ -4,9 +4,9 @@ import type {
   ContainerLimits,
   ContainerRestartPolicy,
 } from "../../model/containers/container-config.ts";
+import type { EndpointOptions } from "../../model/containers/endpoint-options.ts";
 import type { LogConfig } from "../../model/containers/log-config.ts";
 import type { HealthcheckConfig } from "../../model/images/image-config.ts";
-import type { EndpointOptions } from "../../model/networks/endpoint-options.ts";
 
 export type ContainerState = "created" | "running" | "paused" | "restarting" | "exited" | "dead";
 

@@ -1,7 +1,7 @@
 import { privilegesDryRunPath, type WithheldKeysJson } from "../../api/wire/privileges.ts";
 import { defined } from "../../base/defined.ts";
 import { isClusterError } from "../../base/errors.ts";
-import { withheldKeys } from "../../model/privileges/withheld-keys.ts";
+import { withheldKeys } from "../../model/withheld-keys.ts";
 import { readJson } from "../http/body.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";

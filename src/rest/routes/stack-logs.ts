@@ -1,4 +1,4 @@
-import { stackLabel } from "../../model/validate/annotations.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { Reply } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import { noFilters } from "../translate/cluster/list-filters.ts";

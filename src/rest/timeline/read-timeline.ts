@@ -1,6 +1,6 @@
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { JournalEntryJson, TimelineJson } from "../../api/wire/history.ts";
 import { isClusterError } from "../../base/errors.ts";
-import { stackLabel } from "../../model/validate/annotations.ts";
 import { readCurves } from "../history/read-curves.ts";
 import { readJournal } from "../history/read-journal.ts";
 import { notFound } from "../http/http-error.ts";

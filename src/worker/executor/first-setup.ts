@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { patientStartMs } from "../../model/health-time.ts";
-import { keeperOf, keptFoldersOf } from "../../model/kept/paths.ts";
+import { keeperOf, keptFoldersOf } from "../../model/mounts/kept-paths.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { type HealthCheck, withStartPeriod } from "./health-check.ts";

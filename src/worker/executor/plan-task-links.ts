@@ -2,7 +2,7 @@ import { defined } from "../../base/defined.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { anySubnet } from "../../local-networks/plan-subnets.ts";
 import type { TaskLink } from "../../local-networks/task-links.ts";
-import { checkEndpointOptions } from "../../model/networks/endpoint-options.ts";
+import { checkEndpointOptions } from "../../model/containers/endpoint-options.ts";
 import { isNodeDriver } from "../../model/networks/network-drivers.ts";
 import type { Attachment } from "../../overlay/state/network-state.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";

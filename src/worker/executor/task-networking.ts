@@ -1,4 +1,5 @@
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { untilAborted } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
@@ -16,7 +17,6 @@ import { routedPorts } from "../../model/routes/service-routes.ts";
 import { containerIdOf, taskName } from "../../model/task-name.ts";
 import { nameServersOf } from "../../model/task-options.ts";
 import { durationMs } from "../../model/time.ts";
-import { stackLabel } from "../../model/validate/annotations.ts";
 import { drainConnections } from "../../overlay/flows/drain.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
 import { bridgeGateway } from "../../overlay/state/bridge-addresses.ts";

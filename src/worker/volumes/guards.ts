@@ -1,7 +1,7 @@
 import { policyLabel } from "../../api/syntax/volume-labels.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { checkBackupLabels } from "../../model/backups/backup-labels.ts";
-import { checkPolicy, policyOf } from "../../model/volumes/volume-policy.ts";
+import { checkPolicy, policyOf } from "../../model/mounts/volume-policy.ts";
 import type { Volume } from "./volume.ts";
 
 /** What keeps a volume from being removed. */

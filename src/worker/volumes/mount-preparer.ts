@@ -6,7 +6,7 @@ import { ClusterError } from "../../base/errors.ts";
 import { pathAnswers, tellingWait, type Waiter } from "../../base/user-paths/path-answers.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import { pathsInside } from "../../model/kept/mount-points.ts";
-import { checkPolicy } from "../../model/volumes/volume-policy.ts";
+import { checkPolicy } from "../../model/mounts/volume-policy.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { bindSourceOf, checkBindSource } from "./bind-source.ts";
 import { claimAdopted } from "./copies/adoption-mark.ts";

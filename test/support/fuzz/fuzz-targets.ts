@@ -8,7 +8,7 @@ import { Template } from "../../../src/base/template/template.ts";
 import { formatList } from "../../../src/cli/text/list.ts";
 import { readArchive } from "../../../src/image/archive/archive-reader.ts";
 import { ContentStore } from "../../../src/image/content-store.ts";
-import { LayerStore } from "../../../src/image/layers/layer-store.ts";
+import { LayerStore } from "../../../src/image/layer-store.ts";
 import { unpackLayer } from "../../../src/image/layers/unpack.ts";
 import { parseManifest } from "../../../src/image/manifest.ts";
 import { parseConfigJson, parseImageConfig } from "../../../src/image/parse-image-config.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { NodeInput } from "../../../src/gen/skep/Node.ts";
-import { chooseBuildNode } from "../../../src/model/images/build-nodes.ts";
+import { chooseBuildNode } from "../../../src/model/build-nodes.ts";
 import { aNode } from "../../support/fakes/builders.ts";
 
 const annotations = { labels: { "skep.builder": "true" } };

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { ContentStore } from "../../../src/image/content-store.ts";
-import { LayerStore } from "../../../src/image/layers/layer-store.ts";
+import { LayerStore } from "../../../src/image/layer-store.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { packTar, sha256, type TarEntry } from "../../support/images/test-image.ts";
 

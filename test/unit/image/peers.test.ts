@@ -5,7 +5,7 @@ import { buffer } from "node:stream/consumers";
 import { Arrivals } from "../../../src/image/arrivals/arrivals.ts";
 import type { FetchStores } from "../../../src/image/arrivals/layer-fetch.ts";
 import { ContentStore } from "../../../src/image/content-store.ts";
-import { LayerStore } from "../../../src/image/layers/layer-store.ts";
+import { LayerStore } from "../../../src/image/layer-store.ts";
 import { type VerifiedOffer, verifyOffer } from "../../../src/image/peers/image-offer.ts";
 import { IncomingImage, type ReadBlob } from "../../../src/image/peers/incoming-image.ts";
 import { originOf } from "../../../src/image/peers/tag-origin.ts";

@@ -7,7 +7,7 @@ import { planNewEndpoint } from "../../../src/local-networks/plan-new-endpoint.t
 import { planNewNetwork } from "../../../src/local-networks/plan-new-network.ts";
 import { anySubnet } from "../../../src/local-networks/plan-subnets.ts";
 import { defaultAddressPools, nextAddress } from "../../../src/local-networks/subnet-pool.ts";
-import { checkEndpointOptions } from "../../../src/model/networks/endpoint-options.ts";
+import { checkEndpointOptions } from "../../../src/model/containers/endpoint-options.ts";
 import { aLocalNetwork } from "../../support/networks/local-network-builders.ts";
 
 describe("local networks with IPv6 or on a parent link", () => {

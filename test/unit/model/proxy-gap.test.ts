@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
-import { proxyGapWarnings } from "../../../src/model/networks/proxy-gap.ts";
+import { proxyGapWarnings } from "../../../src/model/proxy-gap.ts";
 import { aServiceSpec } from "../../support/fakes/builders.ts";
 
 const labelled = (labels: Record<string, string>) => ({ annotations: { name: "web", labels } });

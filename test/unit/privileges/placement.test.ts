@@ -5,7 +5,7 @@ import type { NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { NodeOffersInput } from "../../../src/gen/skep/NodeOffers.ts";
 import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
-import { type Deployment, withheldKeys } from "../../../src/model/privileges/withheld-keys.ts";
+import { type Deployment, withheldKeys } from "../../../src/model/withheld-keys.ts";
 import {
   privilegeSettingsOf,
   removePrivilege,

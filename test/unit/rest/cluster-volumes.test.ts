@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../src/api/syntax/stack-label.ts";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import type { VolumeCopyInput } from "../../../src/gen/skep/VolumeCopy.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
-import { stackLabel } from "../../../src/model/validate/annotations.ts";
 import { volumeCall } from "../../../src/rest/routes/volume-call.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { aNode } from "../../support/fakes/builders.ts";

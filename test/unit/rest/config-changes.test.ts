@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import type { ImageConfig } from "../../../src/model/images/image-config.ts";
-import { JsonObject } from "../../../src/rest/translate/fields/json-object.ts";
 import {
   commitConfig,
   emptyImageConfig,
-} from "../../../src/rest/translate/images/commit-config.ts";
+} from "../../../src/rest/translate/containers/commit-config.ts";
+import { JsonObject } from "../../../src/rest/translate/fields/json-object.ts";
 import { applyChanges } from "../../../src/rest/translate/images/config-changes.ts";
 import { aContainer } from "../../support/fakes/fake-containers.ts";
 

@@ -1,7 +1,7 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import { canaryPercentOf, hasCanaryBesideOld } from "../../../model/canary.ts";
 import { restartPolicyOf, updateConfigOf, updateValues } from "../../../model/defaults.ts";
-import { mustStopFirst } from "../../../model/kept/update-order.ts";
+import { mustStopFirst } from "../../../model/mounts/update-order.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";

@@ -1,3 +1,4 @@
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import { cleanPem } from "../../../base/decode-text.ts";
 import { isClusterError } from "../../../base/errors.ts";
 import type { Secret } from "../../../gen/skep/Secret.ts";
@@ -5,9 +6,8 @@ import type { SecretSpec } from "../../../gen/skep/SecretSpec.ts";
 import type { SitePair } from "../../../gen/skep/SitePair.ts";
 import { minuteText } from "../../../model/certificates/certificate-state.ts";
 import { covers } from "../../../model/certificates/site-names.ts";
+import { invalid } from "../../../model/common-checks.ts";
 import { timestampMs } from "../../../model/time.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
-import { invalid } from "../../../model/validate/common-checks.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { readPair } from "./read-pair.ts";
 

@@ -4,8 +4,8 @@ import { errorMessage } from "../../../base/errors.ts";
 import { validityOf } from "../../../ca/x509/certificate.ts";
 import { certificatesOf } from "../../../ca/x509/trust.ts";
 import type { SitePair } from "../../../gen/skep/SitePair.ts";
+import { invalid } from "../../../model/common-checks.ts";
 import { toTimestamp } from "../../../model/time.ts";
-import { invalid } from "../../../model/validate/common-checks.ts";
 
 /** A certificate with its key, and the names for which it is valid. */
 export interface ReadPair extends Omit<SitePair, "issuer" | "origin"> {

@@ -4,7 +4,7 @@ import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
 import type { LocateImageRequest } from "../../../gen/skep/LocateImageRequest.ts";
 import type { LocateImageResponse } from "../../../gen/skep/LocateImageResponse.ts";
 import { upcomingImages } from "../../../manager/common/upcoming-images.ts";
-import { isBuildNode } from "../../../model/images/build-nodes.ts";
+import { isBuildNode } from "../../../model/build-nodes.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
 import { archiveImageOf, archiveImagesOfTask } from "../../../model/project-files.ts";
 import { imagesOfRelease, stackOfSpec } from "../../../model/releases.ts";

@@ -1,5 +1,5 @@
 import type { Node } from "../../../gen/skep/Node.ts";
-import { isBuildNode } from "../../../model/images/build-nodes.ts";
+import { isBuildNode } from "../../../model/build-nodes.ts";
 
 /** The node label that says what the node's tags mean to the cluster: "trust", "ignore", or the default between them. */
 export const tagsLabel = "skep.image-tags";

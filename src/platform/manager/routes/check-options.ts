@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Route } from "../../../gen/skep/Route.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { invalid } from "../../../model/common-checks.ts";
 import { requireOfNodes } from "../../../model/features/availability.ts";
 import type { Feature } from "../../../model/features/features.ts";
 import { describeLoop, redirectLoops } from "../../../model/routes/redirect-loops.ts";
@@ -11,7 +12,6 @@ import {
 } from "../../../model/routes/route-options.ts";
 import type { OwnedRoute } from "../../../model/routes/routes-in-force.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
-import { invalid } from "../../../model/validate/common-checks.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { isSameFile, routeFileProblem } from "../stacks/file-versions/route-files.ts";
 import { getsRoutes } from "./route-items.ts";

@@ -3,7 +3,7 @@ import type { ListedProxy } from "../../../gen/skep/ListedProxy.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { type Feature, hasFeature } from "../../../model/features/features.ts";
-import { stopsAllAtOnce } from "../../../model/networks/proxy-gap.ts";
+import { stopsAllAtOnce } from "../../../model/proxy-gap.ts";
 import {
   hasNewerSettings,
   isProxyNode,

@@ -1,8 +1,8 @@
 import type { AdoptedWriter } from "../../../api/syntax/adopted-label.ts";
 import { composeServiceLabel } from "../../../api/syntax/compose-labels.ts";
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import type { AdoptionItem } from "../../../gen/skep/AdoptionItem.ts";
 import type { DockerVolume } from "../../../gen/skep/DockerVolume.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { DockerContainer, DockerMount, DockerVolumeJson, Labels } from "./docker-engine.ts";
 
 // Pure: what belongs to a Compose project or a stack on one Docker Engine.

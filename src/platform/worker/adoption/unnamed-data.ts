@@ -2,7 +2,7 @@ import { dirname, relative } from "node:path";
 import { keptVolumeName } from "../../../api/syntax/kept-volume.ts";
 import { fileLabel, folderLabel, marksIn } from "../../../api/syntax/project-files/marks.ts";
 import { suffixOfPath, wordsOfPath } from "../../../api/syntax/project-files/path-names.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import type { Copy } from "../../../worker/volumes/copies/copy.ts";
 import type { DockerContainer, DockerVolumeJson } from "./docker-engine.ts";
 import { isAnonymousName, isWithin, replicaOf, workingDirLabel } from "./project.ts";

@@ -6,7 +6,7 @@ import { publish } from "../../../base/atomic-file.ts";
 import type { Clock } from "../../../base/clock.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { keeperOf, keptFilesOf, keptNameOf } from "../../../model/kept/paths.ts";
+import { keeperOf, keptFilesOf, keptNameOf } from "../../../model/mounts/kept-paths.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
 import type { MountSpec } from "../../../runtime/container-spec.ts";

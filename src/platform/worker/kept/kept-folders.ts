@@ -14,7 +14,7 @@ import {
   keptNameOf,
   namesKept,
   targetOf,
-} from "../../../model/kept/paths.ts";
+} from "../../../model/mounts/kept-paths.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import type { MountSpec } from "../../../runtime/container-spec.ts";
 import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";

@@ -1,4 +1,5 @@
 import { keptLabel, keptPathIn } from "../../../api/syntax/kept-volume.ts";
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import type { KeptVolume } from "../../../gen/skep/KeptVolume.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
@@ -12,8 +13,7 @@ import {
   namesKept,
   takersOf,
   targetOf,
-} from "../../../model/kept/paths.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
+} from "../../../model/mounts/kept-paths.ts";
 import type { Copy } from "../../../worker/volumes/copies/copy.ts";
 import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
 

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { renameDurably } from "../../../base/atomic-file.ts";
 import type { Logger } from "../../../base/log.ts";
-import { type Keeper, keptNameOf, spareNameOf } from "../../../model/kept/paths.ts";
+import { type Keeper, keptNameOf, spareNameOf } from "../../../model/mounts/kept-paths.ts";
 import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
 import { anonymousVolumeName } from "../../../worker/volumes/volume.ts";
 import { readRecord, writeRecord } from "../../../worker/volumes/volume-records.ts";

@@ -1,7 +1,7 @@
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import type { VolumeSize } from "../../../gen/skep/VolumeSize.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { Copy } from "../../../worker/volumes/copies/copy.ts";
 import type { VolumeUser } from "../../../worker/volumes/volume-users.ts";
 

@@ -1,6 +1,6 @@
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import { covers } from "../../../api/syntax/users/rights.ts";
 import type { AnnotationsInput } from "../../../gen/skep/Annotations.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
 import { lacksAll, type Need, type RightSource } from "../refusal.ts";
 import { deployedStacks, type Rights } from "../rights.ts";
 

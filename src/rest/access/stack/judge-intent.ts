@@ -1,5 +1,5 @@
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import type { Intent } from "../../backend/deploy-intent.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";

@@ -3,6 +3,7 @@ import { serviceFields } from "../../../api/fields/service-fields.ts";
 import { setFields } from "../../../api/fields/set-fields.ts";
 import { autoscaleIn, autoscaleLabel } from "../../../api/syntax/autoscale/policy.ts";
 import { privilegeLabels } from "../../../api/syntax/privileges/privilege-labels.ts";
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import { capabilityName } from "../../../base/kernel/capability-names.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { NetworkSpecInput } from "../../../gen/skep/NetworkSpec.ts";
@@ -13,7 +14,6 @@ import { defaultWireguardPort } from "../../../model/networks/encrypted-network.
 import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { adminPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
 import { confinedOptionLabels } from "../../../model/task-options.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
 import { serviceSpecJson } from "../../translate/services/service-spec.ts";
 import type { Need } from "../refusal.ts";
 import { stackOf } from "./deployer.ts";

@@ -1,7 +1,7 @@
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
 import { declaredOwnerOf } from "../../../model/volumes/owner.ts";
 import type { Need } from "../refusal.ts";
 import { type Annotated, type Deployer, nameOf, stackOf } from "./deployer.ts";

@@ -1,10 +1,10 @@
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import type { ListFiltersInput } from "../../../gen/skep/ListFilters.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
 import type { Entry } from "../../../model/journal/entry.ts";
 import type { JournalApi } from "../../../model/journal/journal-api.ts";
 import type { IsShown } from "../../../model/shown.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { type Annotated, type Deployer, nameOf, stackOf } from "./deployer.ts";
 import { readStackNames } from "./judge-service.ts";

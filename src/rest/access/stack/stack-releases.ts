@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import { must } from "../../../base/assert.ts";
 import { isClusterError } from "../../../base/errors.ts";
 import type { CreateReleaseRequestInput } from "../../../gen/skep/CreateReleaseRequest.ts";
@@ -7,7 +8,6 @@ import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { hasSucceeded } from "../../../model/releases.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { withDefaults } from "../../translate/services/service-defaults.ts";
 import { serviceSpecJson } from "../../translate/services/service-spec.ts";

@@ -1,6 +1,6 @@
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
 import type { VolumeBackup } from "../../../model/backups/backup-series.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
 import { declaredOwnerOf } from "../../../model/volumes/owner.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import type { Need } from "../refusal.ts";

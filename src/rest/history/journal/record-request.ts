@@ -1,13 +1,13 @@
+import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import { clientHeader } from "../../../api/wire/release.ts";
 import { newId } from "../../../base/ids.ts";
 import { type RequestFact, removalId } from "../../../model/journal/entry.ts";
 import type { Target } from "../../../model/journal/journal-api.ts";
-import { stackLabel } from "../../../model/validate/annotations.ts";
 import type { Caller } from "../../access/caller.ts";
+import { findContainer } from "../../find-container.ts";
 import { queryFlag } from "../../http/query.ts";
 import type { Reply } from "../../http/reply.ts";
 import type { Effect, RestContext, RestRequest, Route } from "../../http/request.ts";
-import { findContainer } from "../../routes/containers/find-container.ts";
 import { userOf } from "../../translate/cluster/release.ts";
 import { JsonObject } from "../../translate/fields/json-object.ts";
 import { type Deed, deeds } from "./deeds.ts";

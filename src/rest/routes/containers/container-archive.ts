@@ -1,12 +1,12 @@
 import { isClusterError } from "../../../base/errors.ts";
 import type { PathStatData } from "../../backend/containers.ts";
+import { findContainer } from "../../find-container.ts";
 import { detachedBody } from "../../http/body.ts";
 import { badRequest, notFound } from "../../http/http-error.ts";
 import { queryFlag } from "../../http/query.ts";
 import { empty, type Reply } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../../http/request.ts";
 import { goFileMode } from "../../translate/containers/file-mode.ts";
-import { findContainer } from "./find-container.ts";
 
 /** /containers/{id}/archive and /export, for `docker cp` and `docker export` */
 export const containerArchiveRoutes: readonly Route[] = [

@@ -1,8 +1,8 @@
 import type { ContainerData } from "../../backend/containers.ts";
+import { pickContainer } from "../../find-container.ts";
 import { type Filters, filterFlag, filterList, matchesLabels } from "../../http/filters.ts";
 import { badRequest } from "../../http/http-error.ts";
 import { matchesPattern } from "../../http/patterns.ts";
-import { pickContainer } from "./find-container.ts";
 
 /** Filters of GET /containers/json (Docker API v1.50). */
 export const acceptedContainerFilters = [

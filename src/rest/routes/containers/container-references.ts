@@ -1,10 +1,10 @@
 import type { ContainerConfig } from "../../../model/containers/container-config.ts";
 import type { ContainerLink } from "../../../model/containers/container-link.ts";
 import type { ContainerData } from "../../backend/containers.ts";
+import { findContainer } from "../../find-container.ts";
 import { badRequest, fromLocal, notFound } from "../../http/http-error.ts";
 import { empty, type Reply } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest } from "../../http/request.ts";
-import { findContainer } from "./find-container.ts";
 
 /** Replaces the names of other containers in a create request by their ids, which a rename does not change. */
 export async function withContainerIds(

@@ -5,6 +5,7 @@ import type {
   ContainerLogEntry,
   ContainerStatsData,
 } from "../../backend/containers.ts";
+import { findContainer } from "../../find-container.ts";
 import { parseDetachKeys } from "../../http/detach-keys.ts";
 import { badRequest, HttpError } from "../../http/http-error.ts";
 import { queryFlag, queryInteger, queryTail, queryTimeMs } from "../../http/query.ts";
@@ -13,7 +14,6 @@ import { param, type RestContext, type RestRequest } from "../../http/request.ts
 import { frame, logTimestamp, multiplexedType, rawType, withErrorLine } from "../../streams.ts";
 import { statsJson } from "../../translate/containers/stats.ts";
 import { emitContainerEvent } from "./container-event.ts";
-import { findContainer } from "./find-container.ts";
 import { serveStdio } from "./serve-stdio.ts";
 
 /** GET /containers/{id}/logs. The parameter `grep` is not part of Docker's API. */

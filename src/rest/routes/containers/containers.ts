@@ -1,6 +1,7 @@
 import { containerFields, containerUpdateFields } from "../../../api/fields/container-fields.ts";
 import { signalNumber } from "../../../model/containers/signal.ts";
 import type { ContainerData } from "../../backend/containers.ts";
+import { findContainer } from "../../find-container.ts";
 import { readJson } from "../../http/body.ts";
 import { filterList, matchesLabels, parseFilters } from "../../http/filters.ts";
 import { fromLocal, HttpError, notImplemented } from "../../http/http-error.ts";
@@ -33,7 +34,6 @@ import {
 import { findReferenced, removeLink, withContainerIds } from "./container-references.ts";
 import { containerSizes } from "./container-sizes.ts";
 import { attach, logs, resize, stats, wait } from "./container-streams.ts";
-import { findContainer } from "./find-container.ts";
 import { otherNodeWarnings, volumeOptionWarnings } from "./volume-warnings.ts";
 
 /** /containers and the paths below it: all containers of this node */

@@ -8,6 +8,7 @@ import {
 import { containerIdOf } from "../../../model/task-name.ts";
 import type { ExecOptions, StdioSession } from "../../backend/containers.ts";
 import type { ExecRecord } from "../../exec-registry.ts";
+import { findContainer } from "../../find-container.ts";
 import { readJson, readOptionalJson } from "../../http/body.ts";
 import { parseDetachKeys } from "../../http/detach-keys.ts";
 import { badRequest, HttpError, notFound } from "../../http/http-error.ts";
@@ -19,7 +20,6 @@ import { orNull } from "../../translate/images/image.ts";
 import { getTask } from "../tasks.ts";
 import { emitContainerEvent } from "./container-event.ts";
 import { outputType, terminalSize } from "./container-streams.ts";
-import { findContainer } from "./find-container.ts";
 import { serveStdio } from "./serve-stdio.ts";
 
 /** Events are kept in memory, so a longer command is cut off in them. */

@@ -1,14 +1,14 @@
 import { parseRegistryAuth } from "../../../model/images/registry-auth.ts";
+import { findContainer } from "../../find-container.ts";
 import { detachedBody, readOptionalJson } from "../../http/body.ts";
 import { badRequest, HttpError } from "../../http/http-error.ts";
 import { queryFlag } from "../../http/query.ts";
 import { created, type Reply, stream } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest } from "../../http/request.ts";
+import { commitConfig, emptyImageConfig } from "../../translate/containers/commit-config.ts";
 import { JsonObject } from "../../translate/fields/json-object.ts";
-import { commitConfig, emptyImageConfig } from "../../translate/images/commit-config.ts";
 import { applyChanges } from "../../translate/images/config-changes.ts";
 import { imageConfigJson } from "../../translate/images/image.ts";
-import { findContainer } from "../containers/find-container.ts";
 import { queryPlatforms } from "./image-platform.ts";
 import { importLines, pushLines, startStream } from "./image-progress.ts";
 

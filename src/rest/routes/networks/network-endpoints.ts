@@ -1,10 +1,10 @@
+import { findContainer } from "../../find-container.ts";
 import { readJson } from "../../http/body.ts";
 import { HttpError } from "../../http/http-error.ts";
 import { empty, type Reply } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../../http/request.ts";
+import { readEndpoint } from "../../translate/containers/endpoint.ts";
 import { JsonObject } from "../../translate/fields/json-object.ts";
-import { readEndpoint } from "../../translate/networks/endpoint.ts";
-import { findContainer } from "../containers/find-container.ts";
 import { findNetwork } from "./find-network.ts";
 
 /** /networks/{id}/connect and /networks/{id}/disconnect */

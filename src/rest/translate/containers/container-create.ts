@@ -9,9 +9,9 @@ import type { HealthcheckConfig } from "../../../model/images/image-config.ts";
 import { badRequest } from "../../http/http-error.ts";
 import { JsonObject } from "../fields/json-object.ts";
 import { readDurationMs } from "../fields/time.ts";
-import { readEndpoint } from "../networks/endpoint.ts";
 import { readContainerMounts } from "./container-mounts.ts";
 import { readPortBindings } from "./container-ports.ts";
+import { readEndpoint } from "./endpoint.ts";
 import { readHostOptions } from "./host-options.ts";
 
 const policyNames = {

@@ -3,8 +3,8 @@ import type { ContainerData, ContainerPortData } from "../../backend/containers.
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
 import { millisJson } from "../fields/time.ts";
 import { emptyObjects, healthcheckJson, orNull } from "../images/image.ts";
-import { endpointJson } from "../networks/endpoint.ts";
 import { containerStatusText } from "./container-status.ts";
+import { endpointJson } from "./endpoint.ts";
 import {
   commonHostConfigJson,
   standaloneConfigJson,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../src/base/assert.ts";
 import type { Node } from "../../../../src/gen/skep/Node.ts";
 import type { TaskSpecInput } from "../../../../src/gen/skep/TaskSpec.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { copyReconciler } from "../../../../src/platform/manager/images/copy-reconciler.ts";
 import {
   checkReader,

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../src/base/assert.ts";
 import type { ClusterInput } from "../../../../src/gen/skep/Cluster.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
@@ -7,7 +8,6 @@ import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import type { VolumeInput } from "../../../../src/gen/skep/Volume.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import {
   findProblems,
   listProblems,

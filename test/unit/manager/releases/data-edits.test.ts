@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
 import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { named, ReleaseCluster, step } from "./release-cluster.ts";
 import { share, writer } from "./writers.ts";
 

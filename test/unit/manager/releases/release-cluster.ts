@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { ClusterError } from "../../../../src/base/errors.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
@@ -18,7 +19,6 @@ import {
 import { isUnderWay, releasesOf } from "../../../../src/model/releases.ts";
 import { probedRoutes } from "../../../../src/model/routes/update-probe.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { removals } from "../../../../src/platform/manager/control/expiries.ts";
 import { releaseWrites } from "../../../../src/platform/manager/control/release-writes.ts";
 import { releaseReconciler } from "../../../../src/platform/manager/releases/release-reconciler.ts";

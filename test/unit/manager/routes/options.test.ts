@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readLogins } from "../../../../src/api/syntax/routes/route-files.ts";
 import { parseRoutes } from "../../../../src/api/syntax/routes/route-text.ts";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { redirectLoops } from "../../../../src/model/routes/redirect-loops.ts";
 import { unmasked } from "../../../../src/model/routes/route-options.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { listRoutes } from "../../../../src/platform/manager/routes/list-routes.ts";
 import { routeAssignment } from "../../../../src/platform/manager/routes/route-extras.ts";
 import { withExtras } from "../../../../src/platform/worker/proxy/plans/route-options.ts";

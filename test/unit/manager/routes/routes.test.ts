@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
@@ -6,7 +7,6 @@ import { AssignmentIndex } from "../../../../src/manager/dispatcher/assignment-i
 import { NodeAssignments } from "../../../../src/manager/dispatcher/node-assignments.ts";
 import { updateConfigOf } from "../../../../src/model/defaults.ts";
 import { rollbackSettings } from "../../../../src/model/rollback-settings.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { checkRouteClaims } from "../../../../src/platform/manager/routes/claims.ts";
 import { listRoutes } from "../../../../src/platform/manager/routes/list-routes.ts";
 import { routeWarnings } from "../../../../src/platform/manager/routes/route-warnings.ts";

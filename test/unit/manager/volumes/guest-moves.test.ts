@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../src/base/assert.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { companionsOf } from "../../../../src/platform/manager/data/backups/companions.ts";
 import { orderFor } from "../../../../src/platform/manager/data/volumes/orders.ts";
 import { VolumeCluster, withSpec, withVolumes } from "../../../support/volumes/volume-cluster.ts";

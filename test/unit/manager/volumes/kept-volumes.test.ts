@@ -6,7 +6,7 @@ import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { updateConfigOf } from "../../../../src/model/defaults.ts";
 import { defaultHostnameOf } from "../../../../src/model/kept/hostnames.ts";
 import { isInService } from "../../../../src/model/kept/kept-volumes.ts";
-import { keeperOf, spareNameOf } from "../../../../src/model/kept/paths.ts";
+import { keeperOf, spareNameOf } from "../../../../src/model/mounts/kept-paths.ts";
 import {
   checkServiceEdit,
   checkStackEdit,

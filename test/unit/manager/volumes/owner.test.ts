@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../src/base/assert.ts";
 import type { VolumeOwner } from "../../../../src/gen/skep/VolumeOwner.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { nextOwner } from "../../../../src/platform/manager/data/volumes/owner.ts";
 import { VolumeCluster, withVolumes } from "../../../support/volumes/volume-cluster.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { parseRegistryAuth } from "../../../../src/model/images/registry-auth.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { readServiceSpec } from "../../../../src/rest/translate/services/service-spec.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { GuardedApi } from "./guarded-api.ts";

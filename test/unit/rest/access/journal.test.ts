@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import type { JournalJson } from "../../../../src/api/wire/history.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { deeds } from "../../../../src/rest/history/journal/deeds.ts";
 import { allRoutes } from "../../../../src/rest/routes/all-routes.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";

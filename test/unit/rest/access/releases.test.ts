@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import type { ReleaseCreatedJson, ReleaseJson } from "../../../../src/api/wire/release.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { releaseWrites } from "../../../../src/platform/manager/control/release-writes.ts";
 import { releaseReconciler } from "../../../../src/platform/manager/releases/release-reconciler.ts";
 import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";

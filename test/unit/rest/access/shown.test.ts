@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { repositoryWarnings } from "../../../../src/platform/manager/data/repository/schedule.ts";
 import { levelOf } from "../../../../src/rest/access/route-levels.ts";
 import { allRoutes } from "../../../../src/rest/routes/all-routes.ts";

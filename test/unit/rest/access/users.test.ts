@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { parsePublicKey } from "../../../../src/api/syntax/users/public-keys.ts";
 import { covers } from "../../../../src/api/syntax/users/rights.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { SshAccount } from "../../../../src/daemon/access/ssh-account.ts";
 import { SwarmUsers } from "../../../../src/daemon/access/swarm-users.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { anSshKey } from "../../../support/fakes/ssh-keys.ts";
 import { tempFolder } from "../../../support/folders.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import type { StackValuesJson } from "../../../../src/api/wire/variables.ts";
-import { stackLabel } from "../../../../src/model/validate/annotations.ts";
 import { shownJson } from "../../../../src/rest/access/hide-values.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 import { checkout, VariableStack } from "../../variables/variable-stack.ts";

@@ -3,7 +3,7 @@ import { certificatesOf, trustedPem } from "../../../../ca/x509/trust.ts";
 import type { AccountBinding } from "../../../../gen/skep/AccountBinding.ts";
 import type { Acme } from "../../../../gen/skep/Acme.ts";
 import type { AcmeSpec } from "../../../../gen/skep/AcmeSpec.ts";
-import { invalid } from "../../../../model/validate/common-checks.ts";
+import { invalid } from "../../../../model/common-checks.ts";
 import { AccountKey } from "./account-key.ts";
 
 const urlCharsMax = 1024;

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import { desiredReplicas } from "../../../../model/service-mode.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { copiesOf } from "../../../../model/volumes/copies.ts";
 import type { VolumeService } from "../../../../model/volumes/sharing.ts";

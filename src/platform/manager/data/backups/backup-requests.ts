@@ -1,3 +1,4 @@
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import type { GetBackupStatusResponse } from "../../../../gen/skep/GetBackupStatusResponse.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
@@ -7,7 +8,6 @@ import type { TransferResponse } from "../../../../gen/skep/TransferResponse.ts"
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { refusesBackups } from "../../../../model/backups/backup-labels.ts";
 import { toTimestamp } from "../../../../model/time.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";

@@ -4,8 +4,8 @@ import { overlapsAny } from "../../../../api/syntax/storage-path.ts";
 import type { Mount } from "../../../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { type Storage, storagesOf, writerOf } from "../../../../model/handover/storages.ts";
+import { policyOf } from "../../../../model/mounts/volume-policy.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
-import { policyOf } from "../../../../model/volumes/volume-policy.ts";
 
 /** A change that a user asks for, with all services of its stack. */
 export interface Edit {

@@ -7,7 +7,6 @@ import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { pathsOf, writerOf } from "../../../../model/handover/storages.ts";
 import { answersPaths, hasFilesAt, pathKindOn } from "../../../../model/host-paths/binds.ts";
 import { imageVolumesOf } from "../../../../model/kept/kept-volumes.ts";
-import { keptFilesOf, keptFoldersOf, targetOf } from "../../../../model/kept/paths.ts";
 import type { DataRecord } from "../../../../model/kept/records.ts";
 import {
   dataOwnerNamed,
@@ -16,6 +15,7 @@ import {
   recordsOf,
 } from "../../../../model/kept/records.ts";
 import { allNodesCopy } from "../../../../model/kept/shared-copies.ts";
+import { keptFilesOf, keptFoldersOf, targetOf } from "../../../../model/mounts/kept-paths.ts";
 import { hasSucceeded, releasesOf } from "../../../../model/releases.ts";
 import { isGlobal } from "../../../../model/service-mode.ts";
 import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";

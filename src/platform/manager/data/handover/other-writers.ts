@@ -1,9 +1,9 @@
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { describeStorage, overlapsAny } from "../../../../api/syntax/storage-path.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { dataOwnerNamed, heirsInUse } from "../../../../model/kept/records.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { checkSecondServer } from "./databases.ts";

@@ -14,8 +14,8 @@ import {
   keptVolumesOf,
   takerOf,
 } from "../../../../model/kept/kept-volumes.ts";
-import { isOfCompose, keeperOf } from "../../../../model/kept/paths.ts";
 import { wantedKeptOf, writesCopiedVolume } from "../../../../model/kept/shared-copies.ts";
+import { isOfCompose, keeperOf } from "../../../../model/mounts/kept-paths.ts";
 import { desiredReplicas, isGlobal } from "../../../../model/service-mode.ts";
 import { activeCopyOn } from "../../../../model/volumes/copies.ts";
 import { taskOfSlot } from "../../../../model/volumes/task-volumes.ts";

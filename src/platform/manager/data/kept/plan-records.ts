@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import type { Kept } from "../../../../gen/skep/Kept.ts";
 import type { KeptVolume } from "../../../../gen/skep/KeptVolume.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
@@ -8,7 +9,6 @@ import type { DataOwner } from "../../../../model/kept/kept-volumes.ts";
 import { keptVolumesOf, takerOf } from "../../../../model/kept/kept-volumes.ts";
 import { allNodesCopy, partnersOf } from "../../../../model/kept/shared-copies.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { mountsVolume } from "../../../../model/volumes/giving-up.ts";
 import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";

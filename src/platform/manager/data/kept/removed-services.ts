@@ -1,13 +1,13 @@
 import { composeServiceLabel } from "../../../../api/syntax/compose-labels.ts";
 import { renewalLabel } from "../../../../api/syntax/kept-volume.ts";
 import { fileLabel, filesTargetOf } from "../../../../api/syntax/project-files/marks.ts";
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { policyLabel } from "../../../../api/syntax/volume-labels.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import { pathKindOn } from "../../../../model/host-paths/binds.ts";
 import { findData } from "../../../../model/kept/kept-volumes.ts";
 import { dataOwnerNamed, isStored, recordsOf } from "../../../../model/kept/records.ts";
 import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 

@@ -5,15 +5,15 @@ import type { Mount } from "../../../../gen/skep/Mount.ts";
 import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
 import { writerOf } from "../../../../model/handover/storages.ts";
 import { imageVolumesOf } from "../../../../model/kept/kept-volumes.ts";
-import type { Keeper } from "../../../../model/kept/paths.ts";
+import { dataOwnerNamed } from "../../../../model/kept/records.ts";
+import type { Keeper } from "../../../../model/mounts/kept-paths.ts";
 import {
   keeperOf,
   keptFoldersOf,
   keptNameOf,
   namesKept,
   targetOf,
-} from "../../../../model/kept/paths.ts";
-import { dataOwnerNamed } from "../../../../model/kept/records.ts";
+} from "../../../../model/mounts/kept-paths.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
 /**

@@ -5,8 +5,8 @@ import type { RepositoryAccess } from "../../../../gen/skep/RepositoryAccess.ts"
 import type { RepositorySpec } from "../../../../gen/skep/RepositorySpec.ts";
 import { resolve } from "../../../../manager/common/resolve.ts";
 import { defaultSwarmIntervalMs } from "../../../../model/backups/swarm-interval.ts";
+import { checkInteger, invalid } from "../../../../model/common-checks.ts";
 import { durationMs, toDuration } from "../../../../model/time.ts";
-import { checkInteger, invalid } from "../../../../model/validate/common-checks.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { passwordOf } from "./passwords.ts";
 

@@ -1,7 +1,7 @@
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { backupLabels, policyLabel } from "../../../../api/syntax/volume-labels.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
 import { ownLabelsOf, trackedVolumesOf } from "../../../../model/volumes/tracking.ts";

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import type { Mount } from "../../../../gen/skep/Mount.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { mayStillRun } from "../../../../model/may-still-run.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { type HeldCopy, hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
 import { hasOtherOptions } from "../../../../model/volumes/other-options.ts";

@@ -1,11 +1,11 @@
 import { mergeLabels } from "../../../../api/syntax/project-files/marks.ts";
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { backupLabels } from "../../../../api/syntax/volume-labels.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { stackOfTask } from "../../../../model/volumes/guest-task.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import { namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";

@@ -5,6 +5,7 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeCopy } from "../../../../gen/skep/VolumeCopy.ts";
 import type { VolumeInfo } from "../../../../gen/skep/VolumeInfo.ts";
 import { removedServicesByFile } from "../../../../model/kept/records.ts";
+import { policyOf } from "../../../../model/mounts/volume-policy.ts";
 import { desiredReplicas } from "../../../../model/service-mode.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import {
@@ -17,7 +18,6 @@ import {
 import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
 import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
 import { unfinishedNote, whereIs } from "../../../../model/volumes/volume-notes.ts";
-import { policyOf } from "../../../../model/volumes/volume-policy.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { type Condition, conditionOf, transferInfoOf } from "./describe-volume.ts";
 import { expiryMsOf } from "./settle-volume.ts";

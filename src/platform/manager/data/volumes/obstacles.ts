@@ -6,6 +6,7 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { createTask } from "../../../../manager/orchestrator/new-task.ts";
 import { isUnassigned } from "../../../../manager/orchestrator/task-facts.ts";
 import { excludes, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
+import { policyOf } from "../../../../model/mounts/volume-policy.ts";
 import { diskFaultIn, shortagesOf } from "../../../../model/pressure.ts";
 import { desiredReplicas } from "../../../../model/service-mode.ts";
 import { activeCopyOn, hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
@@ -17,7 +18,6 @@ import {
   unfinishedNote,
   unreachableNote,
 } from "../../../../model/volumes/volume-notes.ts";
-import { policyOf } from "../../../../model/volumes/volume-policy.ts";
 import { isUp, takesTasks } from "../../../../scheduler/filters/ready.ts";
 import { nodeInfoOf } from "../../../../scheduler/node-info.ts";
 import { schedule } from "../../../../scheduler/schedule.ts";

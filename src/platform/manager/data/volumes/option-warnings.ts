@@ -1,6 +1,6 @@
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import type { Mount } from "../../../../gen/skep/Mount.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { type HeldCopy, hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
 import { optionsDigestOf } from "../../../../model/volumes/other-options.ts";

@@ -1,9 +1,9 @@
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { backupLabels } from "../../../../api/syntax/volume-labels.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeOwner } from "../../../../gen/skep/VolumeOwner.ts";
 import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { mountLabels, usersOf } from "./volume-tasks.ts";
 

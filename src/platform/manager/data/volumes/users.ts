@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../../../gen/skep/TaskSpec.ts";
@@ -8,7 +9,6 @@ import { hasEnded, isUnassigned, shouldRun } from "../../../../manager/orchestra
 import { isBarred } from "../../../../model/handover/bars.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { desiredReplicas } from "../../../../model/service-mode.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { activeCopyOn, hostnameOf } from "../../../../model/volumes/copies.ts";
 import { isGivingUp } from "../../../../model/volumes/giving-up.ts";

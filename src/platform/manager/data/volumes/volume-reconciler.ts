@@ -1,7 +1,7 @@
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { isFeatureAvailable } from "../../../../model/features/availability.ts";
-import { isOfCompose } from "../../../../model/kept/paths.ts";
+import { isOfCompose } from "../../../../model/mounts/kept-paths.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { hasNamedVolumes, namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";

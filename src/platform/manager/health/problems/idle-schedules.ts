@@ -1,7 +1,7 @@
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { backupLabels } from "../../../../api/syntax/volume-labels.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
 import { nameTestsOf } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";

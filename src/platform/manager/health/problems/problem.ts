@@ -1,7 +1,7 @@
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import type { StrainKind } from "../../../../api/syntax/strains.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 
 /** Scripts and Prometheus rules match these words, so they never change. */
 export type ProblemKind =

@@ -1,7 +1,7 @@
 import { keptPathIn } from "../../../../api/syntax/kept-volume.ts";
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
-import { wantedNameOf } from "../../../../model/kept/paths.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
+import { wantedNameOf } from "../../../../model/mounts/kept-paths.ts";
 import { hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { problemOf } from "./problem.ts";

@@ -1,4 +1,5 @@
 import { type AutoscalePolicy, autoscaleLabel } from "../../../../api/syntax/autoscale/policy.ts";
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
@@ -10,7 +11,6 @@ import {
 } from "../../../../model/autoscale.ts";
 import { desiredReplicas } from "../../../../model/service-mode.ts";
 import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { noPrometheus } from "./query-poller.ts";
 

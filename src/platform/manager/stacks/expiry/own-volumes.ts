@@ -1,7 +1,7 @@
+import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import type { StackExpiry } from "../../../../gen/skep/StackExpiry.ts";
 import type { VolumeInfo } from "../../../../gen/skep/VolumeInfo.ts";
-import { stackLabel } from "../../../../model/validate/annotations.ts";
 import { copiesOf } from "../../../../model/volumes/copies.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import { nameTestsOf } from "../../../../model/volumes/task-volumes.ts";

@@ -7,9 +7,9 @@ import {
 import { errorMessage } from "../../../../base/errors.ts";
 import type { ConfigSpec } from "../../../../gen/skep/ConfigSpec.ts";
 import { specToReturnTo, type User } from "../../../../manager/orchestrator/needed-objects.ts";
+import { invalid } from "../../../../model/common-checks.ts";
 import { filesOfRoutes, type RouteFile } from "../../../../model/routes/route-options.ts";
 import { routesOf } from "../../../../model/routes/service-routes.ts";
-import { invalid } from "../../../../model/validate/common-checks.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
 // A route names a secret or config, and always has its current version. So a new password replaces no task.

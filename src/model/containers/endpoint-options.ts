@@ -1,6 +1,6 @@
 import { cidrContains, isAddress, parseCidr } from "../../base/cidr.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { ContainerLink } from "../containers/container-link.ts";
+import type { ContainerLink } from "./container-link.ts";
 
 /** The optional settings of a container on one network (Docker API v1.50, EndpointSettings). */
 export interface EndpointOptions {

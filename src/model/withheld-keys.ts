@@ -1,19 +1,20 @@
+import { type PrivilegeKey, privilegeLabels } from "../api/syntax/privileges/privilege-labels.ts";
+import type { Node } from "../gen/skep/Node.ts";
+import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import type { VolumeInfo } from "../gen/skep/VolumeInfo.ts";
+import { isManager } from "./features/availability.ts";
+import { hasFeature } from "./features/features.ts";
+import { privilegeFault } from "./privileges/check-privileges.ts";
+import { type Requirement, unmetRequirements } from "./privileges/requirements.ts";
+import { securityNamesOf, withOnlySecurityOption } from "./privileges/security-names.ts";
 import {
-  type PrivilegeKey,
-  privilegeLabels,
-} from "../../api/syntax/privileges/privilege-labels.ts";
-import type { Node } from "../../gen/skep/Node.ts";
-import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import type { VolumeInfo } from "../../gen/skep/VolumeInfo.ts";
-import { isManager } from "../features/availability.ts";
-import { hasFeature } from "../features/features.ts";
-import { allows } from "../volumes/allowed-nodes.ts";
-import { isDown } from "../volumes/copies.ts";
-import { nameTestsOf } from "../volumes/task-volumes.ts";
-import { privilegeFault } from "./check-privileges.ts";
-import { type Requirement, unmetRequirements } from "./requirements.ts";
-import { securityNamesOf, withOnlySecurityOption } from "./security-names.ts";
-import { adminPrivilegeKeys, privilegesOf, usedPrivilegeKeys } from "./task-privileges.ts";
+  adminPrivilegeKeys,
+  privilegesOf,
+  usedPrivilegeKeys,
+} from "./privileges/task-privileges.ts";
+import { allows } from "./volumes/allowed-nodes.ts";
+import { isDown } from "./volumes/copies.ts";
+import { nameTestsOf } from "./volumes/task-volumes.ts";
 
 /** Further nodes are only counted. */
 const namedMax = 3;

@@ -1,7 +1,7 @@
-import { ClusterError } from "../../base/errors.ts";
-import type { Duration } from "../../gen/skep/Duration.ts";
-import { sizeOf } from "../size-of.ts";
-import { durationMs } from "../time.ts";
+import { ClusterError } from "../base/errors.ts";
+import type { Duration } from "../gen/skep/Duration.ts";
+import { sizeOf } from "./size-of.ts";
+import { durationMs } from "./time.ts";
 
 /** Creates an INVALID_ARGUMENT error that names the field and says what to do. */
 export function invalid(field: string, remedy: string, cause?: unknown): ClusterError {

@@ -1,6 +1,6 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import { writerOf } from "../handover/storages.ts";
-import { takerAt } from "./paths.ts";
+import { takerAt } from "./kept-paths.ts";
 
 /**
  * Pure: whether kept data forbids a task to start beside its predecessor. The user may ask for two writers, except

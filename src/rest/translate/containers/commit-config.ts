@@ -1,8 +1,8 @@
 import type { ImageConfig } from "../../../model/images/image-config.ts";
 import type { ContainerData } from "../../backend/containers.ts";
-import { readHealthcheck } from "../containers/container-create.ts";
 import type { JsonObject } from "../fields/json-object.ts";
-import { withVariables } from "./config-changes.ts";
+import { withVariables } from "../images/config-changes.ts";
+import { readHealthcheck } from "./container-create.ts";
 
 /** The defaults of an imported image. */
 export const emptyImageConfig: ImageConfig = {

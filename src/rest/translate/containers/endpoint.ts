@@ -2,11 +2,11 @@ import type { EndpointConfig } from "../../../model/containers/container-config.
 import {
   checkEndpointOptions,
   type EndpointOptions,
-} from "../../../model/networks/endpoint-options.ts";
+} from "../../../model/containers/endpoint-options.ts";
 import type { ContainerData, ContainerNetworkData } from "../../backend/containers.ts";
-import { readLinks } from "../containers/links.ts";
 import { JsonObject } from "../fields/json-object.ts";
 import { omitEmpty } from "../fields/omit-empty.ts";
+import { readLinks } from "./links.ts";
 
 /** Reads the settings of a container on one network. Throws status 400 for malformed options. */
 export function readEndpoint(endpoint = new JsonObject({})): Omit<EndpointConfig, "network"> {

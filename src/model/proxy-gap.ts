@@ -1,8 +1,8 @@
-import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { replacesAllAtOnce, updateConfigOf } from "../defaults.ts";
-import { isJob } from "../service-mode.ts";
-import { sameTaskSpec } from "../specs/same-specs.ts";
-import { traefikSendsToTasks } from "./balancer-labels.ts";
+import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import { replacesAllAtOnce, updateConfigOf } from "./defaults.ts";
+import { traefikSendsToTasks } from "./networks/balancer-labels.ts";
+import { isJob } from "./service-mode.ts";
+import { sameTaskSpec } from "./specs/same-specs.ts";
 
 /**
  * Warns of a service that Traefik will find without tasks during an update. It does so when the spec begins to have

@@ -3,12 +3,12 @@ import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import { keptVolumeName, renewalIn } from "../../api/syntax/kept-volume.ts";
 import { filesTargetOf, marksIn } from "../../api/syntax/project-files/marks.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { projectPathsOf } from "../project-files.ts";
-import { stackLabel } from "../validate/annotations.ts";
-import { policyOf } from "../volumes/volume-policy.ts";
+import { policyOf } from "./volume-policy.ts";
 
 /** A slot of a service with Compose's meaning. */
 export interface Keeper {

@@ -1,6 +1,6 @@
-import type { ContainerData } from "../../backend/containers.ts";
-import { HttpError, notFound } from "../../http/http-error.ts";
-import type { RestContext } from "../../http/request.ts";
+import type { ContainerData } from "./backend/containers.ts";
+import { HttpError, notFound } from "./http/http-error.ts";
+import type { RestContext } from "./http/request.ts";
 
 /**
  * Finds a container of this node by ID, name or unique ID prefix. Throws status 404, or 400 when the prefix is

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
-import { ClusterError } from "../../base/errors.ts";
-import type { Node } from "../../gen/skep/Node.ts";
-import { hasFeature } from "../features/features.ts";
+import { ClusterError } from "../base/errors.ts";
+import type { Node } from "../gen/skep/Node.ts";
+import { hasFeature } from "./features/features.ts";
 
 /** With the value "true", managers send the builds of `skep build` and `skep deploy` to this node. */
 export const builderLabel = "skep.builder";
