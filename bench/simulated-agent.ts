@@ -9,6 +9,7 @@ import type { TaskState } from "../src/gen/skep/TaskState.ts";
 import type { TaskStatus } from "../src/gen/skep/TaskStatus.ts";
 import { isTerminal, taskStateOrder } from "../src/model/task-state.ts";
 import { toTimestamp } from "../src/model/time.ts";
+import { UsageMeter } from "../src/platform/worker/measures/usage-meter.ts";
 import { ChannelPool } from "../src/rpc/channel-pool.ts";
 import type { TlsIdentity } from "../src/rpc/credentials.ts";
 import { messageCodec } from "../src/rpc/load-proto.ts";
@@ -19,7 +20,6 @@ import {
 } from "../src/worker/agent/assignment-set.ts";
 import { DispatcherClient } from "../src/worker/agent/dispatcher-client.ts";
 import { Reporter } from "../src/worker/agent/reporter.ts";
-import { UsageMeter } from "../src/worker/agent/usage-meter.ts";
 import { fixedIdentity } from "../test/support/fakes/fixed-identity.ts";
 import { madeUpCounters } from "./metrics/made-up-counters.ts";
 

@@ -13,28 +13,28 @@ import { RestApp } from "../rest/app.ts";
 import { RestServer } from "../rest/server.ts";
 import { stopAll } from "../runtime/stop-all.ts";
 import type { StandaloneContainers } from "../worker/containers/standalone-containers.ts";
-import { openAccess } from "./access/access-options.ts";
 import { openApiSockets, serveApi, socketPathsOf } from "./api/api-sockets.ts";
 import { makeBackend } from "./api/backend.ts";
-import { BadEnds } from "./api/bad-ends.ts";
-import { LocalEvents } from "./api/local-events.ts";
 import { awaitRenewal, renewMountedSockets } from "./api/mounted-sockets.ts";
 import { ClusterMembership } from "./cluster/cluster-membership.ts";
 import { exitAfterRaftFailure } from "./cluster/raft-failure.ts";
 import { spendStartReserve } from "./cluster/start-reserve.ts";
-import { SwarmView } from "./cluster/swarm-view.ts";
+import { openAccess } from "./config/access-options.ts";
 import type { DaemonConfig } from "./config/config.ts";
 import { instanceOf } from "./config/instance.ts";
 import { settleIpReach } from "./config/ip-reach.ts";
-import { StateDir } from "./config/state-dir.ts";
 import { openStandalone } from "./containers/open-standalone.ts";
 import { daemonClock } from "./daemon-clock.ts";
+import { BadEnds } from "./events/bad-ends.ts";
+import { LocalEvents } from "./events/local-events.ts";
 import { type HostParts, openHostParts } from "./host-parts.ts";
 import { KeyVault } from "./keys/key-vault.ts";
 import { DaemonMetrics } from "./metrics/daemon-metrics.ts";
 import { serveMetrics } from "./metrics/metrics-server.ts";
 import { serveInTasks } from "./metrics/task-endpoints.ts";
 import { versionData } from "./node-info.ts";
+import { StateDir } from "./state/state-dir.ts";
+import { SwarmView } from "./state/swarm-view.ts";
 
 /** The composition root of `skepd`: creates every part with what it depends on. */
 export class Daemon {

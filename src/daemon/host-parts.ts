@@ -25,15 +25,15 @@ import { pluginFolders } from "../worker/volumes/plugins/plugin-files.ts";
 import type { VolumeUser } from "../worker/volumes/volume-users.ts";
 import { Volumes } from "../worker/volumes/volumes.ts";
 import { socketPathsOf } from "./api/api-sockets.ts";
-import type { LocalEvents } from "./api/local-events.ts";
-import { clusterTraffic, dataPathOf } from "./cluster/cluster-traffic.ts";
-import type { SwarmView } from "./cluster/swarm-view.ts";
 import type { DaemonConfig } from "./config/config.ts";
 import type { OtherPortsDefault } from "./config/ip-reach.ts";
-import type { StateDir } from "./config/state-dir.ts";
+import type { LocalEvents } from "./events/local-events.ts";
+import { clusterTraffic, dataPathOf } from "./networks/cluster-traffic.ts";
 import { NodeNetworks } from "./networks/node-networks.ts";
 import { RouterNamespaces } from "./networks/router-namespaces.ts";
 import { swarmAddresses, swarmSubnets } from "./networks/swarm-networks.ts";
+import type { StateDir } from "./state/state-dir.ts";
+import type { SwarmView } from "./state/swarm-view.ts";
 
 /** The parts that run containers on this host, in a swarm or without one. */
 export interface HostParts {

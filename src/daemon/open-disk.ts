@@ -4,11 +4,11 @@ import type { Logger } from "../base/log.ts";
 import { Collector, type CollectorDeps } from "../disk/collector.ts";
 import { carryOutDiskOrder } from "../disk/disk-report.ts";
 import type { LocalNode } from "../rest/backend.ts";
-import type { LocalEvents } from "./api/local-events.ts";
 import type { ClusterMembership } from "./cluster/cluster-membership.ts";
 import type { DaemonConfig } from "./config/config.ts";
-import { StateDir } from "./config/state-dir.ts";
+import type { LocalEvents } from "./events/local-events.ts";
 import type { HostParts } from "./host-parts.ts";
+import { StateDir } from "./state/state-dir.ts";
 
 export interface DiskDeps {
   readonly config: DaemonConfig;

@@ -12,7 +12,7 @@ import type { StoredImage } from "../image/image-index.ts";
 import { isSpare } from "../image/spare-images.ts";
 import { emptyDiskReport, largestMax } from "../model/disk-report.ts";
 import type { LocalNode } from "../rest/backend.ts";
-import { FolderLayout } from "../runtime/container/container-paths.ts";
+import { FolderLayout } from "../runtime/container-paths.ts";
 import type { Collector, CollectorDeps } from "./collector.ts";
 import { imagesOfContainers, unneededImages } from "./unneeded-images.ts";
 

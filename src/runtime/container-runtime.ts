@@ -20,11 +20,12 @@ import { listProcesses, type ProcessRow } from "./cgroups/top.ts";
 import { readContainers } from "./container/adopt-containers.ts";
 import { openAttachInput } from "./container/attach-input.ts";
 import { Container } from "./container/container.ts";
-import { validateContainerId } from "./container/container-paths.ts";
+import { ContainerLogs } from "./container/container-logs.ts";
 import { type StoredSpec, withoutSecrets, writeSpec } from "./container/container-record.ts";
 import { destroyContainer, endRun } from "./container/destroy-container.ts";
 import { ExitWatcher } from "./container/exit-watcher.ts";
 import { hasUserPaths, type MakerDeps, makeContainer } from "./container/make-container.ts";
+import { openFreezer } from "./container/open-freezer.ts";
 import type { ProcessIdentity } from "./container/process-identity.ts";
 import { recordExit, unknownExit } from "./container/record-exit.ts";
 import { startContainer } from "./container/start-container.ts";
@@ -35,15 +36,14 @@ import {
   signalContainer,
   stopContainer,
 } from "./container/stop-container.ts";
+import { validateContainerId } from "./container-paths.ts";
 import type { ContainerInfo, ContainerSpec, ExecSpec, ExitStatus } from "./container-spec.ts";
 import { DebugContainers } from "./debug/debug-containers.ts";
 import type { ExecSession } from "./exec/exec.ts";
 import { execIn } from "./exec/exec-in.ts";
-import { openFreezer } from "./freezer/open-freezer.ts";
 import type { VolumeFreezer } from "./freezer/volume-freezer.ts";
 import type { HostFacts } from "./host-facts.ts";
 import { Limiter } from "./limiter.ts";
-import { ContainerLogs } from "./logs/container-logs.ts";
 import type { LogEntry } from "./logs/log-parser.ts";
 import { type LogOptions, readLog } from "./logs/log-reader.ts";
 import { type LineOptions, readLines } from "./logs/whole-lines.ts";

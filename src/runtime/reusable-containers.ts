@@ -14,7 +14,7 @@ import {
 } from "./cgroups/cgroup-paths.ts";
 import { exists } from "./container/adopt-containers.ts";
 import { Container } from "./container/container.ts";
-import { validateContainerId } from "./container/container-paths.ts";
+import type { ContainerLogs } from "./container/container-logs.ts";
 import {
   type ContainerRecord,
   withoutSecrets,
@@ -29,10 +29,10 @@ import {
 } from "./container/make-container.ts";
 import { readSecrets } from "./container/read-secrets.ts";
 import { startContainer } from "./container/start-container.ts";
+import { validateContainerId } from "./container-paths.ts";
 import type { ContainerResources, ContainerSpec, EtcFiles } from "./container-spec.ts";
 import type { VolumeFreezer } from "./freezer/volume-freezer.ts";
 import type { Limiter } from "./limiter.ts";
-import type { ContainerLogs } from "./logs/container-logs.ts";
 import { buildLimitsUpdate, withKernelDefaults } from "./oci/limits.ts";
 import { mountRootfs } from "./rootfs/mount-rootfs.ts";
 import { addStandardFiles } from "./rootfs/standard-files.ts";

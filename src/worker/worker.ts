@@ -8,9 +8,14 @@ import type { TaskStatusUpdateInput } from "../gen/skep/TaskStatusUpdate.ts";
 import { containerIdOf } from "../model/task-name.ts";
 import { NodeAdoption } from "../platform/worker/adoption/node-adoption.ts";
 import type { NodeAddresses } from "../platform/worker/floating/node-addresses.ts";
+import { ImageSharing } from "../platform/worker/images/image-sharing.ts";
 import { NodeMeter } from "../platform/worker/measures/node-meter.ts";
+import { createTaskStorage } from "../platform/worker/mounts/task-storage.ts";
 import type { NodeProxy } from "../platform/worker/proxy/node-proxy.ts";
 import { NodeTraffic } from "../platform/worker/traffic/node-traffic.ts";
+import { VolumeAgent } from "../platform/worker/volumes/orders/volume-agent.ts";
+import { VolumeSource } from "../platform/worker/volumes/transfer/volume-source.ts";
+import { createVolumeParts } from "../platform/worker/volumes/volume-parts.ts";
 import { adoptTasks } from "./adopt-tasks.ts";
 import {
   type AssignmentSet,
@@ -34,15 +39,10 @@ import type { HealthView } from "./executor/health-watch.ts";
 import { Restarter } from "./executor/restarter.ts";
 import { shutDownTasks } from "./executor/shut-down-tasks.ts";
 import type { TaskNetworking } from "./executor/task-networking.ts";
-import { ImageSharing } from "./images/image-sharing.ts";
 import { NodeLogs } from "./logs/node-logs.ts";
 import { createNetworkParts } from "./network-parts.ts";
 import type { Announcer } from "./paths/announcer.ts";
 import type { PathWatch } from "./paths/path-watch.ts";
-import { createTaskStorage } from "./task-storage.ts";
-import { createVolumeParts } from "./volume-parts.ts";
-import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
-import { VolumeSource } from "./volumes/transfer/volume-source.ts";
 import type { WorkerDeps, WorkerOptions } from "./worker-options.ts";
 
 /** How long a shutdown waits for the leader to receive the final states of the tasks. */

@@ -180,7 +180,7 @@ const mayMatchMessages = [
   "local-networks/endpoint-links.ts",
   "network/firewall/other-firewalls.ts",
   "raft/transport/peer.ts",
-  "worker/volumes/transfer/reception.ts",
+  "platform/worker/volumes/transfer/reception.ts",
 ];
 const linesMax = 400;
 const readmeLinesMax = 40;

@@ -9,7 +9,7 @@ import type { Users } from "../../gen/skep/Users.ts";
 import type { ReadPolicy } from "../../rest/access/gate.ts";
 import type { KnownUsers } from "../../rest/access/standing.ts";
 import type { Store } from "../../store/store.ts";
-import type { SwarmView } from "../cluster/swarm-view.ts";
+import type { SwarmView } from "../state/swarm-view.ts";
 import type { LoginFacts, SshAccount } from "./ssh-account.ts";
 
 export interface SwarmUsersDeps {

@@ -24,9 +24,9 @@ import type {
 } from "../../rest/backend/image-writer.ts";
 import { runtimePaths } from "../../worker/containers/changes.ts";
 import type { DaemonConfig } from "../config/config.ts";
+import type { LocalEvents } from "../events/local-events.ts";
 import type { HostParts } from "../host-parts.ts";
 import { CommitPauses } from "./commit-pauses.ts";
-import type { LocalEvents } from "./local-events.ts";
 
 export interface ImageWriterDeps {
   readonly config: Pick<DaemonConfig, "execRoot">;

@@ -13,8 +13,8 @@ import type {
   LocalImages,
   PullOptions,
 } from "../../rest/backend/images.ts";
+import type { LocalEvents } from "../events/local-events.ts";
 import { imageHistory } from "./image-history.ts";
-import type { LocalEvents } from "./local-events.ts";
 import { loginToRegistry } from "./registry-login.ts";
 
 /** The images of this node for the API. Changes emit events. */

@@ -5,8 +5,8 @@ import { errorMessage } from "../../base/errors.ts";
 import { linkIndex } from "../../base/kernel/bpf.ts";
 import type { Logger } from "../../base/log.ts";
 import { detectAgain } from "../config/address-origins.ts";
-import type { MemberState } from "./member-file.ts";
-import type { SwarmMember } from "./swarm-view.ts";
+import type { MemberState } from "../state/member-file.ts";
+import type { SwarmMember } from "../state/swarm-view.ts";
 
 const checkMs = 3_000;
 /** A manager that has just started still has the states that the nodes had before. */

@@ -4,7 +4,7 @@ import { defaultSwarmPort } from "../../model/defaults.ts";
 import type { HostProblem } from "../../network/firewall/describe-refusal.ts";
 import { lostAddresses } from "../config/address-origins.ts";
 import type { Interfaces } from "../config/addresses.ts";
-import type { MemberState } from "./member-file.ts";
+import type { MemberState } from "../state/member-file.ts";
 import type { NodeRunner } from "./node-runner.ts";
 
 /** What a node knows of its addresses, and of how the swarm has followed them. */

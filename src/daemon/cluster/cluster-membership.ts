@@ -9,10 +9,10 @@ import type { RestoredSwarm, RestoreSwarmOptions } from "../../rest/backend/swar
 import type { InitSwarmOptions, JoinSwarmOptions } from "../../rest/backend.ts";
 import { originsOf, type StoredAddresses } from "../config/address-origins.ts";
 import { addressWarnings, type ChosenAddresses, chooseAddresses } from "../config/addresses.ts";
+import type { MemberState } from "../state/member-file.ts";
 import { type FirstStart, firstManager, joinedNode, restoredManager } from "./first-start.ts";
 import { checkWasManager, forcedAddresses } from "./force-new-cluster.ts";
 import { JoinAttempt, type JoinWork } from "./join-attempt.ts";
-import type { MemberState } from "./member-file.ts";
 import { isTemporary, MemberStarter } from "./member-starter.ts";
 import {
   alreadyMemberError,

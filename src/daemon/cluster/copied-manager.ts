@@ -3,7 +3,7 @@ import { connect } from "node:tls";
 import { ClusterError } from "../../base/errors.ts";
 import { canonicalIp, splitHostPort } from "../../base/ip.ts";
 import { copiedNodeText } from "../../model/copied-node.ts";
-import type { MemberState } from "./member-file.ts";
+import type { MemberState } from "../state/member-file.ts";
 
 const answerMs = 2_000;
 

@@ -4,7 +4,7 @@ import { defaultSwarmPort } from "../../model/defaults.ts";
 import type { InitSwarmOptions } from "../../rest/backend.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import type { WantedAddresses } from "../config/addresses.ts";
-import type { MemberState } from "./member-file.ts";
+import type { MemberState } from "../state/member-file.ts";
 
 /** Docker's CLI sends this when the user gives no --listen-addr. */
 const clientDefaultListenAddress = "0.0.0.0:2377";

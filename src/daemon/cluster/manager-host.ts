@@ -14,6 +14,16 @@ import { nodesThatLostPermissions } from "../../manager/membership/lost-permissi
 import { HealthLoop } from "../../platform/manager/data/backups/health/health-loop.ts";
 import { RepositoryLoop } from "../../platform/manager/data/repository/repository-loop.ts";
 import { catalogHandlers, catalogRoles } from "../../platform/manager/images/catalog-server.ts";
+import {
+  type ImageSourceDeps,
+  sourceHandlers,
+  sourceRoles,
+} from "../../platform/worker/images/image-source.ts";
+import {
+  type VolumeSource,
+  volumeSourceHandlers,
+  volumeSourceRoles,
+} from "../../platform/worker/volumes/transfer/volume-source.ts";
 import { replaceManager } from "../../raft/core/replace-manager.ts";
 import { RaftNode } from "../../raft/node/raft-node.ts";
 import { defaultRaftNodeOptions, type RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
@@ -24,21 +34,11 @@ import type { IdentitySource } from "../../rpc/credentials.ts";
 import { hostWatches } from "../../rpc/host-watch.ts";
 import { serveRelay } from "../../rpc/relay/relay-server.ts";
 import { RpcServer } from "../../rpc/server/rpc-server.ts";
-import {
-  type ImageSourceDeps,
-  sourceHandlers,
-  sourceRoles,
-} from "../../worker/images/image-source.ts";
-import {
-  type VolumeSource,
-  volumeSourceHandlers,
-  volumeSourceRoles,
-} from "../../worker/volumes/transfer/volume-source.ts";
 import type { KeyVault } from "../keys/key-vault.ts";
 import { UnlockKeyFollower } from "../keys/unlock-key-follower.ts";
 import { ImageSaver } from "../saved-images/image-saver.ts";
 import { RestoredImages } from "../saved-images/restored-images.ts";
-import type { MemberState } from "./member-file.ts";
+import type { MemberState } from "../state/member-file.ts";
 import { openRaftDisk } from "./raft-disk.ts";
 
 const stopGraceMs = 1_000;

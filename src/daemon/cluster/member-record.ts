@@ -3,8 +3,8 @@ import type { Logger } from "../../base/log.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { Worker } from "../../worker/worker.ts";
-import type { StateDir } from "../config/state-dir.ts";
-import type { MemberState } from "./member-file.ts";
+import type { MemberState } from "../state/member-file.ts";
+import type { StateDir } from "../state/state-dir.ts";
 import { neededFeatures } from "./needed-features.ts";
 
 interface MemberRecordDeps {

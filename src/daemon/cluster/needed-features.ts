@@ -1,7 +1,7 @@
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import { needsOfTask } from "../../model/features/uses.ts";
 import type { AssignmentSet } from "../../worker/agent/assignment-set.ts";
-import type { MemberState } from "./member-file.ts";
+import type { MemberState } from "../state/member-file.ts";
 
 /**
  * Pure: the features that a version must have to run with this node's state, sorted. A worker needs those of its tasks

@@ -3,7 +3,7 @@ import type { Random } from "../../base/random.ts";
 import { makeCluster, type NewCluster } from "../../manager/cluster-init.ts";
 import type { InitSwarmOptions } from "../../rest/backend.ts";
 import type { ChosenAddresses } from "../config/addresses.ts";
-import type { MemberState } from "./member-file.ts";
+import type { MemberState } from "../state/member-file.ts";
 
 /** Creates a cluster with this node as its first manager, and the content of the node's member file. */
 export function newCluster(

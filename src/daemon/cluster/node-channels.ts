@@ -6,7 +6,7 @@ import { Detours, type DetoursDeps } from "../../rpc/relay/detours.ts";
 import { probePath } from "../../rpc/relay/tunnel.ts";
 import type { Worker } from "../../worker/worker.ts";
 import { localAddress } from "../config/addresses.ts";
-import type { MemberState } from "./member-file.ts";
+import type { MemberState } from "../state/member-file.ts";
 
 interface Member {
   readonly state: MemberState;

@@ -4,11 +4,11 @@ import type { Meter } from "../../base/meter.ts";
 import type { Random } from "../../base/random.ts";
 import type { WorkerDeps } from "../../worker/worker-options.ts";
 import type { SwarmUsers } from "../access/swarm-users.ts";
-import type { LocalEvents } from "../api/local-events.ts";
 import type { DaemonConfig } from "../config/config.ts";
-import type { StateDir } from "../config/state-dir.ts";
+import type { LocalEvents } from "../events/local-events.ts";
 import type { HostParts } from "../host-parts.ts";
 import type { KeyVault } from "../keys/key-vault.ts";
+import type { StateDir } from "../state/state-dir.ts";
 
 /** The parts of the daemon that a node needs to run in its swarm. */
 export interface NodeRunnerDeps {

@@ -13,7 +13,7 @@ import type { ReadBackup } from "../../manager/recovery/backup.ts";
 import { emptyConfState } from "../../raft/storage/memory-storage.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import type { KeyVault } from "../keys/key-vault.ts";
-import type { MemberState } from "./member-file.ts";
+import type { MemberState } from "../state/member-file.ts";
 import { openRaftDisk } from "./raft-disk.ts";
 
 /**

@@ -1,7 +1,7 @@
+import type { SwarmView } from "../state/swarm-view.ts";
 import { checkIsNoCopy } from "./copied-manager.ts";
 import { NodeRunner } from "./node-runner.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
-import type { SwarmView } from "./swarm-view.ts";
 
 export interface MemberDeps extends NodeRunnerDeps {
   /** The other parts of the daemon read this node's membership from it. */

@@ -14,7 +14,7 @@ import {
 } from "../../local-networks/subnet-pool.ts";
 import type { LogConfig } from "../../model/containers/log-config.ts";
 import { defaultWireguardPort } from "../../model/networks/encrypted-network.ts";
-import { type AccessOptions, accessWarnings, readAccessOptions } from "../access/access-options.ts";
+import { type AccessOptions, accessWarnings, readAccessOptions } from "./access-options.ts";
 import { apiTlsWarnings, type LoadedApiTls, readApiTls } from "./api-tls.ts";
 import { collectorOptions } from "./collector-options.ts";
 import { type ContainerOptions, readContainerOptions } from "./container-options.ts";

@@ -3,9 +3,9 @@ import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import { randomName } from "../../rest/random-name.ts";
 import { StandaloneContainers } from "../../worker/containers/standalone-containers.ts";
-import type { LocalEvents } from "../api/local-events.ts";
-import type { StateDir } from "../config/state-dir.ts";
+import type { LocalEvents } from "../events/local-events.ts";
 import type { HostParts } from "../host-parts.ts";
+import type { StateDir } from "../state/state-dir.ts";
 
 export interface StandalonePartsDeps {
   readonly host: HostParts;

@@ -10,7 +10,7 @@ import type { ContainerNetworks } from "../../worker/containers/container-networ
 import { isStandalone } from "../../worker/containers/plan-launch.ts";
 import { ContainerEvents, type OnContainer } from "../../worker/executor/container-events.ts";
 import type { Worker } from "../../worker/worker.ts";
-import type { LocalEvents } from "../api/local-events.ts";
+import type { LocalEvents } from "../events/local-events.ts";
 import type { AttachedOutput, ContainerAdapter } from "./container-adapter.ts";
 import { defaultStopMs, type TaskDataSources, taskContainerData } from "./task-data.ts";
 

@@ -4,7 +4,7 @@ import type { Logger } from "../../base/log.ts";
 import { metricsPortIn } from "../../model/metrics-port.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import type { LocalEvents } from "../api/local-events.ts";
+import type { LocalEvents } from "../events/local-events.ts";
 import { type MetricsPage, serveMetricsAt } from "./metrics-server.ts";
 
 export interface TaskEndpointsDeps {

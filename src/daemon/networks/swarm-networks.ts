@@ -1,6 +1,6 @@
 import { familyOf } from "../../base/cidr.ts";
 import { defaultAddressPools } from "../../model/defaults.ts";
-import type { SwarmMember } from "../cluster/swarm-view.ts";
+import type { SwarmMember } from "../state/swarm-view.ts";
 
 /** What this node's own networks need to know of a network of the swarm. */
 export interface SwarmNetwork {

@@ -8,7 +8,7 @@ import { ClusterError } from "../../base/errors.ts";
 import { readTar } from "../../image/layers/read-tar.ts";
 import type { ImageOffer } from "../../image/peers/image-offer.ts";
 import { isDigest } from "../../image/reference.ts";
-import type { OpenImage } from "../../worker/images/image-source.ts";
+import type { OpenImage } from "../../platform/worker/images/image-source.ts";
 import { convertFiles, gapBytes, isConvertible } from "./plain-files.ts";
 
 /** Beside the files of `docker save`, an archive has the layers as a node offers them. */

@@ -23,10 +23,10 @@ import {
   changeSavedImages,
   markImages,
 } from "../../platform/manager/images/saved/record-images.ts";
+import { openAtPeer } from "../../platform/worker/images/peer-fetch.ts";
 import { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../rpc/credentials.ts";
 import type { Store } from "../../store/store.ts";
-import { openAtPeer } from "../../worker/images/peer-fetch.ts";
 import { packImage } from "./image-archive.ts";
 
 export interface ImageSaverDeps {

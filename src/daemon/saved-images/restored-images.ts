@@ -19,10 +19,10 @@ import {
 } from "../../platform/manager/data/repository/image-snapshots.ts";
 import { noRepository } from "../../platform/manager/data/repository/no-repository.ts";
 import { markImages } from "../../platform/manager/images/saved/record-images.ts";
+import type { OpenImage } from "../../platform/worker/images/image-source.ts";
+import { watchRoom } from "../../platform/worker/volumes/rsync/room.ts";
 import { Limiter } from "../../runtime/limiter.ts";
 import type { Store } from "../../store/store.ts";
-import type { OpenImage } from "../../worker/images/image-source.ts";
-import { watchRoom } from "../../worker/volumes/transfer/rsync/room.ts";
 import { unpackImage } from "./image-archive.ts";
 
 export interface RestoredImagesDeps {

@@ -1,8 +1,8 @@
 import { access, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { errnoCode } from "../../base/errors.ts";
+import type { ContainerPaths, FolderLayout } from "../container-paths.ts";
 import { Container } from "./container.ts";
-import type { ContainerPaths, FolderLayout } from "./container-paths.ts";
 import { type ContainerRecord, readStored } from "./container-record.ts";
 import { isAlive } from "./process-identity.ts";
 

@@ -3,7 +3,7 @@ import type { Readable } from "node:stream";
 import { setPatientTimer } from "../../base/async/patient-timer.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, type ErrorCode } from "../../base/errors.ts";
-import type { ContainerPaths } from "./container-paths.ts";
+import type { ContainerPaths } from "../container-paths.ts";
 
 const syncBytesMax = 64 * 1024;
 

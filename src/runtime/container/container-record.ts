@@ -1,9 +1,9 @@
 import { readFile, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import { replaceUntilBoot, syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
+import type { ContainerPaths } from "../container-paths.ts";
 import type { ContainerSpec, ExitStatus } from "../container-spec.ts";
 import type { IdMaps } from "../userns/id-map.ts";
-import type { ContainerPaths } from "./container-paths.ts";
 import type { ProcessIdentity } from "./process-identity.ts";
 
 /** The spec as it is stored on disk, without the contents of secrets. */

@@ -1,5 +1,5 @@
+import type { ContainerPaths } from "../container-paths.ts";
 import type { ContainerInfo, ExitStatus } from "../container-spec.ts";
-import type { ContainerPaths } from "./container-paths.ts";
 import { type ContainerRecord, type StoredSpec, writeRecord } from "./container-record.ts";
 
 /** A container in memory: its spec, the state of its process, and a promise for its exit. */

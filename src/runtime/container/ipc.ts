@@ -1,9 +1,9 @@
 import { mkdir } from "node:fs/promises";
 import { ClusterError } from "../../base/errors.ts";
 import { mount, mountFlags } from "../../base/kernel/linux.ts";
+import type { FolderLayout } from "../container-paths.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import { type SharedIpc, shmOptions } from "../oci/oci-mounts.ts";
-import type { FolderLayout } from "./container-paths.ts";
 import { readStored } from "./container-record.ts";
 import { isAlive } from "./process-identity.ts";
 

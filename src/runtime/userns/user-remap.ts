@@ -5,7 +5,7 @@ import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { unmount } from "../../base/kernel/linux.ts";
 import { readMountTable } from "../../base/kernel/mount-table.ts";
 import { createPinnedNamespace } from "../../base/kernel/pinned-namespace.ts";
-import type { ContainerPaths, FolderLayout } from "../container/container-paths.ts";
+import type { ContainerPaths, FolderLayout } from "../container-paths.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import type { OciSpec } from "../oci/oci-types.ts";
 import { mountOverlay } from "../rootfs/mount-overlay.ts";

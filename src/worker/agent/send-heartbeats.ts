@@ -8,8 +8,8 @@ import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { StreamedHeartbeatInput } from "../../gen/skep/StreamedHeartbeat.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
 import { usageIntervalMs, usagesPerHeartbeatMax } from "../../model/usage.ts";
+import type { UsageMeter } from "../../platform/worker/measures/usage-meter.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
-import type { UsageMeter } from "./usage-meter.ts";
 
 const rollCallTimeoutMs = 5_000;
 /**

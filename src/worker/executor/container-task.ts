@@ -17,15 +17,18 @@ import { usesProjectFiles } from "../../model/project-files.ts";
 import { routedPorts } from "../../model/routes/service-routes.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import { durationMs } from "../../model/time.ts";
+import type { TaskImages } from "../../platform/worker/images/task-images.ts";
 import type { KeptFolders } from "../../platform/worker/kept/kept-folders.ts";
-import { blameReplacedFile, pastReplacedFiles } from "../../platform/worker/kept/replaced-files.ts";
-import type { TaskFiles } from "../../platform/worker/project-files/task-files.ts";
+import type { TaskFiles } from "../../platform/worker/mounts/task-files.ts";
+import {
+  blameReplacedFile,
+  pastReplacedFiles,
+} from "../../platform/worker/older-versions/replaced-files.ts";
+import type { TaskVolumes } from "../../platform/worker/volumes/task-volumes.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
-import type { TaskImages } from "../images/task-images.ts";
 import type { KeptLogs } from "../logs/kept-logs.ts";
 import type { PrepareMounts } from "../volumes/mount-preparer.ts";
-import type { TaskVolumes } from "../volumes/task-volumes.ts";
 import { awaitListening } from "./await-listening.ts";
 import { ContainerEvents, type OnContainer } from "./container-events.ts";
 import { imageOfContainer } from "./container-image.ts";

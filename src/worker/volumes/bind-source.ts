@@ -4,7 +4,7 @@ import { runCommand } from "../../base/command.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { mountOf, readMountTable } from "../../base/kernel/mount-table.ts";
 import { pathAnswers, realPaths, type Waiter } from "../../base/user-paths/path-answers.ts";
-import { ifPresent, isEmptyFolder } from "./copies/files.ts";
+import { ifPresent, isEmptyFolder } from "./files.ts";
 import type { PlannedBind } from "./plan-mounts.ts";
 
 export const dockerSockets: readonly string[] = ["/var/run/docker.sock", "/run/docker.sock"];

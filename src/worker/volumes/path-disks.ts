@@ -8,7 +8,7 @@ import { type MountEntry, mountOf, readMountTable } from "../../base/kernel/moun
 import type { Logger } from "../../base/log.ts";
 import { realPaths, type Waiter } from "../../base/user-paths/path-answers.ts";
 import { isRemote } from "../../base/user-paths/remote-mounts.ts";
-import { ifPresent } from "./copies/files.ts";
+import { ifPresent } from "./files.ts";
 
 const lookEveryMs = 1_000;
 /** Further paths are not recorded. */

@@ -6,10 +6,10 @@ import { silentLogger } from "../../base/log.ts";
 import { type FileStep, runApart } from "../../base/user-paths/file-step.ts";
 import { unanswered } from "../../base/user-paths/path-answers.ts";
 import { hasRemoteMount } from "../../base/user-paths/remote-mounts.ts";
-import { Trash } from "./copies/trash.ts";
 import type { FillVolume } from "./fill-volume.ts";
 import { fillAndRecord } from "./recorded-fill.ts";
 import { bindSubpath, openSubpath } from "./subpath.ts";
+import { Trash } from "./trash.ts";
 import { needsMount, type Volume } from "./volume.ts";
 import { VolumeRecords } from "./volume-records.ts";
 

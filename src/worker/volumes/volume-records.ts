@@ -2,8 +2,8 @@ import { mkdir, readdir, readFile, readlink, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { makeFolderDurably, syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode, isClusterError } from "../../base/errors.ts";
-import { ifPresent } from "./copies/files.ts";
-import type { Trash } from "./copies/trash.ts";
+import { ifPresent } from "./files.ts";
+import type { Trash } from "./trash.ts";
 import { isVolumeName, needsMount, type Volume } from "./volume.ts";
 
 /** How many records are read at once, so that thousands of volumes do not need as many file descriptors. */

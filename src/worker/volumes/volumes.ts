@@ -5,19 +5,19 @@ import { defined } from "../../base/defined.ts";
 import { ClusterError, errorMessage, isShortage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import { hasOtherOptions } from "../../model/volumes/other-options.ts";
+import { OrderFollower } from "../../platform/worker/volumes/orders/order-follower.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { DiskHealth } from "../pressure/disk-health.ts";
 import { Copies } from "./copies/copies.ts";
-import { Trash } from "./copies/trash.ts";
 import { folderSize } from "./folder-size.ts";
 import { checkNewPolicy, checkRemoval } from "./guards.ts";
+import { KnownHomes } from "./known-homes.ts";
 import { MountPreparer, type OnVolume, type PrepareMounts } from "./mount-preparer.ts";
-import { KnownHomes } from "./orders/known-homes.ts";
-import { OrderFollower } from "./orders/order-follower.ts";
 import { PathDisks } from "./path-disks.ts";
 import { type PlannedVolume, planMounts } from "./plan-mounts.ts";
 import { VolumePlugins } from "./plugins/volume-plugins.ts";
 import { unbindSubpaths } from "./subpath.ts";
+import { Trash } from "./trash.ts";
 import {
   checkVolumeName,
   checkVolumeOptions,

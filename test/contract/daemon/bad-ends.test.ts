@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "../../../src/base/log.ts";
-import { BadEnds } from "../../../src/daemon/api/bad-ends.ts";
+import { BadEnds } from "../../../src/daemon/events/bad-ends.ts";
 
 describe("the stored events of containers", () => {
   let folder: string;

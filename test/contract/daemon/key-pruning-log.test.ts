@@ -8,8 +8,8 @@ import { systemRandom } from "../../../src/base/random.ts";
 import { KeyFile } from "../../../src/ca/node/key-file.ts";
 import { newUnlockKey } from "../../../src/ca/unlock-key.ts";
 import { openRaftDisk, type RaftDisk } from "../../../src/daemon/cluster/raft-disk.ts";
-import { StateDir } from "../../../src/daemon/config/state-dir.ts";
 import { KeyVault } from "../../../src/daemon/keys/key-vault.ts";
+import { StateDir } from "../../../src/daemon/state/state-dir.ts";
 import { CaFixture } from "../../support/certificates/ca-fixtures.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 

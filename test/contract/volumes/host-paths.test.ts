@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseMountTable } from "../../../src/base/kernel/mount-table.ts";
-import { lookAt } from "../../../src/worker/volumes/host-paths.ts";
+import { lookAt } from "../../../src/platform/worker/volumes/orders/host-paths.ts";
 import { tempFolder } from "../../support/folders.ts";
 
 const kindOf = async (...args: Parameters<typeof lookAt>) => (await lookAt(...args))?.kind;

@@ -25,7 +25,7 @@ import {
   repositoryProblems,
   swarmBackupProblems,
 } from "../../../src/platform/manager/health/problems/backup-problems.ts";
-import { backUp } from "../../../src/worker/volumes/backups/back-up.ts";
+import { backUp } from "../../../src/platform/worker/volumes/backups/back-up.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { aCluster } from "../../support/fakes/builders.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";

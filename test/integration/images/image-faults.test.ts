@@ -5,7 +5,7 @@ import { request } from "node:http";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { mount, mountFlags } from "../../../src/base/kernel/linux.ts";
-import { StateDir } from "../../../src/daemon/config/state-dir.ts";
+import { StateDir } from "../../../src/daemon/state/state-dir.ts";
 import { docker, failed, getJson } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";

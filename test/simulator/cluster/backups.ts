@@ -4,7 +4,7 @@ import { toTimestamp } from "../../../src/model/time.ts";
 import {
   type OrderWithBackup,
   orderedGroups,
-} from "../../../src/worker/volumes/backups/ordered-groups.ts";
+} from "../../../src/platform/worker/volumes/backups/ordered-groups.ts";
 import { reachesRepository, repositoryHost } from "./repository.ts";
 import type { TransferNode, TransferSurroundings } from "./transfers.ts";
 import type { SimCopy } from "./volume-oracle.ts";

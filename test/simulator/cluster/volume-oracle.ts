@@ -1,7 +1,7 @@
 import type { Task } from "../../../src/gen/skep/Task.ts";
 import { isDown } from "../../../src/model/volumes/copies.ts";
+import type { CopyFacts } from "../../../src/platform/worker/volumes/orders/next-copy-step.ts";
 import type { StoreView } from "../../../src/store/store-view.ts";
-import type { CopyFacts } from "../../../src/worker/volumes/orders/next-copy-step.ts";
 
 /** A copy on a simulated disk. The writes to a volume are numbered, and a copy has those up to `rows`. */
 export interface SimCopy {

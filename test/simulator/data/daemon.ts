@@ -12,6 +12,8 @@ import type { TaskStatus } from "../../../src/gen/skep/TaskStatus.ts";
 import type { TaskStatusUpdate } from "../../../src/gen/skep/TaskStatusUpdate.ts";
 import type { Dispatcher } from "../../../src/manager/dispatcher/dispatcher.ts";
 import { containerIdOf } from "../../../src/model/task-name.ts";
+import { createTaskStorage } from "../../../src/platform/worker/mounts/task-storage.ts";
+import { VolumeAgent } from "../../../src/platform/worker/volumes/orders/volume-agent.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import { type AssignmentSet, applyAssignments } from "../../../src/worker/agent/assignment-set.ts";
 import { Reporter } from "../../../src/worker/agent/reporter.ts";
@@ -21,8 +23,6 @@ import {
 } from "../../../src/worker/executor/container-task.ts";
 import { Executor } from "../../../src/worker/executor/executor.ts";
 import { planResumption } from "../../../src/worker/executor/resume-task.ts";
-import { createTaskStorage } from "../../../src/worker/task-storage.ts";
-import { VolumeAgent } from "../../../src/worker/volumes/orders/volume-agent.ts";
 import { Volumes } from "../../../src/worker/volumes/volumes.ts";
 import { hostFolder } from "../../support/data-lives/project.ts";
 import { imageInventory, imageParts } from "./images.ts";

@@ -2,8 +2,11 @@ import { type Clock, sleep } from "../../../src/base/clock.ts";
 import type { ReceiveOrder } from "../../../src/gen/skep/ReceiveOrder.ts";
 import type { TransferReport } from "../../../src/gen/skep/TransferReport.ts";
 import type { VolumeOrder } from "../../../src/gen/skep/VolumeOrder.ts";
-import type { VolumeAgent } from "../../../src/worker/volumes/orders/volume-agent.ts";
-import type { PartReport, VolumePart } from "../../../src/worker/volumes/orders/volume-part.ts";
+import type { VolumeAgent } from "../../../src/platform/worker/volumes/orders/volume-agent.ts";
+import type {
+  PartReport,
+  VolumePart,
+} from "../../../src/platform/worker/volumes/orders/volume-part.ts";
 import { runCommand } from "./stand-ins/commands.ts";
 
 /** Receives moves by a local copy in their final stage. The simulator of the cluster tests their passes and faults. */

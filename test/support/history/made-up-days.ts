@@ -1,7 +1,7 @@
 import { systemClock } from "../../../src/base/clock.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
-import { StateDir } from "../../../src/daemon/config/state-dir.ts";
+import { StateDir } from "../../../src/daemon/state/state-dir.ts";
 import { CurveRecorder } from "../../../src/platform/manager/monitoring/history/curves/curve-recorder.ts";
 import {
   encodeFrame,

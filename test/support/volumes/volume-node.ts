@@ -6,10 +6,13 @@ import { silentLogger } from "../../../src/base/log.ts";
 import type { Task } from "../../../src/gen/skep/Task.ts";
 import type { VolumeOrder, VolumeOrderInput } from "../../../src/gen/skep/VolumeOrder.ts";
 import { containerIdOf } from "../../../src/model/task-name.ts";
+import { VolumeAgent } from "../../../src/platform/worker/volumes/orders/volume-agent.ts";
+import {
+  type NeighbourTask,
+  TaskVolumes,
+} from "../../../src/platform/worker/volumes/task-volumes.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import type { PrepareMounts } from "../../../src/worker/volumes/mount-preparer.ts";
-import { VolumeAgent } from "../../../src/worker/volumes/orders/volume-agent.ts";
-import { type NeighbourTask, TaskVolumes } from "../../../src/worker/volumes/task-volumes.ts";
 import type { VolumeUser } from "../../../src/worker/volumes/volume-users.ts";
 import { Volumes } from "../../../src/worker/volumes/volumes.ts";
 import { aTask } from "../fakes/builders.ts";

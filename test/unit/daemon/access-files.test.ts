@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { chmodSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "../../../src/base/log.ts";
-import { followAccessFile } from "../../../src/daemon/access/access-file.ts";
-import { accessWarnings, readAccessOptions } from "../../../src/daemon/access/access-options.ts";
 import { auditLog } from "../../../src/daemon/access/audit-log.ts";
+import { followAccessFile } from "../../../src/daemon/config/access-file.ts";
+import { accessWarnings, readAccessOptions } from "../../../src/daemon/config/access-options.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { tempFolder } from "../../support/folders.ts";
 

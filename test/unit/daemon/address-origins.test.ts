@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import type { NetworkInterfaceInfo } from "node:os";
 import { addressProblems } from "../../../src/daemon/cluster/address-problems.ts";
-import type { MemberState } from "../../../src/daemon/cluster/member-file.ts";
 import {
   detectAgain,
   originsOf,
@@ -12,6 +11,7 @@ import {
   type Interfaces,
   type WantedAddresses,
 } from "../../../src/daemon/config/addresses.ts";
+import type { MemberState } from "../../../src/daemon/state/member-file.ts";
 import { moveMember } from "../../../src/manager/membership/move-member.ts";
 
 /** "eth0=10.0.0.1 eth1=" has a link without an address. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { checkWasManager, forcedAddresses } from "../../../src/daemon/cluster/force-new-cluster.ts";
-import type { MemberState } from "../../../src/daemon/cluster/member-file.ts";
+import type { MemberState } from "../../../src/daemon/state/member-file.ts";
 
 const state: MemberState = {
   formatVersion: 1,

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isClusterError } from "../../../src/base/errors.ts";
-import type { MemberState } from "../../../src/daemon/cluster/member-file.ts";
 import { instanceOf } from "../../../src/daemon/config/instance.ts";
-import { StateDir } from "../../../src/daemon/config/state-dir.ts";
+import type { MemberState } from "../../../src/daemon/state/member-file.ts";
+import { StateDir } from "../../../src/daemon/state/state-dir.ts";
 import { tempFolder } from "../../support/folders.ts";
 
 describe("the state folder", () => {

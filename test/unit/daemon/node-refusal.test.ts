@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
-import type { MemberState } from "../../../src/daemon/cluster/member-file.ts";
 import { MemberRecord } from "../../../src/daemon/cluster/member-record.ts";
 import { NodeRefusal } from "../../../src/daemon/cluster/node-refusal.ts";
+import type { MemberState } from "../../../src/daemon/state/member-file.ts";
 import { refusalIn } from "../../../src/worker/agent/refusal.ts";
 
 function aNode(stored: Partial<MemberState> = {}) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { MemberState } from "../../../src/daemon/cluster/member-file.ts";
-import { StateDir } from "../../../src/daemon/config/state-dir.ts";
+import type { MemberState } from "../../../src/daemon/state/member-file.ts";
+import { StateDir } from "../../../src/daemon/state/state-dir.ts";
 import { tempFolder } from "../../support/folders.ts";
 
 const state: MemberState = {

@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
-import { clusterTraffic, dataPathOf } from "../../../src/daemon/cluster/cluster-traffic.ts";
-import { type SwarmMember, SwarmView } from "../../../src/daemon/cluster/swarm-view.ts";
+import { clusterTraffic, dataPathOf } from "../../../src/daemon/networks/cluster-traffic.ts";
 import { swarmAddresses } from "../../../src/daemon/networks/swarm-networks.ts";
+import { type SwarmMember, SwarmView } from "../../../src/daemon/state/swarm-view.ts";
 
 const member: SwarmMember = {
   state: { nodeId: "n1", dataPathAddress: "10.0.0.1", listenAddress: "0.0.0.0:2377" },

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { DiskOrders } from "../../../src/manager/dispatcher/disk-orders.ts";
 import { emptyDiskReport } from "../../../src/model/disk-report.ts";
 import { neededImages } from "../../../src/platform/manager/images/needed-images.ts";
-import { heldImage } from "../../../src/worker/images/inventory.ts";
+import { heldImage } from "../../../src/platform/worker/images/inventory.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";

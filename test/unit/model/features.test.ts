@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { decodeMember, encodeMember } from "../../../src/daemon/cluster/member-file.ts";
+import { decodeMember, encodeMember } from "../../../src/daemon/state/member-file.ts";
 import type { NodeDescriptionInput } from "../../../src/gen/skep/NodeDescription.ts";
 import { isFeatureAvailable } from "../../../src/model/features/availability.ts";
 import { SharingCodec } from "../../../src/store/sharing-codec.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readContainers } from "../../../src/runtime/container/adopt-containers.ts";
-import { FolderLayout } from "../../../src/runtime/container/container-paths.ts";
+import { FolderLayout } from "../../../src/runtime/container-paths.ts";
 import { tempFolder } from "../../support/folders.ts";
 
 describe("containers of a previous daemon process", () => {

@@ -8,11 +8,8 @@ import {
   parseSyncMessage,
   runtimeReason,
 } from "../../../src/runtime/container/conmon.ts";
-import {
-  FolderLayout,
-  validateContainerId,
-} from "../../../src/runtime/container/container-paths.ts";
 import { parseProcStat } from "../../../src/runtime/container/process-identity.ts";
+import { FolderLayout, validateContainerId } from "../../../src/runtime/container-paths.ts";
 import { parseLimits } from "../../../src/runtime/host-facts.ts";
 import { LineSplitter, parseLogLine, parseLogTime } from "../../../src/runtime/logs/log-parser.ts";
 import { isWanted } from "../../../src/runtime/logs/log-reader.ts";

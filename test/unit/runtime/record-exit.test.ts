@@ -4,13 +4,13 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { Container } from "../../../src/runtime/container/container.ts";
-import { FolderLayout } from "../../../src/runtime/container/container-paths.ts";
 import type {
   ContainerRecord,
   StoredSpec,
 } from "../../../src/runtime/container/container-record.ts";
 import { identifyProcess } from "../../../src/runtime/container/process-identity.ts";
 import { recordExit } from "../../../src/runtime/container/record-exit.ts";
+import { FolderLayout } from "../../../src/runtime/container-paths.ts";
 import { tempFolder } from "../../support/folders.ts";
 
 const gone = { pid: 2 ** 22 + 1, startTicks: "1" };

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { ContentStore } from "../../../src/image/content-store.ts";
-import { type ImageSourceDeps, sourceHandlers } from "../../../src/worker/images/image-source.ts";
+import {
+  type ImageSourceDeps,
+  sourceHandlers,
+} from "../../../src/platform/worker/images/image-source.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { sha256 } from "../../support/images/test-image.ts";
 

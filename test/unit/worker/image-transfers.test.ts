@@ -6,9 +6,9 @@ import { isPull } from "../../../src/api/syntax/reasons/kinds.ts";
 import { must } from "../../../src/base/assert.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
-import { EarlyFetches } from "../../../src/worker/images/early-fetches.ts";
-import { OrderedImages } from "../../../src/worker/images/ordered-images.ts";
-import { PullNotes } from "../../../src/worker/images/pull-notes.ts";
+import { EarlyFetches } from "../../../src/platform/worker/images/early-fetches.ts";
+import { OrderedImages } from "../../../src/platform/worker/images/ordered-images.ts";
+import { PullNotes } from "../../../src/platform/worker/images/pull-notes.ts";
 import { aTask } from "../../support/fakes/builders.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 

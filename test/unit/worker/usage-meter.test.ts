@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { UsageMeter } from "../../../src/worker/agent/usage-meter.ts";
+import { UsageMeter } from "../../../src/platform/worker/measures/usage-meter.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { aUsage } from "../../support/fakes/usage.ts";
 

@@ -14,9 +14,9 @@ import type { AdoptionItem } from "../../../gen/skep/AdoptionItem.ts";
 import { ownDataText } from "../../../model/volumes/volume-notes.ts";
 import { adoptionPaths, writeAdoptionMark } from "../../../worker/volumes/copies/adoption-mark.ts";
 import type { Copy } from "../../../worker/volumes/copies/copy.ts";
-import { runPass } from "../../../worker/volumes/transfer/rsync/pass.ts";
-import { folderSender } from "../../../worker/volumes/transfer/rsync/sender.ts";
 import type { Volumes } from "../../../worker/volumes/volumes.ts";
+import { runPass } from "../volumes/rsync/pass.ts";
+import { folderSender } from "../volumes/rsync/sender.ts";
 import type { DockerEngine, DockerVolumeJson } from "./docker-engine.ts";
 import { containersOf, isWithin, isWritten, kindOf, replicaOf, writersOf } from "./project.ts";
 

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type Clock, sleep } from "../../../base/clock.ts";
 import type { DockerFacts } from "../../../gen/skep/DockerFacts.ts";
 import { dockerSockets, isDockerSocket } from "../../../worker/volumes/bind-source.ts";
-import { isEmptyFolder } from "../../../worker/volumes/copies/files.ts";
+import { isEmptyFolder } from "../../../worker/volumes/files.ts";
 import { isVolumeName } from "../../../worker/volumes/volume.ts";
 import { isAnonymousName } from "./project.ts";
 

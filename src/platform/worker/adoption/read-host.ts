@@ -1,6 +1,6 @@
 import { readFile, stat } from "node:fs/promises";
 import { resolve } from "node:path";
-import { ifPresent, isEmptyFolder } from "../../../worker/volumes/copies/files.ts";
+import { ifPresent, isEmptyFolder } from "../../../worker/volumes/files.ts";
 import type { DockerContainer } from "./docker-engine.ts";
 import { isAnonymousName, workingDirLabel } from "./project.ts";
 import { type HostFacts, type PathFacts, projectPaths } from "./unnamed-data.ts";

@@ -4,8 +4,8 @@ import { writeFileAtomic } from "../../../base/atomic-file.ts";
 import { runCommand } from "../../../base/command.ts";
 import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
 import { pathsInside } from "../../../model/kept/mount-points.ts";
-import { ifPresent } from "../../../worker/volumes/copies/files.ts";
 import { hasNoFiles } from "../../../worker/volumes/copies/untouched.ts";
+import { ifPresent } from "../../../worker/volumes/files.ts";
 import type { SetAside } from "../project-files/set-aside.ts";
 
 // The file `handed` beside the kept data says "begun ID" while the taker may have a part of it, then "done ID",

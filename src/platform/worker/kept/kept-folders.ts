@@ -18,12 +18,12 @@ import {
 import { containerIdOf } from "../../../model/task-name.ts";
 import type { MountSpec } from "../../../runtime/container-spec.ts";
 import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
-import type { VolumeAgent } from "../../../worker/volumes/orders/volume-agent.ts";
 import { openSubpath } from "../../../worker/volumes/subpath.ts";
-import type { NeighbourTask, TaskVolumes } from "../../../worker/volumes/task-volumes.ts";
 import { anonymousVolumeName } from "../../../worker/volumes/volume.ts";
 import { makeParents } from "../project-files/entry-files.ts";
 import { asideFor } from "../project-files/set-aside.ts";
+import type { VolumeAgent } from "../volumes/orders/volume-agent.ts";
+import type { NeighbourTask, TaskVolumes } from "../volumes/task-volumes.ts";
 import { endHanding, forgetHanding, handOn, isHandedOn } from "./hand-on.ts";
 import { type Source, sourcesOf, volumeMount, withKeptMounts, withoutFill } from "./kept-mounts.ts";
 import { type NamingDeps, nameVolume } from "./name-volume.ts";

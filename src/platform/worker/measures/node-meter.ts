@@ -8,13 +8,13 @@ import type { VolumeSize } from "../../../gen/skep/VolumeSize.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import { usageIntervalMs } from "../../../model/usage.ts";
 import { readIfPresent } from "../../../runtime/cgroups/counters.ts";
-import { UsageMeter } from "../../../worker/agent/usage-meter.ts";
 import type { Executor } from "../../../worker/executor/executor.ts";
-import type { VolumeAgent } from "../../../worker/volumes/orders/volume-agent.ts";
 import type { WorkerDeps, WorkerOptions } from "../../../worker/worker-options.ts";
+import type { VolumeAgent } from "../volumes/orders/volume-agent.ts";
 import { type HostCounters, hostUsageBetween, readHostCounters } from "./host-counters.ts";
 import { type Disk, readDisks } from "./read-disks.ts";
 import { StrainWatch } from "./strain-watch.ts";
+import { UsageMeter } from "./usage-meter.ts";
 import { isPlainFolder, tasksByVolume, volumeSizes } from "./volume-sizes.ts";
 
 /** The first look comes early, so that the first heartbeats have something to tell. */

@@ -4,7 +4,7 @@ import { type FileHandle, lchown, lstat, mkdir, open, readlink, symlink } from "
 import { posix } from "node:path";
 import type { Entry, Owner } from "../../../api/syntax/project-files/archive.ts";
 import { openInRoot, openPathOnly } from "../../../base/kernel/open-in-root.ts";
-import { ifPresent, isEmptyFolder } from "../../../worker/volumes/copies/files.ts";
+import { ifPresent, isEmptyFolder } from "../../../worker/volumes/files.ts";
 
 // Tasks may change a volume while the daemon writes to it. So no call here follows a link in the last part of a path,
 // and the parts before it are resolved inside the volume.

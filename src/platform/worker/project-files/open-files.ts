@@ -8,7 +8,7 @@ import type { Secret } from "../../../gen/skep/Secret.ts";
 import type { ImageStore } from "../../../image/image-store.ts";
 import { archiveImageOf } from "../../../model/project-files.ts";
 import { timestampMs } from "../../../model/time.ts";
-import type { TaskImages } from "../../../worker/images/task-images.ts";
+import type { TaskImages } from "../images/task-images.ts";
 import type { Files } from "./lay-files.ts";
 
 export interface OpenFilesDeps {

@@ -7,7 +7,7 @@ import type { ImageStore } from "../../../image/image-store.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
 import type { ExecSession } from "../../../runtime/exec/exec.ts";
-import type { TaskImages } from "../../../worker/images/task-images.ts";
+import type { TaskImages } from "../images/task-images.ts";
 
 const [notStartedExitCode, interruptedExitCode] = [125, 130];
 const controlC = 3;

@@ -8,7 +8,7 @@ import { runCommand } from "../../../base/command.ts";
 import { dialOptions } from "../../../base/dial-options.ts";
 import { pathAnswers, type Waiter } from "../../../base/user-paths/path-answers.ts";
 import type { SyslogSettings } from "../../../model/containers/syslog-settings.ts";
-import { openPacketSocket } from "../../container/packet-socket.ts";
+import { openPacketSocket } from "../../packet-socket.ts";
 
 /** Begins to connect to a server. Each write is one message, and fails if the connection does. */
 export type Connect = (clock: Clock) => Writable;

@@ -4,7 +4,7 @@ import { syncFolder, writeFileAtomic } from "../../../base/atomic-file.ts";
 import { tryCommand } from "../../../base/command.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import { unfinishedText } from "../../../model/volumes/volume-notes.ts";
-import { ifPresent } from "./files.ts";
+import { ifPresent } from "../files.ts";
 
 const lookTimeoutMs = 600_000;
 

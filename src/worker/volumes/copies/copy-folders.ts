@@ -8,13 +8,13 @@ import { bytesToBase36 } from "../../../base/ids.ts";
 import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
 import { optionsDigestOf } from "../../../model/volumes/other-options.ts";
 import type { DiskHealth } from "../../pressure/disk-health.ts";
+import { ifPresent, isEmptyFolder, moveFolder } from "../files.ts";
+import type { Trash } from "../trash.ts";
 import { isAnonymous, isVolumeName, needsMount, type Volume } from "../volume.ts";
 import { checkNotDockers, readRecord, writeRecord } from "../volume-records.ts";
 import { readAdoptionMark } from "./adoption-mark.ts";
 import { type Copy, isCopyId, isUnderName, type NewCopy } from "./copy.ts";
-import { ifPresent, isEmptyFolder, moveFolder } from "./files.ts";
 import { readGeneration } from "./generation-file.ts";
-import type { Trash } from "./trash.ts";
 import { isUntouched } from "./untouched.ts";
 
 const placeLengthMax = 120;

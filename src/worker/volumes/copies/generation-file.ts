@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { writeFileAtomic } from "../../../base/atomic-file.ts";
-import { ifPresent } from "./files.ts";
+import { ifPresent } from "../files.ts";
 
 /** The content of the file `generation` beside a copy's data. */
 export interface Generation {

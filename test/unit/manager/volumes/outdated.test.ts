@@ -3,9 +3,9 @@ import { must } from "../../../../src/base/assert.ts";
 import { backupObstacle } from "../../../../src/platform/manager/data/backups/backup-obstacle.ts";
 import { orderFor } from "../../../../src/platform/manager/data/volumes/orders.ts";
 import { findProblems } from "../../../../src/platform/manager/health/problems/find-problems.ts";
+import { mayAdvance } from "../../../../src/platform/worker/volumes/orders/generations.ts";
+import { judgeUse } from "../../../../src/platform/worker/volumes/orders/judge-use.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
-import { mayAdvance } from "../../../../src/worker/volumes/orders/generations.ts";
-import { judgeUse } from "../../../../src/worker/volumes/orders/judge-use.ts";
 import { VolumeCluster, withVolumes } from "../../../support/volumes/volume-cluster.ts";
 
 describe("a copy that is older than what the cluster has seen", () => {

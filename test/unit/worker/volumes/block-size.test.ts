@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { blockBytesFor } from "../../../../src/worker/volumes/transfer/rsync/options.ts";
+import { blockBytesFor } from "../../../../src/platform/worker/volumes/rsync/options.ts";
 
 describe("the blocks of a move's last pass", () => {
   const gib = 2 ** 30;

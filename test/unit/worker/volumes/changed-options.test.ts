@@ -7,7 +7,7 @@ import { must } from "../../../../src/base/assert.ts";
 import { systemClock } from "../../../../src/base/clock.ts";
 import { mount, unmount } from "../../../../src/base/kernel/linux.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
-import { TaskVolumes } from "../../../../src/worker/volumes/task-volumes.ts";
+import { TaskVolumes } from "../../../../src/platform/worker/volumes/task-volumes.ts";
 import type { VolumeUser } from "../../../../src/worker/volumes/volume-users.ts";
 import { Volumes } from "../../../../src/worker/volumes/volumes.ts";
 import { aTask, aTaskSpec } from "../../../support/fakes/builders.ts";

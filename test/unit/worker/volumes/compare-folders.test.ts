@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { compareFolders } from "../../../../src/worker/volumes/verify/compare-folders.ts";
+import { compareFolders } from "../../../../src/platform/worker/volumes/verify/compare-folders.ts";
 import { tempFolder } from "../../../support/folders.ts";
 
 const setUp = `mkdir -p live/d; echo one > live/d/f; ln -s d/f live/l; mkfifo live/p; echo > "live/$(printf '\\377')"

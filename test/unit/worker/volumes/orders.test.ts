@@ -1,12 +1,15 @@
 import assert from "node:assert/strict";
 import type { VolumeOrderInput } from "../../../../src/gen/skep/VolumeOrder.ts";
-import { nextSize, pauseAfter } from "../../../../src/worker/volumes/copies/copy-sizes.ts";
-import { describeCopy, nextFreeBytes } from "../../../../src/worker/volumes/orders/inventory.ts";
-import { judgeUse } from "../../../../src/worker/volumes/orders/judge-use.ts";
+import {
+  describeCopy,
+  nextFreeBytes,
+} from "../../../../src/platform/worker/volumes/orders/inventory.ts";
+import { judgeUse } from "../../../../src/platform/worker/volumes/orders/judge-use.ts";
 import {
   type CopyFacts,
   nextCopyStep,
-} from "../../../../src/worker/volumes/orders/next-copy-step.ts";
+} from "../../../../src/platform/worker/volumes/orders/next-copy-step.ts";
+import { nextSize, pauseAfter } from "../../../../src/worker/volumes/copies/copy-sizes.ts";
 import { anOrder } from "../../../support/volumes/volume-node.ts";
 
 const active: CopyFacts = { id: "a", state: "COPY_ACTIVE", isSealed: false };

@@ -1,0 +1,83 @@
+import { bySwarm } from "../../api/syntax/network-settings.ts";
+import { readSubnet } from "../../api/syntax/routes/route-text.ts";
+import { canonicalIp, splitHostPort } from "../../base/ip.ts";
+import type { NetworkAssignment } from "../../gen/skep/NetworkAssignment.ts";
+import { defaultSwarmPort, defaultVxlanPort } from "../../model/defaults.ts";
+import { describeClearTraffic } from "../../model/networks/clear-traffic.ts";
+import { asksForEncryption } from "../../model/networks/encrypted-network.ts";
+import type { ClusterTraffic } from "../../network/firewall/expected-packets.ts";
+import type { DataPath } from "../../network/walls/vxlan-rules.ts";
+import type { AssignmentSet } from "../../worker/agent/assignment-set.ts";
+import type { SwarmMember, SwarmView } from "../state/swarm-view.ts";
+
+/** The address and ports that the other nodes of the swarm send to; empty while this node runs in none. */
+export function clusterTraffic(member: SwarmMember | undefined): ClusterTraffic {
+  if (member === undefined) return { address: "", managerPort: 0, vxlanPort: 0 };
+  const { dataPathAddress, listenAddress, vxlanPort } = member.state;
+  const networks = [...(member.worker()?.assigned().network.values() ?? [])];
+  const manager = member.manager();
+  const defaults = manager?.store.view().cluster()?.networkDefaults;
+  return {
+    address: dataPathAddress,
+    imagePort: member.worker()?.sharing.port ?? 0,
+    sitePorts: member.worker()?.proxy.status?.ports ?? [],
+    managerPort:
+      manager === undefined && !member.isNewManager
+        ? 0
+        : splitHostPort(listenAddress, defaultSwarmPort).port,
+    vxlanPort: networks[0]?.vxlanPort || defaults?.vxlanPort || vxlanPort || defaultVxlanPort,
+    wireguardPort: networks.find(({ tunnel }) => tunnel)?.tunnel?.port ?? 0,
+    isAllEncrypted: networks.some(({ driverOptions }) => driverOptions["encrypted"] === bySwarm),
+  };
+}
+
+/** What this node's containers must not send to. See `VxlanWallOptions` for the two words. */
+export function dataPathOf({ member, hasLeft }: SwarmView): DataPath | "none" | "unknown" {
+  if (member === undefined) return hasLeft ? "none" : "unknown";
+  const assigned = member.worker()?.assigned();
+  if (assigned === undefined) return "unknown";
+  const { vxlanPort, wireguardPort = 0 } = clusterTraffic(member);
+  const [addresses, others] = [new Set<string>(), new Set<string>()];
+  for (const { dataPathAddress, sources } of assigned.endpoint.values()) {
+    addresses.add(dataPathAddress);
+    for (const source of sources?.addresses ?? []) others.add(source);
+  }
+  const nodes = sorted(addresses);
+  const guarded = plainNetworks(assigned).filter(({ senders, vni }) => senders && vni !== 0);
+  if (guarded.length === 0) return { vxlanPort, wireguardPort, nodes };
+  const subnets = guarded[0]?.senders?.addresses.flatMap((text) => readSubnet(text) ?? []) ?? [];
+  const sources = [...sorted([...addresses, ...others]), ...subnets];
+  const vnis = guarded.map(({ vni }) => vni).sort((a, b) => a - b);
+  return { vxlanPort, wireguardPort, nodes, senders: { sources, vnis } };
+}
+
+/** Says which networks of this node send clear text over public addresses, if any do. */
+export function clearTrafficOf(member: SwarmMember | undefined): string | undefined {
+  const assigned = member?.worker()?.assigned();
+  if (member === undefined || assigned === undefined) return undefined;
+  const { dataPathAddress: own } = member.state;
+  const addresses = new Set([own]);
+  const endpoints = [...assigned.endpoint.values()];
+  const shared = plainNetworks(assigned).filter(({ id }) => {
+    const members = endpoints.filter(({ networkId }) => networkId === id);
+    if (members.every(({ taskId }) => taskId === "")) return false;
+    for (const { dataPathAddress } of members) addresses.add(dataPathAddress);
+    return members.some(({ dataPathAddress }) => dataPathAddress !== own);
+  });
+  return describeClearTraffic(
+    shared.map(({ name }) => name),
+    addresses,
+  );
+}
+
+function plainNetworks({ network }: AssignmentSet): NetworkAssignment[] {
+  return [...network.values()].filter(
+    ({ localSpec, driverOptions }) => !localSpec && !asksForEncryption(driverOptions),
+  );
+}
+
+function sorted(addresses: Iterable<string>): string[] {
+  return [...new Set([...addresses].flatMap((address) => canonicalIp(address) ?? []))].sort(
+    (a, b) => (a < b ? -1 : 1),
+  );
+}

@@ -1,0 +1,193 @@
+import { existsSync } from "node:fs";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
+import { makeFolderDurably, setMarker, writeFileAtomic } from "../../base/atomic-file.ts";
+import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { foreignSwarm } from "../config/foreign-folders.ts";
+import {
+  damagedMember,
+  decodeMember,
+  encodeMember,
+  type MemberState,
+  missingMember,
+} from "./member-file.ts";
+
+/** The folders and files of one daemon below its data root. */
+export class StateDir {
+  readonly root: string;
+  /** Orders changes of the member file, so that the last one wins. */
+  readonly #mutex = new KeyedMutex();
+
+  constructor(dataRoot: string) {
+    this.root = dataRoot;
+  }
+
+  get swarm(): string {
+    return join(this.root, "swarm");
+  }
+
+  get certificates(): string {
+    return join(this.swarm, "certificates");
+  }
+
+  get raft(): string {
+    return join(this.swarm, "raft");
+  }
+
+  get raftLog(): string {
+    return join(this.raft, "log");
+  }
+
+  /** A manager's copy of the curves and the journal. */
+  get history(): string {
+    return join(this.swarm, "history");
+  }
+
+  get worker(): string {
+    return join(this.swarm, "worker");
+  }
+
+  /** Holds room on the disk for a start in the swarm. */
+  get reserve(): string {
+    return join(this.root, "reserve");
+  }
+
+  /** The events of containers that have ended badly. */
+  get events(): string {
+    return join(this.root, "container-events");
+  }
+
+  get images(): string {
+    return join(this.root, "image");
+  }
+
+  get containers(): string {
+    return join(this.root, "containers");
+  }
+
+  /** Records of the containers of `docker run`. */
+  get standalone(): string {
+    return join(this.root, "hand-made");
+  }
+
+  get volumes(): string {
+    return join(this.root, "volumes");
+  }
+
+  /** Records of the networks that exist only on this node. */
+  get networks(): string {
+    return join(this.root, "networks");
+  }
+
+  /** Creates missing folders. First completes a `clearMember` that was interrupted. */
+  async prepare(): Promise<void> {
+    if (existsSync(this.#leaving) && !foreignSwarm(this.root)) await this.#clear();
+    for (const folder of [this.root, this.swarm, this.certificates, this.worker]) {
+      await makeFolderDurably(folder, 0o700);
+    }
+  }
+
+  /** Whether the disk has a membership, or a part of one. */
+  hasMember(): boolean {
+    return existsSync(this.#member) || existsSync(join(this.certificates, "swarm-node.crt"));
+  }
+
+  /**
+   * Undefined when this node is in no cluster. Throws DATA_LOSS when the file is damaged or missing;
+   * FAILED_PRECONDITION when a later version wrote it.
+   */
+  async readMember(): Promise<MemberState | undefined> {
+    const path = this.#member;
+    let text: string;
+    try {
+      text = await readFile(path, "utf8");
+    } catch (error) {
+      if (errnoCode(error) !== "ENOENT") throw damagedMember(path, error);
+      this.checkOwnSwarm();
+      // Without this check, joining a swarm would overwrite the rest of the old membership.
+      if (this.hasMember()) throw missingMember(path);
+      return undefined;
+    }
+    return decodeMember(text, path);
+  }
+
+  async writeMember(state: MemberState): Promise<void> {
+    await this.#mutex.run("", () => writeFileAtomic(this.#member, encodeMember(state), 0o600));
+  }
+
+  /**
+   * Deletes everything about the swarm: certificates, Raft log and tasks. The next start completes it if it
+   * is interrupted.
+   */
+  async clearMember(): Promise<void> {
+    this.checkOwnSwarm();
+    await this.#mutex.run("", async () => {
+      await mkdir(this.swarm, { recursive: true, mode: 0o700 }); // an operator may have deleted it
+      // Deleting must also work on a full disk, where this file may not be written.
+      await setMarker(this.#leaving, true).catch(() => {});
+      await this.#clear();
+      await this.prepare();
+    });
+  }
+
+  /** Deletes the Raft log of a manager that became a worker. */
+  async clearRaft(): Promise<void> {
+    this.checkOwnSwarm();
+    await remove(this.raft);
+  }
+
+  /** Deletes the history of a manager that became a worker. */
+  async clearHistory(): Promise<void> {
+    this.checkOwnSwarm();
+    await remove(this.history);
+  }
+
+  /** Throws FAILED_PRECONDITION if Docker keeps its swarm in this data root. */
+  checkOwnSwarm(): void {
+    const refusal = foreignSwarm(this.root);
+    if (refusal !== undefined) throw new ClusterError("FAILED_PRECONDITION", refusal);
+  }
+
+  get #member(): string {
+    return join(this.swarm, "member.json");
+  }
+
+  get #leaving(): string {
+    return join(this.swarm, "leaving");
+  }
+
+  async #clear(): Promise<void> {
+    for (const name of await readdir(this.swarm)) {
+      const path = join(this.swarm, name);
+      if (path !== this.#leaving) await remove(path);
+    }
+    await remove(this.reserve);
+    await setMarker(this.#leaving, false);
+  }
+
+  /** The id of this daemon, which `create` makes at its first start. */
+  async engineId(create: () => string): Promise<string> {
+    const path = join(this.root, "engine-id");
+    try {
+      return (await readFile(path, "utf8")).trim();
+    } catch (error) {
+      if (errnoCode(error) !== "ENOENT") throw error;
+      const id = create();
+      await writeFileAtomic(path, `${id}\n`);
+      return id;
+    }
+  }
+}
+
+/** Deletes a folder or file. A folder that is a mount point is emptied instead. */
+async function remove(path: string): Promise<void> {
+  try {
+    await rm(path, { recursive: true, force: true });
+  } catch (error) {
+    if (errnoCode(error) !== "EBUSY") throw error;
+    for (const name of await readdir(path)) {
+      await rm(join(path, name), { recursive: true, force: true });
+    }
+  }
+}

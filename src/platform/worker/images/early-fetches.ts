@@ -1,0 +1,63 @@
+import { backoffMs } from "../../../base/async/backoff.ts";
+import { type Clock, sleep } from "../../../base/clock.ts";
+import { errorMessage, isClusterError } from "../../../base/errors.ts";
+import type { Logger } from "../../../base/log.ts";
+import type { UpcomingImage } from "../../../gen/skep/UpcomingImage.ts";
+import type { TaskImages } from "./task-images.ts";
+
+const retries = { initialMs: 250, maxMs: 3_000 };
+
+export interface EarlyFetchesDeps {
+  readonly tasks: Pick<TaskImages, "obtain" | "isInCluster">;
+  /** Whether the disk has space for images that no task needs yet. */
+  readonly hasRoom: () => boolean;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/**
+ * Fetches the images that running updates will need here. It waits until some node has an image, so that a registry
+ * is asked no more often than without this.
+ */
+export class EarlyFetches {
+  readonly #deps: EarlyFetchesDeps;
+  readonly #running = new Map<string, AbortController>();
+
+  constructor(deps: EarlyFetchesDeps) {
+    this.#deps = deps;
+  }
+
+  /** Tries each image once, and gives up those that are no longer listed. */
+  follow(images: readonly UpcomingImage[]): void {
+    for (const [reference, controller] of this.#running) {
+      if (images.some((image) => image.reference === reference)) continue;
+      controller.abort();
+      this.#running.delete(reference);
+    }
+    for (const image of images) {
+      if (this.#running.has(image.reference)) continue;
+      const controller = new AbortController();
+      this.#running.set(image.reference, controller);
+      this.#fetch(image, controller.signal).catch((error: unknown) => {
+        const fields = { image: image.reference, err: errorMessage(error) };
+        this.#deps.log.debug(fields, "did not fetch an image ahead of its task");
+      });
+    }
+  }
+
+  async #fetch({ reference, registryAuth }: UpcomingImage, signal: AbortSignal): Promise<void> {
+    const { tasks, hasRoom, clock } = this.#deps;
+    for (let tries = 1; ; tries += 1) {
+      try {
+        if (hasRoom() && (await tasks.isInCluster(reference))) {
+          await tasks.obtain(reference, registryAuth, signal);
+          return;
+        }
+      } catch (error) {
+        // The leader may be changing.
+        if (!isClusterError(error, "ABORTED")) throw error;
+      }
+      await sleep(clock, backoffMs(retries, tries), signal);
+    }
+  }
+}

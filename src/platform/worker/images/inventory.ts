@@ -1,0 +1,43 @@
+import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
+import { digestsOf, type StoredImage } from "../../../image/image-index.ts";
+import { originOf, repositoryDigest } from "../../../image/peers/tag-origin.ts";
+import { imageVolumesMax } from "../../../model/kept/kept-volumes.ts";
+
+/** The size of an inventory as JSON, which is enough for about 500 images. Images beyond it are not shared. */
+const inventoryBytesMax = 128 * 1024;
+
+const tagKinds = { pulled: "TAG_PULLED", made: "TAG_MADE", copied: "TAG_COPIED" } as const;
+
+/** Pure: what managers know of an image. */
+export function heldImage(
+  image: StoredImage,
+  architecture: string,
+  volumes: readonly string[] = [],
+): HeldImage {
+  const tags = image.tags.map((name) => {
+    const { kind, atMs, isPushed = false } = originOf(image, name);
+    return { name, kind: tagKinds[kind], atMs, isPushed, digest: repositoryDigest(image, name) };
+  });
+  return {
+    id: image.id,
+    digests: digestsOf(image),
+    tags,
+    architecture,
+    volumes: volumes.slice(0, imageVolumesMax),
+  };
+}
+
+/** Pure: the images that fit into an inventory. Those with the newest tags come first, then the last ones added. */
+export function limitInventory(images: readonly HeldImage[]): HeldImage[] {
+  const taggedAtMs = ({ tags }: HeldImage): number => Math.max(-1, ...tags.map(({ atMs }) => atMs));
+  let freeBytes = inventoryBytesMax;
+  return images
+    .toReversed()
+    .sort((a, b) => taggedAtMs(b) - taggedAtMs(a))
+    .filter((image) => {
+      const bytes = JSON.stringify(image).length;
+      if (bytes > freeBytes) return false;
+      freeBytes -= bytes;
+      return true;
+    });
+}

@@ -1,0 +1,69 @@
+import { isStalled, pullNote, type Transfer } from "../../../api/syntax/pull-note.ts";
+import { isPull, type TaskReasonFacts } from "../../../api/syntax/reasons/kinds.ts";
+import type { Clock, Timer } from "../../../base/clock.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import type { TaskStatus } from "../../../gen/skep/TaskStatus.ts";
+import { reasonOf } from "../../../model/reasons.ts";
+
+/** Each note is a write to Raft. A node sends one in this time on average, and fewer the longer a transfer takes. */
+const noteMs = 2_000;
+const pauseMsMax = 60_000;
+const pausesPerTransfer = 20;
+
+export interface PullNotesDeps {
+  /** The running transfers, by the reference of their image. */
+  readonly transfers: () => ReadonlyMap<string, Transfer>;
+  readonly tasks: () => readonly { readonly task: Task; readonly status: TaskStatus }[];
+  /** Shows a note in the status of a task; "" removes it. */
+  readonly show: (taskId: string, note: string, reason?: TaskReasonFacts) => void;
+  readonly clock: Clock;
+}
+
+/** Shows in the statuses of tasks how far their images are. A short transfer is not shown at all. */
+export class PullNotes {
+  readonly #deps: PullNotesDeps;
+  #timer: Timer | undefined;
+
+  constructor(deps: PullNotesDeps) {
+    this.#deps = deps;
+  }
+
+  /** Call it when a transfer has begun or ended. */
+  follow(): void {
+    if (this.#deps.transfers().size > 0) {
+      this.#timer ??= this.#deps.clock.setTimer(noteMs, () => this.#update());
+      return;
+    }
+    this.stop();
+    this.#update();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #update(): void {
+    const { tasks, show, clock } = this.#deps;
+    const transfers = this.#deps.transfers();
+    const nowMs = clock.monotonic();
+    let shown = 0;
+    for (const { task, status } of tasks()) {
+      if (status.state !== "PREPARING") continue;
+      const transfer = transfers.get(task.spec?.container?.image ?? "");
+      if (transfer === undefined && !isPull(reasonOf({ status })?.kind)) continue;
+      const note = transfer === undefined ? "" : pullNote(transfer, nowMs);
+      if (note === status.err) continue;
+      show(
+        task.id,
+        note,
+        transfer && { kind: isStalled(transfer, nowMs) ? "pull-stalled" : "pulling" },
+      );
+      shown += 1;
+    }
+    if (transfers.size === 0) return;
+    const ageMs = nowMs - Math.max(...[...transfers.values()].map(({ firstAtMs }) => firstAtMs));
+    const pauseMs = Math.max(noteMs, noteMs * shown, ageMs / pausesPerTransfer);
+    this.#timer = clock.setTimer(Math.min(pauseMs, pauseMsMax), () => this.#update());
+  }
+}

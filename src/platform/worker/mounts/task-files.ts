@@ -1,0 +1,370 @@
+import { join, posix } from "node:path";
+import { adoptedWriters } from "../../../api/syntax/adopted-label.ts";
+import type { Owner } from "../../../api/syntax/project-files/archive.ts";
+import {
+  accessOf,
+  type FilesTarget,
+  filesTargetOf,
+  marksIn,
+  overwrites,
+} from "../../../api/syntax/project-files/marks.ts";
+import { must } from "../../../base/assert.ts";
+import { timeoutSignal } from "../../../base/async/timeout-signal.ts";
+import { type Clock, sleep } from "../../../base/clock.ts";
+import { defined } from "../../../base/defined.ts";
+import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
+import type { Logger } from "../../../base/log.ts";
+import type { SecretReference } from "../../../gen/skep/SecretReference.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { usedPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
+import { projectPathsOf, usesProjectFiles } from "../../../model/project-files.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import { resolveUser } from "../../../runtime/container/make-container.ts";
+import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
+import type { MountSpec } from "../../../runtime/container-spec.ts";
+import { hostOwner } from "../../../runtime/userns/id-map.ts";
+import type { AssignmentSet } from "../../../worker/agent/assignment-set.ts";
+import { notAvailable } from "../../../worker/executor/plan-files.ts";
+import { withImage } from "../../../worker/volumes/fill-volume.ts";
+import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
+import { type PlannedVolume, planMounts } from "../../../worker/volumes/plan-mounts.ts";
+import type { Volumes } from "../../../worker/volumes/volumes.ts";
+import { hasOutdatedFile, KeptFiles, type WithFiles } from "../kept/kept-files.ts";
+import { DiskFolders } from "../project-files/disk-folders.ts";
+import { FileMounts } from "../project-files/file-mounts.ts";
+import {
+  ensurePlace,
+  type Files,
+  importFiles,
+  layFiles,
+  type VolumePlace,
+} from "../project-files/lay-files.ts";
+import { readLedger } from "../project-files/ledger.ts";
+import { namedOwner } from "../project-files/named-owner.ts";
+import { type OpenFilesDeps, openFiles } from "../project-files/open-files.ts";
+import { asideFor } from "../project-files/set-aside.ts";
+import { openUpForSqlite } from "../project-files/sqlite-file.ts";
+import type { NeighbourTask } from "../volumes/task-volumes.ts";
+
+const rootUser: Owner = { uid: 0, gid: 0 };
+/** How long the end of a task may wait for the files of the tasks that stay. */
+const handBackTimeoutMs = 60_000;
+const saveEveryMs = 1_000;
+/** A task's status has no more of them. */
+const conflictsMax = 5;
+
+type Reference = SecretReference & FilesTarget;
+
+export interface TaskFilesDeps extends OpenFilesDeps {
+  /** Large files are unpacked below it. */
+  readonly stateDir: string;
+  readonly volumes: Volumes;
+  readonly runtime: Pick<ContainerRuntime, "remap" | "find" | "spec" | "freeMemory">;
+  readonly assignments: () => AssignmentSet;
+  readonly tasks: () => readonly NeighbourTask[];
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Gives tasks the files and folders of their projects. */
+export class TaskFiles {
+  readonly #deps: TaskFilesDeps;
+  readonly #disk: DiskFolders;
+  readonly #unpacked: FileMounts;
+  readonly #kept: KeptFiles;
+  /** By the id of a container that has started. */
+  readonly #conflicts = new Map<string, string>();
+
+  constructor(deps: TaskFilesDeps) {
+    this.#deps = deps;
+    this.#kept = new KeptFiles(deps);
+    this.#disk = new DiskFolders(
+      join(deps.stateDir, "project-files"),
+      deps.volumes.mountFolderOf(""),
+    );
+    this.#unpacked = new FileMounts(this.#disk, () => deps.runtime.freeMemory());
+    this.sweep();
+  }
+
+  /** Removes in the background the large files of containers whose volumes have been released. */
+  sweep(): void {
+    for (const id of this.#conflicts.keys())
+      if (!this.#deps.runtime.find(id)) this.#conflicts.delete(id);
+    this.#disk.sweep().catch((error: unknown) => {
+      this.#deps.log.warn({ err: errorMessage(error) }, "could not remove the files of a task");
+    });
+  }
+
+  /** Lets `prepare` make the mounts of a container that runs as `userName`, and adds the project's files to them. */
+  async prepare(
+    task: Task,
+    userName: string,
+    request: PrepareMounts,
+    signal: AbortSignal,
+    prepare: (request: PrepareMounts) => Promise<MountSpec[]>,
+  ): Promise<MountSpec[]> {
+    const user = await this.#ownerFor(task, userName, request.layerPaths);
+    const covered = projectPathsOf(task.spec);
+    const withFiles = this.#filesOf(task, signal);
+    const kept = (await this.#kept.filesOf(task, withFiles)).map(({ mount }) => mount);
+    const keptPaths = kept.map(({ target }) => target);
+    const databases = new Map<string, string | undefined>();
+    const prepared = await prepare({
+      ...request,
+      mounts: [...request.mounts, ...kept],
+      imageVolumes: request.imageVolumes.filter(
+        (path) => !covered.includes(posix.resolve("/", path)),
+      ),
+      furnish: async (mount, root) => {
+        const { target, subpath, readOnly } = mount;
+        const isKept = keptPaths.includes(target);
+        await (isKept
+          ? withFiles(target, (files) => this.#kept.furnish(mount, root, user, files))
+          : this.#furnish(task, user, mount, root, signal));
+        if (!readOnly && (isKept || isOnlyFile(mount)))
+          databases.set(target, await openUpForSqlite(root, subpath, target));
+      },
+    });
+    const mounts = prepared.map((one) => ({
+      ...one,
+      ...defined({ linkTo: databases.get(one.target) }),
+    }));
+    return [...mounts, ...(await this.#mounts(task, user, keptPaths, signal))];
+  }
+
+  /** Calls `save` for as long as the task runs with writable files in memory. Never rejects. */
+  async keepSaving(task: Task, signal: AbortSignal): Promise<void> {
+    const { runtime, clock } = this.#deps;
+    if (this.#kept.inMemory(task).length === 0) return;
+    while (!signal.aborted && runtime.find(containerIdOf(task.id))?.state === "running") {
+      await this.save(task, "debug");
+      await sleep(clock, saveEveryMs, signal).catch(() => {});
+    }
+  }
+
+  /** See `KeptFiles.save`. Never rejects. */
+  async save(task: Task, level: "debug" | "warn" = "warn"): Promise<void> {
+    if (this.#kept.inMemory(task).length === 0) return;
+    try {
+      await this.#kept.save(task, this.#filesOf(task, timeoutSignal(handBackTimeoutMs)));
+    } catch (error) {
+      const fields = { taskId: task.id, err: errorMessage(error) };
+      this.#deps.log[level](fields, "could not save what a task has written to a file");
+    }
+  }
+
+  #filesOf(task: Task, signal: AbortSignal): WithFiles {
+    return (path, use) => {
+      const reference = referencesOf(task).find((one) => one.path === path);
+      return this.#with(must(reference, "the files of a path"), signal, use);
+    };
+  }
+
+  async #ownerFor(task: Task, user: string, layerPaths: readonly string[]): Promise<Owner> {
+    let owner = rootUser;
+    const named = namedOwner(task.spec?.container?.env ?? []);
+    if (user === "") return named ?? owner;
+    await withImage(layerPaths, join(this.#folderOf(task), "image"), async (root) => {
+      owner = resolveUser(root, user, []);
+    });
+    return (owner.uid === 0 && named) || owner;
+  }
+
+  /** The mounts of the files that travel with the release. They end when the container's volumes are released. */
+  async #mounts(
+    task: Task,
+    user: Owner,
+    keptPaths: readonly string[],
+    signal: AbortSignal,
+  ): Promise<MountSpec[]> {
+    // Before Linux 6.3 a tmpfs has no idmapped mounts. A privileged container is not remapped.
+    const isPrivileged = usedPrivilegeKeys(task.spec?.container).includes("privileged");
+    const maps = isPrivileged ? undefined : this.#deps.runtime.remap?.maps;
+    const ownerOf = (owner = user) => (maps ? hostOwner(maps, owner) : owner);
+    const mounts: MountSpec[] = [];
+    for (const reference of referencesOf(task).filter((one) => !isForVolume(one))) {
+      if (keptPaths.includes(reference.path)) continue;
+      const readOnly = reference.use === "files";
+      const source = await this.#with(reference, signal, (files) =>
+        this.#unpacked.mount(this.#folderOf(task), files, ownerOf, readOnly),
+      );
+      mounts.push({ type: "bind", source, target: reference.path, readOnly, options: [] });
+    }
+    return mounts;
+  }
+
+  /** Readies a volume that stands for a folder of the project. The caller has the volume's lock. */
+  async #furnish(
+    task: Task,
+    user: Owner,
+    mount: PlannedVolume,
+    root: string,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const marks = marksIn(mount.labels);
+    if (marks.folder === undefined) return;
+    const at = placeOf(mount, root, mount.readOnly ? rootUser : user);
+    const isAdopted =
+      adoptedWriters(this.#deps.volumes.copies.underName(mount.name)?.labels) !== undefined;
+    // The files of tasks that run stay as they are until this one starts.
+    if (
+      !(await readLedger(root)).versions.has(at.subpath) ||
+      this.#deps.volumes.users.runningWith(mount.name).length === 0
+    )
+      await this.#lay(task, mount, { ...at, isAdopted }, signal);
+    const access = accessOf(marks.access);
+    await ensurePlace({ ...at, user: access?.owner ?? at.user }, marks.isFile, access?.mode);
+  }
+
+  /** Gives the volumes the task's files. Returns whether its prepared container must be created again to see them. */
+  async beforeStart(task: Task, signal: AbortSignal): Promise<boolean> {
+    if (!usesProjectFiles(task.spec)) return false;
+    const id = containerIdOf(task.id);
+    const { mounts } = this.#deps.runtime.spec(id);
+    const conflicts: string[][] = [];
+    for (const mount of laidMounts(task))
+      await this.#change(
+        mount,
+        async (at) => void conflicts.push(await this.#lay(task, mount, at, signal)),
+      );
+    for (const { mount, isConflict } of await this.#kept.filesOf(
+      task,
+      this.#filesOf(task, signal),
+    )) {
+      if (
+        !(await this.#kept.settle(
+          task,
+          mount,
+          mounts.find(({ target }) => target === mount.target),
+        ))
+      )
+        return true;
+      if (isConflict) conflicts.push([mount.target]);
+    }
+    this.#conflicts.set(id, conflicts.flat().slice(0, conflictsMax).join());
+    return await hasOutdatedFile(task, mounts);
+  }
+
+  /** See `conflicts` of ContainerStatus. */
+  conflictsOf(containerId: string): string | undefined {
+    return this.#conflicts.get(containerId) || undefined;
+  }
+
+  /** When a release fails, old tasks may run on. They get their files back when the last new one has ended. Never rejects. */
+  async handBack(ended: Task): Promise<void> {
+    try {
+      for (const { name } of laidMounts(ended)) {
+        for (const { task, mount } of this.#newestWith(name))
+          await this.#change(
+            mount,
+            async (at) => void (await this.#lay(task, mount, at, timeoutSignal(handBackTimeoutMs))),
+          );
+      }
+    } catch (error) {
+      const fields = { taskId: ended.id, err: errorMessage(error) };
+      this.#deps.log.warn(fields, "a volume keeps the files of a task that has ended");
+    }
+  }
+
+  // For each mounted part of a volume, the running task that has started last, in the order of their starts.
+  #newestWith(name: string): { task: Task; mount: PlannedVolume }[] {
+    const { volumes, runtime, tasks } = this.#deps;
+    const running = volumes.users.runningWith(name);
+    const startOf = ({ id }: Task) =>
+      runtime.find(containerIdOf(id))?.startedAtMs || Number.MAX_VALUE;
+    return tasks()
+      .flatMap(({ task, isStopping }) =>
+        !isStopping && running.includes(containerIdOf(task.id)) ? task : [],
+      )
+      .sort((a, b) => startOf(a) - startOf(b))
+      .flatMap((task) =>
+        laidMounts(task).flatMap((mount) => (mount.name === name ? { task, mount } : [])),
+      )
+      .filter(
+        (one, _, all) => one === all.findLast(({ mount }) => mount.subpath === one.mount.subpath),
+      );
+  }
+
+  async #change(mount: PlannedVolume, work: (at: VolumePlace) => Promise<void>): Promise<void> {
+    const { volumes } = this.#deps;
+    await volumes.copies.change(mount.name, async () => {
+      const volume = await volumes.find(mount.name);
+      if (volume === undefined || volumes.copies.underName(mount.name)?.isSealed) return;
+      await work(placeOf(mount, volume.mountpoint, rootUser));
+    });
+  }
+
+  // Returns the paths in the container at which the project's changes were not written.
+  async #lay(
+    task: Task,
+    mount: PlannedVolume,
+    at: VolumePlace,
+    signal: AbortSignal,
+  ): Promise<string[]> {
+    const reference = referenceAt(task, mount);
+    if (reference === undefined) return [];
+    const inContainer = (path: string) => posix.join(mount.target, path);
+    return await this.#with(reference, signal, async (files) => {
+      if (reference.use === "import") return await importFiles(at, files).then(() => []);
+      const isWanted = (path: string) =>
+        overwrites(task.spec?.container?.labels, inContainer(path));
+      const setAside = asideFor(this.#deps, task, mount.name);
+      return (await layFiles(at, files, { isWanted, setAside })).map(inContainer);
+    });
+  }
+
+  async #with<T>(
+    { secretId, secretName, path }: Reference,
+    signal: AbortSignal,
+    use: (files: Files) => Promise<T>,
+  ): Promise<T> {
+    const { secret: secrets, isComplete } = this.#deps.assignments();
+    const secret = secrets.get(secretId);
+    if (secret === undefined) throw notAvailable("secret", secretName, isComplete);
+    try {
+      return await use(openFiles(secret, this.#deps, signal));
+    } catch (cause) {
+      signal.throwIfAborted();
+      const message = `the project's files for ${path}: ${errorMessage(cause)}`;
+      throw new ClusterError(isClusterError(cause) ? cause.code : "INTERNAL", message, { cause });
+    }
+  }
+
+  #folderOf({ id }: Task): string {
+    return this.#deps.volumes.mountFolderOf(containerIdOf(id));
+  }
+}
+
+function referencesOf({ spec }: Task): Reference[] {
+  return (spec?.container?.secrets ?? []).flatMap((reference) => {
+    const target = filesTargetOf(reference.file?.name);
+    return target === undefined ? [] : { ...reference, ...target };
+  });
+}
+
+// Whether the volume stands for the mounted file, and not for a folder above it.
+function isOnlyFile({ labels }: PlannedVolume): boolean {
+  const { isFile, folder, source } = marksIn(labels);
+  return isFile && folder === source;
+}
+
+function isForVolume({ use }: Reference): boolean {
+  return use === "lay" || use === "import";
+}
+
+function referenceAt(task: Task, { target }: PlannedVolume): Reference | undefined {
+  return referencesOf(task).find((one) => isForVolume(one) && one.path === target);
+}
+
+function laidMounts(task: Task): PlannedVolume[] {
+  const mounts = (task.spec?.container?.mounts ?? []).filter(
+    ({ volume }) => marksIn(volume?.labels).folder,
+  );
+  return planMounts({ containerId: "", mounts, imageVolumes: [] }).flatMap((mount) =>
+    mount.kind === "volume" && referenceAt(task, mount)?.use === "lay" ? mount : [],
+  );
+}
+
+function placeOf({ subpath }: PlannedVolume, root: string, user: Owner): VolumePlace {
+  return { root, subpath: posix.resolve("/", subpath).slice(1), user };
+}

@@ -1,0 +1,119 @@
+import { constants, copyFile, mkdir, statfs, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { backupLabels } from "../../../../api/syntax/volume-labels.ts";
+import type { Clock } from "../../../../base/clock.ts";
+import { tryCommand } from "../../../../base/command.ts";
+import { ClusterError, errorMessage, isClusterError } from "../../../../base/errors.ts";
+import { formatBytes } from "../../../../base/size.ts";
+import { dataEntry } from "../../../../model/backups/backup-series.ts";
+import type { VolumeFreezer } from "../../../../runtime/freezer/volume-freezer.ts";
+import type { Copy } from "../../../../worker/volumes/copies/copy.ts";
+import { diskUsage } from "../../../../worker/volumes/copies/copy-sizes.ts";
+import { type PassOptions, runPass, takeInventory } from "../rsync/pass.ts";
+import { roomOf } from "../rsync/room.ts";
+import { folderSender } from "../rsync/sender.ts";
+
+/** Live passes go on while they get shorter by this factor, and take longer than `shortMs`. */
+const passes = { max: 6, gain: 0.7, shortMs: 1_000 };
+const cloneTimeoutMs = 3_600_000;
+
+/** One volume of an instant. */
+export interface InstantPart {
+  readonly copy: Pick<Copy, "name" | "dataPath">;
+  /** A new folder on the volume's file system. The copy is its entry `dataEntry`. */
+  readonly folder: string;
+}
+
+export interface InstantCopyRequest {
+  readonly parts: readonly InstantPart[];
+  readonly maxPauseMs: number;
+  readonly onProgress: (doneBytes: number, totalBytes: number) => void;
+  readonly signal: AbortSignal;
+}
+
+/** Copies volumes that are in use, so that all copies show one instant. Resolves with that, and with the pause. */
+export async function makeInstantCopy(
+  { parts, maxPauseMs, onProgress, signal }: InstantCopyRequest,
+  { freezer, clock }: { freezer: Pick<VolumeFreezer, "whileFrozen">; clock: Clock },
+): Promise<{ atMs: number; pauseMs: number }> {
+  const passOverAll = async (options: Pick<PassOptions, "isLive" | "signal" | "onProgress">) => {
+    for (const { copy, folder } of parts) {
+      const from = folderSender(copy.dataPath, clock);
+      await runPass({ from, ...foldersIn(folder), clock, ...options }).catch((error: unknown) => {
+        signal.throwIfAborted();
+        throw copyFailure(error);
+      });
+    }
+  };
+  await makeRoom(parts);
+  let beforeMs = Infinity;
+  for (let count = 0; count < passes.max; count += 1) {
+    const startMs = clock.monotonic();
+    await passOverAll({ isLive: true, signal, ...(count === 0 ? { onProgress } : {}) });
+    const tookMs = clock.monotonic() - startMs;
+    if (tookMs < passes.shortMs || tookMs > passes.gain * beforeMs) break;
+    beforeMs = tookMs;
+  }
+  for (const { folder } of parts) await takeInventory({ ...foldersIn(folder), signal });
+  let atMs = 0;
+  const lastPass = async (frozen: AbortSignal) => {
+    atMs = clock.now();
+    await passOverAll({ isLive: false, signal: frozen });
+  };
+  try {
+    const names = parts.map(({ copy }) => copy.name);
+    const pauseMs = await freezer.whileFrozen(names, { limitMs: maxPauseMs, signal }, lastPass);
+    return { atMs, pauseMs };
+  } catch (error) {
+    if (!isClusterError(error, "DEADLINE_EXCEEDED")) throw error;
+    throw new ClusterError(
+      "DEADLINE_EXCEEDED",
+      `the last changes could not be copied in a pause of ${maxPauseMs / 1000} s, because the volume has too many files or too much is written: allow more with the label ${backupLabels.maxPause} on the service's mount, such as ${backupLabels.maxPause}=${Math.min(Math.ceil(maxPauseMs / 6_000), 60)}m`,
+    );
+  }
+}
+
+function foldersIn(folder: string): Pick<PassOptions, "to" | "workFolder"> {
+  return { to: join(folder, dataEntry), workFolder: join(folder, "passes") };
+}
+
+function copyFailure(cause: unknown): ClusterError {
+  const text = `the copy beside the volume failed: ${errorMessage(cause)}`;
+  return new ClusterError("FAILED_PRECONDITION", text, { cause });
+}
+
+// Clones the volumes where that takes no space, and checks that the others fit.
+async function makeRoom(parts: readonly InstantPart[]): Promise<void> {
+  let needed = 0;
+  for (const { copy, folder } of parts) {
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    if (await hasReflinks(folder)) {
+      await clone(copy.dataPath, join(folder, dataEntry));
+      continue;
+    }
+    needed += (await diskUsage(copy.dataPath)) || 0;
+    const room = Math.max(0, roomOf(await statfs(folder)));
+    if (needed <= room) continue;
+    throw new ClusterError(
+      "RESOURCE_EXHAUSTED",
+      `the backup needs ${formatBytes(needed)} for a copy beside the volume, but only ${formatBytes(room)} are free: make room, or keep volumes on XFS or Btrfs, where the copy shares their space`,
+    );
+  }
+}
+
+async function hasReflinks(folder: string): Promise<boolean> {
+  const probe = join(folder, "probe");
+  try {
+    await writeFile(probe, "probe");
+    await copyFile(probe, `${probe}-clone`, constants.COPYFILE_FICLONE_FORCE);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+// This only saves space. The first pass compares every file, and mends whatever has failed or changed.
+async function clone(dataPath: string, to: string): Promise<void> {
+  const cp = ["cp", "--archive", "--one-file-system", "--reflink=always", "--", dataPath, to];
+  await tryCommand("setpriv", ["--pdeathsig", "KILL", ...cp], { timeoutMs: cloneTimeoutMs });
+}

@@ -1,0 +1,128 @@
+import { must } from "../../../../base/assert.ts";
+import { errorMessage } from "../../../../base/errors.ts";
+import type { Logger } from "../../../../base/log.ts";
+import type { BackupPhase } from "../../../../gen/skep/BackupPhase.ts";
+import type { BackupReport } from "../../../../gen/skep/BackupReport.ts";
+import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
+import { findProgram } from "../../../../runtime/find-program.ts";
+import type { PartReport, VolumePart } from "../orders/volume-part.ts";
+import { type BackUpDeps, backUp, removeScratch } from "./back-up.ts";
+import { type OrderWithBackup, orderedGroups } from "./ordered-groups.ts";
+
+/** Each report is a write to Raft. */
+const progressEveryMs = 2_000;
+/** A missing restic is looked for at each report, and an installed one only this often. */
+const installedLookMs = 60_000;
+const failureLengthMax = 600;
+
+export interface VolumeBackupsDeps extends BackUpDeps {
+  readonly reportNow: () => void;
+  readonly log: Logger;
+}
+
+interface Job {
+  readonly stop: AbortController;
+  /** By the id of the volume. */
+  readonly orders: Map<string, OrderWithBackup>;
+  /** They are the same, but for their results. */
+  reports: readonly BackupReport[];
+  reportedAtMs: number;
+}
+
+/** Carries out this node's BackupOrders, one group at a time, so that only its copies lie beside the volumes. */
+export class VolumeBackups implements VolumePart {
+  readonly #deps: VolumeBackupsDeps;
+  readonly #jobs = new Map<string, Job>();
+  #queue: Promise<void> = Promise.resolve();
+  #lookAtMs = 0;
+  #hasRestic = true;
+
+  constructor(deps: VolumeBackupsDeps) {
+    this.#deps = deps;
+  }
+
+  async start(): Promise<void> {
+    await this.#lookForRestic();
+    this.#queue = removeScratch(this.#deps.copies).catch((error: unknown) => {
+      this.#deps.log.warn({ err: errorMessage(error) }, "could not remove the copy of a backup");
+    });
+  }
+
+  follow(orders: readonly VolumeOrder[]): void {
+    const groups = orderedGroups(orders);
+    for (const [key, job] of this.#jobs) {
+      if (groups.has(key)) continue;
+      job.stop.abort();
+      this.#jobs.delete(key);
+    }
+    for (const [key, group] of groups) {
+      const job = this.#jobs.get(key) ?? this.#enqueue(key, group);
+      for (const order of group) job.orders.set(order.id, order);
+    }
+  }
+
+  report(): PartReport {
+    if (this.#deps.clock.monotonic() >= this.#lookAtMs) void this.#lookForRestic();
+    const backups = [...this.#jobs.values()].flatMap(({ reports }) => reports);
+    return { backups, missingPrograms: this.#hasRestic ? [] : ["restic"] };
+  }
+
+  async stop(): Promise<void> {
+    this.follow([]);
+    await this.#queue;
+  }
+
+  #enqueue(key: string, group: readonly OrderWithBackup[]): Job {
+    const begun = {
+      phase: "BACKUP_QUEUED",
+      doneBytes: 0,
+      totalBytes: 0,
+      result: null,
+      failure: "",
+    } as const;
+    const reports = group.map(({ backup }) => ({ id: backup.id, ...begun }));
+    const job: Job = { stop: new AbortController(), orders: new Map(), reports, reportedAtMs: 0 };
+    this.#jobs.set(key, job);
+    this.#queue = this.#queue.then(() => this.#run(job, group));
+    return job;
+  }
+
+  async #run(job: Job, group: readonly OrderWithBackup[]): Promise<void> {
+    const { log, reportNow } = this.#deps;
+    const { signal } = job.stop;
+    if (signal.aborted) return;
+    const onProgress = (phase: BackupPhase, done = 0, total = 0) =>
+      this.#progress(job, phase, done, total);
+    const members = group.map((first) => ({
+      volume: first,
+      order: () => (job.orders.get(first.id) ?? first).backup,
+    }));
+    const volume = group.map(({ id }) => id).join();
+    try {
+      const access = must(group[0]?.repository, "the repository of a backup");
+      const results = await backUp({ members, access, onProgress, signal }, this.#deps);
+      job.reports = job.reports.map((one, index) => ({ ...one, result: results[index] ?? null }));
+      const snapshotId = results.map((result) => result.snapshotId).join();
+      log.info({ volume, snapshotId, pauseMs: results[0]?.pauseMs }, "backed up a volume");
+    } catch (error) {
+      if (signal.aborted) return;
+      const failure = errorMessage(error).slice(0, failureLengthMax) || "it failed";
+      job.reports = job.reports.map((one) => ({ ...one, failure }));
+      log.warn({ volume, err: failure }, "could not back up a volume");
+    }
+    reportNow();
+  }
+
+  #progress(job: Job, phase: BackupPhase, doneBytes: number, totalBytes: number): void {
+    const nowMs = this.#deps.clock.monotonic();
+    if (phase === job.reports[0]?.phase && nowMs - job.reportedAtMs < progressEveryMs) return;
+    job.reportedAtMs = nowMs;
+    job.reports = job.reports.map((one) => ({ ...one, phase, doneBytes, totalBytes }));
+    this.#deps.reportNow();
+  }
+
+  async #lookForRestic(): Promise<void> {
+    this.#hasRestic = await findProgram("restic").then(Boolean, () => false);
+    this.#lookAtMs = this.#hasRestic ? this.#deps.clock.monotonic() + installedLookMs : 0;
+  }
+}

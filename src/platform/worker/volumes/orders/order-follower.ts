@@ -1,0 +1,84 @@
+import type { Clock } from "../../../../base/clock.ts";
+import { errorMessage } from "../../../../base/errors.ts";
+import type { Logger } from "../../../../base/log.ts";
+import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
+import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
+import type { Copy } from "../../../../worker/volumes/copies/copy.ts";
+import { type CopyStep, nextCopyStep } from "./next-copy-step.ts";
+
+const retryMs = 5_000;
+
+export interface OrderFollowerDeps {
+  readonly copies: Copies;
+  /** The orders with this name; undefined until the assignments are complete. */
+  readonly ordersOf: (name: string) => readonly VolumeOrder[] | undefined;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Carries out the steps of `nextCopyStep`. Volumes do not wait for each other. */
+export class OrderFollower {
+  readonly #deps: OrderFollowerDeps;
+  readonly #running = new Map<string, Promise<void>>();
+  readonly #failedAtMs = new Map<string, number>();
+
+  constructor(deps: OrderFollowerDeps) {
+    this.#deps = deps;
+  }
+
+  /** Begins the steps that are possible now. */
+  check(): void {
+    const { copies, clock } = this.#deps;
+    for (const [name, atMs] of this.#failedAtMs) {
+      if (clock.monotonic() - atMs >= retryMs) this.#failedAtMs.delete(name);
+    }
+    for (const { name } of copies.all()) {
+      if (this.#running.has(name) || this.#failedAtMs.has(name)) continue;
+      if (this.#nextStep(name) === undefined) continue;
+      this.#running.set(
+        name,
+        this.#follow(name).finally(() => this.#running.delete(name)),
+      );
+    }
+  }
+
+  /** Resolves when the steps that have begun are over. */
+  async idle(): Promise<void> {
+    await Promise.all(this.#running.values());
+  }
+
+  async #follow(name: string): Promise<void> {
+    const { copies, clock, log } = this.#deps;
+    try {
+      while (this.#nextStep(name) !== undefined) {
+        // The step is chosen again inside, because orders and containers may have changed during the wait.
+        await copies.change(name, async () => {
+          const step = this.#nextStep(name);
+          if (step !== undefined) await this.#run(step);
+        });
+      }
+    } catch (error) {
+      this.#failedAtMs.set(name, clock.monotonic());
+      const err = errorMessage(error);
+      log.warn({ volume: name, err }, "could not carry out an order for a volume; will retry");
+    }
+  }
+
+  #nextStep(name: string): CopyStep<Copy> | undefined {
+    const { copies, ordersOf } = this.#deps;
+    const orders = ordersOf(name);
+    return orders && nextCopyStep(orders, copies.named(name), (copy) => copies.isBusy(copy));
+  }
+
+  async #run({ kind, copy }: CopyStep<Copy>): Promise<void> {
+    const { copies, clock, log } = this.#deps;
+    const { folders } = copies;
+    copies.checkReadable(copy.name);
+    if (kind !== "seal" && kind !== "unseal") copies.disk.throwIfSick();
+    if (kind === "activate") await folders.activate(copy);
+    else if (kind === "set aside") await folders.setAside(copy, clock.now());
+    else if (kind === "discard") await folders.discard(copy);
+    else await folders.setSealed(copy, kind === "seal");
+    log.info({ volume: copy.name, copyId: copy.id, step: kind }, "changed a copy of a volume");
+  }
+}

@@ -1,0 +1,230 @@
+import { EventEmitter, once } from "node:events";
+import { statfs } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
+import { pollDelayMs } from "../../../../base/async/poll-delay.ts";
+import { type Clock, sleep } from "../../../../base/clock.ts";
+import { defined } from "../../../../base/defined.ts";
+import { errorMessage } from "../../../../base/errors.ts";
+import type { Logger } from "../../../../base/log.ts";
+import type { VolumeCopy } from "../../../../gen/skep/VolumeCopy.ts";
+import type { VolumeInventory } from "../../../../gen/skep/VolumeInventory.ts";
+import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
+import { isIdle } from "../../../../model/volumes/idle-order.ts";
+import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
+import { isUnderName } from "../../../../worker/volumes/copies/copy.ts";
+import { CopySizes } from "../../../../worker/volumes/copies/copy-sizes.ts";
+import type { Volumes } from "../../../../worker/volumes/volumes.ts";
+import { roomOf } from "../rsync/room.ts";
+import { Generations, isOutdatedBy } from "./generations.ts";
+import { HostPaths } from "./host-paths.ts";
+import { describeCopy, limitCopies, nextFreeBytes } from "./inventory.ts";
+import { OrderFollower } from "./order-follower.ts";
+import type { VolumePart } from "./volume-part.ts";
+
+const lookEveryMs = 2_000;
+/** With more volumes, each is looked at less often. */
+const namesPerLook = 50;
+
+export interface VolumeAgentDeps {
+  readonly volumes: Pick<Volumes, "copies" | "disks" | "homes" | "users">;
+  /** Called when `inventory` has changed. */
+  readonly describeAgain: () => void;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** This node's side of the cluster's volumes: it reports its copies, and follows the leader's orders. */
+export class VolumeAgent {
+  readonly copies: Copies;
+  readonly sizes: CopySizes;
+  readonly hostPaths: HostPaths;
+  readonly #deps: VolumeAgentDeps;
+  readonly #follower: OrderFollower;
+  readonly #generations: Generations;
+  readonly #updates = new EventEmitter().setMaxListeners(0);
+  readonly #stop = new AbortController();
+  #parts: readonly VolumePart[] = [];
+  #orders: readonly VolumeOrder[] | undefined;
+  #ordersByName = new Map<string, VolumeOrder[]>();
+  #inventory: VolumeInventory | null = null;
+  #freeBytes = 0;
+  #hasWarned = false;
+  #isUpdateDue = false;
+  #looks: Promise<void> = Promise.resolve();
+  #unsubscribe: () => void = () => {};
+
+  constructor(deps: VolumeAgentDeps) {
+    this.#deps = deps;
+    this.copies = deps.volumes.copies;
+    this.hostPaths = new HostPaths(deps.clock, deps.volumes.disks, () => this.reportNow());
+    const ordersOf = (name: string) => this.ordersOf(name);
+    this.#follower = new OrderFollower({ ...deps, copies: this.copies, ordersOf });
+    this.sizes = new CopySizes(deps.clock);
+    const fingerprintOf = (id: string) => this.sizes.fingerprintOf(id);
+    this.#generations = new Generations({ ...deps, copies: this.copies, ordersOf, fingerprintOf });
+  }
+
+  /** When this resolves, `inventory` is complete except for the sizes. */
+  async start(parts: readonly VolumePart[]): Promise<void> {
+    await this.#generations.open();
+    this.#parts = parts;
+    for (const part of parts) await part.start?.();
+    this.#unsubscribe = this.copies.onChange(() => this.reportNow());
+    await this.#look(await this.copies.names());
+    this.#looks = this.#lookRegularly();
+  }
+
+  async stop(): Promise<void> {
+    if (this.#stop.signal.aborted) return;
+    this.#stop.abort();
+    this.#orders = undefined;
+    this.#unsubscribe();
+    await Promise.all(this.#parts.map((part) => part.stop()));
+    await this.#looks;
+    await this.#follower.idle();
+  }
+
+  inventory(): VolumeInventory | null {
+    return this.#inventory;
+  }
+
+  /** All orders; undefined until the assignments are complete. */
+  orders(): readonly VolumeOrder[] | undefined {
+    return this.#orders;
+  }
+
+  /** The orders for the volumes with this name; undefined until the assignments are complete. */
+  ordersOf(name: string): readonly VolumeOrder[] | undefined {
+    return this.#orders && (this.#ordersByName.get(name) ?? []);
+  }
+
+  /** Takes the orders of complete assignments. */
+  follow(all: readonly VolumeOrder[]): void {
+    if (this.#stop.signal.aborted) return;
+    const orders = all.filter((order) => !(order.homeElsewhere && isIdle(order)));
+    this.#orders = orders;
+    this.#ordersByName = new Map();
+    for (const order of orders) {
+      this.#ordersByName.set(order.name, [...(this.ordersOf(order.name) ?? []), order]);
+    }
+    void this.#deps.volumes.homes.follow(all);
+    // A backup may have been ordered before the leader learnt that the copy is outdated.
+    const valid = orders.map((order) =>
+      isOutdatedBy(order, this.copies.underName(order.name)) ? { ...order, backup: null } : order,
+    );
+    for (const part of this.#parts) part.follow(valid);
+    this.reportNow();
+  }
+
+  /** Sends the inventory to the leader without waiting for the next look, if it has changed. */
+  reportNow(): void {
+    if (this.#isUpdateDue) return;
+    this.#isUpdateDue = true;
+    setImmediate(() => {
+      this.#isUpdateDue = false;
+      this.#update();
+    });
+  }
+
+  /** Resolves once the condition holds. It is checked when orders, copies or containers change, and at each look. */
+  async until(condition: () => boolean, signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    while (!condition()) {
+      await once(this.#updates, "update", { signal }).catch(() => signal.throwIfAborted());
+    }
+  }
+
+  /** Whether nothing can write to the copy: it is sealed, no container runs with it, and no upload. */
+  isQuiet(copyId: string): boolean {
+    const isSealed = this.copies.find(copyId)?.isSealed === true;
+    return (
+      isSealed && !this.copies.isWritten(copyId) && this.copies.runningWith(copyId).length === 0
+    );
+  }
+
+  async #lookRegularly(): Promise<void> {
+    const { clock, log } = this.#deps;
+    let names: string[] = [];
+    while (!this.#stop.signal.aborted) {
+      try {
+        await sleep(clock, pollDelayMs(clock, lookEveryMs), this.#stop.signal);
+        if (names.length === 0) names = await this.copies.names();
+        await this.#look(names.splice(0, namesPerLook));
+      } catch (error) {
+        if (this.#stop.signal.aborted) return;
+        log.warn({ err: errorMessage(error) }, "could not look at the volumes");
+      }
+    }
+  }
+
+  async #look(names: readonly string[]): Promise<void> {
+    this.hostPaths.lookIfDue();
+    await this.copies.look(names);
+    await this.#generations.advance();
+    await this.copies.disk.unlessSick(() => this.#deps.volumes.homes.saved()).catch(() => {});
+    const space = await statfs(this.copies.root).catch(() => undefined);
+    if (space) this.#freeBytes = nextFreeBytes(this.#freeBytes, Math.max(0, roomOf(space)));
+    let mounted: Set<string> | undefined;
+    this.sizes.measureDue(this.copies.all(), {
+      usedBytes: space ? (space.blocks - space.bfree) * space.bsize : Number.NaN,
+      freeBytes: space ? space.bavail * space.bsize : Number.NaN,
+      isUrgent: (name) => this.#ordersByName.has(name),
+      isMounted: (name) => {
+        mounted ??= new Set(
+          this.#deps.volumes.users.all().flatMap((one) => (one.isActive ? one.volumes : [])),
+        );
+        return mounted.has(name);
+      },
+    });
+    this.#update();
+  }
+
+  #update(): void {
+    if (this.#stop.signal.aborted) return;
+    this.#follower.check();
+    const reports = this.#parts.map((part) => part.report());
+    const inventory: VolumeInventory = {
+      copies: this.#describeCopies(),
+      removedCopyIds: [...this.copies.removedIds],
+      hostPaths: this.hostPaths.answers,
+      freeBytes: this.#freeBytes,
+      address: reports.find(({ address }) => address)?.address ?? "",
+      missingPrograms: [...new Set(reports.flatMap((report) => report.missingPrograms ?? []))],
+      transfers: reports.flatMap((report) => report.transfers ?? []),
+      backups: reports.flatMap((report) => report.backups ?? []),
+      ...defined({ verified: reports.find(({ verified }) => verified)?.verified }),
+    };
+    if (!isDeepStrictEqual(inventory, this.#inventory)) {
+      this.#inventory = structuredClone(inventory); // A part may change its reports in place.
+      this.#deps.describeAgain();
+    }
+    this.#updates.emit("update");
+  }
+
+  #describeCopies(): VolumeCopy[] {
+    const { volumes, log } = this.#deps;
+    const ordered = new Set([...this.#ordersByName.keys(), ...volumes.homes.names()]);
+    // A kept volume without data is nothing that a task must stay with.
+    const copies = this.copies.all().filter((one) => !one.isUntouched || ordered.has(one.name));
+    if (copies.length === 0) return [];
+    const standalone = new Map<string, string[]>();
+    const mounted = new Set<string>();
+    for (const { volumes: names, standaloneName, isActive } of volumes.users.all()) {
+      for (const name of new Set(names)) {
+        if (isActive) mounted.add(name);
+        if (standaloneName) standalone.set(name, [...(standalone.get(name) ?? []), standaloneName]);
+      }
+    }
+    const described = copies.map((copy) => {
+      const containers = isUnderName(copy) ? (standalone.get(copy.name) ?? []) : [];
+      return describeCopy(copy, this.sizes.of(copy.id), containers);
+    });
+    const reported = limitCopies(described, { ordered, mounted });
+    if (reported.length < copies.length && !this.#hasWarned) {
+      this.#hasWarned = true;
+      const counts = { volumes: copies.length, reported: reported.length };
+      log.warn(counts, "the managers do not learn of the oldest unused volumes; remove some");
+    }
+    return reported;
+  }
+}

@@ -1,0 +1,180 @@
+import type { Clock } from "../../../base/clock.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import type { Logger } from "../../../base/log.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import { isGuestOf } from "../../../model/volumes/guest-task.ts";
+import type { MountSpec } from "../../../runtime/container-spec.ts";
+import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
+import { type PlannedVolume, planMounts } from "../../../worker/volumes/plan-mounts.ts";
+import type { Volumes } from "../../../worker/volumes/volumes.ts";
+import { judgeUse, type Objection } from "./orders/judge-use.ts";
+import type { VolumeAgent } from "./orders/volume-agent.ts";
+
+/** How long a task waits for the right copy, which an order may be about to put in place. */
+const patienceMs = 10_000;
+
+/** A task of this node, as far as it concerns the volumes of others. */
+export interface NeighbourTask {
+  readonly task: Task;
+  /** Whether it is being stopped or removed, or is about to be. */
+  readonly isStopping: boolean;
+}
+
+export interface TaskVolumesDeps {
+  readonly volumes: Volumes;
+  readonly agent: Pick<VolumeAgent, "ordersOf" | "until">;
+  readonly tasks: () => readonly NeighbourTask[];
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Gives tasks their volumes: only the valid copy, and only once the task before them has stopped writing to it. */
+export class TaskVolumes {
+  readonly #deps: TaskVolumesDeps;
+  /** The prepared containers whose volumes need no filling at their start. */
+  readonly #filled = new Set<string>();
+
+  constructor(deps: TaskVolumesDeps) {
+    this.#deps = deps;
+  }
+
+  /** See `Volumes.prepare`. Throws FAILED_PRECONDITION if this node lacks the valid copy of a volume. */
+  async prepare(request: PrepareMounts, task: Task, signal: AbortSignal): Promise<MountSpec[]> {
+    const mounts = this.#localVolumes(request);
+    await this.#untilNoObjection(task, mounts, signal, () => this.#judge(task, mounts));
+    let isFilled = true;
+    const admit = (name: string) => {
+      const mount = mounts.filter((one) => one.name === name);
+      const objection = this.#judge(task, mount);
+      if (objection !== undefined) throw new ClusterError("ABORTED", objection.reason);
+      // The image's files and owners must not appear under a predecessor, which may yet stay after a failed update.
+      const mayFill = !this.#runningWith(mount, task).some(
+        (other) => other.isStopping || other.task.serviceId === task.serviceId,
+      );
+      isFilled &&= mayFill;
+      return { mayFill };
+    };
+    // The mounts of the request are those of the spec, with their templates filled in.
+    const appliedVolumes = (task.spec?.container?.mounts ?? []).flatMap(({ source }, index) =>
+      task.appliedVolumes?.sources.includes(source) ? (request.mounts[index]?.source ?? []) : [],
+    );
+    const specs = await this.#deps.volumes.prepare({ ...request, admit, appliedVolumes });
+    if (isFilled) this.#filled.add(request.containerId);
+    return specs;
+  }
+
+  /** Resolves when the task's prepared container may be started, which it counts as from then on. Throws like `prepare`. */
+  async beforeStart(request: PrepareMounts, task: Task, signal: AbortSignal): Promise<void> {
+    const { volumes } = this.#deps;
+    const mounts = this.#localVolumes(request);
+    if (mounts.length === 0) return;
+    const judge = () => this.#judge(task, mounts) ?? this.#otherWriter(task, mounts);
+    // No await lies between the last check and the mark, so a seal either is seen here, or sees this container.
+    do await this.#untilNoObjection(task, mounts, signal, judge);
+    while (judge() !== undefined);
+    volumes.users.markStarted(request.containerId);
+    if (!this.#filled.has(request.containerId)) await volumes.fill(request, mounts);
+  }
+
+  /** Whether the task may run again with the mounts that it still has, although no leader can confirm that. */
+  mayRestart(task: Task, mounts: readonly MountSpec[]): boolean {
+    const { agent, volumes } = this.#deps;
+    const service = task.serviceAnnotations?.name ?? "";
+    return mounts.every(({ volume: name, readOnly, isManaged }) => {
+      if (name === undefined || readOnly) return true;
+      // A replacement on another node may be writing to a plugin's volume or a device by now.
+      if (!isManaged) return false;
+      const [orders, copy] = [agent.ordersOf(name) ?? [], volumes.copies.underName(name)];
+      return judgeUse({ name, service, orders, copy }) === undefined;
+    });
+  }
+
+  /** Counts a container that is restarted as a writer. */
+  markStarted(containerId: string): void {
+    this.#deps.volumes.users.markStarted(containerId);
+  }
+
+  /** See `Volumes.abandon`. */
+  async abandon(containerId: string): Promise<void> {
+    await this.#deps.volumes.abandon(containerId);
+  }
+
+  /** See `Volumes.release`. */
+  async release(containerId: string): Promise<void> {
+    this.#filled.delete(containerId);
+    await this.#deps.volumes.release(containerId);
+  }
+
+  // The mounts of named volumes whose data lies, or would lie, in a folder of this node.
+  #localVolumes(request: PrepareMounts): PlannedVolume[] {
+    return planMounts(request).flatMap((mount) => {
+      if (mount.kind !== "volume" || mount.isAnonymous) return [];
+      const { name, driver, driverOptions } = mount;
+      const isLocal = ["", "local"].includes(driver) && driverOptions["device"] === undefined;
+      const isActive = this.#deps.volumes.copies.underName(name)?.state === "COPY_ACTIVE";
+      return isLocal || isActive ? mount : [];
+    });
+  }
+
+  #judge(task: Task, mounts: readonly PlannedVolume[]): Objection | undefined {
+    const { agent, volumes } = this.#deps;
+    const service = task.serviceAnnotations?.name ?? "";
+    const objections = mounts.flatMap(({ name }) => {
+      const copy = volumes.copies.underName(name);
+      return judgeUse({ name, service, orders: agent.ordersOf(name), copy }) ?? [];
+    });
+    return objections.find(({ passes }) => !passes) ?? objections[0];
+  }
+
+  #otherWriter(task: Task, mounts: readonly PlannedVolume[]): Objection | undefined {
+    const { copies, users } = this.#deps.volumes;
+    for (const mount of mounts) {
+      const { name, readOnly } = mount;
+      if (readOnly || copies.underName(name)?.state !== "COPY_ACTIVE") continue;
+      const writers = users.of(name).filter((user) => user.writable?.includes(name));
+      const other = this.#runningWith([mount], task).find(
+        ({ task: one, isStopping }) =>
+          isStopping &&
+          !isGuestOf(one, task, name) &&
+          writers.some(({ containerId }) => containerId === containerIdOf(one.id)),
+      );
+      if (other === undefined) continue;
+      return { reason: `volume ${name}: task ${other.task.id} is still stopping`, passes: true };
+    }
+    return undefined;
+  }
+
+  // The other tasks whose programs run with one of the volumes.
+  #runningWith(mounts: readonly PlannedVolume[], task: Task): NeighbourTask[] {
+    const ids = new Set(mounts.flatMap(({ name }) => this.#deps.volumes.users.runningWith(name)));
+    if (ids.size === 0) return [];
+    const others = this.#deps.tasks().filter((other) => other.task.id !== task.id);
+    return others.filter((other) => ids.has(containerIdOf(other.task.id)));
+  }
+
+  async #untilNoObjection(
+    task: Task,
+    mounts: readonly PlannedVolume[],
+    signal: AbortSignal,
+    judge: () => Objection | undefined,
+  ): Promise<void> {
+    const { volumes, agent, clock, log } = this.#deps;
+    if (mounts.length === 0) return;
+    await volumes.copies.look(mounts.map(({ name }) => name));
+    let logged = "";
+    let refusedSinceMs: number | undefined;
+    await agent.until(() => {
+      const objection = judge();
+      if (objection === undefined) return true;
+      const { reason, passes } = objection;
+      if (reason !== logged) log.info({ taskId: task.id, reason }, "a task waits for a volume");
+      logged = reason;
+      refusedSinceMs = passes ? undefined : (refusedSinceMs ?? clock.monotonic());
+      if (refusedSinceMs === undefined || clock.monotonic() - refusedSinceMs < patienceMs) {
+        return false;
+      }
+      throw new ClusterError("FAILED_PRECONDITION", reason);
+    }, signal);
+  }
+}

@@ -1,0 +1,60 @@
+import type { Clock, Timer } from "../../../../base/clock.ts";
+import { errorMessage } from "../../../../base/errors.ts";
+import type { Logger } from "../../../../base/log.ts";
+import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
+import { containerIdOf } from "../../../../model/task-name.ts";
+import type { ContainerRuntime } from "../../../../runtime/container-runtime.ts";
+import type { PartReport, VolumePart } from "../orders/volume-part.ts";
+
+/** The default drain and grace periods together. */
+const patienceMs = 15_000;
+
+export interface EvictionsDeps {
+  readonly runtime: Pick<ContainerRuntime, "kill">;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Kills the guests of a volume whose long grace period would keep its owner down during a transfer. */
+export class Evictions implements VolumePart {
+  readonly #deps: EvictionsDeps;
+  readonly #timers = new Map<string, Timer>();
+
+  constructor(deps: EvictionsDeps) {
+    this.#deps = deps;
+  }
+
+  follow(orders: readonly VolumeOrder[]): void {
+    const ids = new Set(orders.flatMap(({ eviction }) => eviction?.taskIds ?? []));
+    for (const [id, timer] of this.#timers) {
+      if (ids.has(id)) continue;
+      timer.cancel();
+      this.#timers.delete(id);
+    }
+    for (const id of ids) {
+      if (this.#timers.has(id)) continue;
+      this.#timers.set(
+        id,
+        this.#deps.clock.setTimer(patienceMs, () => void this.#kill(id)),
+      );
+    }
+  }
+
+  report(): PartReport {
+    return {};
+  }
+
+  async stop(): Promise<void> {
+    this.follow([]);
+  }
+
+  async #kill(taskId: string): Promise<void> {
+    const { runtime, log } = this.#deps;
+    try {
+      await runtime.kill(containerIdOf(taskId), "SIGKILL");
+      log.warn({ taskId }, "killed a guest that held up the transfer of a volume");
+    } catch (error) {
+      log.debug({ taskId, err: errorMessage(error) }, "did not kill a guest of a volume");
+    }
+  }
+}

@@ -1,0 +1,37 @@
+import { backoffMs } from "../../../../base/async/backoff.ts";
+import { type Clock, sleep } from "../../../../base/clock.ts";
+import { isClusterError } from "../../../../base/errors.ts";
+import type { TransferStage } from "../../../../gen/skep/TransferStage.ts";
+
+/** How long another node may be out of reach. In the final stage a service waits. */
+const patienceMs = { STAGE_COPYING: 45_000, STAGE_FINAL: 12_000 };
+/** The pause before another attempt doubles. The first is short, because the source's order may be on its way. */
+const retries = { initialMs: 50, maxMs: 1_000 };
+
+export interface Patience {
+  readonly stage: TransferStage;
+  readonly signal: AbortSignal;
+  readonly clock: Clock;
+}
+
+/** Repeats `work` while it fails with UNAVAILABLE or ABORTED, for as long as the stage allows. */
+export async function patiently<T>(
+  { stage, signal, clock }: Patience,
+  work: () => Promise<T>,
+): Promise<T> {
+  const limitMs = patienceMs[stage];
+  let failingSinceMs: number | undefined;
+  for (let tries = 1; ; tries += 1) {
+    const startMs = clock.monotonic();
+    try {
+      return await work();
+    } catch (error) {
+      if (signal.aborted || !isClusterError(error, "UNAVAILABLE", "ABORTED")) throw error;
+      const nowMs = clock.monotonic();
+      // An attempt that has lasted long had reached the other node.
+      if (failingSinceMs === undefined || nowMs - startMs > limitMs) failingSinceMs = nowMs;
+      if (nowMs - failingSinceMs > limitMs) throw error;
+      await sleep(clock, backoffMs(retries, tries), signal);
+    }
+  }
+}

@@ -1,0 +1,67 @@
+import { withDeadline } from "../../../../base/async/deadline.ts";
+import { type Clock, sleep } from "../../../../base/clock.ts";
+import { syncFileSystemOf } from "../../../../base/kernel/sync-file-system.ts";
+import type { Random } from "../../../../base/random.ts";
+import type { DescribeCopyResponse } from "../../../../gen/skep/DescribeCopyResponse.ts";
+import type { ChannelPool } from "../../../../rpc/channel-pool.ts";
+import type { TaskImages } from "../../images/task-images.ts";
+import { copyWhileLive } from "../rsync/live-passes.ts";
+import { runPass } from "../rsync/pass.ts";
+import type { Filling } from "./filling.ts";
+import { patiently } from "./patiently.ts";
+import { describeRemote, remoteSender, sourceOf } from "./remote-sender.ts";
+
+/** The pause between passes while the move waits for another volume or for a job. */
+const keepUpMs = 15_000;
+const syncMsMax = 60_000;
+
+export interface ReceiveMoveDeps {
+  readonly taskImages: Pick<TaskImages, "obtain">;
+  /** Opens the connection of one stage. */
+  readonly openPeers: () => Pick<ChannelPool, "unary" | "serverStream" | "upload" | "stop">;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** The labels and the time of creation that the volume has on its source. */
+export async function recordOfSource(
+  { order, receive, signal }: Pick<Filling, "order" | "receive" | "signal">,
+  { openPeers, clock }: ReceiveMoveDeps,
+): Promise<DescribeCopyResponse> {
+  const peers = openPeers();
+  const describe = () => describeRemote(sourceOf(order, receive), peers, signal);
+  return await patiently({ stage: receive.stage, signal, clock }, describe).finally(() =>
+    peers.stop(),
+  );
+}
+
+/** Carries out one stage of a move. The first calls `onReady`, and goes on until it is aborted. */
+export async function receiveMove(
+  { order, receive, folder, workFolder, onProgress, signal }: Filling,
+  onReady: () => void,
+  deps: ReceiveMoveDeps,
+): Promise<void> {
+  const { clock, random } = deps;
+  const patience = { stage: receive.stage, signal, clock };
+  const peers = deps.openPeers();
+  const from = remoteSender(sourceOf(order, receive), { peers, clock, random });
+  const pass = { from, to: folder, workFolder, onProgress, signal, clock };
+  // What the first stage has written to disk need not be written while the service waits.
+  const sync = () => syncFileSystemOf(folder);
+  try {
+    if (receive.stage === "STAGE_FINAL") {
+      await patiently(patience, () => runPass({ ...pass, isLive: false }));
+      return await withDeadline(clock, syncMsMax, "writing the copy to disk", sync());
+    }
+    for (const { reference, registryAuth } of receive.images) {
+      await patiently(patience, () => deps.taskImages.obtain(reference, registryAuth, signal));
+    }
+    for (;;) {
+      await patiently(patience, () => copyWhileLive(pass, sync));
+      onReady();
+      await sleep(clock, keepUpMs, signal);
+    }
+  } finally {
+    peers.stop();
+  }
+}

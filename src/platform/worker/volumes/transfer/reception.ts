@@ -1,0 +1,141 @@
+import { rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { ClusterError, errorMessage } from "../../../../base/errors.ts";
+import type { Logger } from "../../../../base/log.ts";
+import type { ReceiveOrder } from "../../../../gen/skep/ReceiveOrder.ts";
+import type { TransferReport } from "../../../../gen/skep/TransferReport.ts";
+import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
+import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
+import type { FillFromSnapshot } from "./fill-from-snapshot.ts";
+import type { Filling } from "./filling.ts";
+import { type ReceiveMoveDeps, receiveMove, recordOfSource } from "./receive-move.ts";
+import { receiveSnapshot } from "./receive-snapshot.ts";
+
+/** The rest of a longer reason is cut off, because it is stored in Raft. */
+const failureLengthMax = 500;
+const progressEveryMs = 2_000;
+
+export interface ReceptionDeps extends ReceiveMoveDeps {
+  readonly agent: {
+    readonly copies: Pick<Copies, "find" | "createIncoming" | "complete" | "hold">;
+    reportNow(): void;
+  };
+  readonly fillFromSnapshot?: FillFromSnapshot;
+  readonly log: Logger;
+}
+
+/** Fills the copy of one ReceiveOrder. A failure is final: the leader undoes the transfer, and may begin another. */
+export class Reception {
+  readonly #deps: ReceptionDeps;
+  #report: TransferReport;
+  #progressAtMs = -Infinity;
+  #purpose: unknown;
+  #stop = new AbortController();
+  #running: Promise<void> = Promise.resolve();
+
+  constructor({ transferId, copyId, stage }: ReceiveOrder, deps: ReceptionDeps) {
+    this.#deps = deps;
+    const progress = { copiedBytes: 0, totalBytes: 0 };
+    this.#report = { transferId, copyId, stage, isDone: false, ...progress, failure: "" };
+  }
+
+  get report(): TransferReport {
+    return this.#report;
+  }
+
+  /** Begins the work, or begins it again if the order now asks for something else. */
+  follow(order: VolumeOrder, receive: ReceiveOrder): void {
+    const { kind, stage, fromAddress, images } = receive;
+    const purpose = kind === "TRANSFER_MOVE" ? [stage, fromAddress, images] : kind;
+    if (this.#report.failure !== "" || isDeepStrictEqual(purpose, this.#purpose)) return;
+    this.#purpose = purpose;
+    const stopped = this.stop();
+    this.#stop = new AbortController();
+    const { signal } = this.#stop;
+    this.#change({ stage, isDone: false });
+    this.#running = stopped.then(() =>
+      this.#receive(order, receive, signal).catch((error: unknown) => {
+        if (!signal.aborted) this.#fail(order, error);
+      }),
+    );
+  }
+
+  /** Resolves when nothing writes to the copy any more. */
+  stop(): Promise<void> {
+    this.#stop.abort();
+    return this.#running;
+  }
+
+  async #receive(order: VolumeOrder, receive: ReceiveOrder, signal: AbortSignal): Promise<void> {
+    const { copies } = this.#deps.agent;
+    const { copyId: id } = receive;
+    signal.throwIfAborted();
+    const release = copies.hold(id);
+    try {
+      const isNewMove = receive.kind === "TRANSFER_MOVE" && copies.find(id) === undefined;
+      const record = isNewMove
+        ? await recordOfSource({ order, receive, signal }, this.#deps)
+        : undefined;
+      const labels = record?.labels ?? receive.labels;
+      const { state, dataPath } = await copies.createIncoming({
+        ...record,
+        id,
+        name: order.name,
+        labels,
+      });
+      // A copy in another state was completed before the daemon restarted.
+      if (state === "COPY_INCOMING") {
+        const workFolder = join(dirname(dataPath), "transfer");
+        const onProgress = (done: number, total: number) => this.#progress(done, total);
+        await this.#fill({ order, receive, folder: dataPath, workFolder, onProgress, signal });
+        signal.throwIfAborted();
+        await rm(workFolder, { recursive: true, force: true });
+        await copies.complete(id);
+      }
+      this.#done(signal);
+    } finally {
+      release();
+    }
+  }
+
+  async #fill(filling: Filling): Promise<void> {
+    const { fillFromSnapshot, clock } = this.#deps;
+    const { kind } = filling.receive;
+    if (kind === "TRANSFER_MOVE") {
+      await receiveMove(filling, () => this.#done(filling.signal), this.#deps);
+    } else if (kind === "TRANSFER_RESTORE" && fillFromSnapshot !== undefined) {
+      await receiveSnapshot(filling, fillFromSnapshot, clock);
+    } else if (kind !== "TRANSFER_EMPTY") {
+      throw new ClusterError("UNIMPLEMENTED", "its version does not know this kind of transfer");
+    }
+  }
+
+  // Later passes copy little, and would make the numbers start again. So they show only what is left of the whole.
+  #progress(doneBytes: number, passBytes: number): void {
+    const nowMs = this.#deps.clock.monotonic();
+    const totalBytes = Math.max(this.#report.totalBytes, passBytes);
+    const isDue = nowMs - this.#progressAtMs >= progressEveryMs;
+    if (this.#report.isDone || (!isDue && totalBytes === this.#report.totalBytes)) return;
+    this.#progressAtMs = nowMs;
+    const copiedBytes = totalBytes - (passBytes - doneBytes);
+    this.#report = { ...this.#report, copiedBytes, totalBytes };
+  }
+
+  #done(signal: AbortSignal): void {
+    if (!signal.aborted) this.#change({ isDone: true, copiedBytes: this.#report.totalBytes });
+  }
+
+  #fail({ name }: VolumeOrder, error: unknown): void {
+    const err = errorMessage(error) || "it failed without a reason";
+    this.#deps.log.warn({ volume: name, err }, "could not receive a volume");
+    const isFull = /no space left|ENOSPC/i.test(err);
+    const failure = isFull ? "the disk is full" : err.slice(0, failureLengthMax);
+    this.#change({ isDone: false, failure });
+  }
+
+  #change(fields: Partial<TransferReport>): void {
+    this.#report = { ...this.#report, ...fields };
+    this.#deps.agent.reportNow();
+  }
+}

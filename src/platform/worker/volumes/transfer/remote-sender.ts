@@ -1,0 +1,115 @@
+import { anySignal } from "../../../../base/async/any-signal.ts";
+import { withDeadline } from "../../../../base/async/deadline.ts";
+import type { Clock } from "../../../../base/clock.ts";
+import { ClusterError, errorMessage, isClusterError } from "../../../../base/errors.ts";
+import { newId } from "../../../../base/ids.ts";
+import type { Random } from "../../../../base/random.ts";
+import type { DescribeCopyResponse } from "../../../../gen/skep/DescribeCopyResponse.ts";
+import type { ReceiveOrder } from "../../../../gen/skep/ReceiveOrder.ts";
+import type { SenderAnswer } from "../../../../gen/skep/SenderAnswer.ts";
+import type { SendVolumeRequest } from "../../../../gen/skep/SendVolumeRequest.ts";
+import type { VolumeChunk } from "../../../../gen/skep/VolumeChunk.ts";
+import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
+import type { ChannelPool } from "../../../../rpc/channel-pool.ts";
+import type { Sender, SendRequest } from "../rsync/sender.ts";
+
+const acceptMs = 5_000;
+/** A worker's request may have 64 KiB. */
+const answerBytesMax = 60 * 1024;
+
+export interface RemoteSource {
+  readonly address: string;
+  readonly volumeId: string;
+  readonly transferId: string;
+}
+
+export interface RemoteSenderDeps {
+  readonly peers: Pick<ChannelPool, "serverStream" | "upload">;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+export function sourceOf({ id }: VolumeOrder, receive: ReceiveOrder): RemoteSource {
+  return { address: receive.fromAddress, volumeId: id, transferId: receive.transferId };
+}
+
+/** Asks the source for the record of its copy. Throws like `remoteSender`. */
+export async function describeRemote(
+  { address, ...request }: RemoteSource,
+  peers: Pick<ChannelPool, "unary">,
+  signal: AbortSignal,
+): Promise<DescribeCopyResponse> {
+  try {
+    checkAddress(address);
+    const options = { signal, timeoutMs: acceptMs };
+    return await peers.unary(address, "VolumeSource", "DescribeCopy", request, options);
+  } catch (cause) {
+    throw sourceError(cause);
+  }
+}
+
+/** The source of a move. Its errors are UNAVAILABLE if another attempt may succeed. */
+export function remoteSender(source: RemoteSource, deps: RemoteSenderDeps): Sender {
+  return {
+    isRemote: true,
+    async send(request) {
+      const ended = new AbortController();
+      try {
+        await call(source, { ...request, signal: anySignal(request.signal, ended.signal) }, deps);
+      } catch (cause) {
+        request.signal.throwIfAborted();
+        throw sourceError(cause);
+      } finally {
+        ended.abort();
+      }
+    },
+  };
+}
+
+async function call(
+  { address, volumeId, transferId }: RemoteSource,
+  { step, isLive, input, write, signal }: SendRequest,
+  { peers, clock, random }: RemoteSenderDeps,
+): Promise<void> {
+  checkAddress(address);
+  const callId = newId(random);
+  const chunks = peers.serverStream<SendVolumeRequest, VolumeChunk>(
+    address,
+    "VolumeSource",
+    "SendVolume",
+    {
+      volumeId,
+      transferId,
+      callId,
+      step: step === "list" ? "SEND_LIST" : "SEND_RSYNC",
+      isLast: !isLive,
+    },
+    { signal },
+  );
+  await withDeadline(clock, acceptMs, `the answer of ${address}`, chunks.next());
+  const answer = async () => {
+    const upload = peers.upload<SenderAnswer, object>(address, "VolumeSource", "AnswerSender", {
+      signal,
+    });
+    for await (const bytes of input) {
+      for (let at = 0; at < bytes.length; at += answerBytesMax) {
+        await upload.write({ callId, data: bytes.subarray(at, at + answerBytesMax) });
+      }
+    }
+    upload.end();
+  };
+  // If the answers break off, the source ends the other call with the reason.
+  if (step === "rsync") answer().catch(() => {});
+  for await (const { data } of chunks) await write(data);
+}
+
+function checkAddress(address: string): void {
+  if (address === "") throw new ClusterError("UNAVAILABLE", "it does not listen");
+}
+
+function sourceError(cause: unknown): ClusterError {
+  const reason = errorMessage(cause);
+  return isClusterError(cause, "FAILED_PRECONDITION")
+    ? new ClusterError(cause.code, `the source cannot send the volume: ${reason}`, { cause })
+    : new ClusterError("UNAVAILABLE", `the source cannot be reached: ${reason}`, { cause });
+}

@@ -1,0 +1,186 @@
+import { PassThrough } from "node:stream";
+import { must } from "../../../../base/assert.ts";
+import { anySignal } from "../../../../base/async/any-signal.ts";
+import { untilAborted } from "../../../../base/async/deadline.ts";
+import { type Clock, sleep } from "../../../../base/clock.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import type { DescribeCopyRequest } from "../../../../gen/skep/DescribeCopyRequest.ts";
+import type { DescribeCopyResponse } from "../../../../gen/skep/DescribeCopyResponse.ts";
+import type { SenderAnswer } from "../../../../gen/skep/SenderAnswer.ts";
+import type { SendOrder } from "../../../../gen/skep/SendOrder.ts";
+import type { SendVolumeRequest } from "../../../../gen/skep/SendVolumeRequest.ts";
+import type { VolumeChunk } from "../../../../gen/skep/VolumeChunk.ts";
+import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
+import type { VolumeSourceHandlers } from "../../../../gen/skep/VolumeSource.ts";
+import type { ServiceHandlers } from "../../../../rpc/api.ts";
+import type { CallContext, MessageSink } from "../../../../rpc/call.ts";
+import type { RoleRule } from "../../../../rpc/roles.ts";
+import type { Copy } from "../../../../worker/volumes/copies/copy.ts";
+import type { VolumeAgent } from "../orders/volume-agent.ts";
+import { folderSender } from "../rsync/sender.ts";
+import { writeTo } from "../rsync/write-to.ts";
+
+const signOfLifeMs = 1_000;
+const noData = Buffer.alloc(0);
+
+export const volumeSourceRoles = {
+  DescribeCopy: "worker",
+  SendVolume: "worker",
+  AnswerSender: "worker",
+} as const satisfies Record<string, RoleRule>;
+
+/** Handles the VolumeSource service. `source` returns undefined while the node starts. */
+export function volumeSourceHandlers(
+  source: () => VolumeSource | undefined,
+): ServiceHandlers<VolumeSourceHandlers> {
+  const started = () => {
+    const current = source();
+    if (current === undefined) throw new ClusterError("UNAVAILABLE", "the node is still starting");
+    return current;
+  };
+  return {
+    describeCopy: async (request, context) => started().describe(request, context),
+    sendVolume: async (request, context, stream) => started().send(request, context, stream),
+    answerSender: async (answers, context) => started().answer(answers, context),
+  };
+}
+
+/** Pure: the order that lets this node read the volume; undefined if there is none. */
+export function sendOrderFor(
+  orders: readonly VolumeOrder[],
+  nodeId: string,
+  { volumeId, transferId }: DescribeCopyRequest,
+): SendOrder | undefined {
+  const send = orders.find(({ id }) => id === volumeId)?.send;
+  return send?.transferId === transferId && send.toNodeId === nodeId ? send : undefined;
+}
+
+interface Call {
+  readonly nodeId: string;
+  readonly request: SendVolumeRequest;
+  readonly input: PassThrough;
+  readonly stop: AbortController;
+}
+
+/** Sends this node's copies to the targets of their moves. */
+export class VolumeSource {
+  readonly #agent: VolumeAgent;
+  readonly #clock: Clock;
+  /** By the id of the volume. A new call ends the one before it, whose caller has given up. */
+  readonly #calls = new Map<string, Call>();
+
+  constructor(agent: VolumeAgent, clock: Clock) {
+    this.#agent = agent;
+    this.#clock = clock;
+  }
+
+  /** Ends the calls that these orders do not allow. */
+  follow(orders: readonly VolumeOrder[]): void {
+    for (const { nodeId, request, stop } of this.#calls.values()) {
+      if (sendOrderFor(orders, nodeId, request) !== undefined) continue;
+      stop.abort(new ClusterError("ABORTED", "it has stopped sending"));
+    }
+  }
+
+  describe(request: DescribeCopyRequest, context: CallContext): DescribeCopyResponse {
+    const { labels, sinceMs } = this.#activeCopy(this.#orderFor(request, context).copyId);
+    return { labels, createdAtMs: sinceMs };
+  }
+
+  async send(
+    request: SendVolumeRequest,
+    context: CallContext,
+    stream: MessageSink<VolumeChunk>,
+  ): Promise<void> {
+    const order = this.#orderFor(request, context);
+    if (request.isLast && order.stage !== "STAGE_FINAL") {
+      throw new ClusterError("UNAVAILABLE", "it has no order for the last pass");
+    }
+    const nodeId = order.toNodeId;
+    const call = { nodeId, request, input: new PassThrough(), stop: new AbortController() };
+    this.#calls.get(request.volumeId)?.stop.abort(new ClusterError("ABORTED", "a newer call came"));
+    this.#calls.set(request.volumeId, call);
+    const release = this.#agent.copies.hold(order.copyId);
+    try {
+      await this.#sendCopy(order.copyId, call, stream, anySignal(context.signal, call.stop.signal));
+    } catch (error) {
+      if (!context.signal.aborted) throw error;
+    } finally {
+      call.stop.abort();
+      call.input.destroy();
+      if (this.#calls.get(request.volumeId) === call) this.#calls.delete(request.volumeId);
+      release();
+    }
+  }
+
+  async answer(answers: AsyncIterable<SenderAnswer>, { peer }: CallContext): Promise<object> {
+    let call: Call | undefined;
+    try {
+      for await (const { callId, data } of answers) {
+        call ??= [...this.#calls.values()].find(
+          ({ nodeId, request }) => nodeId === peer?.nodeId && request.callId === callId,
+        );
+        if (call === undefined || call.stop.signal.aborted) {
+          throw new ClusterError("NOT_FOUND", "no volume is being sent in that call");
+        }
+        await writeTo(call.input, data);
+      }
+      call?.input.end();
+      return {};
+    } catch (error) {
+      call?.stop.abort(new ClusterError("UNAVAILABLE", "the target's answers broke off"));
+      throw error;
+    }
+  }
+
+  #orderFor(request: DescribeCopyRequest, { peer }: CallContext): SendOrder {
+    const { nodeId } = must(peer, "the caller's certificate");
+    const order = sendOrderFor(this.#agent.orders() ?? [], nodeId, request);
+    if (order !== undefined) return order;
+    throw new ClusterError(
+      "PERMISSION_DENIED",
+      `it has no order to send this volume to node ${nodeId}`,
+    );
+  }
+
+  #activeCopy(id: string): Copy {
+    const copy = this.#agent.copies.find(id);
+    if (copy?.state === "COPY_ACTIVE") return copy;
+    throw new ClusterError("FAILED_PRECONDITION", "its copy is gone");
+  }
+
+  async #sendCopy(
+    copyId: string,
+    { request: { step, isLast }, input }: Call,
+    stream: MessageSink<VolumeChunk>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const agent = this.#agent;
+    // A write can wait for ever when the target has died with data on its way, and the copy would stay held.
+    const write = async (data: Buffer) => {
+      signal.throwIfAborted();
+      await untilAborted(stream.write({ data }), signal);
+    };
+    await write(noData);
+    while (isLast && !agent.isQuiet(copyId)) {
+      this.#activeCopy(copyId);
+      const waited = new AbortController();
+      const either = anySignal(signal, waited.signal);
+      await Promise.race([
+        agent.until(() => agent.isQuiet(copyId), either),
+        sleep(this.#clock, signOfLifeMs, either),
+      ]).finally(() => waited.abort());
+      await write(noData);
+    }
+    await folderSender(this.#activeCopy(copyId).dataPath, this.#clock, true).send({
+      step: step === "SEND_LIST" ? "list" : "rsync",
+      isLive: !isLast,
+      input,
+      write,
+      signal,
+    });
+    if (isLast && !agent.isQuiet(copyId)) {
+      throw new ClusterError("FAILED_PRECONDITION", "a container has started with it");
+    }
+  }
+}

@@ -1,0 +1,95 @@
+import { randomUUID } from "node:crypto";
+import { mkdir, readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { CoalescedRun } from "../../base/async/coalesced-run.ts";
+import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { runCommand } from "../../base/command.ts";
+import { errorMessage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import { isCopyId } from "./copies/copy.ts";
+import { ifPresent, moveFolder } from "./files.ts";
+
+/** Older ids are forgotten. The leader needs an id only until it has seen it once. */
+const removedIdsMax = 256;
+const deleteTimeoutMs = 6 * 3_600_000;
+
+/**
+ * Deletes the folders of volumes. A folder is first renamed to `.trash/<copy id>.<random>`, so that no crash leaves a
+ * part of it under its name. The ids of removed copies are kept in `.removed`, one a line.
+ */
+export class Trash {
+  readonly #folder: string;
+  readonly #idsFile: string;
+  readonly #log: Logger;
+  readonly #saves = new CoalescedRun(() =>
+    writeFileAtomic(this.#idsFile, this.#removedIds.join("\n")),
+  );
+  readonly #deletions = new Set<Promise<void>>();
+  #removedIds: readonly string[] = [];
+
+  constructor(root: string, log: Logger) {
+    this.#folder = join(root, ".trash");
+    this.#idsFile = join(root, ".removed");
+    this.#log = log;
+  }
+
+  /** The copies that were removed on request, newest last. */
+  get removedIds(): readonly string[] {
+    return this.#removedIds;
+  }
+
+  /** Reads the ids, and continues in the background the deletions of an earlier process. */
+  async open(): Promise<void> {
+    const text = (await ifPresent(readFile(this.#idsFile, "utf8"))) ?? "";
+    this.#removedIds = text.split("\n").filter(isCopyId);
+    // It is created now, because a full disk has no room for it. The first deletion tries again.
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 }).catch(() => {});
+    for (const entry of (await ifPresent(readdir(this.#folder))) ?? []) this.#delete(entry);
+  }
+
+  /** Takes a folder away at once, and deletes it in the background. `removedId` is added to `removedIds`. */
+  async put(folder: string, removedId = ""): Promise<void> {
+    const entry = `${removedId}.${randomUUID()}`;
+    await moveFolder(folder, join(this.#folder, entry));
+    this.#delete(entry);
+  }
+
+  /** Resolves when the deletions that have begun are over. */
+  async emptied(): Promise<void> {
+    await Promise.all(this.#deletions);
+  }
+
+  #delete(entry: string): void {
+    const id = entry.split(".")[0] ?? "";
+    if (isCopyId(id) && !this.#removedIds.includes(id)) {
+      this.#removedIds = [...this.#removedIds, id].slice(-removedIdsMax);
+    }
+    const path = join(this.#folder, entry);
+    const deletion = this.#deleteFolder(path, isCopyId(id))
+      .catch((error: unknown) => {
+        const err = errorMessage(error);
+        this.#log.warn(
+          { path, err },
+          "could not delete a volume's data; the next start will retry",
+        );
+      })
+      .finally(() => this.#deletions.delete(deletion));
+    this.#deletions.add(deletion);
+  }
+
+  // The folder's name keeps the id until the file has it. On a full disk, the data must go first to make room for that.
+  async #deleteFolder(path: string, hasId: boolean): Promise<void> {
+    if (hasId) {
+      await this.#saves.request().catch(async () => {
+        await removeTree(join(path, "_data"));
+        await this.#saves.request();
+      });
+    }
+    await removeTree(path);
+  }
+}
+
+// Node's `rm` would keep all names of a large tree in memory.
+async function removeTree(path: string): Promise<void> {
+  await runCommand("rm", ["-rf", "--one-file-system", "--", path], { timeoutMs: deleteTimeoutMs });
+}
