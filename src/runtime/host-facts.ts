@@ -1,7 +1,7 @@
 import { access, readdir, readFile } from "node:fs/promises";
 import { release } from "node:os";
+import { capabilityNames } from "../base/kernel/capability-names.ts";
 import { type LimitController, limitControllers } from "../model/cgroup-controllers.ts";
-import { capabilitiesOfMask } from "./oci/capabilities.ts";
 
 /** `hybrid` means that v1 controllers and a v2 hierarchy are mounted. Limits are then set in v1. */
 export type CgroupVersion = "v1" | "v2" | "hybrid";
@@ -125,4 +125,10 @@ async function firstExisting(paths: readonly string[]): Promise<string | undefin
     if (found) return path;
   }
   return undefined;
+}
+
+/** Decodes a capability mask of /proc/PID/status, such as "000001fffeffffff". */
+function capabilitiesOfMask(hexMask: string): ReadonlySet<string> {
+  const mask = BigInt(`0x${hexMask}`);
+  return new Set(capabilityNames.filter((_, bit) => ((mask >> BigInt(bit)) & 1n) === 1n));
 }

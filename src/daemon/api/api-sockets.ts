@@ -5,18 +5,12 @@ import { splitHostPort } from "../../base/ip.ts";
 import { listenAt } from "../../base/kernel/unix-listener.ts";
 import type { ListenAddress, RestServer } from "../../rest/server.ts";
 import type { DaemonConfig } from "../config/config.ts";
+import { socketPathsOf } from "../config/config.ts";
 
 /** A value of --host, and what the server needs for it. */
 export interface ApiSocket {
   readonly host: string;
   readonly address: ListenAddress;
-}
-
-/** The paths of the API's unix sockets. */
-export function socketPathsOf({ hosts }: Pick<DaemonConfig, "hosts">): string[] {
-  return hosts
-    .filter((host) => host.startsWith("unix://"))
-    .map((host) => host.slice("unix://".length));
 }
 
 /** Creates the unix sockets. That comes before any container starts, because it may mount one. */

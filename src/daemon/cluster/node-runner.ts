@@ -9,7 +9,7 @@ import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { stopServing } from "../../worker/stop-serving.ts";
 import { Worker } from "../../worker/worker.ts";
-import { socketPathsOf } from "../api/api-sockets.ts";
+import { socketPathsOf } from "../config/config.ts";
 import { CurrentIdentity } from "../keys/current-identity.ts";
 import { IdentityUpdater } from "../keys/identity-updater.ts";
 import type { MemberState } from "../state/member-file.ts";

@@ -2,10 +2,6 @@ import { lstatSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { silentLogger } from "../../base/log.ts";
-import type { AppDeps } from "../../rest/app.ts";
-import { type AuditLogDeps, auditLog } from "../access/audit-log.ts";
-import { SshAccount } from "../access/ssh-account.ts";
-import { SwarmUsers, type SwarmUsersDeps } from "../access/swarm-users.ts";
 import { followAccessFile } from "./access-file.ts";
 import { badOption } from "./option-checks.ts";
 
@@ -50,26 +46,4 @@ export function accessWarnings({ accessFile }: AccessOptions, validateOnly: bool
     if (validateOnly) throw error;
     return [`option --access-file: all users with roles are refused: ${errorMessage(error)}`];
   }
-}
-
-/** Creates the parts that the options turn on. */
-export function openAccess(
-  { access: options, dataRoot }: { access: AccessOptions; dataRoot: string },
-  deps: AuditLogDeps & Pick<SwarmUsersDeps, "view"> & { listen(path: string): Promise<unknown> },
-): Pick<AppDeps, "readPolicy" | "readUsers" | "audit" | "isAudited"> & { users: SwarmUsers } {
-  const readPolicy = options.accessFile
-    ? followAccessFile(options.accessFile, deps.log)
-    : undefined;
-  const account = new SshAccount(options.sshHome, deps.listen);
-  const namesFile = join(dataRoot, "user-names");
-  const users = new SwarmUsers({ ...deps, namesFile, account, readPolicy });
-  const isAudited = () => options.auditLog !== undefined || users.hasHadUsers;
-  const write = auditLog(options.auditLog ?? join(dataRoot, "audit.log"), deps);
-  return {
-    users,
-    readPolicy,
-    readUsers: () => users.known(),
-    isAudited,
-    audit: (entry) => (isAudited() ? write(entry) : undefined),
-  };
 }

@@ -277,3 +277,10 @@ function folderOf(values: ReadonlyMap<string, RawValue>, name: string, fallback:
     throw badOption(name, path, `a folder that can be reached (${errorMessage(error)})`);
   }
 }
+
+/** The paths of the API's unix sockets. */
+export function socketPathsOf({ hosts }: Pick<DaemonConfig, "hosts">): string[] {
+  return hosts
+    .filter((host) => host.startsWith("unix://"))
+    .map((host) => host.slice("unix://".length));
+}

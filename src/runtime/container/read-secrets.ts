@@ -1,8 +1,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { ContainerSpec, FileSpec } from "../container-spec.ts";
-import type { OciSpec } from "../oci/oci-types.ts";
-import type { IdRange } from "../userns/id-map.ts";
+import type { IdRange, OciSpec } from "../oci/oci-types.ts";
 import { exists } from "./adopt-containers.ts";
 import type { Container } from "./container.ts";
 

@@ -6,12 +6,6 @@ import {
 } from "../../base/kernel/capability-names.ts";
 import { defaultCapabilities } from "../../model/containers/default-capabilities.ts";
 
-/** Decodes a capability mask of /proc/PID/status, such as "000001fffeffffff". */
-export function capabilitiesOfMask(hexMask: string): ReadonlySet<string> {
-  const mask = BigInt(`0x${hexMask}`);
-  return new Set(capabilityNames.filter((_, bit) => ((mask >> BigInt(bit)) & 1n) === 1n));
-}
-
 /**
  * Adds and drops capabilities ("NET_ADMIN", "cap_net_admin", "ALL") from the default set. `granted` has those that this
  * process can grant, `missing` those of `add` that it cannot. Throws INVALID_ARGUMENT for an unknown name.

@@ -1,5 +1,3 @@
-import type { IdRange } from "../userns/id-map.ts";
-
 // The part of config.json (OCI runtime specification 1.0) that Skep uses.
 
 export interface OciMount {
@@ -116,4 +114,11 @@ export interface OciSpec {
     rootfsPropagation?: string;
     seccomp?: OciSeccomp;
   };
+}
+
+/** Consecutive user or group ids of a container, and those that they are on the host. The names are OCI's. */
+export interface IdRange {
+  readonly containerID: number;
+  readonly hostID: number;
+  readonly size: number;
 }

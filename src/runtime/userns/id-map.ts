@@ -1,11 +1,5 @@
 import { must } from "../../base/assert.ts";
-
-/** Consecutive user or group ids of a container, and those that they are on the host. The names are OCI's. */
-export interface IdRange {
-  readonly containerID: number;
-  readonly hostID: number;
-  readonly size: number;
-}
+import type { IdRange } from "../oci/oci-types.ts";
 
 export interface IdMaps {
   readonly uids: readonly IdRange[];

@@ -1,7 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { runCommand, tryCommand } from "../../base/command.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { freeRange, type IdMaps, type IdRange, subordinateRanges } from "./id-map.ts";
+import type { IdRange } from "../oci/oci-types.ts";
+import { freeRange, type IdMaps, subordinateRanges } from "./id-map.ts";
 
 /** The same user as dockerd's, so that the owners of bind-mounted files stay right after a move from Docker. */
 const defaultUser = "dockremap";

@@ -6,8 +6,8 @@ import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { runCommand } from "../../base/command.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import { isCopyId } from "./copies/copy.ts";
 import { ifPresent, moveFolder } from "./files.ts";
+import { isCopyId } from "./volume.ts";
 
 /** Older ids are forgotten. The leader needs an id only until it has seen it once. */
 const removedIdsMax = 256;

@@ -135,3 +135,8 @@ export function changedOptions(
 export function needsMount({ options, plugin }: Volume): boolean {
   return plugin !== undefined || options["device"] !== undefined;
 }
+
+/** Whether the text can be the id of a copy, and so the name of a folder. */
+export function isCopyId(text: string): boolean {
+  return /^[a-zA-Z0-9][a-zA-Z0-9_-]{0,63}$/.test(text);
+}

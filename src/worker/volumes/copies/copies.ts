@@ -5,9 +5,9 @@ import { ClusterError, errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { DiskHealth } from "../../pressure/disk-health.ts";
 import type { Trash } from "../trash.ts";
-import { isVolumeName } from "../volume.ts";
+import { isCopyId, isVolumeName } from "../volume.ts";
 import type { VolumeUsers } from "../volume-users.ts";
-import { type Copy, isCopyId, isUnderName, type NewCopy } from "./copy.ts";
+import { type Copy, isUnderName, type NewCopy } from "./copy.ts";
 import { CopyFolders } from "./copy-folders.ts";
 
 const looksMax = 16;

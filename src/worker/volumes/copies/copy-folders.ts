@@ -10,10 +10,10 @@ import { optionsDigestOf } from "../../../model/volumes/other-options.ts";
 import type { DiskHealth } from "../../pressure/disk-health.ts";
 import { ifPresent, isEmptyFolder, moveFolder } from "../files.ts";
 import type { Trash } from "../trash.ts";
-import { isAnonymous, isVolumeName, needsMount, type Volume } from "../volume.ts";
+import { isAnonymous, isCopyId, isVolumeName, needsMount, type Volume } from "../volume.ts";
 import { checkNotDockers, readRecord, writeRecord } from "../volume-records.ts";
 import { readAdoptionMark } from "./adoption-mark.ts";
-import { type Copy, isCopyId, isUnderName, type NewCopy } from "./copy.ts";
+import { type Copy, isUnderName, type NewCopy } from "./copy.ts";
 import { readGeneration } from "./generation-file.ts";
 import { isUntouched } from "./untouched.ts";
 

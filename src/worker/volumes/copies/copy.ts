@@ -28,11 +28,6 @@ export interface Copy extends Partial<Generation> {
 /** A copy that a transfer is about to fill. */
 export type NewCopy = Pick<Copy, "id" | "name" | "labels"> & { readonly createdAtMs?: number };
 
-/** Whether the text can be the id of a copy, and so the name of a folder. */
-export function isCopyId(text: string): boolean {
-  return /^[a-zA-Z0-9][a-zA-Z0-9_-]{0,63}$/.test(text);
-}
-
 /** Whether containers that name the volume get this copy. */
 export function isUnderName({ state }: Pick<Copy, "state">): boolean {
   return state === "COPY_ACTIVE" || state === "COPY_EXTERNAL";
