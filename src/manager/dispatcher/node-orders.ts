@@ -1,8 +1,8 @@
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
-import { AdoptionOrders } from "../../platform/manager/data/adoption/adoption-orders.ts";
-import { DiskOrders, type DiskOrdersDeps } from "./disk-orders.ts";
-import { HostOrders } from "./host-orders.ts";
-import { RouteTopOrders } from "./route-top-orders.ts";
+import { AdoptionOrders } from "../../platform/manager/data/adoption/check-adoption.ts";
+import { DiskOrders, type DiskOrdersDeps } from "../../platform/manager/data/check-disks.ts";
+import { HostOrders } from "../../platform/manager/health/forecast/check-hosts.ts";
+import { RouteTopOrders } from "../../platform/manager/routes/route-top.ts";
 
 /** The orders of `skep adopt`, `skep route top`, `skep swarm check`, `skep system df` and `skep system prune`. */
 export class NodeOrders {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { DiskOrders } from "../../../src/manager/dispatcher/disk-orders.ts";
 import { emptyDiskReport } from "../../../src/model/disk-report.ts";
+import { DiskOrders } from "../../../src/platform/manager/data/check-disks.ts";
 import { neededImages } from "../../../src/platform/manager/images/needed-images.ts";
 import { heldImage } from "../../../src/platform/worker/images/inventory.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";

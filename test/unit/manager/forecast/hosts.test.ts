@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type RebootFacts, rebootReason } from "../../../../src/doctor/reboot-reason.ts";
-import { HostOrders } from "../../../../src/manager/dispatcher/host-orders.ts";
+import { HostOrders } from "../../../../src/platform/manager/health/forecast/check-hosts.ts";
 import { aNode } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 

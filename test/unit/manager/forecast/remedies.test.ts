@@ -23,7 +23,6 @@ describe("the commands in the sources of swarm check", function () {
       ...["platform/manager/health/forecast", "platform/manager/health/problems", "doctor"].flatMap(
         filesIn,
       ),
-      "manager/dispatcher/host-orders.ts",
       "rest/translate/cluster/swarm-check.ts",
     ];
     const commands = files

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { RouteTopOrders } from "../../../../src/manager/dispatcher/route-top-orders.ts";
+import { RouteTopOrders } from "../../../../src/platform/manager/routes/route-top.ts";
 import { aNode, aService } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 

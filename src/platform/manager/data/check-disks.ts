@@ -1,11 +1,11 @@
-import type { Clock } from "../../base/clock.ts";
-import type { CheckDisksResponse } from "../../gen/skep/CheckDisksResponse.ts";
-import type { DiskOrder } from "../../gen/skep/DiskOrder.ts";
-import type { DiskReport } from "../../gen/skep/DiskReport.ts";
-import type { ReportDiskRequest } from "../../gen/skep/ReportDiskRequest.ts";
-import { emptyDiskReport, largestMax } from "../../model/disk-report.ts";
-import type { Store } from "../../store/store.ts";
-import { PolledOrders } from "../common/polled-orders.ts";
+import type { Clock } from "../../../base/clock.ts";
+import type { CheckDisksResponse } from "../../../gen/skep/CheckDisksResponse.ts";
+import type { DiskOrder } from "../../../gen/skep/DiskOrder.ts";
+import type { DiskReport } from "../../../gen/skep/DiskReport.ts";
+import type { ReportDiskRequest } from "../../../gen/skep/ReportDiskRequest.ts";
+import { PolledOrders } from "../../../manager/common/polled-orders.ts";
+import { emptyDiskReport, largestMax } from "../../../model/disk-report.ts";
+import type { Store } from "../../../store/store.ts";
 
 const kind = { workMs: 600_000, activity: "the disks of the nodes are being measured" };
 const failures = {

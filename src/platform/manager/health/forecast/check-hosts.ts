@@ -1,15 +1,15 @@
-import type { Clock } from "../../base/clock.ts";
-import type { CheckedHost } from "../../gen/skep/CheckedHost.ts";
-import type { CheckHostsRequest } from "../../gen/skep/CheckHostsRequest.ts";
-import type { CheckHostsResponse } from "../../gen/skep/CheckHostsResponse.ts";
-import type { HostFindings } from "../../gen/skep/HostFindings.ts";
-import type { HostOrder } from "../../gen/skep/HostOrder.ts";
-import type { Node } from "../../gen/skep/Node.ts";
-import type { ReportHostRequest } from "../../gen/skep/ReportHostRequest.ts";
-import { hasFeature } from "../../model/features/features.ts";
-import { hostnameOf } from "../../model/volumes/copies.ts";
-import type { Store } from "../../store/store.ts";
-import { PolledOrders } from "../common/polled-orders.ts";
+import type { Clock } from "../../../../base/clock.ts";
+import type { CheckedHost } from "../../../../gen/skep/CheckedHost.ts";
+import type { CheckHostsRequest } from "../../../../gen/skep/CheckHostsRequest.ts";
+import type { CheckHostsResponse } from "../../../../gen/skep/CheckHostsResponse.ts";
+import type { HostFindings } from "../../../../gen/skep/HostFindings.ts";
+import type { HostOrder } from "../../../../gen/skep/HostOrder.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { ReportHostRequest } from "../../../../gen/skep/ReportHostRequest.ts";
+import { PolledOrders } from "../../../../manager/common/polled-orders.ts";
+import { hasFeature } from "../../../../model/features/features.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import type { Store } from "../../../../store/store.ts";
 
 const kind = { workMs: 60_000, activity: "the hosts are being examined" };
 const failures = {

@@ -1,16 +1,16 @@
-import type { Clock } from "../../base/clock.ts";
-import type { GetRouteTopResponse } from "../../gen/skep/GetRouteTopResponse.ts";
-import type { Node } from "../../gen/skep/Node.ts";
-import type { ReportRouteTopRequest } from "../../gen/skep/ReportRouteTopRequest.ts";
-import type { RouteTopOrder } from "../../gen/skep/RouteTopOrder.ts";
-import type { RouteTopReport } from "../../gen/skep/RouteTopReport.ts";
-import { hasFeature } from "../../model/features/features.ts";
-import { RequestRows, rankedMax } from "../../model/routes/request-rows.ts";
-import { timestampMs } from "../../model/time.ts";
-import { hostnameOf } from "../../model/volumes/copies.ts";
-import { getsRoutes } from "../../platform/manager/routes/route-items.ts";
-import type { Store } from "../../store/store.ts";
-import { PolledOrders } from "../common/polled-orders.ts";
+import type { Clock } from "../../../base/clock.ts";
+import type { GetRouteTopResponse } from "../../../gen/skep/GetRouteTopResponse.ts";
+import type { Node } from "../../../gen/skep/Node.ts";
+import type { ReportRouteTopRequest } from "../../../gen/skep/ReportRouteTopRequest.ts";
+import type { RouteTopOrder } from "../../../gen/skep/RouteTopOrder.ts";
+import type { RouteTopReport } from "../../../gen/skep/RouteTopReport.ts";
+import { PolledOrders } from "../../../manager/common/polled-orders.ts";
+import { hasFeature } from "../../../model/features/features.ts";
+import { RequestRows, rankedMax } from "../../../model/routes/request-rows.ts";
+import { timestampMs } from "../../../model/time.ts";
+import { hostnameOf } from "../../../model/volumes/copies.ts";
+import type { Store } from "../../../store/store.ts";
+import { getsRoutes } from "./route-items.ts";
 
 const kind = { workMs: 10_000, activity: "the requests of routes are being collected" };
 const failures = {
