@@ -1,9 +1,7 @@
 import { sleep, systemClock } from "../src/base/clock.ts";
 import { silentLogger } from "../src/base/log.ts";
 import { systemRandom } from "../src/base/random.ts";
-import type { ListenSubscriptionsRequestInput } from "../src/gen/skep/ListenSubscriptionsRequest.ts";
 import type { NodeDescription, NodeDescriptionInput } from "../src/gen/skep/NodeDescription.ts";
-import type { SubscriptionMessage } from "../src/gen/skep/SubscriptionMessage.ts";
 import type { Task } from "../src/gen/skep/Task.ts";
 import type { TaskState } from "../src/gen/skep/TaskState.ts";
 import type { TaskStatus } from "../src/gen/skep/TaskStatus.ts";
@@ -112,10 +110,13 @@ export class SimulatedAgent {
   async #listenForLogs(address: string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        const asked = this.#channels.serverStream<
-          ListenSubscriptionsRequestInput,
-          SubscriptionMessage
-        >(address, "LogBroker", "ListenSubscriptions", {}, { signal });
+        const asked = this.#channels.serverStream(
+          address,
+          "LogBroker",
+          "ListenSubscriptions",
+          {},
+          { signal },
+        );
         for await (const _ of asked);
       } catch {
         // Opened again below, as a worker does.

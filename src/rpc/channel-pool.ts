@@ -11,6 +11,7 @@ import { Connections, type ConnectionsDeps } from "./connections.ts";
 import { Exchange } from "./exchange.ts";
 import type { Link, LinkEvents } from "./link/link.ts";
 import { serviceDefinition } from "./load-proto.ts";
+import type { MethodName, RequestOf, ResponseOf, ServiceName } from "./services.ts";
 import { fromGrpcError } from "./status.ts";
 
 export interface UnaryOptions {
@@ -52,29 +53,29 @@ export class ChannelPool {
   }
 
   /** Calls a unary method. Rejects with the ClusterError of the server or of the connection. */
-  async unary<Request, Response>(
+  async unary<S extends ServiceName, M extends MethodName<S>>(
     address: string,
-    service: string,
-    method: string,
-    request: Request,
+    service: S,
+    method: M,
+    request: RequestOf<S, M>,
     options: UnaryOptions = {},
-  ): Promise<Response> {
+  ): Promise<ResponseOf<S, M>> {
     options.signal?.throwIfAborted();
     const pooled = this.#connections.to(address);
     const { path, requestSerialize, responseDeserialize } = methodOf(service, method);
     let onAbort: (() => void) | undefined;
     try {
-      return await new Promise<Response>((resolve, reject) => {
+      return await new Promise<ResponseOf<S, M>>((resolve, reject) => {
         const call = pooled.client.makeUnaryRequest(
           path,
-          requestSerialize as (value: Request) => Buffer,
-          responseDeserialize as (bytes: Buffer) => Response,
+          requestSerialize as (value: RequestOf<S, M>) => Buffer,
+          responseDeserialize as (bytes: Buffer) => ResponseOf<S, M>,
           request,
           new Metadata(),
           this.#callOptions(options.timeoutMs ?? defaultTimeoutMs),
-          (error: ServiceError | null, response?: Response) => {
+          (error: ServiceError | null, response?: ResponseOf<S, M>) => {
             if (error !== null) reject(error);
-            else resolve(response as Response);
+            else resolve(response as ResponseOf<S, M>);
           },
         );
         this.#connections.track(pooled, call);
@@ -89,20 +90,20 @@ export class ChannelPool {
   }
 
   /** Calls a method that streams its responses. The call starts and ends with the iteration. */
-  async *serverStream<Request, Response>(
+  async *serverStream<S extends ServiceName, M extends MethodName<S>>(
     address: string,
-    service: string,
-    method: string,
-    request: Request,
+    service: S,
+    method: M,
+    request: RequestOf<S, M>,
     options: StreamOptions = {},
-  ): AsyncGenerator<Response, void, void> {
+  ): AsyncGenerator<ResponseOf<S, M>, void, void> {
     options.signal?.throwIfAborted();
     const { path, requestSerialize, responseDeserialize } = methodOf(service, method);
     const pooled = this.#connections.to(address);
-    const call = pooled.client.makeServerStreamRequest<Request, Response>(
+    const call = pooled.client.makeServerStreamRequest<RequestOf<S, M>, ResponseOf<S, M>>(
       path,
-      requestSerialize as (value: Request) => Buffer,
-      responseDeserialize as (bytes: Buffer) => Response,
+      requestSerialize as (value: RequestOf<S, M>) => Buffer,
+      responseDeserialize as (bytes: Buffer) => ResponseOf<S, M>,
       request,
       new Metadata(),
       this.#callOptions(options.timeoutMs),
@@ -111,7 +112,7 @@ export class ChannelPool {
     if (options.onAccepted !== undefined) call.once("metadata", options.onAccepted);
     const release = cancelOn(options.signal, call);
     try {
-      for await (const message of call) yield message as Response;
+      for await (const message of call) yield message as ResponseOf<S, M>;
     } catch (error) {
       throw fromGrpcError(error, address);
     } finally {
@@ -126,28 +127,28 @@ export class ChannelPool {
   }
 
   /** Calls a method that takes a stream of requests. */
-  upload<Request, Response>(
+  upload<S extends ServiceName, M extends MethodName<S>>(
     address: string,
-    service: string,
-    method: string,
+    service: S,
+    method: M,
     options: StreamOptions = {},
-  ): UploadCall<Request, Response> {
+  ): UploadCall<RequestOf<S, M>, ResponseOf<S, M>> {
     options.signal?.throwIfAborted();
     const { path, requestSerialize, responseDeserialize } = methodOf(service, method);
-    const { promise, resolve, reject } = withResolvers<Response>();
+    const { promise, resolve, reject } = withResolvers<ResponseOf<S, M>>();
     const ended = new AbortController();
     const pooled = this.#connections.to(address);
-    const call = pooled.client.makeClientStreamRequest<Request, Response>(
+    const call = pooled.client.makeClientStreamRequest<RequestOf<S, M>, ResponseOf<S, M>>(
       path,
-      requestSerialize as (value: Request) => Buffer,
-      responseDeserialize as (bytes: Buffer) => Response,
+      requestSerialize as (value: RequestOf<S, M>) => Buffer,
+      responseDeserialize as (bytes: Buffer) => ResponseOf<S, M>,
       new Metadata(),
       this.#callOptions(options.timeoutMs),
-      (error: ServiceError | null, response?: Response) => {
+      (error: ServiceError | null, response?: ResponseOf<S, M>) => {
         release();
         ended.abort();
         if (error !== null) reject(fromGrpcError(error, address));
-        else resolve(response as Response);
+        else resolve(response as ResponseOf<S, M>);
       },
     );
     this.#connections.track(pooled, call);
@@ -155,7 +156,7 @@ export class ChannelPool {
     call.on("error", () => {}); // `response` rejects with it
     promise.catch(() => {}); // a caller whose `write` has failed may ignore `response`
     return {
-      write: bulkSink<Request>(call, ended.signal).write,
+      write: bulkSink<RequestOf<S, M>>(call, ended.signal).write,
       end: () => call.end(),
       response: promise,
       cancel: () => call.cancel(),
@@ -163,19 +164,19 @@ export class ChannelPool {
   }
 
   /** Calls a method that answers each request of a stream, until `signal` is aborted. */
-  exchange<Request, Response>(
+  exchange<S extends ServiceName, M extends MethodName<S>>(
     address: string,
-    service: string,
-    method: string,
+    service: S,
+    method: M,
     signal: AbortSignal,
-  ): Pick<Exchange<Request, Response>, "ask"> {
+  ): Pick<Exchange<RequestOf<S, M>, ResponseOf<S, M>>, "ask"> {
     const { path, requestSerialize, responseDeserialize } = methodOf(service, method);
     const open = () => {
       const pooled = this.#connections.to(address);
-      const call = pooled.client.makeBidiStreamRequest<Request, Response>(
+      const call = pooled.client.makeBidiStreamRequest<RequestOf<S, M>, ResponseOf<S, M>>(
         path,
-        requestSerialize as (value: Request) => Buffer,
-        responseDeserialize as (bytes: Buffer) => Response,
+        requestSerialize as (value: RequestOf<S, M>) => Buffer,
+        responseDeserialize as (bytes: Buffer) => ResponseOf<S, M>,
       );
       return this.#connections.track(pooled, call);
     };

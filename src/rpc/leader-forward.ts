@@ -5,10 +5,10 @@ import type { Random } from "../base/random.ts";
 import { awaitLeader, untilReplaced } from "./await-leader.ts";
 import type { ChannelPool } from "./channel-pool.ts";
 import { serviceDefinition } from "./load-proto.ts";
+import type { ServiceName } from "./services.ts";
 
 export interface LeaderForwardOptions<Api> {
-  /** The name of the service in the proto files, such as "Control". */
-  readonly service: string;
+  readonly service: ServiceName;
   /** The implementation on this node; undefined unless it is the leader now. */
   readonly local: () => Api | undefined;
   /** The host:port of the leader; undefined while this node does not know it. */
@@ -80,7 +80,7 @@ async function callLeader<Api extends object>(
       const address = hint ?? options.leaderAddress();
       hint = undefined;
       if (address !== undefined) {
-        const call = channels.unary(address, options.service, name, request, {
+        const call = channels.unary(address, options.service, name as never, request as never, {
           timeoutMs: limits.extendedMs,
         });
         const known = [undefined, address, options.leaderAddress()];

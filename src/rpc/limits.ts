@@ -1,3 +1,4 @@
+import type { NodeReport } from "../gen/skep/NodeReport.ts";
 import type { RoleRule } from "./roles.ts";
 
 /** The largest message in bytes. Store entries and Raft batches are much smaller. */
@@ -64,8 +65,9 @@ const mebibyte = 1024 * 1024;
 const workerBytesMax: ReadonlyMap<string, number> = new Map([
   ["Dispatcher.Session", mebibyte], // the node's description
   ["Dispatcher.UpdateNodeDescription", mebibyte],
-  ["Dispatcher.ReportProbes", mebibyte], // up to 256 results
-  ["Dispatcher.ReportAdoption", 16 * mebibyte], // secrets and configs
+  ["Dispatcher.Report", reportBytesMax("adoption")],
+  ["Dispatcher.ReportProbes", reportBytesMax("probes")],
+  ["Dispatcher.ReportAdoption", reportBytesMax("adoption")],
   ["Dispatcher.UpdateTaskStatus", 16 * mebibyte], // up to 1,000 statuses
   ["Dispatcher.StreamTaskStatus", 16 * mebibyte],
   ["ImageCatalog.FindNeededImages", mebibyte], // up to 500 images
@@ -80,4 +82,9 @@ export function requestBytesMax(method: string, rule: RoleRule): number {
   const isForManagers =
     rule === "manager" || (typeof rule !== "string" && !rule.includes("worker"));
   return isForManagers ? messageBytesMax : (workerBytesMax.get(method) ?? anonymousBytesMax);
+}
+
+export function reportBytesMax(kind: NodeReport["kind"]): number {
+  if (kind === "adoption") return 16 * mebibyte; // secrets and configs
+  return kind === "probes" ? mebibyte : anonymousBytesMax; // up to 256 results
 }

@@ -26,7 +26,8 @@ import { AssignmentStore } from "./agent/assignment-store.ts";
 import { describeNetworks } from "./agent/describe-networks.ts";
 import { DispatcherClient, type SessionListener } from "./agent/dispatcher-client.ts";
 import { ExecRunner } from "./agent/exec-runner.ts";
-import { NodeOrders } from "./agent/node-orders.ts";
+import { OrderRunner } from "./agent/order-runner.ts";
+import { Prober } from "./agent/prober.ts";
 import type { Refusal } from "./agent/refusal.ts";
 import { Reporter } from "./agent/reporter.ts";
 import { watchLeader } from "./agent/watch-leader.ts";
@@ -67,7 +68,7 @@ export class Worker implements SessionListener {
   readonly #meter: NodeMeter;
   readonly #reporter: Reporter;
   readonly #execs: ExecRunner;
-  readonly #orders: NodeOrders;
+  readonly #orders: OrderRunner;
   readonly #adoption: NodeAdoption;
   readonly #client: DispatcherClient;
   readonly #logs: NodeLogs;
@@ -126,7 +127,16 @@ export class Worker implements SessionListener {
     });
     this.#execs = new ExecRunner({ ...deps, taskImages: this.sharing.tasks });
     this.#adoption = new NodeAdoption(deps);
-    this.#orders = new NodeOrders(deps, this.#adoption, (order) => this.#traffic.top(order));
+    this.#orders = new OrderRunner(
+      {
+        probes: (order) => new Prober(deps).carryOut(order),
+        disk: (order) => deps.carryOutDiskOrder(order),
+        host: () => deps.hostFindings(),
+        adoption: (order) => this.#adoption.carryOut(order),
+        routeTop: (order) => this.#traffic.top(order),
+      },
+      deps,
+    );
     this.#reporter = new Reporter({ clock, log: deps.log.child({ module: "reporter" }) });
     this.#executor = new Executor({
       controller: new Controllers(this.#controller, this.attachments, deps.disk),

@@ -120,13 +120,9 @@ export async function renewCertificate(
   const csr = Buffer.from(csrPem);
   const ask = (input: IssueNodeCertificateRequestInput) =>
     atLeader(managers, (address) =>
-      channels.unary<IssueNodeCertificateRequestInput, IssueNodeCertificateResponse>(
-        address,
-        "NodeCa",
-        "IssueNodeCertificate",
-        input,
-        { timeoutMs: callTimeoutMs },
-      ),
+      channels.unary(address, "NodeCa", "IssueNodeCertificate", input, {
+        timeoutMs: callTimeoutMs,
+      }),
     );
   let response: IssueNodeCertificateResponse;
   try {

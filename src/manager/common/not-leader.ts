@@ -10,3 +10,9 @@ export function notLeader(leaderAddress: string | undefined): ClusterError {
     details: { leaderAddress },
   });
 }
+
+/** A part of the leader. Throws NOT_LEADER until it runs, so that the call is repeated. */
+export function whenLeading<Part>(part: Part | undefined): Part {
+  if (part === undefined) throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
+  return part;
+}

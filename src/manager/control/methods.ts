@@ -3,17 +3,14 @@ import type { Clock } from "../../base/clock.ts";
 import type { Proxies } from "../../base/http/choose-proxy.ts";
 import type { Random } from "../../base/random.ts";
 import type { ControlDefinition } from "../../gen/skep/Control.ts";
-import type { AdoptionOrders } from "../../platform/manager/data/adoption/check-adoption.ts";
-import type { DiskOrders } from "../../platform/manager/data/check-disks.ts";
 import type { AddressLoop } from "../../platform/manager/floating/address-loop.ts";
-import type { HostOrders } from "../../platform/manager/health/forecast/check-hosts.ts";
 import type { LentLogins } from "../../platform/manager/images/lent-logins.ts";
 import type { Autoscaler } from "../../platform/manager/monitoring/autoscaler/autoscaler.ts";
 import type { FrameTables } from "../../platform/manager/monitoring/history/curves/pieces.ts";
 import type { ClusterMetrics } from "../../platform/manager/monitoring/metrics/cluster-metrics.ts";
 import type { ProbeOrders } from "../../platform/manager/network-check/probe-orders.ts";
-import type { RouteTopOrders } from "../../platform/manager/routes/route-top.ts";
 import type { Store } from "../../store/store.ts";
+import type { NodeRpc } from "../dispatcher/node-rpc.ts";
 import type { PathQuestions } from "../dispatcher/path-questions.ts";
 
 /** The unary methods of the Control service, with decoded requests and complete responses. */
@@ -40,10 +37,7 @@ export interface ControlDeps {
   readonly readBarrier: () => Promise<void>;
   /** Reaches the sessions of the nodes; undefined until the dispatcher runs. */
   readonly probeOrders?: () => ProbeOrders | undefined;
-  readonly diskOrders?: () => DiskOrders | undefined;
-  readonly hostOrders?: () => HostOrders | undefined;
-  readonly routeTopOrders?: () => RouteTopOrders | undefined;
-  readonly adoptionOrders?: () => AdoptionOrders | undefined;
+  readonly nodes?: () => NodeRpc | undefined;
   readonly floating?: () => AddressLoop | undefined;
   readonly paths?: () => PathQuestions | undefined;
   /** Knows the reasons of its latest decisions; undefined until the leader's loops run. */

@@ -1,16 +1,19 @@
 import { must } from "../../base/assert.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import type { DispatcherHandlers } from "../../gen/skep/Dispatcher.ts";
+import type { NodeReport } from "../../gen/skep/NodeReport.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { CallContext } from "../../rpc/call.ts";
+import { checkReportSize } from "../../rpc/orders.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
 import { notLeader } from "../common/not-leader.ts";
 import { checkDescription } from "./check-description.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import { fitsPeriod } from "./heartbeats.ts";
 import type { LeaderNews } from "./leader-news.ts";
+import { olderReportHandlers } from "./older-versions/orders.ts";
 
 export interface DispatcherServerDeps {
   /** Resolves when a quorum has confirmed the leader. */
@@ -33,6 +36,7 @@ export const dispatcherRoles = {
   Assignments: "worker",
   AckAssignments: "worker",
   AttachNetwork: "worker",
+  Report: "worker",
   ReportProbes: "worker",
   ReportDisk: "worker",
   ReportHost: "worker",
@@ -56,6 +60,12 @@ export function dispatcherHandlers(
     const dispatcher = deps.active();
     if (dispatcher === undefined) throw notLeader(deps.leaderAddress());
     return dispatcher;
+  };
+  const report = async (request: NodeReport, context: CallContext) => {
+    checkReportSize(request);
+    active().nodes.report(nodeIdOf(context), request);
+    if (request.traffic) active().metrics.traffic.report(nodeIdOf(context), request.traffic);
+    return {};
   };
   return {
     async session({ description, sessionId, isRelayed }, context, stream) {
@@ -121,30 +131,8 @@ export function dispatcherHandlers(
       const tell = (address: string) => void stream.write({ address }).catch(() => {});
       await news.watch(nodeIdOf(context), tell, context.signal);
     },
-    async reportProbes(request, context) {
-      active().probeOrders.report(nodeIdOf(context), request);
-      return {};
-    },
-    async reportDisk(request, context) {
-      active().orders.disks.report(nodeIdOf(context), request);
-      return {};
-    },
-    async reportHost(request, context) {
-      active().orders.hosts.report(nodeIdOf(context), request);
-      return {};
-    },
-    async reportAdoption(request, context) {
-      active().orders.adoptions.report(nodeIdOf(context), request);
-      return {};
-    },
-    async reportRouteTop(request, context) {
-      active().orders.routeTops.report(nodeIdOf(context), request);
-      return {};
-    },
-    async reportTraffic(request, context) {
-      active().metrics.traffic.report(nodeIdOf(context), request);
-      return {};
-    },
+    report,
+    ...olderReportHandlers(report),
     async attachNetwork({ sessionId, ...request }, context) {
       return await active().attachNetwork(nodeIdOf(context), sessionId, request);
     },

@@ -33,8 +33,9 @@ import { nextBeatMs } from "./heartbeats.ts";
 import { MissingHosts } from "./hosts/missing-hosts.ts";
 import { NetworkAttacher } from "./network-attacher.ts";
 import { NodeLiveness } from "./node-liveness.ts";
-import { NodeOrders } from "./node-orders.ts";
+import { NodeRpc } from "./node-rpc.ts";
 import { afterLeaderChange, leaveMessage, registered } from "./node-states.ts";
+import { orderFields } from "./older-versions/orders.ts";
 import { PathQuestions } from "./path-questions.ts";
 import { withRecordedPaths } from "./path-reports.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
@@ -73,7 +74,7 @@ export class Dispatcher {
   readonly oneOffs: OneOffs;
   readonly floating: AddressLoop;
   readonly probeOrders: ProbeOrders;
-  readonly orders: NodeOrders;
+  readonly nodes: NodeRpc;
   readonly paths: PathQuestions;
   readonly rollCalls: RollCalls;
   readonly metrics: ClusterMetrics;
@@ -98,8 +99,8 @@ export class Dispatcher {
     this.#intake = new StatusIntake(deps);
     this.#attacher = new NetworkAttacher(deps);
     const wakeSession = (nodeId: string): void => this.#sessions.get(nodeId)?.wakeup.wake();
-    this.probeOrders = new ProbeOrders(deps, wakeSession);
-    this.orders = new NodeOrders(deps, wakeSession);
+    this.nodes = new NodeRpc(deps.clock, wakeSession);
+    this.probeOrders = new ProbeOrders(this.nodes, deps.random);
     this.paths = new PathQuestions(deps, () => this.peersChanged());
     this.execRelay = new ExecRelay(deps, wakeSession);
     this.oneOffs = new OneOffs(deps, this.execRelay);
@@ -330,11 +331,13 @@ export class Dispatcher {
       ...sessionFacts(this.#deps.store.view(), session.nodeId, this.#deps.peers()),
       ...this.#missing.questionFor(session.nodeId),
       ...this.#missing.absence(),
-      ...this.orders.ordersFor(session.nodeId),
+      ...orderFields(
+        this.#deps.store.view().get("node", session.nodeId),
+        this.nodes.ordersFor(session.nodeId),
+      ),
       ...this.paths.question(),
       ...this.floating.ordersFor(session.nodeId),
       ...this.execRelay.offersFor(session.nodeId),
-      ...this.probeOrders.orderFor(session.nodeId),
       ...this.rollCalls.questionFor(session.nodeId),
     };
   }

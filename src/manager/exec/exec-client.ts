@@ -41,20 +41,14 @@ export async function execInTask(
   gone?.throwIfAborted();
   gone?.addEventListener("abort", () => closed.abort(), { once: true, signal });
   const request = { ...command, openStdin: stdin !== undefined };
-  const outputs = channels.serverStream<ExecCommandInput, ExecOutput>(
-    leader,
-    "TaskExec",
-    "Run",
-    request,
-    { signal },
-  );
+  const outputs = channels.serverStream(leader, "TaskExec", "Run", request, { signal });
   const { value: first } = await outputs.next();
   if (!first) throw lostConnection();
   if (first.error !== "") {
     await outputs.return();
     throw new ClusterError("FAILED_PRECONDITION", first.error);
   }
-  const upload = channels.upload<ExecInputInput, object>(leader, "TaskExec", "SendInput", {
+  const upload = channels.upload(leader, "TaskExec", "SendInput", {
     signal,
   });
   // Input fails only when the command has ended, and the output says why it has.

@@ -64,13 +64,7 @@ export async function* subscribeLogs(
   const leader = deps.leaderAddress();
   if (broker === undefined) {
     if (leader === undefined) throw notLeader(undefined);
-    yield* deps.channels.serverStream<SubscribeLogsRequestInput, SubscribeLogsMessage>(
-      leader,
-      "Logs",
-      "SubscribeLogs",
-      request,
-      { signal },
-    );
+    yield* deps.channels.serverStream(leader, "Logs", "SubscribeLogs", request, { signal });
     return;
   }
   const handoff = new Handoff<SubscribeLogsMessage>();

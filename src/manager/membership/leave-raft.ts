@@ -1,6 +1,5 @@
 import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
-import type { LeaveRaftRequestInput } from "../../gen/skep/LeaveRaftRequest.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { leaderAddressOf, type RaftControl } from "./raft-control.ts";
 
@@ -27,13 +26,7 @@ export async function leaveRaft(
     const leader = raft.status().leaderId === raftId ? undefined : leaderAddressOf(raft);
     if (leader !== undefined) {
       try {
-        await channels.unary<LeaveRaftRequestInput, object>(
-          leader,
-          "RaftMembership",
-          "Leave",
-          { nodeId },
-          { timeoutMs },
-        );
+        await channels.unary(leader, "RaftMembership", "Leave", { nodeId }, { timeoutMs });
         return;
       } catch (error) {
         if (!isClusterError(error, "NOT_LEADER", "UNAVAILABLE")) throw error;

@@ -1,6 +1,4 @@
 import { ClusterError } from "../../base/errors.ts";
-import type { JoinRaftRequestInput } from "../../gen/skep/JoinRaftRequest.ts";
-import type { JoinRaftResponse } from "../../gen/skep/JoinRaftResponse.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { RaftControl } from "./raft-control.ts";
 
@@ -20,7 +18,7 @@ export async function announceAddress(
     members
       .filter(({ nodeId }) => nodeId !== self.nodeId)
       .map(({ address }) =>
-        channels.unary<JoinRaftRequestInput, JoinRaftResponse>(
+        channels.unary(
           address,
           "RaftMembership",
           "Move",

@@ -5,10 +5,6 @@ import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
-import type { HealthCheckRequestInput } from "../../gen/skep/HealthCheckRequest.ts";
-import type { HealthCheckResponse } from "../../gen/skep/HealthCheckResponse.ts";
-import type { JoinRaftRequestInput } from "../../gen/skep/JoinRaftRequest.ts";
-import type { JoinRaftResponse } from "../../gen/skep/JoinRaftResponse.ts";
 import type { RaftMember } from "../../gen/skep/RaftMember.ts";
 import type { RaftMembershipHandlers } from "../../gen/skep/RaftMembership.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
@@ -117,7 +113,7 @@ export async function joinRaft(
     for (let target = waiting.shift(); target !== undefined; target = waiting.shift()) {
       signal.throwIfAborted();
       try {
-        return await deps.channels.unary<JoinRaftRequestInput, JoinRaftResponse>(
+        return await deps.channels.unary(
           target,
           "RaftMembership",
           "Join",
@@ -182,7 +178,7 @@ function checkDesiredRole(store: Pick<Store, "view">, nodeId: string): void {
 
 async function connectBack(channels: Pick<ChannelPool, "unary">, address: string): Promise<void> {
   try {
-    await channels.unary<HealthCheckRequestInput, HealthCheckResponse>(
+    await channels.unary(
       address,
       "Health",
       "Check",

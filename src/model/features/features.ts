@@ -180,6 +180,7 @@ const rows = {
   "homes-elsewhere": { title: "warnings of volumes on other nodes", since: "0.6.0" },
   variables: { title: "variables of stacks", since: "0.5.0", table: "variables" },
   "env-files": { title: "stored env files", since: "0.6.0" },
+  orders: { title: "one method for all orders", since: "0.6.0" },
   "log-search": { title: "searches of logs", since: "0.5.0" },
   debug: { title: "service debug", since: "0.5.0" },
   relays: { title: "service forward and volume cp", since: "0.4.0" },

@@ -10,13 +10,8 @@ import type { Random } from "../../base/random.ts";
 import type { AssignmentsMessage } from "../../gen/skep/AssignmentsMessage.ts";
 import type { AttachNetworkRequestInput } from "../../gen/skep/AttachNetworkRequest.ts";
 import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
-import type { HeartbeatRequestInput } from "../../gen/skep/HeartbeatRequest.ts";
-import type { HeartbeatResponse } from "../../gen/skep/HeartbeatResponse.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
-import type { SessionRequestInput } from "../../gen/skep/SessionRequest.ts";
-import type { UpdateNodeDescriptionRequestInput } from "../../gen/skep/UpdateNodeDescriptionRequest.ts";
-import type { UpdateTaskStatusRequestInput } from "../../gen/skep/UpdateTaskStatusRequest.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { ManagerPicker } from "./manager-picker.ts";
 import { receiveAssignments } from "./receive-assignments.ts";
@@ -144,13 +139,7 @@ export class DispatcherClient {
     const request = { sessionId: this.#sessionId, leaving: true };
     const options = { timeoutMs: leaveTimeoutMs };
     try {
-      await channels.unary<HeartbeatRequestInput, HeartbeatResponse>(
-        this.#leader,
-        "Dispatcher",
-        "Heartbeat",
-        request,
-        options,
-      );
+      await channels.unary(this.#leader, "Dispatcher", "Heartbeat", request, options);
     } catch (error) {
       log.info({ err: errorMessage(error) }, "could not tell the leader that this node leaves");
     }
@@ -239,7 +228,7 @@ export class DispatcherClient {
     const description = this.#describe();
     const isRelayed = channels.detours?.relayTo(address) !== undefined;
     try {
-      const messages = channels.serverStream<SessionRequestInput, SessionMessage>(
+      const messages = channels.serverStream(
         address,
         "Dispatcher",
         "Session",
@@ -293,7 +282,7 @@ export class DispatcherClient {
       const description = this.#describe();
       if (isDeepStrictEqual(description, last)) continue;
       try {
-        await channels.unary<UpdateNodeDescriptionRequestInput, object>(
+        await channels.unary(
           address,
           "Dispatcher",
           "UpdateNodeDescription",
@@ -334,16 +323,11 @@ export class DispatcherClient {
   ): SendStatuses {
     const { channels } = this.#deps;
     if (takesStatusStream) {
-      const exchange = channels.exchange<UpdateTaskStatusRequestInput, object>(
-        address,
-        "Dispatcher",
-        "StreamTaskStatus",
-        signal,
-      );
+      const exchange = channels.exchange(address, "Dispatcher", "StreamTaskStatus", signal);
       return async (updates) => void (await exchange.ask({ sessionId, updates }, busyTimeoutMs));
     }
     return async (updates) => {
-      await channels.unary<UpdateTaskStatusRequestInput, object>(
+      await channels.unary(
         address,
         "Dispatcher",
         "UpdateTaskStatus",
@@ -357,7 +341,7 @@ export class DispatcherClient {
     address: string,
     request: AttachNetworkRequestInput,
   ): Promise<AttachNetworkResponse> {
-    return await this.#deps.channels.unary<AttachNetworkRequestInput, AttachNetworkResponse>(
+    return await this.#deps.channels.unary(
       address,
       "Dispatcher",
       "AttachNetwork",

@@ -62,16 +62,10 @@ export class ExecRunner {
 
   async #run(leader: string, execId: string, signal: AbortSignal): Promise<void> {
     const { channels } = this.#deps;
-    const inputs = channels.serverStream<object, ExecInput>(
-      leader,
-      "TaskExec",
-      "Take",
-      { execId },
-      { signal },
-    );
+    const inputs = channels.serverStream(leader, "TaskExec", "Take", { execId }, { signal });
     const command = (await inputs.next()).value?.command;
     if (!command) return;
-    const upload = channels.upload<ExecOutputInput, object>(leader, "TaskExec", "SendOutput", {
+    const upload = channels.upload(leader, "TaskExec", "SendOutput", {
       signal,
     });
     const send: Send = (output) => upload.write({ ...output, execId });

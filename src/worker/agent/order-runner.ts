@@ -1,20 +1,16 @@
 import { type Clock, sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
+import type { NodeReportInput } from "../../gen/skep/NodeReport.ts";
+import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { OrderHandlers } from "../../rpc/orders.ts";
+import { olderOrders } from "./older-versions/orders.ts";
+import { sendReport } from "./send-report.ts";
 
 const timeoutMs = 5_000;
 const triesMax = 3;
 const retryMs = 1_000;
-
-export interface OrderKind<Order> {
-  /** The method of the dispatcher that takes the reports. */
-  readonly method: string;
-  /** Whether an empty report first tells the leader that the node is at work. */
-  readonly announces?: boolean;
-  /** Resolves with the method's request, without the order's id. */
-  carryOut(order: Order): Promise<object>;
-}
 
 export interface OrderRunnerDeps {
   readonly channels: Pick<ChannelPool, "unary">;
@@ -22,16 +18,16 @@ export interface OrderRunnerDeps {
   readonly log: Logger;
 }
 
-/** Carries out the orders of one kind that arrive in the session, and reports to the leader. */
-export class OrderRunner<Order extends { readonly id: string }> {
-  readonly #kind: OrderKind<Order>;
+/** Carries out the orders that arrive in the session, and reports to the leader. */
+export class OrderRunner {
+  readonly #handlers: OrderHandlers;
   readonly #deps: OrderRunnerDeps;
   #leader = "";
   /** The work on each open order, and whether the present leader has been answered. */
-  #orders = new Map<string, { readonly report: Promise<object>; isAnswered: boolean }>();
+  #orders = new Map<string, { readonly report: Promise<unknown>; isAnswered: boolean }>();
 
-  constructor(kind: OrderKind<Order>, deps: OrderRunnerDeps) {
-    this.#kind = kind;
+  constructor(handlers: OrderHandlers, deps: OrderRunnerDeps) {
+    this.#handlers = handlers;
     this.#deps = deps;
   }
 
@@ -41,34 +37,34 @@ export class OrderRunner<Order extends { readonly id: string }> {
   }
 
   /** Every message of the session repeats the open orders, but each is carried out once. */
-  follow(orders: readonly Order[]): void {
+  follow(message: SessionMessage): void {
     const before = this.#orders;
     this.#orders = new Map();
-    for (const order of orders) {
-      const work = before.get(order.id) ?? {
-        report: this.#kind.carryOut(order),
-        isAnswered: false,
-      };
-      this.#orders.set(order.id, work);
+    for (const { kind, ...kinds } of [...message.orders, ...olderOrders(message)]) {
+      const order = kind && kinds[kind];
+      const carryOut = kind && this.#handlers[kind];
+      if (!order || !carryOut) continue;
+      const key = `${kind}/${order.id}`;
+      const work = before.get(key) ?? { report: carryOut(order as never), isAnswered: false };
+      this.#orders.set(key, work);
       if (work.isAnswered) continue;
       work.isAnswered = true;
-      if (this.#kind.announces) void this.#send({ orderId: order.id });
+      void this.#send({ orderId: order.id, isAtWork: true, [kind]: {} });
       void work.report.then(
-        (report) => this.#send({ orderId: order.id, ...report }),
+        (report) => this.#send({ orderId: order.id, [kind]: report }),
         (err: unknown) => this.#deps.log.warn({ err }, "could not carry out an order"),
       );
     }
   }
 
-  async #send(request: object): Promise<void> {
+  async #send(report: NodeReportInput): Promise<void> {
     const { channels, clock, log } = this.#deps;
-    const { method } = this.#kind;
     for (let tries = 0; tries < triesMax; tries += 1) {
       try {
-        await channels.unary(this.#leader, "Dispatcher", method, request, { timeoutMs });
+        await sendReport(channels, this.#leader, report, timeoutMs);
         return;
       } catch (error) {
-        log.debug({ method, err: errorMessage(error) }, "could not report on an order");
+        log.debug({ err: errorMessage(error) }, "could not report on an order");
         await sleep(clock, retryMs);
       }
     }

@@ -21,7 +21,6 @@ import { makeTrialNetwork, type TrialSettings } from "../../overlay/probes/trial
 import { UnderlayFinder } from "../../overlay/state/underlay.ts";
 import { encryptedMtu } from "../../overlay/tunnel/plan-tunnel.ts";
 import { findHeldPorts } from "./held-ports.ts";
-import type { OrderKind } from "./order-runner.ts";
 
 /** The sources begin this far apart, because each starts a program. */
 const staggerMs = 10;
@@ -39,8 +38,7 @@ export interface ProberDeps {
 }
 
 /** Carries out this node's part of `skep network check`. */
-export class Prober implements OrderKind<ProbeOrder> {
-  readonly method = "ReportProbes";
+export class Prober {
   readonly #deps: ProberDeps;
 
   constructor(deps: ProberDeps) {

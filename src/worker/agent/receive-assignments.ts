@@ -1,9 +1,7 @@
 import { must } from "../../base/assert.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import type { AckAssignmentsRequestInput } from "../../gen/skep/AckAssignmentsRequest.ts";
 import type { AssignmentsMessage } from "../../gen/skep/AssignmentsMessage.ts";
-import type { AssignmentsRequestInput } from "../../gen/skep/AssignmentsRequest.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { busyTimeoutMs, type HeartbeatSession } from "./send-heartbeats.ts";
 
@@ -18,7 +16,7 @@ export async function receiveAssignments(
   { address, sessionId, signal }: HeartbeatSession,
   { channels, listener, log }: ReceiveAssignmentsDeps,
 ): Promise<void> {
-  const stream = channels.serverStream<AssignmentsRequestInput, AssignmentsMessage>(
+  const stream = channels.serverStream(
     address,
     "Dispatcher",
     "Assignments",
@@ -39,7 +37,7 @@ export async function receiveAssignments(
     const acknowledge = async (): Promise<void> => {
       await listener.assignments(message);
       if (message.needsNoAck) return;
-      await channels.unary<AckAssignmentsRequestInput, object>(
+      await channels.unary(
         address,
         "Dispatcher",
         "AckAssignments",

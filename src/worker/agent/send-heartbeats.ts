@@ -2,10 +2,8 @@ import { anySignal } from "../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
 import type { HeartbeatRequestInput } from "../../gen/skep/HeartbeatRequest.ts";
-import type { HeartbeatResponse } from "../../gen/skep/HeartbeatResponse.ts";
 import type { HostReport } from "../../gen/skep/HostReport.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
-import type { StreamedHeartbeatInput } from "../../gen/skep/StreamedHeartbeat.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
 import { usageIntervalMs, usagesPerHeartbeatMax } from "../../model/usage.ts";
 import type { UsageMeter } from "../../platform/worker/measures/usage-meter.ts";
@@ -44,7 +42,7 @@ export async function sendHeartbeats(
   const { address, sessionId, signal } = session;
   for (;;) {
     try {
-      const response = await deps.channels.unary<HeartbeatRequestInput, HeartbeatResponse>(
+      const response = await deps.channels.unary(
         address,
         "Dispatcher",
         "Heartbeat",
@@ -81,12 +79,7 @@ async function streamHeartbeats(
   periodMs: number,
   { channels, clock, meter }: HeartbeatDeps,
 ): Promise<void> {
-  const call = channels.upload<StreamedHeartbeatInput, object>(
-    address,
-    "Dispatcher",
-    "StreamHeartbeats",
-    { signal },
-  );
+  const call = channels.upload(address, "Dispatcher", "StreamHeartbeats", { signal });
   const ended = new AbortController();
   const stopped = anySignal(signal, ended.signal);
   const send = async (): Promise<void> => {

@@ -2,7 +2,6 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import { type Random, randomInteger } from "../../base/random.ts";
-import type { NewLeader } from "../../gen/skep/NewLeader.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 
 const retryMs = 5_000;
@@ -32,13 +31,7 @@ export async function watchLeader(
       followers.length < 2 ? undefined : followers[randomInteger(random, 0, followers.length - 1)];
     if (follower !== undefined) {
       try {
-        const news = channels.serverStream<object, NewLeader>(
-          follower,
-          "Dispatcher",
-          "WatchLeader",
-          {},
-          { signal },
-        );
+        const news = channels.serverStream(follower, "Dispatcher", "WatchLeader", {}, { signal });
         for await (const { address } of news) onLeader(address);
       } catch (error) {
         log.debug({ follower, err: errorMessage(error) }, "the watch for a new leader has ended");

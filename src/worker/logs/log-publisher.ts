@@ -3,7 +3,6 @@ import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
-import type { ListenSubscriptionsRequestInput } from "../../gen/skep/ListenSubscriptionsRequest.ts";
 import type { LogMessageInput } from "../../gen/skep/LogMessage.ts";
 import type { PublishLogsMessageInput } from "../../gen/skep/PublishLogsMessage.ts";
 import type { PublishLogsResponse } from "../../gen/skep/PublishLogsResponse.ts";
@@ -83,10 +82,13 @@ export class LogPublisher {
     while (!signal.aborted) {
       const open = new Map<string, AbortController>();
       try {
-        const subscriptions = this.#deps.channels.serverStream<
-          ListenSubscriptionsRequestInput,
-          SubscriptionMessage
-        >(address, "LogBroker", "ListenSubscriptions", {}, { signal });
+        const subscriptions = this.#deps.channels.serverStream(
+          address,
+          "LogBroker",
+          "ListenSubscriptions",
+          {},
+          { signal },
+        );
         for await (const message of subscriptions) {
           open.get(message.id)?.abort();
           open.delete(message.id);
@@ -113,12 +115,7 @@ export class LogPublisher {
     subscription: SubscriptionMessage,
     signal: AbortSignal,
   ): Promise<void> {
-    const upload = this.#deps.channels.upload<PublishLogsMessageInput, PublishLogsResponse>(
-      address,
-      "LogBroker",
-      "PublishLogs",
-      { signal },
-    );
+    const upload = this.#deps.channels.upload(address, "LogBroker", "PublishLogs", { signal });
     upload.response.catch(() => {}); // the writes below fail with the same error
     try {
       const failure = await this.#answer(subscription, upload, signal).catch((error: unknown) => {

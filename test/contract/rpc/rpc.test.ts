@@ -10,7 +10,6 @@ import type { HealthHandlers } from "../../../src/gen/skep/Health.ts";
 import type { HealthCheckResponse } from "../../../src/gen/skep/HealthCheckResponse.ts";
 import type { NodeCaHandlers } from "../../../src/gen/skep/NodeCa.ts";
 import type { RaftHandlers } from "../../../src/gen/skep/Raft.ts";
-import type { SnapshotAck } from "../../../src/gen/skep/SnapshotAck.ts";
 import type { ServiceHandlers, UnaryApi } from "../../../src/rpc/api.ts";
 import type { CallContext } from "../../../src/rpc/call.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
@@ -206,14 +205,14 @@ describe("rpc over mutual TLS", () => {
 
   it("transfers streams and large messages", async () => {
     const pool = poolOf(manager);
-    const refused = pool.upload<object, SnapshotAck>(address, "Raft", "SendSnapshot");
+    const refused = pool.upload(address, "Raft", "SendSnapshot");
     await refused.write({ offset: 1 });
     await assert.rejects(refused.response, (error) => isClusterError(error, "DATA_LOSS"));
     await assert.rejects(
       async () => refused.write({}),
       (error) => isClusterError(error, "CANCELLED"),
     );
-    const upload = pool.upload<object, SnapshotAck>(address, "Raft", "SendSnapshot");
+    const upload = pool.upload(address, "Raft", "SendSnapshot");
     for (let i = 0; i < 3; i += 1) await upload.write({ data: Buffer.alloc(5 * 1024 * 1024) });
     upload.end();
     assert.equal((await upload.response).receivedBytes, 15 * 1024 * 1024);
@@ -224,7 +223,7 @@ describe("rpc over mutual TLS", () => {
     const chunk = new Promise<void>((resolve) => {
       onChunk = resolve;
     });
-    const upload = pool.upload<object, SnapshotAck>(address, "Raft", "SendSnapshot");
+    const upload = pool.upload(address, "Raft", "SendSnapshot");
     await upload.write({});
     await chunk;
     upload.cancel();
@@ -252,7 +251,7 @@ describe("rpc over mutual TLS", () => {
   it("keeps streams with an old certificate open beyond the next keepalive", async function () {
     this.timeout(15_000);
     const pool = poolOf(source);
-    const upload = pool.upload<object, SnapshotAck>(address, "Raft", "SendSnapshot");
+    const upload = pool.upload(address, "Raft", "SendSnapshot");
     await upload.write({ data: Buffer.alloc(2) });
     source.set(ca.identity("manager3", "manager"));
     assert.equal((await check(pool)).status, "SERVING");

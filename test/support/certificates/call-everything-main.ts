@@ -47,12 +47,7 @@ process.stdin.once("data", () => void report());
 // A worker may open the stream of log subscriptions on any manager.
 async function hold(address: string): Promise<void> {
   try {
-    const stream = channels.serverStream<object, object>(
-      address,
-      "LogBroker",
-      "ListenSubscriptions",
-      {},
-    );
+    const stream = channels.serverStream(address, "LogBroker", "ListenSubscriptions", {});
     for await (const _ of stream) open.set(address, "heard");
     open.set(address, "ended");
   } catch (error) {
@@ -120,15 +115,30 @@ async function codeOf(
 ): Promise<string> {
   try {
     if (isUpload) {
-      const call = channels.upload<object, object>(address, service, method, { timeoutMs: 3_000 });
+      const call = channels.upload(address, service as "Health", method as "Check", {
+        timeoutMs: 3_000,
+      });
       call.end();
       await call.response;
     } else if (isDownload) {
       const options = { timeoutMs: 3_000 };
-      for await (const _ of channels.serverStream(address, service, method, {}, options)) {
+      for await (const _ of channels.serverStream(
+        address,
+        service as "Health",
+        method as "Check",
+        {},
+        options,
+      )) {
         return "answered";
       }
-    } else await channels.unary(address, service, method, {}, { timeoutMs: 3_000 });
+    } else
+      await channels.unary(
+        address,
+        service as "Health",
+        method as "Check",
+        {},
+        { timeoutMs: 3_000 },
+      );
     return "answered";
   } catch (error) {
     return isClusterError(error) ? error.code : errorMessage(error);

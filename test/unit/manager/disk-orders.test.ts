@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
+import type { DiskOrder } from "../../../src/gen/skep/DiskOrder.ts";
+import { NodeRpc } from "../../../src/manager/dispatcher/node-rpc.ts";
 import { emptyDiskReport } from "../../../src/model/disk-report.ts";
-import { DiskOrders } from "../../../src/platform/manager/data/check-disks.ts";
+import { checkDisks } from "../../../src/platform/manager/data/check-disks.ts";
 import { neededImages } from "../../../src/platform/manager/images/needed-images.ts";
 import { heldImage } from "../../../src/platform/worker/images/inventory.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 
-describe("DiskOrders", () => {
+describe("checkDisks", () => {
   const order = { id: "o", prune: "PRUNE_SPARE", listsLargest: false } as const;
 
   function cluster() {
@@ -15,23 +17,30 @@ describe("DiskOrders", () => {
     const clock = new FakeClock();
     seed("node", ...["fast", "old", "slow"].map((id) => aNode({ id })));
     seed("node", aNode({ id: "down", status: { state: "DOWN" } }));
-    return { clock, orders: new DiskOrders({ store, clock }, () => {}) };
+    const orders = new NodeRpc(clock, () => {});
+    return { clock, orders, check: (one: DiskOrder) => checkDisks(one, store.view(), orders) };
   }
 
   it("waits for a node at work, but not for one that is down or silent", () => {
-    const { clock, orders } = cluster();
-    orders.check(order);
-    orders.report("fast", { orderId: "o", report: { ...emptyDiskReport, nodeId: "old" } });
-    for (const id of ["fast", "slow"]) orders.report(id, { orderId: "o", report: null });
+    const { clock, orders, check } = cluster();
+    check(order);
+    orders.report("fast", {
+      orderId: "o",
+      kind: "disk",
+      isAtWork: false,
+      disk: { ...emptyDiskReport, nodeId: "old" },
+    });
+    for (const id of ["fast", "slow"])
+      orders.report(id, { orderId: "o", kind: "disk", isAtWork: true });
     assert.deepEqual(
       [orders.ordersFor("fast"), orders.ordersFor("slow")],
-      [{}, { diskOrders: [order] }],
+      [[], [{ kind: "disk", disk: order }]],
     );
     clock.advance(20_000);
-    assert.equal(orders.check(order).isComplete, false);
-    orders.report("slow", { orderId: "o", report: emptyDiskReport });
+    assert.equal(check(order).isComplete, false);
+    orders.report("slow", { orderId: "o", kind: "disk", isAtWork: false, disk: emptyDiskReport });
     assert.deepEqual(
-      Object.fromEntries(orders.check(order).reports.map(({ nodeId, error }) => [nodeId, error])),
+      Object.fromEntries(check(order).reports.map(({ nodeId, error }) => [nodeId, error])),
       {
         fast: "",
         slow: "",
@@ -39,15 +48,15 @@ describe("DiskOrders", () => {
         down: "it is down",
       },
     );
-    assert.deepEqual(orders.ordersFor("down"), {});
+    assert.deepEqual(orders.ordersFor("down"), []);
   });
 
   it("limits the open orders, and forgets those whose callers have gone", () => {
-    const { clock, orders } = cluster();
-    for (let id = 0; id < 8; id += 1) orders.check({ ...order, id: `${id}` });
-    assert.throws(() => orders.check(order), { code: "RESOURCE_EXHAUSTED" });
+    const { clock, orders, check } = cluster();
+    for (let id = 0; id < 8; id += 1) check({ ...order, id: `${id}` });
+    assert.throws(() => check(order), { code: "RESOURCE_EXHAUSTED" });
     clock.advance(31_000);
-    assert.deepEqual(orders.ordersFor("slow"), {});
+    assert.deepEqual(orders.ordersFor("slow"), []);
   });
 });
 

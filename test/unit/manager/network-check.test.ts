@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import type { ProbeResult } from "../../../src/gen/skep/ProbeResult.ts";
+import type { ReportProbesRequest } from "../../../src/gen/skep/ReportProbesRequest.ts";
+import { NodeRpc } from "../../../src/manager/dispatcher/node-rpc.ts";
 import { judgePaths } from "../../../src/platform/manager/network-check/judge-paths.ts";
 import { pathsByNodes } from "../../../src/platform/manager/network-check/paths.ts";
 import {
@@ -123,12 +125,13 @@ describe("a check of the networks", () => {
 
   it("waits for a survey of ports, which leaves out slow nodes", async () => {
     const clock = new FakeClock();
-    const orders = new ProbeOrders({ clock, random: seededRandom(1) }, () => {});
+    const nodes = new NodeRpc(clock, () => {});
+    const orders = new ProbeOrders(nodes, seededRandom(1));
     const survey = orders.survey(["a", "slow"], ["22/tcp"]);
     const check = orders.run(new Map());
     const heldPorts = [{ port: "22/tcp", address: "", program: "sshd" }];
-    orders.report("a", {
-      orderId: orders.orderFor("a").probeOrder?.id ?? "",
+    reportProbes(nodes, "a", {
+      orderId: nodes.ordersFor("a")[0]?.probes?.id ?? "",
       results: [],
       heldPorts,
     });
@@ -138,17 +141,22 @@ describe("a check of the networks", () => {
 
   it("runs alone, and ends without the nodes that send no fitting report", async () => {
     const clock = new FakeClock();
-    const orders = new ProbeOrders({ clock, random: seededRandom(1) }, () => {});
+    const nodes = new NodeRpc(clock, () => {});
+    const orders = new ProbeOrders(nodes, seededRandom(1));
     const probe = { networkId: "", taskId: "", source: "a", target: "b" };
     const probes = new Map(["a", "b"].map((id) => [id, { probes: [probe], trial: null }]));
     const running = orders.run(probes);
     await assert.rejects(orders.run(probes), /another check/);
-    const orderId = orders.orderFor("a").probeOrder?.id ?? "";
-    orders.report("a", { orderId, results: [sound], heldPorts: [] });
-    orders.report("b", { orderId, results: [], heldPorts: [] });
-    orders.report("b", { orderId: "earlier", results: [sound], heldPorts: [] });
+    const orderId = nodes.ordersFor("a")[0]?.probes?.id ?? "";
+    reportProbes(nodes, "a", { orderId, results: [sound], heldPorts: [] });
+    reportProbes(nodes, "b", { orderId, results: [], heldPorts: [] });
+    reportProbes(nodes, "b", { orderId: "earlier", results: [sound], heldPorts: [] });
     await clock.advance(20_000);
     assert.deepEqual(await running, new Map([["a", [sound]]]));
-    assert.deepEqual(orders.orderFor("b"), {});
+    assert.deepEqual(nodes.ordersFor("b"), []);
   });
 });
+
+function reportProbes(nodes: NodeRpc, nodeId: string, probes: ReportProbesRequest): void {
+  nodes.report(nodeId, { orderId: probes.orderId, kind: "probes", isAtWork: false, probes });
+}

@@ -23,12 +23,7 @@ describe("an exchange of requests and responses", () => {
   function open() {
     streams.length = 0;
     const stop = new AbortController();
-    const exchange = pool.exchange<{ sessionId: string }, object>(
-      address,
-      "Dispatcher",
-      method,
-      stop.signal,
-    );
+    const exchange = pool.exchange(address, "Dispatcher", method, stop.signal);
     const ask = (sessionId: string, timeoutMs = patienceMs) =>
       exchange.ask({ sessionId }, timeoutMs);
     return { ask, stop };

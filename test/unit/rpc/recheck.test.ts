@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { isClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { RaftHandlers } from "../../../src/gen/skep/Raft.ts";
-import type { SnapshotAck } from "../../../src/gen/skep/SnapshotAck.ts";
 import type { ServiceHandlers } from "../../../src/rpc/api.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../../src/rpc/credentials.ts";
@@ -65,7 +64,7 @@ describe("open streams and links", () => {
     });
     const refusal = await Promise.race([answered, linkEnded]);
     if (refusal !== undefined) throw refusal;
-    const upload = pool.upload<object, SnapshotAck>(address, "Raft", "SendSnapshot");
+    const upload = pool.upload(address, "Raft", "SendSnapshot");
     const taken = new Promise<void>((resolve) => {
       onUpload = resolve;
     });

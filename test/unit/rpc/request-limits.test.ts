@@ -57,6 +57,7 @@ describe("the size of requests", function () {
       ackAssignments: async () => ({}),
       attachNetwork: async () => ({}),
       watchLeader: async () => {},
+      report: async () => ({}),
       reportProbes: async () => ({}),
       reportHost: async () => ({}),
       reportDisk: async () => ({}),

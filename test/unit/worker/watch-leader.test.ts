@@ -15,8 +15,8 @@ describe("watchLeader", () => {
       const session = new AbortController();
       const done = watchLeader("a", (address) => heard.push(address), session.signal, {
         channels: {
-          async *serverStream<_Request, Response>(follower: string) {
-            yield { address: `named by ${follower}` } as Response;
+          async *serverStream(follower: string) {
+            yield { address: `named by ${follower}` } as never;
             throw new Error("the follower has stopped");
           },
         },

@@ -1,17 +1,17 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { whenLeading } from "../../../manager/common/not-leader.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { checkAdoption } from "../data/adoption/check-adoption.ts";
 
 /** The control method behind `skep adopt`. */
 export function adoptionMethods({
   readBarrier,
-  adoptionOrders,
+  nodes,
+  store,
 }: ControlDeps): Pick<ControlMethods, "checkAdoption"> {
   return {
     async checkAdoption(round) {
       await readBarrier();
-      const orders = adoptionOrders?.();
-      if (orders === undefined) throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
-      return orders.check(round);
+      return checkAdoption(round, store.view(), whenLeading(nodes?.()));
     },
   };
 }

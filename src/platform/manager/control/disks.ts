@@ -1,17 +1,17 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { whenLeading } from "../../../manager/common/not-leader.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { checkDisks } from "../data/check-disks.ts";
 
 /** The control method behind `skep system df` and `skep system prune`. */
 export function diskMethods({
   readBarrier,
-  diskOrders,
+  nodes,
+  store,
 }: ControlDeps): Pick<ControlMethods, "checkDisks"> {
   return {
     async checkDisks(order) {
       await readBarrier();
-      const orders = diskOrders?.();
-      if (orders === undefined) throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
-      return orders.check(order);
+      return checkDisks(order, store.view(), whenLeading(nodes?.()));
     },
   };
 }

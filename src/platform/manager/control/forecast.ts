@@ -1,5 +1,7 @@
 import { ClusterError } from "../../../base/errors.ts";
+import { whenLeading } from "../../../manager/common/not-leader.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import { checkHosts } from "../health/forecast/check-hosts.ts";
 
 /** Each forecast holds a copy of the store's indexes, so further ones are refused. */
 const forecastsMax = 8;
@@ -9,7 +11,7 @@ export function forecastMethods({
   store,
   readBarrier,
   clock,
-  hostOrders,
+  nodes,
 }: ControlDeps): Pick<ControlMethods, "getForecast" | "checkHosts"> {
   let running = 0;
   return {
@@ -33,9 +35,7 @@ export function forecastMethods({
     },
     async checkHosts(request) {
       await readBarrier();
-      const orders = hostOrders?.();
-      if (orders === undefined) throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
-      return orders.check(request);
+      return checkHosts(request, store.view(), whenLeading(nodes?.()));
     },
   };
 }

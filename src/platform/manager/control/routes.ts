@@ -1,13 +1,14 @@
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import { sleep } from "../../../base/clock.ts";
-import { ClusterError } from "../../../base/errors.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
+import { whenLeading } from "../../../manager/common/not-leader.ts";
 import { required } from "../../../manager/common/resolve.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
 import { usageIntervalMs } from "../../../model/usage.ts";
 import { listRoutes } from "../routes/list-routes.ts";
 import { planMaintenance } from "../routes/plan-maintenance.ts";
+import { routeTop } from "../routes/route-top.ts";
 import { listProxies, routeWarnings } from "../routes/route-warnings.ts";
 
 /** The answer to a cluster's first route waits this long for the nodes to say whether they can serve it. */
@@ -20,7 +21,7 @@ export function routeMethods({
   readBarrier,
   clock,
   metrics,
-  routeTopOrders,
+  nodes,
 }: ControlDeps): Pick<ControlMethods, "listRoutes" | "getRouteTop" | "setMaintenance"> {
   return {
     async listRoutes({ withTraffic }) {
@@ -37,9 +38,7 @@ export function routeMethods({
     },
     async getRouteTop(order) {
       await readBarrier();
-      const orders = routeTopOrders?.();
-      if (orders === undefined) throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
-      return orders.check(order);
+      return routeTop(order, store.view(), whenLeading(nodes?.()), clock.now());
     },
     async setMaintenance(request) {
       await store.update((tx) => {

@@ -1,4 +1,3 @@
-import type { Clock } from "../../../base/clock.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
@@ -7,7 +6,7 @@ import type { ProbeOrder } from "../../../gen/skep/ProbeOrder.ts";
 import type { ProbeResult } from "../../../gen/skep/ProbeResult.ts";
 import type { ReportProbesRequest } from "../../../gen/skep/ReportProbesRequest.ts";
 import type { TunnelTrialResult } from "../../../gen/skep/TunnelTrialResult.ts";
-import { OrderRelay } from "../../../manager/common/order-relay.ts";
+import type { NodeRpc } from "../../../manager/dispatcher/node-rpc.ts";
 
 /** How long nodes have for their reports. It must be shorter than a call of the control API may take. */
 const reportsTimeoutMs = 14_000;
@@ -23,17 +22,14 @@ type Results = Map<string, readonly ProbeResult[]>;
 
 /** Hands probes to the sessions of nodes and collects their results, for one check at a time. */
 export class ProbeOrders {
-  readonly #deps: { readonly clock: Clock; readonly random: Random };
-  readonly #relay: OrderRelay<ProbeOrder, ReportProbesRequest>;
+  readonly #nodes: NodeRpc;
+  readonly #random: Random;
   /** Settles when the current survey has ended. */
   #survey: Promise<unknown> | undefined;
 
-  constructor(
-    deps: { readonly clock: Clock; readonly random: Random },
-    wakeSession: (nodeId: string) => void,
-  ) {
-    this.#deps = deps;
-    this.#relay = new OrderRelay(wakeSession);
+  constructor(nodes: NodeRpc, random: Random) {
+    this.#nodes = nodes;
+    this.#random = random;
   }
 
   /** Takes orders by node id, and resolves with the results of the nodes that have reported in time. */
@@ -65,7 +61,7 @@ export class ProbeOrders {
 
   /** The programs that use these ports, by node id. Empty while another check or survey is running. */
   async survey(nodeIds: readonly string[], ports: string[]): Promise<Map<string, HeldPort[]>> {
-    if (this.#relay.openRounds > 0) return new Map();
+    if (this.#nodes.openRounds("probes") > 0) return new Map();
     const survey = this.#collect(
       new Map(nodeIds.map((id) => [id, { probes: [], trial: null }])),
       ports,
@@ -84,32 +80,20 @@ export class ProbeOrders {
     ports: string[],
     timeoutMs: number,
   ): Promise<Map<string, ReportProbesRequest>> {
-    if (this.#relay.openRounds > 0) {
+    if (this.#nodes.openRounds("probes") > 0) {
       throw new ClusterError(
         "FAILED_PRECONDITION",
         "another check of the networks is running: try again in a few seconds",
       );
     }
-    const { clock, random } = this.#deps;
-    const id = newId(random);
+    const id = newId(this.#random);
     const given = [...orders].map(([nodeId, order]) => [nodeId, { ...order, id, ports }] as const);
-    const round = this.#relay.begin(id, given);
-    const timer = clock.setTimer(timeoutMs, round.end);
-    await round.ended;
-    timer.cancel();
-    return round.reports;
-  }
-
-  /** The part of the node's session message that asks it to probe; empty if there is nothing to do. */
-  orderFor(nodeId: string): { probeOrder?: ProbeOrder } {
-    const [probeOrder] = this.#relay.ordersFor(nodeId);
-    return probeOrder ? { probeOrder } : {};
-  }
-
-  /** Ignores a report that is late, or does not fit the node's order. */
-  report(nodeId: string, report: ReportProbesRequest): void {
-    const fits = this.orderFor(nodeId).probeOrder?.probes.length === report.results.length;
-    if (fits) this.#relay.report(nodeId, report.orderId, report);
+    const reports = await this.#nodes.ask({ kind: "probes", id, timeoutMs }, given);
+    return new Map(
+      [...reports].filter(
+        ([nodeId, { results }]) => results.length === orders.get(nodeId)?.probes.length,
+      ),
+    );
   }
 }
 

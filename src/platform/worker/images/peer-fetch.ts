@@ -7,19 +7,27 @@ import {
   isClusterError,
   isDiskFailure,
   isShortage,
+<<<<<<< HEAD:src/platform/worker/images/peer-fetch.ts
 } from "../../../base/errors.ts";
-import type { Logger } from "../../../base/log.ts";
-import type { DescribeImageRequest } from "../../../gen/skep/DescribeImageRequest.ts";
-import type { DescribeImageResponse } from "../../../gen/skep/DescribeImageResponse.ts";
-import type { ImagePeer } from "../../../gen/skep/ImagePeer.ts";
-import type { LayerChunk } from "../../../gen/skep/LayerChunk.ts";
-import type { LocateImageResponse } from "../../../gen/skep/LocateImageResponse.ts";
-import type { ReadLayerRequest } from "../../../gen/skep/ReadLayerRequest.ts";
-import type { StoredLayer } from "../../../image/image-index.ts";
-import { goArchitecture } from "../../../image/parse-image-config.ts";
-import { type VerifiedOffer, verifyOffer } from "../../../image/peers/image-offer.ts";
-import type { IncomingImage, ReadBlob } from "../../../image/peers/incoming-image.ts";
-import type { ChannelPool } from "../../../rpc/channel-pool.ts";
+
+
+=======
+} from "../../base/errors.ts";
+
+import type { Logger } from "../../base/log.ts";
+import type { DescribeImageRequest } from "../../gen/skep/DescribeImageRequest.ts";
+import type { DescribeImageResponse } from "../../gen/skep/DescribeImageResponse.ts";
+import type { ImagePeer } from "../../gen/skep/ImagePeer.ts";
+import type { LocateImageResponse } from "../../gen/skep/LocateImageResponse.ts";
+import type { ReadLayerRequest } from "../../gen/skep/ReadLayerRequest.ts";
+import type { StoredLayer } from "../../image/image-index.ts";
+import { goArchitecture } from "../../image/parse-image-config.ts";
+import { type VerifiedOffer, verifyOffer } from "../../image/peers/image-offer.ts";
+import type { IncomingImage, ReadBlob } from "../../image/peers/incoming-image.ts";
+import type { ChannelPool } from "../../rpc/channel-pool.ts";
+
+>>>>>>> 0103530e (dispatcher: ask nodes in one typed way, and check the names of calls):src/worker/images/peer-fetch.ts
+
 import type { OpenImage } from "./image-source.ts";
 
 /** A source that sends nothing for this long has failed. */
@@ -136,13 +144,9 @@ async function* readLayer(
   { peers, clock, signal }: PeerLink,
 ): AsyncGenerator<Buffer> {
   const ended = new AbortController();
-  const chunks = peers.serverStream<ReadLayerRequest, LayerChunk>(
-    address,
-    "ImageSource",
-    "ReadLayer",
-    request,
-    { signal: anySignal(signal, ended.signal) },
-  );
+  const chunks = peers.serverStream(address, "ImageSource", "ReadLayer", request, {
+    signal: anySignal(signal, ended.signal),
+  });
   try {
     for (let waitMs = firstChunkMs; ; waitMs = silenceMs) {
       const next = await withDeadline(clock, waitMs, `reading from ${address}`, chunks.next());

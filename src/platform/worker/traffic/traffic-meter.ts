@@ -3,6 +3,7 @@ import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { ReportTrafficRequestInput } from "../../../gen/skep/ReportTrafficRequest.ts";
 import type { ChannelPool } from "../../../rpc/channel-pool.ts";
+import { sendReport } from "../../../worker/agent/send-report.ts";
 import { parseSamples, samplesCommand } from "../proxy/plans/samples.ts";
 import type { RunningProxy } from "../proxy/proxy-deps.ts";
 import { countsCommand, readCounts, readRows } from "./read-counts.ts";
@@ -90,9 +91,9 @@ export class TrafficMeter {
 
   send(request: ReportTrafficRequestInput): void {
     if (this.#leader === undefined) return;
-    this.#deps.channels
-      .unary(this.#leader, "Dispatcher", "ReportTraffic", request, { timeoutMs })
-      .catch((error: unknown) => this.#dropped(error));
+    sendReport(this.#deps.channels, this.#leader, { traffic: request }, timeoutMs).catch(
+      (error: unknown) => this.#dropped(error),
+    );
   }
 
   #isStillQuiet(socketPath: string, tcpCounters: string | undefined): boolean {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type RebootFacts, rebootReason } from "../../../../src/doctor/reboot-reason.ts";
-import { HostOrders } from "../../../../src/platform/manager/health/forecast/check-hosts.ts";
+import { NodeRpc } from "../../../../src/manager/dispatcher/node-rpc.ts";
+import { checkHosts } from "../../../../src/platform/manager/health/forecast/check-hosts.ts";
 import { aNode } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
@@ -14,24 +15,24 @@ describe("the examination of all hosts", () => {
       aNode({ id: "b", description }),
       aNode({ id: "old" }),
     );
-    const orders = new HostOrders({ store, clock }, () => {});
+    const orders = new NodeRpc(clock, () => {});
     const request = { orderId: "o", nodeIds: ["a", "b", "old", "removed"] };
-    assert.equal(orders.check(request).isComplete, false);
+    assert.equal(checkHosts(request, store.view(), orders).isComplete, false);
     assert.deepEqual(
       [orders.ordersFor("a"), orders.ordersFor("old")],
-      [{ hostOrders: [{ id: "o" }] }, {}],
+      [[{ kind: "host", host: { id: "o" } }], []],
     );
     orders.report("a", {
       orderId: "o",
-      findings: { rebootReason: "x".repeat(5_000), problems: [] },
+      kind: "host",
+      isAtWork: false,
+      host: { rebootReason: "x".repeat(5_000), problems: [] },
     });
     await clock.advance(11_000);
     assert.deepEqual(
-      orders
-        .check(request)
-        .hosts.map(
-          ({ findings, unexamined }) => findings?.rebootReason.length ?? unexamined?.remedy,
-        ),
+      checkHosts(request, store.view(), orders).hosts.map(
+        ({ findings, unexamined }) => findings?.rebootReason.length ?? unexamined?.remedy,
+      ),
       [1_000, 'run "skep system doctor" on b', 'run "skep node upgrade"'],
     );
   });

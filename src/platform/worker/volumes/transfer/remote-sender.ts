@@ -6,9 +6,6 @@ import { newId } from "../../../../base/ids.ts";
 import type { Random } from "../../../../base/random.ts";
 import type { DescribeCopyResponse } from "../../../../gen/skep/DescribeCopyResponse.ts";
 import type { ReceiveOrder } from "../../../../gen/skep/ReceiveOrder.ts";
-import type { SenderAnswer } from "../../../../gen/skep/SenderAnswer.ts";
-import type { SendVolumeRequest } from "../../../../gen/skep/SendVolumeRequest.ts";
-import type { VolumeChunk } from "../../../../gen/skep/VolumeChunk.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import type { ChannelPool } from "../../../../rpc/channel-pool.ts";
 import type { Sender, SendRequest } from "../rsync/sender.ts";
@@ -73,7 +70,7 @@ async function call(
 ): Promise<void> {
   checkAddress(address);
   const callId = newId(random);
-  const chunks = peers.serverStream<SendVolumeRequest, VolumeChunk>(
+  const chunks = peers.serverStream(
     address,
     "VolumeSource",
     "SendVolume",
@@ -88,7 +85,7 @@ async function call(
   );
   await withDeadline(clock, acceptMs, `the answer of ${address}`, chunks.next());
   const answer = async () => {
-    const upload = peers.upload<SenderAnswer, object>(address, "VolumeSource", "AnswerSender", {
+    const upload = peers.upload(address, "VolumeSource", "AnswerSender", {
       signal,
     });
     for await (const bytes of input) {

@@ -1,12 +1,10 @@
 import { CoalescedRun } from "../../../../../base/async/coalesced-run.ts";
 import type { Clock } from "../../../../../base/clock.ts";
 import { ClusterError } from "../../../../../base/errors.ts";
-import type { GetRowsResponse } from "../../../../../gen/skep/GetRowsResponse.ts";
 import type { HistoryRow } from "../../../../../gen/skep/HistoryRow.ts";
 import type { HistorySegment } from "../../../../../gen/skep/HistorySegment.ts";
-import type { ListSegmentsResponse } from "../../../../../gen/skep/ListSegmentsResponse.ts";
-import type { RowKeys } from "../../../../../gen/skep/RowKeys.ts";
 import type { ChannelPool } from "../../../../../rpc/channel-pool.ts";
+import type { MethodName, RequestOf, ResponseOf } from "../../../../../rpc/services.ts";
 import { isKey, type KeyRange, type RowSource } from "./row-source.ts";
 import type { TableName } from "./tables.ts";
 import { WaitingRows } from "./waiting-rows.ts";
@@ -47,15 +45,15 @@ export class PeerRows implements RowSource {
   }
 
   async summaries(): Promise<readonly HistorySegment[]> {
-    return (await this.#call<ListSegmentsResponse>("ListSegments", {})).segments;
+    return (await this.#call("ListSegments", {})).segments;
   }
 
   async keys(table: TableName, range: KeyRange): Promise<readonly string[]> {
-    return (await this.#read<RowKeys>("ListRowKeys", { table, ...range })).keys.filter(isKey);
+    return (await this.#read("ListRowKeys", { table, ...range })).keys.filter(isKey);
   }
 
   async get(table: TableName, keys: readonly string[]): Promise<readonly HistoryRow[]> {
-    return (await this.#read<GetRowsResponse>("GetRows", { table, keys })).rows;
+    return (await this.#read("GetRows", { table, keys: [...keys] })).rows;
   }
 
   async #send(): Promise<void> {
@@ -67,23 +65,25 @@ export class PeerRows implements RowSource {
     });
   }
 
-  async #read<Response>(method: string, request: object): Promise<Response> {
+  async #read<M extends MethodName<"History">>(
+    method: M,
+    request: RequestOf<"History", M>,
+  ): Promise<ResponseOf<"History", M>> {
     if (this.#deps.clock.monotonic() - this.#failedAtMs < avoidMs) {
       throw new ClusterError("UNAVAILABLE", `the manager at ${this.address} does not answer`);
     }
     return await this.#call(method, request);
   }
 
-  async #call<Response>(method: string, request: object): Promise<Response> {
+  async #call<M extends MethodName<"History">>(
+    method: M,
+    request: RequestOf<"History", M>,
+  ): Promise<ResponseOf<"History", M>> {
     const { channels, clock } = this.#deps;
     try {
-      const response = await channels.unary<object, Response>(
-        this.address,
-        "History",
-        method,
-        request,
-        { timeoutMs },
-      );
+      const response = await channels.unary(this.address, "History", method, request, {
+        timeoutMs,
+      });
       this.#failedAtMs = Number.NEGATIVE_INFINITY;
       return response;
     } catch (error) {

@@ -1,0 +1,19 @@
+import { isClusterError } from "../../base/errors.ts";
+import type { NodeReportInput } from "../../gen/skep/NodeReport.ts";
+import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import { olderCall } from "./older-versions/orders.ts";
+
+export async function sendReport(
+  channels: Pick<ChannelPool, "unary">,
+  leader: string,
+  report: NodeReportInput,
+  timeoutMs: number,
+): Promise<void> {
+  try {
+    await channels.unary(leader, "Dispatcher", "Report", report, { timeoutMs });
+  } catch (error) {
+    if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
+    const older = olderCall(report);
+    if (older) await channels.unary(leader, "Dispatcher", older[0], older[1], { timeoutMs });
+  }
+}
