@@ -9,6 +9,7 @@ import { releaseWrites } from "../platform/manager/control/release-writes.ts";
 import { backupReconciler } from "../platform/manager/data/backups/backup-reconciler.ts";
 import { verifyReconciler } from "../platform/manager/data/backups/verify/verify-reconciler.ts";
 import { volumeReconciler } from "../platform/manager/data/volumes/volume-reconciler.ts";
+import type { RunHook } from "../platform/manager/exec/hook.ts";
 import { copyReconciler } from "../platform/manager/images/copy-reconciler.ts";
 import type { LentLogins } from "../platform/manager/images/lent-logins.ts";
 import { imageRecorder } from "../platform/manager/images/saved/record-images.ts";
@@ -20,19 +21,18 @@ import {
 import { releaseReconciler } from "../platform/manager/releases/release-reconciler.ts";
 import { endReconciler } from "../platform/manager/stacks/expiry/end-reconciler.ts";
 import { versionCollector } from "../platform/manager/stacks/file-versions/collector.ts";
+import type { TaskAnswers } from "../platform/manager/traffic/task-answers.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
 import { ReconcileLoop } from "../store/reconcile-loop.ts";
 import type { Store } from "../store/store.ts";
 import { startAllocator } from "./allocator/allocator-loop.ts";
 import { rotationReconciler } from "./ca/ca-rotation.ts";
-import type { RunHook } from "./common/hook.ts";
 import { networkReaper } from "./control/network-reaper.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
 import { featureRecorder } from "./features/record-features.ts";
 import { electionRecorder } from "./membership/election-recorder.ts";
 import type { RaftControl } from "./membership/raft-control.ts";
 import { RoleManager } from "./membership/role-manager.ts";
-import type { TaskAnswers } from "./orchestrator/judging/task-answers.ts";
 import { startOrchestration } from "./orchestrator/orchestration.ts";
 
 export interface LeaderLoopDeps {

@@ -1,5 +1,6 @@
 import { caHandlers, caRoles } from "../ca/issuing/ca-server.ts";
 import type { Signer } from "../ca/issuing/signer.ts";
+import { taskExecHandlers, taskExecRoles } from "../platform/manager/exec/exec-server.ts";
 import {
   type HistoryRecord,
   historyRoles,
@@ -12,7 +13,6 @@ import type { ControlMethods } from "./control/methods.ts";
 import type { Dispatcher } from "./dispatcher/dispatcher.ts";
 import { dispatcherHandlers, dispatcherRoles } from "./dispatcher/dispatcher-server.ts";
 import type { LeaderNews } from "./dispatcher/leader-news.ts";
-import { taskExecHandlers, taskExecRoles } from "./exec/exec-server.ts";
 import type { LogBroker } from "./logs/log-broker.ts";
 import { logBrokerHandlers, logBrokerRoles, logsHandlers, logsRoles } from "./logs/log-server.ts";
 import type { ManagerDeps } from "./manager-options.ts";

@@ -10,6 +10,11 @@ import type { SubscribeLogsMessage } from "../gen/skep/SubscribeLogsMessage.ts";
 import type { SubscribeLogsRequestInput } from "../gen/skep/SubscribeLogsRequest.ts";
 import { clockAheadMs } from "../model/agreed-time.ts";
 import { requireFeature } from "../model/features/availability.ts";
+import {
+  execInTask,
+  type RemoteProcess,
+  type TaskCommand,
+} from "../platform/manager/exec/exec-client.ts";
 import { Notifier } from "../platform/manager/health/alerts/notifier.ts";
 import { postMessage } from "../platform/manager/health/alerts/post-message.ts";
 import { Journal } from "../platform/manager/health/journal/journal.ts";
@@ -29,7 +34,6 @@ import { createControl } from "./control/local-control.ts";
 import type { ControlMethods } from "./control/methods.ts";
 import { currentUnlockKey } from "./control/unlock-key.ts";
 import { LeaderNews } from "./dispatcher/leader-news.ts";
-import { execInTask, type RemoteProcess, type TaskCommand } from "./exec/exec-client.ts";
 import { Leadership } from "./leadership.ts";
 import type { LogBroker } from "./logs/log-broker.ts";
 import { subscribeLogs } from "./logs/log-server.ts";

@@ -5,7 +5,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { serviceModeOf } from "../../model/service-mode.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { isTaskDirty } from "../orchestrator/updates/dirty.ts";
+import { isTaskDirty } from "../orchestrator/dirty.ts";
 
 /** Whether id, name and labels match the filters. Without filters everything matches. */
 export function matchesCommon(

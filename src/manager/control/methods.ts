@@ -3,15 +3,15 @@ import type { Clock } from "../../base/clock.ts";
 import type { Proxies } from "../../base/http/choose-proxy.ts";
 import type { Random } from "../../base/random.ts";
 import type { ControlDefinition } from "../../gen/skep/Control.ts";
+import type { PathQuestions } from "../../platform/manager/data/volumes/path-questions.ts";
 import type { AddressLoop } from "../../platform/manager/floating/address-loop.ts";
 import type { LentLogins } from "../../platform/manager/images/lent-logins.ts";
 import type { Autoscaler } from "../../platform/manager/monitoring/autoscaler/autoscaler.ts";
 import type { FrameTables } from "../../platform/manager/monitoring/history/curves/pieces.ts";
 import type { ClusterMetrics } from "../../platform/manager/monitoring/metrics/cluster-metrics.ts";
-import type { ProbeOrders } from "../../platform/manager/network-check/probe-orders.ts";
 import type { Store } from "../../store/store.ts";
 import type { NodeRpc } from "../dispatcher/node-rpc.ts";
-import type { PathQuestions } from "../dispatcher/path-questions.ts";
+import type { ProbeOrders } from "../network-check/probe-orders.ts";
 
 /** The unary methods of the Control service, with decoded requests and complete responses. */
 export type ControlMethods = {

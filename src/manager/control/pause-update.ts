@@ -4,8 +4,8 @@ import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
 import { onRequest, updateReasonOf, updateState } from "../../model/reasons.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { resolve } from "../common/resolve.ts";
+import { isPaused, isRollback } from "../orchestrator/update-status.ts";
 import { isUpdating } from "../orchestrator/updates/update.ts";
-import { isPaused, isRollback } from "../orchestrator/updates/update-status.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** The control method that pauses and resumes updates and rollbacks. */

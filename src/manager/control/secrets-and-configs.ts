@@ -14,10 +14,6 @@ import { checkNotServed } from "../../platform/manager/certificates/secret-in-us
 import { changeFile } from "../../platform/manager/control/change-file.ts";
 import { checkNotForRepository } from "../../platform/manager/data/repository/spec.ts";
 import { noteByHand } from "../../platform/manager/releases/by-hand.ts";
-import {
-  type FileTable,
-  usesFile,
-} from "../../platform/manager/stacks/file-versions/references.ts";
 import { servicesRouting } from "../../platform/manager/stacks/file-versions/route-files.ts";
 import {
   type FileObject,
@@ -27,6 +23,7 @@ import {
 } from "../../platform/manager/stacks/file-versions/versions.ts";
 import type { InputOf, ObjectOf } from "../../store/objects.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
+import { type FileTable, usesFile } from "../common/file-references.ts";
 import { checkVersion, nameConflict, required, resolve } from "../common/resolve.ts";
 import { servicesThatNeed, type User } from "../orchestrator/needed-objects.ts";
 import { withDataUpTo } from "./config-lists.ts";

@@ -3,13 +3,13 @@ import { variableOf } from "../../api/syntax/secret-variable.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
+import type { StoreView } from "../../store/store-view.ts";
 import {
   type FileReference,
   type FileTable,
   filesOf,
   fileTables,
-} from "../../platform/manager/stacks/file-versions/references.ts";
-import type { StoreView } from "../../store/store-view.ts";
+} from "../common/file-references.ts";
 import { tryResolve } from "../common/resolve.ts";
 
 /**

@@ -1,13 +1,13 @@
 import type { Task } from "../../gen/skep/Task.ts";
 import { isAttachment } from "../../model/networks/attachment.ts";
 import { shownTask } from "../../model/unreachable.ts";
+import { withHeldPortNotes } from "../../platform/manager/control/held-port-notes.ts";
 import { withVolumeNote } from "../../platform/manager/data/volumes/task-notes.ts";
 import { Holdings } from "../../platform/manager/images/holdings.ts";
 import { withUnmountedVolumeNote } from "../../platform/manager/images/unmounted-volumes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { resolve } from "../common/resolve.ts";
 import { matchesTask } from "./filters.ts";
-import { withHeldPortNotes } from "./held-port-notes.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** Control methods for tasks, which users can only read. */

@@ -6,9 +6,9 @@ import type { StoreView } from "../../store/store-view.ts";
 import { isPendingDelete } from "../common/resolve.ts";
 import { nodesOf } from "./service-reconciler.ts";
 import { slotKeysOf, slotsOf } from "./slots.ts";
+import { isPaused } from "./update-status.ts";
 import { fallbackOf } from "./updates/stand-in.ts";
 import { isUpdating } from "./updates/update.ts";
-import { isPaused } from "./updates/update-status.ts";
 
 /** A service that keeps a secret, config or network from being removed. */
 export interface User {

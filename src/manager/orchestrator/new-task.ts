@@ -3,10 +3,10 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { keptOfSlot } from "../../model/volumes/task-volumes.ts";
+import type { ReleaseTerms } from "../../platform/manager/releases/release-terms.ts";
+import type { TaskAnswers } from "../../platform/manager/traffic/task-answers.ts";
 import type { Action, DesiredState } from "./actions.ts";
 import { earlierRestarts } from "./earlier-restarts.ts";
-import type { TaskAnswers } from "./judging/task-answers.ts";
-import type { ReleaseTerms } from "./release-terms.ts";
 import { startPeriodMs } from "./start-period.ts";
 
 /** The input of a decision besides the objects: time, new ids and the cluster's default log driver. */

@@ -1,13 +1,13 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
+import { outageReconciler } from "../../platform/manager/traffic/outage-reconciler.ts";
+import type { TaskAnswers } from "../../platform/manager/traffic/task-answers.ts";
 import { ReconcileLoop } from "../../store/reconcile-loop.ts";
 import type { Store } from "../../store/store.ts";
 import { jobScheduleReconciler } from "./job-schedule-reconciler.ts";
 import { jobTimeoutReconciler } from "./job-timeout-reconciler.ts";
-import type { TaskAnswers } from "./judging/task-answers.ts";
 import { nodeReconciler } from "./node-reconciler.ts";
-import { outageReconciler } from "./outages/outage-reconciler.ts";
 import { reaperReconciler } from "./reaper-reconciler.ts";
 import { rebalanceReconciler } from "./rebalance-reconciler.ts";
 import { serviceReconciler } from "./service-reconciler.ts";

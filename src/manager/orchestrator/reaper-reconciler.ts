@@ -6,9 +6,9 @@ import type { StoreView } from "../../store/store-view.ts";
 import { earliestWake } from "./actions.ts";
 import { changesOf } from "./apply-action.ts";
 import { planAttachmentReap } from "./attachments.ts";
+import { keepsLastTask } from "./handover/drain-handover.ts";
 import { planReap } from "./reaper.ts";
 import { nodesOf } from "./service-reconciler.ts";
-import { keepsLastTask } from "./updates/drain-handover.ts";
 
 /**
  * Removes tasks from the store that are no longer needed. Keys are service ids, "SERVICE/SLOT" after a change of one

@@ -2,13 +2,13 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { serviceModeOf } from "../../model/service-mode.ts";
 import type { Action } from "./actions.ts";
+import { keepsLastTask } from "./handover/drain-handover.ts";
 import { replicatedRules } from "./modes/replicated.ts";
 import type { DecisionContext } from "./new-task.ts";
 import { isOccupied, numberedSlot, slotsOf } from "./slots.ts";
 import { superviseSlot } from "./supervise-slot.ts";
 import type { NodeLookup } from "./task-facts.ts";
 import { withUnreachable } from "./unreachable/plan-unreachable.ts";
-import { keepsLastTask } from "./updates/drain-handover.ts";
 import { isUpdating, planUpdate } from "./updates/update.ts";
 
 /**

@@ -5,6 +5,7 @@ import { localRestartsOf } from "../../model/local-restarts.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { beforeStopSignalMs } from "../../model/networks/balancer-labels.ts";
 import { isNodeFault } from "../../model/pressure.ts";
+import { haveSameSpec } from "./dirty.ts";
 import { afterNodeFaultsMs } from "./node-faults.ts";
 import {
   createdAtMs,
@@ -20,7 +21,6 @@ import {
   shouldRun,
   specVersionOf,
 } from "./task-facts.ts";
-import { haveSameSpec } from "./updates/dirty.ts";
 
 /** How long a node may take to stop a task, besides the task's own drain and grace periods. */
 const stopSlackMs = 60_000;

@@ -7,16 +7,16 @@ import { hasBinds } from "../../model/host-paths/binds.ts";
 import { isHeldByPaths } from "../../model/host-paths/path-limit.ts";
 import { isReplicated, isReplicatedJob } from "../../model/service-mode.ts";
 import { isWithItsVolume, volumesOfTask } from "../../model/volumes/tracking.ts";
+import { releaseTermsOf } from "../../platform/manager/releases/release-terms.ts";
+import type { TaskAnswers } from "../../platform/manager/traffic/task-answers.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { type Action, earliestWake } from "./actions.ts";
 import { changesOf } from "./apply-action.ts";
-import type { TaskAnswers } from "./judging/task-answers.ts";
 import type { NodeList } from "./modes/global.ts";
 import { reconcileService } from "./reconcile-service.ts";
 import { isDecidedBySlot, reconcileSlot } from "./reconcile-slot.ts";
-import { releaseTermsOf } from "./release-terms.ts";
 
 /**
  * Creates, replaces and removes tasks as the services' specs require. Keys are service ids, or "SERVICE/SLOT" when a

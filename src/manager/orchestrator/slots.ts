@@ -6,6 +6,8 @@ import { isRouted } from "../../model/routes/service-routes.ts";
 import { isGlobal, isGlobalJob, isJob } from "../../model/service-mode.ts";
 import { runsAlike } from "../../model/specs/same-specs.ts";
 import { timestampMs } from "../../model/time.ts";
+import { dirtyTest } from "./dirty.ts";
+import { awaitsReplacement, lastToLeave } from "./handover/drain-handover.ts";
 import type { SlotKey } from "./new-task.ts";
 import { mayRestart } from "./restart-policy.ts";
 import {
@@ -19,8 +21,6 @@ import {
   shouldRun,
   specVersionOf,
 } from "./task-facts.ts";
-import { dirtyTest } from "./updates/dirty.ts";
-import { awaitsReplacement, lastToLeave } from "./updates/drain-handover.ts";
 
 /**
  * A slot of a service holds one task at a time, or two during a start-first update. It is a number in a replicated

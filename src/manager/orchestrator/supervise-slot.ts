@@ -4,6 +4,7 @@ import { hasCanaryBesideOld } from "../../model/canary.ts";
 import { isBarred } from "../../model/handover/bars.ts";
 import { isUnreachable } from "../../model/unreachable.ts";
 import type { Action } from "./actions.ts";
+import { isPrepared, keepsPlace, planTrial, staysBesideCanary } from "./handover/handover.ts";
 import { createTask, type DecisionContext } from "./new-task.ts";
 import { promotionTimeMs, replacementTimeMs } from "./restart-policy.ts";
 import { isMoving, isOccupied, type Slot } from "./slots.ts";
@@ -16,7 +17,6 @@ import {
   stopTask,
 } from "./task-facts.ts";
 import { besideUnreachableMs } from "./unreachable/replacement-wait.ts";
-import { isPrepared, keepsPlace, planTrial, staysBesideCanary } from "./updates/handover.ts";
 import { fallbackOf, planStandIn } from "./updates/stand-in.ts";
 
 /** How the slots of a service are supervised. */

@@ -6,7 +6,7 @@ import { rollbackDiff } from "../../../src/cli/dashboard/rollback-diff.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import type { Service } from "../../../src/gen/skep/Service.ts";
 import { applyAction } from "../../../src/manager/orchestrator/apply-action.ts";
-import { failUpdate } from "../../../src/manager/orchestrator/updates/update-status.ts";
+import { failUpdate } from "../../../src/manager/orchestrator/update-status.ts";
 import { desiredReplicas } from "../../../src/model/service-mode.ts";
 import { scaled } from "../../../src/platform/manager/monitoring/autoscaler/scale-service.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";

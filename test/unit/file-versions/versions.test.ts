@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { systemRandom } from "../../../src/base/random.ts";
 import type { ServiceInput } from "../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
+import { fileTables } from "../../../src/manager/common/file-references.ts";
 import { featureRecorder } from "../../../src/manager/features/record-features.ts";
 import { readBackup, writeBackup } from "../../../src/manager/recovery/backup.ts";
 import { newBackupKey } from "../../../src/manager/recovery/backup-key.ts";
 import { versionCollector } from "../../../src/platform/manager/stacks/file-versions/collector.ts";
-import { fileTables } from "../../../src/platform/manager/stacks/file-versions/references.ts";
 import {
   makeCurrent,
   putVersion,

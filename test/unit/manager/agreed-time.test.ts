@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { nextAgreedTime } from "../../../src/manager/dispatcher/clocks/agree.ts";
 import { timestampMs, toTimestamp } from "../../../src/model/time.ts";
+import { nextAgreedTime } from "../../../src/platform/manager/clocks/agree.ts";
 
 const startMs = Date.UTC(2026, 2, 1);
 const hourMs = 3_600_000;

@@ -5,6 +5,7 @@ import type { TunnelTrialResult } from "../../../src/gen/skep/TunnelTrialResult.
 import { completeRequests, createControl } from "../../../src/manager/control/local-control.ts";
 import { nodeSources } from "../../../src/manager/dispatcher/vxlan-senders.ts";
 import { judgeTrial } from "../../../src/manager/encryption/try-tunnel.ts";
+import type { ProbeOrders } from "../../../src/manager/network-check/probe-orders.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
 import { describeClearTraffic } from "../../../src/model/networks/clear-traffic.ts";
 import { pathProblems } from "../../../src/platform/manager/health/problems/path-problems.ts";
@@ -12,7 +13,6 @@ import {
   clearTrafficProblems,
   tunnelProblems,
 } from "../../../src/platform/manager/health/problems/traffic-problems.ts";
-import type { ProbeOrders } from "../../../src/platform/manager/network-check/probe-orders.ts";
 import type { ClusterApi } from "../../../src/rest/backend/cluster-api.ts";
 import { aCluster, aNetwork, aNode, aTask } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";

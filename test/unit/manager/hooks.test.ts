@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { ExecCommand } from "../../../src/gen/skep/ExecCommand.ts";
 import type { ExecOutput } from "../../../src/gen/skep/ExecOutput.ts";
-import { type HookOutcome, hookName } from "../../../src/manager/common/hook.ts";
-import { hookRunner } from "../../../src/platform/manager/one-off/hooks.ts";
-import { OneOffs } from "../../../src/platform/manager/one-off/one-offs.ts";
+import { type HookOutcome, hookName } from "../../../src/platform/manager/exec/hook.ts";
+import { hookRunner } from "../../../src/platform/manager/exec/one-off/hooks.ts";
+import { OneOffs } from "../../../src/platform/manager/exec/one-off/one-offs.ts";
 import { aCluster, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";

@@ -2,13 +2,10 @@ import assert from "node:assert/strict";
 import type { ProbeResult } from "../../../src/gen/skep/ProbeResult.ts";
 import type { ReportProbesRequest } from "../../../src/gen/skep/ReportProbesRequest.ts";
 import { NodeRpc } from "../../../src/manager/dispatcher/node-rpc.ts";
-import { judgePaths } from "../../../src/platform/manager/network-check/judge-paths.ts";
-import { pathsByNodes } from "../../../src/platform/manager/network-check/paths.ts";
-import {
-  type Member,
-  planProbes,
-} from "../../../src/platform/manager/network-check/plan-probes.ts";
-import { ProbeOrders } from "../../../src/platform/manager/network-check/probe-orders.ts";
+import { judgePaths } from "../../../src/manager/network-check/judge-paths.ts";
+import { pathsByNodes } from "../../../src/manager/network-check/paths.ts";
+import { type Member, planProbes } from "../../../src/manager/network-check/plan-probes.ts";
+import { ProbeOrders } from "../../../src/manager/network-check/probe-orders.ts";
 import { aNetwork, aNode } from "../../support/fakes/builders.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
 import { seededRandom } from "../../support/seeded-random.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { ExecCommand, ExecCommandInput } from "../../../src/gen/skep/ExecCommand.ts";
 import { isServing } from "../../../src/model/networks/endpoint-assignments.ts";
 import { taskName } from "../../../src/model/task-name.ts";
-import { planOneOff } from "../../../src/platform/manager/one-off/plan-task.ts";
+import { planOneOff } from "../../../src/platform/manager/exec/one-off/plan-task.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
 import { aCluster, aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";

@@ -5,7 +5,7 @@ import {
   routeOptions,
 } from "../../../src/api/syntax/routes/route-text.ts";
 import type { ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
-import { isTaskDirty } from "../../../src/manager/orchestrator/updates/dirty.ts";
+import { isTaskDirty } from "../../../src/manager/orchestrator/dirty.ts";
 import { featuresOfService } from "../../../src/model/features/uses.ts";
 import { checkRoutes, formerPortsOf, routesOf } from "../../../src/model/routes/service-routes.ts";
 import { withRoutes } from "../../../src/project/values/route-flags.ts";

@@ -1,5 +1,5 @@
 import type { ServiceSpecJson } from "../../../src/api/wire/service.ts";
-import { isTaskDirty } from "../../../src/manager/orchestrator/updates/dirty.ts";
+import { isTaskDirty } from "../../../src/manager/orchestrator/dirty.ts";
 import { readServiceSpec } from "../../../src/rest/translate/services/service-spec.ts";
 import { aNode, aService, aTask } from "../../support/fakes/builders.ts";
 

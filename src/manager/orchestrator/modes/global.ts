@@ -3,6 +3,7 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
 import type { Action } from "../actions.ts";
+import { isPrepared } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { isOccupied, nodeSlot, type Slot, slotsOf } from "../slots.ts";
 import { superviseSlot } from "../supervise-slot.ts";
@@ -14,9 +15,8 @@ import {
   specVersionOf,
   stopTask,
 } from "../task-facts.ts";
-import { isPrepared } from "../updates/handover.ts";
+import { isPaused as isUpdatePaused } from "../update-status.ts";
 import { isStartFirst, isUpdating, planUpdate } from "../updates/update.ts";
-import { isPaused as isUpdatePaused } from "../updates/update-status.ts";
 
 /** Nodes that can also be iterated. */
 export interface NodeList extends NodeLookup {

@@ -6,6 +6,7 @@ import { isBarred } from "../../../model/handover/bars.ts";
 import { isGlobal, isJob } from "../../../model/service-mode.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { Action } from "../actions.ts";
+import { haveSameSpec, isTaskDirty } from "../dirty.ts";
 import { slotKeysOf } from "../slots.ts";
 import {
   brokenPathsOf,
@@ -16,7 +17,6 @@ import {
   observedState,
   shouldRun,
 } from "../task-facts.ts";
-import { haveSameSpec, isTaskDirty } from "../updates/dirty.ts";
 import { isSoleWriter } from "./replacement-wait.ts";
 
 /**

@@ -5,6 +5,7 @@ import { isBarred } from "../../../model/handover/bars.ts";
 import { isJob } from "../../../model/service-mode.ts";
 import { asksTheSame } from "../../../model/specs/same-specs.ts";
 import type { Action } from "../actions.ts";
+import { fitsNowhere, isPrepared } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { mayRestart } from "../restart-policy.ts";
 import type { Slot } from "../slots.ts";
@@ -20,9 +21,8 @@ import {
   runningAtMs,
   specVersionOf,
 } from "../task-facts.ts";
-import { fitsNowhere, isPrepared } from "./handover.ts";
+import { isPaused } from "../update-status.ts";
 import { isStartFirst, isUpdating } from "./update.ts";
-import { isPaused } from "./update-status.ts";
 
 /**
  * The task whose spec the slot falls back to as long as no newer spec has taken over: the last one that was started.

@@ -14,7 +14,7 @@ import {
   shouldRun,
   specVersionOf,
 } from "../task-facts.ts";
-import type { Failure } from "./update-status.ts";
+import type { Failure } from "../update-status.ts";
 
 /** The progress of an update in one slot. */
 export type SlotProgress = Stage & { readonly failure?: Failure };

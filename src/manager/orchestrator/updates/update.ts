@@ -5,21 +5,23 @@ import { mustStopFirst } from "../../../model/mounts/update-order.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
+import {
+  excusedSlots,
+  type ReleaseTerms,
+} from "../../../platform/manager/releases/release-terms.ts";
+import {
+  type Judgement,
+  judgeEveryMs,
+  judgeUpdate,
+  unjudged,
+} from "../../../platform/manager/traffic/judge-update.ts";
 import type { Action } from "../actions.ts";
-import { type Judgement, judgeEveryMs, judgeUpdate, unjudged } from "../judging/judge-update.ts";
+import { fitsNowhere } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { afterNodeFaultsMs } from "../node-faults.ts";
-import { excusedSlots, type ReleaseTerms } from "../release-terms.ts";
 import { mayRestart } from "../restart-policy.ts";
 import { isRunning, type Slot } from "../slots.ts";
 import { endedByItself, observedAtMs, specVersionOf } from "../task-facts.ts";
-import { fitsNowhere } from "./handover.ts";
-import {
-  needsUpdate,
-  progressOf,
-  type SlotProgress,
-  trafficFailuresOf,
-} from "./update-progress.ts";
 import {
   completeUpdate,
   continueUpdate,
@@ -28,7 +30,13 @@ import {
   isPaused,
   isRollback,
   startedAtMs,
-} from "./update-status.ts";
+} from "../update-status.ts";
+import {
+  needsUpdate,
+  progressOf,
+  type SlotProgress,
+  trafficFailuresOf,
+} from "./update-progress.ts";
 
 const retryPollMs = 1_000;
 

@@ -3,10 +3,10 @@ import { ClusterError } from "../../../base/errors.ts";
 import type { ContentChange } from "../../../gen/skep/ContentChange.ts";
 import type { ContentOutcome } from "../../../gen/skep/ContentOutcome.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
+import type { FileTable } from "../../../manager/common/file-references.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import type { Transaction } from "../../../store/store-view.ts";
 import { checkOwnCertificate } from "../certificates/own-certificates.ts";
-import type { FileTable } from "../stacks/file-versions/references.ts";
 import {
   type FileObject,
   type FileSpec,

@@ -1,9 +1,9 @@
 import { must } from "../../../base/assert.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
+import { type FileTable, withFileIds } from "../../../manager/common/file-references.ts";
 import { isPendingDelete } from "../../../manager/common/resolve.ts";
 import { checkVariables } from "../../../manager/control/service-references.ts";
 import type { Transaction } from "../../../store/store-view.ts";
-import { type FileTable, withFileIds } from "../stacks/file-versions/references.ts";
 import { fileName, versionsOf } from "../stacks/file-versions/versions.ts";
 
 /**

@@ -1,6 +1,5 @@
 import { must } from "../../../base/assert.ts";
 import { writeNewNetwork } from "../../../manager/control/networks.ts";
-import { settingWarnings } from "../../../manager/control/service-notes.ts";
 import {
   imageAndPortWarnings,
   writeNewService,
@@ -14,6 +13,7 @@ import { Holdings } from "../images/holdings.ts";
 import type { Writes } from "../releases/writes.ts";
 import { routeWarnings } from "../routes/route-warnings.ts";
 import { rollOut } from "./file-rollout.ts";
+import { settingWarnings } from "./service-notes.ts";
 
 const origin = { isReleased: true };
 

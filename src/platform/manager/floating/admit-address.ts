@@ -3,10 +3,10 @@ import { canonicalIp, isHostAddress, isLoopback } from "../../../base/ip.ts";
 import type { AddAddressRequest } from "../../../gen/skep/AddAddressRequest.ts";
 import type { FloatingAddress } from "../../../gen/skep/FloatingAddress.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
-import { hookName } from "../../../manager/common/hook.ts";
 import { requireFeature } from "../../../model/features/availability.ts";
 import { hostnameOf } from "../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../store/store-view.ts";
+import { hookName } from "../exec/hook.ts";
 import { addressesOf, movedTo, reportOf } from "./choose-holder.ts";
 import { describeObstacles } from "./list-addresses.ts";
 

@@ -3,8 +3,8 @@ import { type Clock, sleep } from "../../../base/clock.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { Random } from "../../../base/random.ts";
 import type { FloatingAddress } from "../../../gen/skep/FloatingAddress.ts";
-import { describeHookFailure, type HookCall, type RunHook } from "../../../manager/common/hook.ts";
 import type { Store } from "../../../store/store.ts";
+import { describeHookFailure, type HookCall, type RunHook } from "../exec/hook.ts";
 import { addressesOf, type Contact, reportOf, settled } from "./choose-holder.ts";
 import { writeAddresses } from "./write-addresses.ts";
 

@@ -1,10 +1,10 @@
 import type { FloatingAddress } from "../../../gen/skep/FloatingAddress.ts";
 import type { ListedAddress } from "../../../gen/skep/ListedAddress.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
-import { missingHookText } from "../../../manager/common/hook.ts";
 import { isProxyNode, proxySettingsOf } from "../../../model/routes/proxy-nodes.ts";
 import { hostnameOf } from "../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../store/store-view.ts";
+import { missingHookText } from "../exec/hook.ts";
 import { addressesOf, candidatesFor, reportOf } from "./choose-holder.ts";
 
 /** The obstacles of so many kinds are named. */

@@ -4,6 +4,7 @@ import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseReques
 import type { CreateReleaseResponse } from "../../../gen/skep/CreateReleaseResponse.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
+import { type FileTable, filesOf, fileTables } from "../../../manager/common/file-references.ts";
 import { recordFeature } from "../../../manager/features/record-features.ts";
 import { isFeatureAvailable, requireFeature } from "../../../model/features/availability.ts";
 import { isFormerBuildKey } from "../../../model/images/build-request.ts";
@@ -14,7 +15,6 @@ import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { checkStackEdit } from "../data/handover/check-edit.ts";
 import { withRenewals } from "../data/kept/renewals.ts";
 import { admitExpiry } from "../stacks/expiry/admit.ts";
-import { type FileTable, filesOf, fileTables } from "../stacks/file-versions/references.ts";
 import { withPresentContent } from "../stacks/variables/based-request.ts";
 import { admitInputs, storeChanged, withInputsOf } from "../stacks/variables/release-inputs.ts";
 import { checkRevision } from "../stacks/variables/revision.ts";

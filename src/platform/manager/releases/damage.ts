@@ -2,7 +2,7 @@ import type { Damage } from "../../../gen/skep/Damage.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
-import { isPaused } from "../../../manager/orchestrator/updates/update-status.ts";
+import { isPaused } from "../../../manager/orchestrator/update-status.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import { isJob } from "../../../model/service-mode.ts";
 import type { StoreView } from "../../../store/store-view.ts";

@@ -3,7 +3,6 @@ import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { excusedSlots } from "../../../manager/orchestrator/release-terms.ts";
 import { byAge, createdAtMs, endedByItself } from "../../../manager/orchestrator/task-facts.ts";
 import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
 import { restartPolicyOf, updateConfigOf } from "../../../model/defaults.ts";
@@ -19,8 +18,9 @@ import { isBroken } from "../standing/broken-slot.ts";
 import { judgeService, type Standing } from "../standing/judge-service.ts";
 import { endText, faultText, titleOf, waitText } from "../standing/texts.ts";
 import { type WantedSlots, wantedSlots } from "../standing/wanted-slots.ts";
+import { doubtRoutes } from "../traffic/judge-routes.ts";
 import { patientUntilMs } from "./first-start.ts";
-import { doubtRoutes } from "./judge-routes.ts";
+import { excusedSlots } from "./release-terms.ts";
 
 export const completion = "service_completed_successfully";
 export const conditions = ["service_started", "service_healthy", completion];

@@ -1,11 +1,11 @@
 import { ClusterError } from "../../../base/errors.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
+import { type FileTable, usesFile } from "../../../manager/common/file-references.ts";
 import { servicesThatNeed } from "../../../manager/orchestrator/needed-objects.ts";
 import { hasSucceeded, releasesOf, stackOfSpec } from "../../../model/releases.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { checkNotForRepository } from "../data/repository/spec.ts";
 import { isHeld } from "../stacks/file-versions/holders.ts";
-import { type FileTable, usesFile } from "../stacks/file-versions/references.ts";
 import { servicesRouting } from "../stacks/file-versions/route-files.ts";
 
 /** The most releases of a stack. The oldest are dropped, but failed deploys never push out the last good ones. */

@@ -1,7 +1,7 @@
 import { ClusterError } from "../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
+import { fileTables, withFileIds } from "../../../manager/common/file-references.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
-import { fileTables, withFileIds } from "../stacks/file-versions/references.ts";
 import type { FileSpec } from "../stacks/file-versions/versions.ts";
 import type { Content } from "./content.ts";
 

@@ -4,14 +4,14 @@ import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { RouteCheck } from "../../../gen/skep/RouteCheck.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
-import { countedAnswers } from "../../../manager/orchestrator/judging/counted-answers.ts";
-import type { TaskAnswers } from "../../../manager/orchestrator/judging/task-answers.ts";
 import { observedState, shouldRun } from "../../../manager/orchestrator/task-facts.ts";
 import { isWell, routesToProbe } from "../../../model/routes/update-probe.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { Decision } from "../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
-import { answerMs, awaitsAnswer } from "./judge-routes.ts";
+import { countedAnswers } from "../traffic/counted-answers.ts";
+import { answerMs, awaitsAnswer } from "../traffic/judge-routes.ts";
+import type { TaskAnswers } from "../traffic/task-answers.ts";
 import { serviceOf } from "./judge-step.ts";
 
 /** The answers are not in the store, and so cause no events. */

@@ -1,8 +1,8 @@
 import type { NetworkSpec } from "../../../gen/skep/NetworkSpec.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { FileTable } from "../../../manager/common/file-references.ts";
 import type { Transaction } from "../../../store/store-view.ts";
-import type { FileTable } from "../stacks/file-versions/references.ts";
 
 /** The changes that users can make one by one. Each throws before it writes, and those of services return warnings. */
 export interface Writes {

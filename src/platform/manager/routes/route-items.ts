@@ -4,7 +4,6 @@ import type { Node } from "../../../gen/skep/Node.ts";
 import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
 import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
-import { routeWeights } from "../../../manager/orchestrator/judging/weights.ts";
 import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
 import { hasFeature } from "../../../model/features/features.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
@@ -12,6 +11,7 @@ import { isProxyNode, proxySettingsOf } from "../../../model/routes/proxy-nodes.
 import { formerPortsOf, routesOf } from "../../../model/routes/service-routes.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
+import { routeWeights } from "../traffic/weights.ts";
 
 /** The routes of a service, to which `routeAssignment` adds for the proxies; undefined if it has none. */
 export function routeItem(view: StoreView, service: Service): RouteAssignment | undefined {

@@ -1,5 +1,6 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { haveSameSpec } from "../../../manager/orchestrator/dirty.ts";
 import type { Slot } from "../../../manager/orchestrator/slots.ts";
 import {
   createdAtMs,
@@ -7,7 +8,6 @@ import {
   observedAtMs,
   runningAtMs,
 } from "../../../manager/orchestrator/task-facts.ts";
-import { haveSameSpec } from "../../../manager/orchestrator/updates/dirty.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { hasFailed } from "../failures/task-failure.ts";
 import { isUp, judgeSlot } from "./judge-slot.ts";

@@ -1,5 +1,6 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { dirtyTest } from "../../../manager/orchestrator/dirty.ts";
 import { failedForGood } from "../../../manager/orchestrator/modes/job-failure.ts";
 import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
 import {
@@ -11,9 +12,8 @@ import {
   shouldRun,
   specVersionOf,
 } from "../../../manager/orchestrator/task-facts.ts";
-import { dirtyTest } from "../../../manager/orchestrator/updates/dirty.ts";
+import { isPaused, isRollback } from "../../../manager/orchestrator/update-status.ts";
 import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
-import { isPaused, isRollback } from "../../../manager/orchestrator/updates/update-status.ts";
 import { awaitsFirstRun } from "../../../model/job-schedule.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
 import { releasesOf, stackOfSpec } from "../../../model/releases.ts";

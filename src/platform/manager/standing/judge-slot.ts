@@ -1,6 +1,7 @@
 import { isAboutVolume, isPull } from "../../../api/syntax/reasons/kinds.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { haveSameSpec } from "../../../manager/orchestrator/dirty.ts";
 import type { Slot } from "../../../manager/orchestrator/slots.ts";
 import {
   hasEnded,
@@ -9,7 +10,6 @@ import {
   observedState,
   runningAtMs,
 } from "../../../manager/orchestrator/task-facts.ts";
-import { haveSameSpec } from "../../../manager/orchestrator/updates/dirty.ts";
 import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
 import { waitOf } from "../../../model/reasons.ts";
 import { isUpOn } from "../../../model/unreachable.ts";

@@ -1,5 +1,6 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { dirtyTest } from "../../../manager/orchestrator/dirty.ts";
 import { keepGettingRejected, lastNodeFaults } from "../../../manager/orchestrator/node-faults.ts";
 import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
 import type { Slot } from "../../../manager/orchestrator/slots.ts";
@@ -15,9 +16,8 @@ import {
   shouldRun,
   specVersionOf,
 } from "../../../manager/orchestrator/task-facts.ts";
-import { dirtyTest } from "../../../manager/orchestrator/updates/dirty.ts";
+import { isPaused, isRollback } from "../../../manager/orchestrator/update-status.ts";
 import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
-import { isPaused, isRollback } from "../../../manager/orchestrator/updates/update-status.ts";
 import {
   clusterSettingsOf,
   restartPolicyOf,

@@ -1,6 +1,7 @@
 import { isPull } from "../../../api/syntax/reasons/kinds.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { dirtyTest } from "../../../manager/orchestrator/dirty.ts";
 import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
 import { isCompleted, isRunning, type Slot } from "../../../manager/orchestrator/slots.ts";
 import {
@@ -12,7 +13,6 @@ import {
   runningAtMs,
   specVersionOf,
 } from "../../../manager/orchestrator/task-facts.ts";
-import { dirtyTest } from "../../../manager/orchestrator/updates/dirty.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
 import { patientStartMs, slowStartMs } from "../../../model/health-time.ts";
 import { isNodeFault } from "../../../model/pressure.ts";

@@ -1,8 +1,8 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { endedByItself, observedState } from "../../../manager/orchestrator/task-facts.ts";
+import { startedAtMs } from "../../../manager/orchestrator/update-status.ts";
 import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
-import { startedAtMs } from "../../../manager/orchestrator/updates/update-status.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
 import { isJob } from "../../../model/service-mode.ts";
 import { timestampMs } from "../../../model/time.ts";

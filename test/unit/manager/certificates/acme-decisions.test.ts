@@ -7,10 +7,6 @@ import {
   createKey,
 } from "../../../../src/platform/manager/certificates/acme/account-key.ts";
 import { retryAtOf } from "../../../../src/platform/manager/certificates/acme/acme-client.ts";
-import {
-  AcmeFailure,
-  failureOf,
-} from "../../../../src/platform/manager/certificates/acme/acme-failure.ts";
 import { nextSetback } from "../../../../src/platform/manager/certificates/acme/back-off.ts";
 import {
   type Finding,
@@ -24,6 +20,10 @@ import {
   renewalIdOf,
 } from "../../../../src/platform/manager/certificates/acme/renewal.ts";
 import { nextSetting } from "../../../../src/platform/manager/certificates/acme/setting.ts";
+import {
+  AcmeFailure,
+  failureOf,
+} from "../../../../src/platform/manager/certificates/acme-failure.ts";
 import { aPair, dayMs, OutsideCa } from "../../../support/certificates/site-certificates.ts";
 
 describe("the back-off of orders", () => {

@@ -4,7 +4,7 @@ import {
   nextStreak,
   type Outcomes,
   type Streak,
-} from "../../../../src/manager/orchestrator/outages/streak.ts";
+} from "../../../../src/platform/manager/traffic/streak.ts";
 
 describe("an outage", () => {
   const cases: [string, (at: number) => Partial<Outcomes> | false, want: boolean][] = [

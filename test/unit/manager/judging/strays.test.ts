@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
-import { judgeSite } from "../../../../src/manager/orchestrator/outages/judge-site.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
+import { judgeSite } from "../../../../src/platform/manager/traffic/judge-site.ts";
 import { imageOf, RoutedCluster } from "../../../support/routes/routed-cluster.ts";
 
 type Visits = ReturnType<RoutedCluster["visits"]>;

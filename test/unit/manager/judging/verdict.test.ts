@@ -3,7 +3,7 @@ import {
   type Evidence,
   judgeTraffic,
   type Second,
-} from "../../../../src/manager/orchestrator/judging/verdict.ts";
+} from "../../../../src/platform/manager/traffic/verdict.ts";
 
 /** The seconds from `from` until before `to`, each with the same counts. */
 function span(from: number, to: number, requests: number, errors = 0): Second[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { routeWeights } from "../../../../src/manager/orchestrator/judging/weights.ts";
 import { defaultWeight } from "../../../../src/model/routes/service-routes.ts";
+import { routeWeights } from "../../../../src/platform/manager/traffic/weights.ts";
 import { aService, aServiceSpec, aTask, aTaskSpec } from "../../../support/fakes/builders.ts";
 
 function weightsOf(percent: number, oldCount: number, freshCount: number): number[] {

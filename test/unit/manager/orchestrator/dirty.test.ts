@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
-import { isTaskDirty } from "../../../../src/manager/orchestrator/updates/dirty.ts";
+import { isTaskDirty } from "../../../../src/manager/orchestrator/dirty.ts";
 import {
   aNode,
   aService,

@@ -4,9 +4,9 @@ import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../src/base/assert.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import type { VolumeCopyInput } from "../../../../src/gen/skep/VolumeCopy.ts";
-import { NodeClocks } from "../../../../src/manager/dispatcher/clocks/node-clocks.ts";
 import { takeOver } from "../../../../src/manager/recovery/take-over.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
+import { NodeClocks } from "../../../../src/platform/manager/clocks/node-clocks.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
 import { named, ReleaseCluster, step } from "./release-cluster.ts";
 

@@ -5,8 +5,8 @@ import { type Answer, type Call, sendRequest } from "../../../../base/http/send-
 import { field } from "../../../../base/json-field.ts";
 import type { AccountBinding } from "../../../../gen/skep/AccountBinding.ts";
 import type { AcmeSpec } from "../../../../gen/skep/AcmeSpec.ts";
+import { AcmeFailure, failureOf, textOf } from "../acme-failure.ts";
 import { AccountKey } from "./account-key.ts";
-import { AcmeFailure, failureOf, textOf } from "./acme-failure.ts";
 
 /** A successful answer of the authority. */
 export interface Reply extends Answer {

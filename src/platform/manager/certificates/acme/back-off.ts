@@ -1,7 +1,7 @@
 import { backoffMs } from "../../../../base/async/backoff.ts";
 import type { Setback } from "../../../../gen/skep/Setback.ts";
 import { timestampMs, toTimestamp } from "../../../../model/time.ts";
-import type { AcmeFailure } from "./acme-failure.ts";
+import type { AcmeFailure } from "../acme-failure.ts";
 
 const minuteMs = 60_000;
 /** Let's Encrypt allows five failed validations of a name in an hour. These pauses make four. */

@@ -15,10 +15,10 @@ import {
   set,
 } from "../../../../ca/x509/der-writer.ts";
 import type { OpenOrder } from "../../../../gen/skep/OpenOrder.ts";
+import { AcmeFailure, problemText, textOf } from "../acme-failure.ts";
 import { alternativeName } from "../site-ca.ts";
 import { createKey } from "./account-key.ts";
 import type { AcmeClient } from "./acme-client.ts";
-import { AcmeFailure, problemText, textOf } from "./acme-failure.ts";
 import { type Proof, readPart, Validation } from "./validation.ts";
 
 export interface OrderDeps {

@@ -4,7 +4,7 @@ import { issuerKeyIdentifier, serialNumber } from "../../../../ca/x509/certifica
 import type { SitePair } from "../../../../gen/skep/SitePair.ts";
 import { lifetimeMs } from "../../../../model/certificates/certificate-state.ts";
 import { timestampMs } from "../../../../model/time.ts";
-import { textOf } from "./acme-failure.ts";
+import { textOf } from "../acme-failure.ts";
 
 const hourMs = 3_600_000;
 /** Certificates with a shorter life are renewed earlier, so that an outage of some days does not outlast them. */

@@ -1,6 +1,6 @@
 import { field } from "../../../../base/json-field.ts";
+import { AcmeFailure, listOf, problemText, textOf } from "../acme-failure.ts";
 import type { AcmeClient, Reply } from "./acme-client.ts";
-import { AcmeFailure, listOf, problemText, textOf } from "./acme-failure.ts";
 
 /** How the cluster shows that a name is its own. */
 export interface Proof {

@@ -1,8 +1,8 @@
 import { isRouteHost, refusal } from "../../../../api/syntax/routes/route-text.ts";
 import type { DnsSpec } from "../../../../gen/skep/DnsSpec.ts";
-import { hookName } from "../../../../manager/common/hook.ts";
 import { invalid } from "../../../../model/common-checks.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { hookName } from "../../exec/hook.ts";
 import { targetOf } from "./ask-server.ts";
 
 const domainsMax = 100;

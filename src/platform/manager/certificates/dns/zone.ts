@@ -1,5 +1,5 @@
 import dns2 from "dns2";
-import { AcmeFailure } from "../acme/acme-failure.ts";
+import { AcmeFailure } from "../acme-failure.ts";
 import type { Question } from "./ask-server.ts";
 
 export interface Lookup {

@@ -1,10 +1,10 @@
 import { boundText, routeName } from "../../../../api/syntax/routes/route-text.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
-import { missingHookText } from "../../../../manager/common/hook.ts";
 import { certificateState } from "../../../../model/certificates/certificate-state.ts";
 import { rankRoutes } from "../../../../model/routes/routes-in-force.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { missingHookText } from "../../exec/hook.ts";
 import { optionProblems } from "../../routes/check-options.ts";
 import { routeItem } from "../../routes/route-items.ts";
 import { proxyWarnings } from "../../routes/route-warnings.ts";

@@ -1,8 +1,5 @@
 import type { Visit } from "../../../../gen/skep/Visit.ts";
-import type {
-  FailedVisit,
-  Visitors,
-} from "../../../../manager/orchestrator/judging/task-answers.ts";
+import type { FailedVisit, Visitors } from "../../traffic/task-answers.ts";
 
 /** Beyond these numbers, the oldest go. */
 const failedMax = 400;

@@ -5,22 +5,13 @@ import type { TaskWaits } from "../../../../gen/skep/TaskWaits.ts";
 import type { Traffic } from "../../../../gen/skep/Traffic.ts";
 import type { TrafficCount } from "../../../../gen/skep/TrafficCount.ts";
 import type { Visit } from "../../../../gen/skep/Visit.ts";
-import type {
-  Probe,
-  TaskAnswers,
-  Visitors,
-  WaitSecond,
-} from "../../../../manager/orchestrator/judging/task-answers.ts";
-import type { Second } from "../../../../manager/orchestrator/judging/verdict.ts";
-import {
-  nextStreak,
-  type Outcomes,
-  type Streak,
-} from "../../../../manager/orchestrator/outages/streak.ts";
 import { shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
 import { isProxyNode, proxySettingsOf } from "../../../../model/routes/proxy-nodes.ts";
 import { isWell, probedRoutesMax } from "../../../../model/routes/update-probe.ts";
 import type { Store } from "../../../../store/store.ts";
+import { nextStreak, type Outcomes, type Streak } from "../../traffic/streak.ts";
+import type { Probe, TaskAnswers, Visitors, WaitSecond } from "../../traffic/task-answers.ts";
+import type { Second } from "../../traffic/verdict.ts";
 import { lagSeconds, noTraffic, RateWindow } from "./rate-window.ts";
 import { RouteRecords } from "./routes/route-records.ts";
 import { TaskVisitors } from "./task-visitors.ts";

@@ -1,9 +1,13 @@
+import {
+  type FileTable,
+  fileTables,
+  usesFile,
+} from "../../../../manager/common/file-references.ts";
 import { servicesThatNeed } from "../../../../manager/orchestrator/needed-objects.ts";
 import { mayStillRun } from "../../../../model/may-still-run.ts";
 import type { Reconciler } from "../../../../store/reconcile-loop.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { heldIds, holderTables, isHeld } from "./holders.ts";
-import { type FileTable, fileTables, usesFile } from "./references.ts";
 
 /** How often a version is looked at while only tasks need it. So the many events of tasks cost nothing here. */
 const recheckMs = 5_000;

@@ -1,7 +1,7 @@
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { type FileTable, filesOf } from "../../../../manager/common/file-references.ts";
 import type { ObjectOf, TableName } from "../../../../store/objects.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { type FileTable, filesOf } from "./references.ts";
 
 /** The objects of a table that keep earlier versions of secrets and configs from being collected. */
 interface Holder<T extends TableName> {

@@ -4,6 +4,7 @@ import { ClusterError } from "../../../../base/errors.ts";
 import type { Config } from "../../../../gen/skep/Config.ts";
 import type { ConfigSpec } from "../../../../gen/skep/ConfigSpec.ts";
 import type { SecretSpec } from "../../../../gen/skep/SecretSpec.ts";
+import type { FileTable } from "../../../../manager/common/file-references.ts";
 import { requireFeature } from "../../../../model/features/availability.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import { validateConfigSpec } from "../../../../model/validate/config.ts";
@@ -12,7 +13,6 @@ import type { ObjectOf } from "../../../../store/objects.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { checkOwnCertificate } from "../../certificates/own-certificates.ts";
 import { checkNotForRepository } from "../../data/repository/spec.ts";
-import type { FileTable } from "./references.ts";
 import { checkContentForRoutes } from "./route-files.ts";
 
 export type FileSpec = SecretSpec | ConfigSpec;

@@ -1,0 +1,42 @@
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+
+/** Secrets and configs are both files for containers, with the same rules. */
+export const fileTables = ["secret", "config"] as const;
+export type FileTable = (typeof fileTables)[number];
+export type FileReference = readonly [id: string, name: string];
+
+/** The references of a task's spec to secrets or to configs. */
+export function filesOf(task: TaskSpec | null | undefined, table: FileTable): FileReference[] {
+  const { secrets = [], configs = [] } = task?.container ?? {};
+  return table === "secret"
+    ? secrets.map(({ secretId, secretName }) => [secretId, secretName])
+    : configs.map(({ configId, configName }) => [configId, configName]);
+}
+
+export function usesFile(task: TaskSpec | null | undefined, table: FileTable, id: string): boolean {
+  return filesOf(task, table).some(([used]) => used === id);
+}
+
+/** Pure: the spec in which each reference has the id that `idOf` gives it. */
+export function withFileIds(
+  spec: ServiceSpec,
+  table: FileTable,
+  idOf: (reference: FileReference) => string,
+): ServiceSpec {
+  const { task } = spec;
+  if (!task?.container) return spec;
+  const container = { ...task.container };
+  if (table === "secret") {
+    container.secrets = container.secrets.map((one) => ({
+      ...one,
+      secretId: idOf([one.secretId, one.secretName]),
+    }));
+  } else {
+    container.configs = container.configs.map((one) => ({
+      ...one,
+      configId: idOf([one.configId, one.configName]),
+    }));
+  }
+  return { ...spec, task: { ...task, container } };
+}

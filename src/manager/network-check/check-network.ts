@@ -1,0 +1,104 @@
+import type { Random } from "../../base/random.ts";
+import type { CheckNetworkRequest } from "../../gen/skep/CheckNetworkRequest.ts";
+import type { CheckNetworkResponse } from "../../gen/skep/CheckNetworkResponse.ts";
+import type { NetworkProblem } from "../../gen/skep/NetworkProblem.ts";
+import { defaultVxlanPort } from "../../model/defaults.ts";
+import { isServing } from "../../model/networks/endpoint-assignments.ts";
+import { encryptsAll } from "../../model/networks/network-settings.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import { resolve } from "../common/resolve.ts";
+import { judgePaths } from "./judge-paths.ts";
+import { type Outcome, pathsByNodes, summaryOf } from "./paths.ts";
+import { planOrders, trialGroup, trialId } from "./plan-orders.ts";
+import { groupsOf, hostnameOf, type Member, planProbes } from "./plan-probes.ts";
+import type { ProbeOrders } from "./probe-orders.ts";
+import { surveyPorts } from "./survey-ports.ts";
+
+/** The maximum number of problems in a response. The measurements of their paths are reported regardless. */
+const problemsMax = 200;
+
+export interface CheckNetworkDeps {
+  readonly store: { view(): StoreView };
+  readonly orders: ProbeOrders;
+  readonly random: Random;
+}
+
+/** Lets the nodes probe each other, and judges the results: the work behind `skep network check`. */
+export async function checkNetwork(
+  { ref, ports }: CheckNetworkRequest,
+  { store, orders, random }: CheckNetworkDeps,
+): Promise<CheckNetworkResponse> {
+  if (ports.length > 0) {
+    return {
+      paths: [],
+      problems: [],
+      omitted: 0,
+      warnings: await surveyPorts(ports, store.view(), orders),
+    };
+  }
+  const only = ref === "" ? undefined : resolve(store.view(), "network", ref);
+  const groups = groupsOf(store.view(), only);
+  const [hosts = []] = groups;
+  // A swarm that encrypts everything needs no VXLAN port, and its ingress network connects all nodes.
+  if (only === undefined && !encryptsAll(store.view().cluster()?.spec))
+    groups.splice(
+      1,
+      0,
+      trialGroup(hosts.filter(isUp), Buffer.from(random.bytes(2)).readUInt16BE()),
+    );
+  const vxlanPort = store.view().cluster()?.networkDefaults?.vxlanPort || defaultVxlanPort;
+  const { byNode, omitted } = planProbes(groups.map((group) => group.filter(isUp)));
+  const results = await orders.run(planOrders(byNode, vxlanPort));
+  const view = store.view();
+  const outcomes = [...byNode]
+    .flatMap(([nodeId, pairs]) =>
+      pairs.flatMap((pair, at) => {
+        const result = results.get(nodeId)?.[at];
+        return result === undefined ? [] : { ...pair, ...result };
+      }),
+    )
+    .filter(({ from, to }) => stillRuns(from, view) && stillRuns(to, view))
+    // A node that has not reported may not have set up the trial network either.
+    .filter(({ to }) => to.network?.id !== trialId || results.has(to.node.id));
+  const paths = pathsByNodes(outcomes.filter(({ sent }) => sent > 0));
+  const isMute = ({ node }: Member): boolean => byNode.has(node.id) && !results.has(node.id);
+  const problems = [
+    ...hosts.filter((host) => !isUp(host) || isMute(host)).map(nodeProblem),
+    ...outcomes.filter(({ sent }) => sent === 0).map(sourceProblem),
+    ...paths.flatMap((between) => judgePaths(between, vxlanPort)),
+  ];
+  // Several networks often suffer from one cause.
+  const distinct = new Map(problems.map((one) => [one.problem, one]));
+  return {
+    paths: paths.flat().map(summaryOf),
+    problems: [...distinct.values()].slice(0, problemsMax),
+    omitted,
+    warnings: [],
+  };
+}
+
+function isUp({ node, address }: Member): boolean {
+  return node.status?.state !== "DOWN" && address !== "";
+}
+
+/** A task that has stopped during the check says nothing about the network. */
+function stillRuns({ taskId }: Member, view: StoreView): boolean {
+  const task = view.get("task", taskId);
+  return taskId === "" || (task !== undefined && isServing(task));
+}
+
+function nodeProblem(host: Member): NetworkProblem {
+  return {
+    kind: "node",
+    problem: `Node ${hostnameOf(host.node)} ${isUp(host) ? "did not report its probes in time" : "is down and was not probed"}.`,
+    remedy: "Make sure that skepd runs there, has the managers' version, and reaches them.",
+  };
+}
+
+function sourceProblem({ from, error }: Outcome): NetworkProblem {
+  return {
+    kind: "node",
+    problem: `No probe could be sent from ${from.name}: ${error}.`,
+    remedy: `Run "skep system doctor" on ${hostnameOf(from.node)}, and read the log of its daemon.`,
+  };
+}

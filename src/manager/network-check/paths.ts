@@ -1,0 +1,47 @@
+import type { CheckedPath } from "../../gen/skep/CheckedPath.ts";
+import type { Network } from "../../gen/skep/Network.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { ProbeResult } from "../../gen/skep/ProbeResult.ts";
+import { hostnameOf, type Pair } from "./plan-probes.ts";
+
+export type Outcome = Pair & ProbeResult;
+
+/** All probes on one network between two nodes, in both directions. */
+export interface Path {
+  /** Undefined for the hosts' own network. */
+  readonly network: Network | undefined;
+  readonly nodes: readonly [Node, Node];
+  readonly outcomes: Outcome[];
+}
+
+/** Pure: for each pair of nodes, the paths between them. */
+export function pathsByNodes(outcomes: readonly Outcome[]): Path[][] {
+  const pairs = new Map<string, Path[]>();
+  const rank = (node: Node): string => `${hostnameOf(node)} ${node.id}`;
+  for (const outcome of outcomes) {
+    const { from, to } = outcome;
+    const nodes: Path["nodes"] =
+      rank(from.node) < rank(to.node) ? [from.node, to.node] : [to.node, from.node];
+    const key = nodes.map(rank).join(" ");
+    const paths = pairs.get(key) ?? [];
+    const path = paths.find(({ network }) => network?.id === from.network?.id);
+    if (path === undefined) paths.push({ network: from.network, nodes, outcomes: [outcome] });
+    else path.outcomes.push(outcome);
+    pairs.set(key, paths);
+  }
+  return [...pairs].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, paths]) => paths);
+}
+
+/** Pure: the figures of a path. */
+export function summaryOf({ network, nodes, outcomes }: Path): CheckedPath {
+  const sizes = outcomes.flatMap(({ pathMtu }) => pathMtu || []);
+  return {
+    network: network?.spec?.annotations?.name ?? "",
+    nodes: nodes.map(hostnameOf),
+    probes: outcomes.length,
+    sent: outcomes.reduce((sum, { sent }) => sum + sent, 0),
+    received: outcomes.reduce((sum, { received }) => sum + received, 0),
+    latencyMs: Math.max(0, ...outcomes.map(({ latencyMs }) => latencyMs)),
+    pathMtu: sizes.length === 0 ? 0 : Math.min(...sizes),
+  };
+}

@@ -1,0 +1,91 @@
+import { addressOf } from "../../base/ip.ts";
+import type { Network } from "../../gen/skep/Network.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import { isServing } from "../../model/networks/endpoint-assignments.ts";
+import { taskName } from "../../model/task-name.ts";
+import type { StoreView } from "../../store/store-view.ts";
+
+/** With more pairs than these limits allow, each member probes only some of the others. */
+const probesMax = { perNode: 256, total: 8_000 };
+
+/** A node or container with its address on one network. */
+export interface Member {
+  readonly node: Node;
+  /** Undefined for the hosts' own network. */
+  readonly network: Network | undefined;
+  /** "" for the node itself. */
+  readonly taskId: string;
+  /** Such as "node host1" or "container web.1.x on host1". */
+  readonly name: string;
+  readonly address: string;
+}
+
+export interface Pair {
+  readonly from: Member;
+  readonly to: Member;
+}
+
+export function hostnameOf(node: Node): string {
+  return node.description?.hostname || node.id;
+}
+
+/** Pure: the groups whose members must reach each other: the hosts, and the nodes and containers of each network. */
+export function groupsOf(view: StoreView, only: Network | undefined): Member[][] {
+  const groups = new Map<string, Member[]>();
+  const add = (member: Omit<Member, "network" | "address">, networkId: string, address = "") => {
+    const network = view.get("network", networkId);
+    if (!network?.vni || address === "" || (only && only.id !== networkId)) return;
+    const group = groups.get(networkId) ?? [];
+    group.push({ ...member, network, address: addressOf(address) });
+    groups.set(networkId, group);
+  };
+  const nodes = [...view.all("node")].map((node) => ({
+    node,
+    taskId: "",
+    name: `node ${hostnameOf(node)}`,
+  }));
+  for (const member of nodes) {
+    for (const { networkId, addresses } of member.node.attachments)
+      add(member, networkId, addresses[0]);
+  }
+  for (const task of view.all("task")) {
+    const node = view.get("node", task.nodeId);
+    if (node === undefined || !isServing(task)) continue;
+    const name = `container ${task.spec?.attachment?.containerName ?? taskName(task)} on ${hostnameOf(node)}`;
+    for (const { networkId, addresses } of task.networks)
+      add({ node, taskId: task.id, name }, networkId, addresses[0]);
+  }
+  const used = new Set([...groups.values()].flat().map(({ node }) => node.id));
+  const hosts = nodes
+    .filter(({ node }) => only === undefined || used.has(node.id))
+    .map((member) => ({
+      ...member,
+      network: undefined,
+      address: member.node.description?.dataPathAddress ?? "",
+    }));
+  return [hosts, ...groups.values()];
+}
+
+/** Pure: the pairs that each node probes, by its id. Members take turns, so that they share the limits. */
+export function planProbes(
+  groups: readonly (readonly Member[])[],
+  limits = probesMax,
+): { byNode: Map<string, Pair[]>; omitted: number } {
+  const byNode = new Map<string, Pair[]>();
+  let count = 0;
+  for (let distance = 1, before = -1; count > before; distance += 1) {
+    before = count;
+    for (const group of groups.filter(({ length }) => length > distance)) {
+      for (const [at, from] of group.entries()) {
+        const to = group[(at + distance) % group.length];
+        const pairs = byNode.get(from.node.id) ?? [];
+        if (to === undefined || pairs.length >= limits.perNode || count >= limits.total) continue;
+        pairs.push({ from, to });
+        byNode.set(from.node.id, pairs);
+        count += 1;
+      }
+    }
+  }
+  const all = groups.reduce((sum, { length }) => sum + length * (length - 1), 0);
+  return { byNode, omitted: all - count };
+}

@@ -1,0 +1,85 @@
+import { routesIn } from "../../api/syntax/service-labels.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import { type Constraint, matchesConstraints, parseConstraint } from "../../model/constraint.ts";
+import { routedPorts } from "../../model/routes/service-routes.ts";
+import {
+  asksTheSame,
+  runsAlike,
+  sameEndpoint,
+  samePlacement,
+} from "../../model/specs/same-specs.ts";
+import { taskStateOrder } from "../../model/task-state.ts";
+import { type NodeLookup, observedState, specVersionOf } from "./task-facts.ts";
+
+/**
+ * Whether a task must be replaced because it differs from its service's current spec. A change of the placement does
+ * not count while the task's node still matches it. A change of the registry credentials does not count once the node
+ * has the image.
+ */
+export function isTaskDirty(service: Service, task: Task, nodes: NodeLookup): boolean {
+  return dirtyTest(service, nodes)(task);
+}
+
+/**
+ * Like `isTaskDirty`, for many tasks of one service. All tasks of a spec version have the same spec, which is compared
+ * only once.
+ */
+export function dirtyTest(service: Service, nodes: NodeLookup): (task: Task) => boolean {
+  const wanted = service.spec?.task ?? null;
+  const differences = new Map<number, Difference>();
+  let constraints: Constraint[] | undefined;
+  const placementFits = ({ nodeId }: Task): boolean => {
+    const node = nodes.get(nodeId);
+    constraints ??= (wanted?.placement?.constraints ?? []).map(parseConstraint);
+    return node !== undefined && matchesConstraints(constraints, node);
+  };
+  return (task) => {
+    const version = specVersionOf(task);
+    if (version === specVersionOf(service)) return false;
+    const difference = differences.get(version) ?? differenceOf(wanted, task.spec);
+    differences.set(version, difference);
+    return (
+      difference.inOthers ||
+      (difference.inPlacement && !placementFits(task)) ||
+      (difference.inCredentials && !hasImage(task)) ||
+      // Before the allocation a task has no endpoint, and it will get the current one.
+      (task.endpoint !== null && !sameEndpoint(service.spec?.endpoint, task.endpoint.spec)) ||
+      lacksRoutedPort(service, task)
+    );
+  };
+}
+
+/** The parts in which two task specs differ. */
+interface Difference {
+  readonly inPlacement: boolean;
+  readonly inCredentials: boolean;
+  readonly inOthers: boolean;
+}
+
+function differenceOf(wanted: TaskSpec | null, spec: TaskSpec | null): Difference {
+  return {
+    inPlacement: !samePlacement(wanted?.placement, spec?.placement),
+    inCredentials: wanted?.container?.registryAuth !== spec?.container?.registryAuth,
+    inOthers: !runsAlike(wanted, spec),
+  };
+}
+
+/** Whether two tasks were created from equal specs, even if the service's version differs. */
+export function haveSameSpec(a: Task, b: Task): boolean {
+  return specVersionOf(a) === specVersionOf(b) || asksTheSame(a.spec, b.spec);
+}
+
+// A task opens to the proxy only the ports that had routes when it was created.
+function lacksRoutedPort({ spec }: Service, { serviceAnnotations }: Task): boolean {
+  const [wanted, own] = [spec?.annotations?.labels, serviceAnnotations?.labels];
+  if (routesIn(wanted) === routesIn(own)) return false;
+  const open = routedPorts(own);
+  return routedPorts(wanted).some((port) => !open.includes(port));
+}
+
+function hasImage(task: Task): boolean {
+  const order = taskStateOrder(observedState(task));
+  return order >= taskStateOrder("READY") && order <= taskStateOrder("RUNNING");
+}

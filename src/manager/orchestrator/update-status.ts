@@ -1,0 +1,140 @@
+import { isDeepStrictEqual } from "node:util";
+import type { UpdateReasonFacts } from "../../api/syntax/reasons/kinds.ts";
+import { defined } from "../../base/defined.ts";
+import type { FailureAction } from "../../gen/skep/FailureAction.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { UpdateState } from "../../gen/skep/UpdateState.ts";
+import type { UpdateTraffic } from "../../gen/skep/UpdateTraffic.ts";
+import { updateReasonOf, updateState } from "../../model/reasons.ts";
+import { rollbackSettings } from "../../model/rollback-settings.ts";
+import { asksTheSame } from "../../model/specs/same-specs.ts";
+import { timestampMs, toTimestamp } from "../../model/time.ts";
+import type { Action } from "./actions.ts";
+import { specVersionOf } from "./task-facts.ts";
+
+// Changes of the update state. Each new spec clears the state, and a manual rollback sets ROLLBACK_STARTED.
+//   none, UPDATE_COMPLETED, ROLLBACK_COMPLETED -> UPDATING    a slot has an outdated task
+//   UPDATING -> UPDATE_COMPLETED                   all slots were updated, and nothing failed for a while
+//   UPDATING -> UPDATE_PAUSED | ROLLBACK_STARTED   too many tasks failed
+//   ROLLBACK_STARTED -> ROLLBACK_COMPLETED | ROLLBACK_PAUSED
+
+/** A new task that has failed, or has ended by itself in another way within the monitored time. */
+export interface Failure {
+  readonly taskId: string;
+  readonly atMs: number;
+  /** Set if it has failed by its answers to requests. */
+  readonly reason?: string;
+}
+
+/** Whether the update is paused until the spec changes or a user resumes it. */
+export function isPaused(service: Service): boolean {
+  const state = service.updateStatus?.state;
+  return state === "UPDATE_PAUSED" || state === "ROLLBACK_PAUSED";
+}
+
+/** Whether the service is being rolled back, so that the rollback settings apply. */
+export function isRollback(service: Service): boolean {
+  const state = service.updateStatus?.state;
+  return state === "ROLLBACK_STARTED" || state === "ROLLBACK_PAUSED";
+}
+
+/** When the current update started; 0 when that is unknown. */
+export function startedAtMs(service: Service): number {
+  const startedAt = service.updateStatus?.startedAt;
+  return startedAt ? timestampMs(startedAt) : 0;
+}
+
+/** Starts the update unless it `isActive`, and keeps its status in step with the judgement of its traffic. */
+export function continueUpdate(
+  service: Service,
+  isActive: boolean,
+  judgement: { readonly waitsFor: string | undefined; readonly traffic: UpdateTraffic } | undefined,
+  nowMs: number,
+): Action[] {
+  const { waitsFor: detail, traffic } = judgement ?? {};
+  const kind = traffic?.canaryEnded ? "traffic" : "canary";
+  const taskId = traffic?.watchedTaskId ?? "";
+  const reason = detail === undefined ? undefined : ({ kind, taskId, detail } as const);
+  const status = service.updateStatus;
+  const isWritten = isDeepStrictEqual(
+    [status?.reason ?? undefined, status?.traffic],
+    [reason, traffic],
+  );
+  if (isActive && (judgement === undefined || isWritten)) return [];
+  const sinceMs = isActive ? startedAtMs(service) : nowMs;
+  return [setStatus(service, "UPDATING", reason, { startedAtMs: sinceMs, traffic })];
+}
+
+export function completeUpdate(service: Service, nowMs: number): Action {
+  const rollback = isRollback(service);
+  return setStatus(
+    service,
+    rollback ? "ROLLBACK_COMPLETED" : "UPDATE_COMPLETED",
+    rollback ? updateReasonOf(service) : undefined,
+    { startedAtMs: startedAtMs(service), completedAtMs: nowMs },
+  );
+}
+
+/**
+ * Decides what happens after too many failures. It names the first of them. A failed rollback is only
+ * paused.
+ */
+export function failUpdate(
+  service: Service,
+  action: FailureAction,
+  { taskId, reason }: Failure,
+  nowMs: number,
+): Action {
+  const failure = reason === undefined ? "" : `task ${taskId} answered ${reason}`;
+  const kind = reason === undefined ? "task-failed" : "bad-answers";
+  const cause = { kind, taskId, detail: reason ?? "" } as const;
+  const known = service.updateStatus?.traffic;
+  const traffic = known ? { ...known, watchedTaskId: "", failure } : undefined;
+  if (isRollback(service)) {
+    return setStatus(service, "ROLLBACK_PAUSED", cause, { startedAtMs: startedAtMs(service) });
+  }
+  // After `service scale` amid the update, a rollback would spread the failing tasks' spec, and nothing would judge it.
+  const isFutile = failure !== "" && asksTheSame(service.previousSpec?.task, service.spec?.task);
+  if (action === "ROLLBACK_UPDATE" && service.previousSpec !== null && !isFutile) {
+    return {
+      kind: "rollBack",
+      serviceId: service.id,
+      specVersion: specVersionOf(service),
+      status: {
+        ...updateState("ROLLBACK_STARTED", cause),
+        startedAt: toTimestamp(nowMs),
+        completedAt: null,
+        rollback: rollbackSettings(service.spec, service.previousSpec),
+        ...defined({ traffic }),
+      },
+    };
+  }
+  return setStatus(service, "UPDATE_PAUSED", cause, {
+    startedAtMs: startedAtMs(service),
+    traffic,
+  });
+}
+
+function setStatus(
+  service: Service,
+  state: UpdateState,
+  reason: UpdateReasonFacts | undefined,
+  facts: {
+    readonly startedAtMs: number;
+    readonly completedAtMs?: number;
+    readonly traffic?: UpdateTraffic | undefined;
+  },
+): Action {
+  return {
+    kind: "setUpdateStatus",
+    serviceId: service.id,
+    specVersion: specVersionOf(service),
+    status: {
+      ...updateState(state, reason),
+      startedAt: toTimestamp(facts.startedAtMs),
+      completedAt: facts.completedAtMs === undefined ? null : toTimestamp(facts.completedAtMs),
+      ...defined({ traffic: facts.traffic }),
+      ...(state === "ROLLBACK_PAUSED" && defined({ rollback: service.updateStatus?.rollback })),
+    },
+  };
+}

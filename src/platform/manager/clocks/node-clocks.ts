@@ -1,0 +1,77 @@
+import type { Clock } from "../../../base/clock.ts";
+import { errorMessage } from "../../../base/errors.ts";
+import type { Logger } from "../../../base/log.ts";
+import { hasFeature } from "../../../model/features/features.ts";
+import { timestampMs } from "../../../model/time.ts";
+import { isDown } from "../../../model/volumes/copies.ts";
+import { batchActionsMax, type Store } from "../../../store/store.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { planDates } from "../stacks/expiry/dates.ts";
+import { type ClockReadings, nextAgreedTime } from "./agree.ts";
+
+export interface NodeClocksDeps {
+  readonly store: Store;
+  /** The cluster's. */
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** A comparison reads all nodes, so the pause between two grows with their number. */
+const pausePerNodeMs = 20;
+const clockMsMax = Date.UTC(9999, 0);
+
+/** Compares the clocks that nodes send with their heartbeats, in a cluster that has volumes, expiries or a repository. */
+export class NodeClocks {
+  readonly #deps: NodeClocksDeps;
+  /** Each node's clock minus this host's monotonic one. */
+  readonly #offsetsMs = new Map<string, number>();
+  #nextAtMs = Number.NEGATIVE_INFINITY;
+  #isWriting = false;
+
+  constructor(deps: NodeClocksDeps) {
+    this.#deps = deps;
+  }
+
+  /** Nodes before 0.4.0 send no clock. */
+  report(nodeId: string, clockMs: number | undefined): void {
+    const { store, clock, log } = this.#deps;
+    if (!clockMs || !(clockMs > 0 && clockMs < clockMsMax)) return;
+    this.#offsetsMs.set(nodeId, clockMs - clock.monotonic());
+    if (this.#isWriting || clock.monotonic() < this.#nextAtMs) return;
+    const view = store.view();
+    this.#nextAtMs = clock.monotonic() + pausePerNodeMs * view.count("node");
+    const readings = this.#read(view);
+    const { agreedTime: stored, repository } = view.cluster() ?? {};
+    if (view.count("volume") + view.count("expiry") === 0 && !repository && !stored) return;
+    const agreedTime = nextAgreedTime(stored ?? undefined, readings);
+    // Expiries go by this very comparison, because the stored time lags by up to an hour.
+    const now = view.count("expiry") > 0 ? nextAgreedTime(undefined, readings)?.at : null;
+    const datesIn = (state: StoreView) => (now ? planDates(state, timestampMs(now)) : []);
+    if (agreedTime === undefined && datesIn(view).length === 0) return;
+    this.#isWriting = true;
+    store
+      .update((tx) => {
+        const cluster = tx.cluster();
+        if (cluster && agreedTime) tx.update("cluster", { ...cluster, agreedTime });
+        for (const expiry of datesIn(tx).slice(0, batchActionsMax)) tx.update("expiry", expiry);
+      })
+      .catch((error) => log.debug({ err: errorMessage(error) }, "could not store the agreed time"))
+      .finally(() => {
+        this.#isWriting = false;
+      });
+  }
+
+  #read(view: StoreView): ClockReadings {
+    const { clock } = this.#deps;
+    const clocks = new Map<string, number>();
+    for (const [nodeId, offsetMs] of this.#offsetsMs) {
+      if (isDown(view.get("node", nodeId))) this.#offsetsMs.delete(nodeId);
+      else clocks.set(nodeId, Math.round(offsetMs + clock.monotonic()));
+    }
+    const voters = [...view.all("node")].filter(
+      (node) =>
+        clocks.has(node.id) || (!isDown(node) && hasFeature(node.description, "agreed-time")),
+    ).length;
+    return { clocks, voters, nodes: view.count("node"), clusterNowMs: clock.now() };
+  }
+}

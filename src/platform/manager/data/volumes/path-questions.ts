@@ -1,0 +1,104 @@
+import { isDeepStrictEqual } from "node:util";
+import { type Clock, sleep } from "../../../../base/clock.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import { newId } from "../../../../base/ids.ts";
+import type { Random } from "../../../../base/random.ts";
+import type { FoundPath } from "../../../../gen/skep/FoundPath.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { PathQuestion } from "../../../../gen/skep/PathQuestion.ts";
+import {
+  answersPaths,
+  hasBinds,
+  hasPath,
+  limitPaths,
+  pathKindOn,
+  watchedPaths,
+} from "../../../../model/host-paths/binds.ts";
+import { hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
+import type { StoreEvent } from "../../../../store/objects.ts";
+import type { Store } from "../../../../store/store.ts";
+
+/** After this time a client gets the answers that are there. */
+const answerMs = 5_000;
+const pollMs = 50;
+/** The paths of a client stay in the question this long, so that their answers are there when its services come. */
+const keptMs = 10 * 60_000;
+
+export interface PathQuestionsDeps {
+  readonly store: Pick<Store, "view">;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** Asks all nodes which sources of bind mounts they have. They answer in their descriptions. */
+export class PathQuestions {
+  readonly #deps: PathQuestionsDeps;
+  readonly #wakeSessions: () => void;
+  #watched: string[] | undefined;
+  #asked: string[] = [];
+  #askedAtMs = 0;
+  #round = "";
+
+  constructor(deps: PathQuestionsDeps, wakeSessions: () => void) {
+    this.#deps = deps;
+    this.#wakeSessions = wakeSessions;
+  }
+
+  /** The part of each session message with the question; empty if there is none. */
+  question(): { pathQuestion?: PathQuestion } {
+    this.#watched ??= watchedPaths(this.#deps.store.view());
+    const paths = [...new Set([...this.#watched, ...this.#stillAsked()])];
+    return paths.length === 0 ? {} : { pathQuestion: { paths, round: this.#round } };
+  }
+
+  apply(event: StoreEvent): void {
+    const mayChange =
+      event.table === "service"
+        ? [event.object, event.previous].some((service) => hasBinds(service?.spec?.task))
+        : event.table === "release" && event.kind !== "update";
+    if (!mayChange) return;
+    const before = this.#watched;
+    this.#watched = watchedPaths(this.#deps.store.view());
+    if (!isDeepStrictEqual(before, this.#watched)) this.#wakeSessions();
+  }
+
+  /** Has the nodes look now. Throws INVALID_ARGUMENT. */
+  async find(paths: readonly string[]): Promise<FoundPath[]> {
+    const { store, clock, random } = this.#deps;
+    const wrong = paths.find((path) => !path.startsWith("/") || path.includes("\0"));
+    if (wrong !== undefined) {
+      throw new ClusterError(
+        "INVALID_ARGUMENT",
+        `${JSON.stringify(wrong.slice(0, 200))} is no absolute path`,
+      );
+    }
+    if (paths.length === 0) return [];
+    const startMs = clock.monotonic();
+    this.#asked = limitPaths([...paths, ...this.#stillAsked()]);
+    this.#askedAtMs = startMs;
+    this.#round = newId(random);
+    this.#wakeSessions();
+    const nodes = () => [...store.view().all("node")];
+    const isAwaited = (node: Node) =>
+      answersPaths(node) && inventoryOf(node)?.hostPaths?.round !== this.#round;
+    while (nodes().some(isAwaited) && clock.monotonic() - startMs < answerMs)
+      await sleep(clock, pollMs);
+    return paths.map((path) => foundPath(nodes(), path));
+  }
+
+  #stillAsked(): string[] {
+    return this.#deps.clock.monotonic() - this.#askedAtMs < keptMs ? this.#asked : [];
+  }
+}
+
+function foundPath(nodes: readonly Node[], path: string): FoundPath {
+  return {
+    path,
+    hostnames: nodes
+      .filter((node) => hasPath(node, path))
+      .map(hostnameOf)
+      .sort((a, b) => a.localeCompare(b)),
+    localNodeIds: nodes.flatMap((node) => (pathKindOn(node, path) === "PATH_LOCAL" ? node.id : [])),
+    isComplete: nodes.every((node) => pathKindOn(node, path) !== undefined),
+  };
+}

@@ -1,0 +1,173 @@
+import { untilAborted } from "../../../base/async/deadline.ts";
+import type { Clock } from "../../../base/clock.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import { newId } from "../../../base/ids.ts";
+import type { Random } from "../../../base/random.ts";
+import type { ExecCommand } from "../../../gen/skep/ExecCommand.ts";
+import type { ExecInput, ExecInputInput } from "../../../gen/skep/ExecInput.ts";
+import type { ExecOutput } from "../../../gen/skep/ExecOutput.ts";
+import type { MessageSink } from "../../../rpc/call.ts";
+import type { Store } from "../../../store/store.ts";
+import { targetOf } from "./exec-target.ts";
+
+/** How long a node may take to fetch a command. */
+const takeTimeoutMs = 15_000;
+/** Further commands are refused. */
+const commandsMax = 256;
+
+export interface ExecRelayDeps {
+  readonly store: Pick<Store, "view">;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+interface Relayed {
+  readonly command: ExecCommand;
+  readonly nodeId: string;
+  readonly nodeName: string;
+  readonly toCaller: MessageSink<ExecOutput>;
+  /** Absent until the node has taken the command. */
+  toNode?: MessageSink<ExecInputInput>;
+  /** Aborted with a ClusterError if the caller must get one. */
+  readonly ended: AbortController;
+}
+
+/**
+ * Connects managers that run commands in tasks with the nodes of these tasks. It runs on the leader and queues nothing,
+ * so a slow reader slows down the writer.
+ */
+export class ExecRelay {
+  readonly #deps: ExecRelayDeps;
+  readonly #wakeSession: (nodeId: string) => void;
+  readonly #commands = new Map<string, Relayed>();
+
+  constructor(deps: ExecRelayDeps, wakeSession: (nodeId: string) => void) {
+    this.#deps = deps;
+    this.#wakeSession = wakeSession;
+  }
+
+  /** Ends all commands. */
+  stop(): void {
+    for (const relayed of this.#commands.values()) fail(relayed, "the leader changed");
+  }
+
+  /** Offers the command to the task's node, and resolves when it has exited or `signal` is aborted. */
+  async run(
+    request: ExecCommand,
+    toCaller: MessageSink<ExecOutput>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { store, clock, random } = this.#deps;
+    const { nodeId, command } = targetOf(store.view(), request);
+    if (this.#commands.size >= commandsMax) {
+      const text = `${commandsMax} commands run in tasks already; end one of them first`;
+      throw new ClusterError("RESOURCE_EXHAUSTED", text);
+    }
+    const node = store.view().get("node", nodeId);
+    const nodeName = node?.description?.hostname ?? nodeId;
+    if (node?.status?.state === "DOWN") {
+      const text = `node ${nodeName} is down, so nothing can be run there; see "skep status"`;
+      throw new ClusterError("FAILED_PRECONDITION", text);
+    }
+    const relayed: Relayed = { command, nodeId, nodeName, toCaller, ended: new AbortController() };
+    const id = newId(random);
+    this.#commands.set(id, relayed);
+    this.#wakeSession(nodeId);
+    const timer = clock.setTimer(takeTimeoutMs, () => {
+      if (relayed.toNode !== undefined) return;
+      fail(
+        relayed,
+        `node ${nodeName} does not answer: it is down, or runs an older version of Skep`,
+      );
+    });
+    await firstAbort(signal, relayed.ended.signal);
+    timer.cancel();
+    this.#commands.delete(id);
+    relayed.ended.abort();
+    if (relayed.ended.signal.reason instanceof ClusterError) throw relayed.ended.signal.reason;
+  }
+
+  /** The part of the node's session message that offers it commands; empty if there are none. */
+  offersFor(nodeId: string): { execIds?: string[] } {
+    const execIds = [...this.#commands]
+      .filter(([, relayed]) => relayed.nodeId === nodeId && relayed.toNode === undefined)
+      .map(([id]) => id);
+    return execIds.length === 0 ? {} : { execIds };
+  }
+
+  /** Whether the node has a session of `service debug` with this image, which it may read for so long. */
+  debugsWith(nodeId: string, image: string): boolean {
+    return [...this.#commands.values()].some(
+      (one) => one.nodeId === nodeId && one.command.debug?.image === image,
+    );
+  }
+
+  /** Sends the node a command and then its input. A command can be taken once, so it never runs twice. */
+  async take(
+    nodeId: string,
+    id: string,
+    toNode: MessageSink<ExecInputInput>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const relayed = this.#commands.get(id);
+    if (relayed?.nodeId !== nodeId || relayed.toNode !== undefined) throw unknown(id);
+    relayed.toNode = toNode;
+    try {
+      await toNode.write({ command: relayed.command });
+      await firstAbort(signal, relayed.ended.signal);
+    } finally {
+      fail(relayed, `the connection to node ${relayed.nodeName} was lost`);
+    }
+  }
+
+  /** Forwards a caller's input to the node. */
+  async input(messages: AsyncIterable<ExecInput>): Promise<void> {
+    for await (const message of messages) {
+      const relayed = this.#commands.get(message.execId);
+      if (relayed?.toNode === undefined) throw unknown(message.execId);
+      await relayed.toNode.write(message);
+    }
+  }
+
+  /**
+   * Forwards a node's output to the caller. It ends with the command, even while the node is silent. That is how a node
+   * learns of the end while it reads no input, because its process does not.
+   */
+  async output(nodeId: string, messages: AsyncIterable<ExecOutput>): Promise<void> {
+    const iterator = messages[Symbol.asyncIterator]();
+    let next = await iterator.next();
+    if (next.done === true) return;
+    const relayed = this.#commands.get(next.value.execId);
+    if (relayed?.nodeId !== nodeId) throw unknown(next.value.execId);
+    const { ended, toCaller } = relayed;
+    try {
+      while (next.done !== true) {
+        await toCaller.write(next.value);
+        if (ended.signal.aborted) return;
+        next = await untilAborted(iterator.next(), ended.signal);
+      }
+      ended.abort();
+    } catch {
+      fail(relayed, `the connection to node ${relayed.nodeName} was lost`);
+    }
+  }
+}
+
+/** Has no effect on a command that has ended. */
+function fail({ ended, toNode }: Relayed, why: string): void {
+  const details = { sent: toNode === undefined ? "no" : "unknown" };
+  ended.abort(new ClusterError("UNAVAILABLE", why, { details }));
+}
+
+function unknown(id: string): ClusterError {
+  return new ClusterError("NOT_FOUND", `command ${id} has ended, or belongs to another caller`);
+}
+
+function firstAbort(...signals: AbortSignal[]): Promise<unknown> {
+  return new Promise((done) => {
+    for (const signal of signals) {
+      if (signal.aborted) done(undefined);
+      else signal.addEventListener("abort", done, { once: true });
+    }
+  });
+}

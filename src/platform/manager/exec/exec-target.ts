@@ -1,0 +1,57 @@
+import { ClusterError } from "../../../base/errors.ts";
+import type { ExecCommand } from "../../../gen/skep/ExecCommand.ts";
+import type { VolumeFilesRequest } from "../../../gen/skep/VolumeFilesRequest.ts";
+import { resolve } from "../../../manager/common/resolve.ts";
+import { requireOfNodes } from "../../../model/features/availability.ts";
+import { checkTakesCommands, isWriting } from "../../../model/task-exec.ts";
+import { inventoryOf } from "../../../model/volumes/copies.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { listVolumes } from "../data/volumes/list-volumes.ts";
+
+/** Pure: the node that carries out a command, and the command as it gets it. Throws if there is none. */
+export function targetOf(
+  view: StoreView,
+  command: ExecCommand,
+): { readonly nodeId: string; readonly command: ExecCommand } {
+  if (command.volumeFiles) {
+    const volumeFiles = withCopy(view, command.volumeFiles);
+    return { nodeId: volumeFiles.node, command: { ...command, volumeFiles } };
+  }
+  if (command.build) {
+    const node = resolve(view, "node", command.build.nodeId);
+    requireOfNodes([node], "build-nodes", "the build");
+    return { nodeId: node.id, command };
+  }
+  const task = resolve(view, "task", command.taskId);
+  if (!command.oneOff) checkTakesCommands(task);
+  if (command.forwardPort)
+    requireOfNodes([resolve(view, "node", task.nodeId)], "relays", `task ${task.id}`);
+  if (command.debug)
+    requireOfNodes([resolve(view, "node", task.nodeId)], "debug", `task ${task.id}`);
+  return { nodeId: task.nodeId, command };
+}
+
+function withCopy(view: StoreView, request: VolumeFilesRequest): VolumeFilesRequest {
+  const subject = `volume ${request.volume}`;
+  const refusal = (why: string) => new ClusterError("FAILED_PRECONDITION", `${subject} ${why}`);
+  const wanted = request.node && resolve(view, "node", request.node).id;
+  const all = listVolumes(view, request.volume);
+  if (all.length === 0) throw new ClusterError("NOT_FOUND", `${subject} not found`);
+  const hosts = all.map(({ hostname }) => hostname).join(", ");
+  const [volume, ...others] = all.filter(({ nodeId }) => !wanted || !nodeId || nodeId === wanted);
+  if (volume === undefined) throw refusal(`is on ${hosts}, not on ${request.node}`);
+  if (others.length > 0) throw refusal(`exists on each of ${hosts}; choose one with --node`);
+  const { name, state, note } = volume;
+  const isMissing = "has no folder yet; it gets one when its first task starts";
+  if (state === "new") throw refusal(isMissing);
+  const isReadable = state === "moving" && !isWriting(request.action);
+  if (state !== "ready" && state !== "blocked" && !isReadable)
+    throw refusal(`is not ready, but ${state}: ${note}`);
+  const node = resolve(view, "node", volume.nodeId);
+  requireOfNodes([node], "relays", subject);
+  const copy = inventoryOf(node)?.copies.find(
+    (one) => one.name === name && (one.state === "COPY_ACTIVE" || one.state === "COPY_EXTERNAL"),
+  );
+  if (copy === undefined) throw refusal(isMissing);
+  return { ...request, volume: name, node: node.id, copyId: copy.id };
+}

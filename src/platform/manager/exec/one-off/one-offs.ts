@@ -1,0 +1,174 @@
+import { type Clock, sleep } from "../../../../base/clock.ts";
+import { ClusterError } from "../../../../base/errors.ts";
+import { newId } from "../../../../base/ids.ts";
+import type { Random } from "../../../../base/random.ts";
+import type { ExecCommand } from "../../../../gen/skep/ExecCommand.ts";
+import type { ExecOutput } from "../../../../gen/skep/ExecOutput.ts";
+import {
+  hasEnded,
+  isOnDownNode,
+  isUnassigned,
+} from "../../../../manager/orchestrator/task-facts.ts";
+import type { MessageSink } from "../../../../rpc/call.ts";
+import type { Store } from "../../../../store/store.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import type { ExecRelay } from "../exec-relay.ts";
+import { planOneOff, waitsForVolumes } from "./plan-task.ts";
+
+/** Further ones are refused. */
+const tasksMax = 128;
+/** It includes the pull of the image. */
+const startTimeoutMs = 15 * 60_000;
+/** The caller gets the exit code after this time even if the task is not gone yet. */
+const removalTimeoutMs = 15_000;
+/** The volumes of a service that has just been created are recorded a moment later. */
+const volumesTimeoutMs = 10_000;
+const pollMs = 25;
+const retryMs = 1_000;
+
+export interface OneOffDeps {
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** Runs commands in tasks of their own, which last as long as the call. It runs on the leader. */
+export class OneOffs {
+  readonly #deps: OneOffDeps;
+  readonly #relay: Pick<ExecRelay, "run">;
+  readonly #stopped = new AbortController();
+  readonly #taskIds = new Set<string>();
+
+  constructor(deps: OneOffDeps, relay: Pick<ExecRelay, "run">) {
+    this.#deps = deps;
+    this.#relay = relay;
+  }
+
+  /** Removes the tasks of earlier leaders, whose callers are gone. */
+  start(): void {
+    for (const { id, spec } of this.#deps.store.view().tasksOfService("")) {
+      if (spec?.oneOff && !this.#taskIds.has(id)) void this.#remove(id);
+    }
+  }
+
+  stop(): void {
+    this.#stopped.abort(new ClusterError("UNAVAILABLE", "the leader changed"));
+  }
+
+  /** Like `ExecRelay.run`. The exit code is sent when the task is gone. */
+  async run(
+    command: ExecCommand,
+    toCaller: MessageSink<ExecOutput>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (this.#taskIds.size >= tasksMax) {
+      const text = `${tasksMax} commands of "service run" are running; end one of them first`;
+      throw new ClusterError("RESOURCE_EXHAUSTED", text);
+    }
+    let exit: ExecOutput | undefined;
+    const write = async (output: ExecOutput): Promise<void> => {
+      if (typeof output.exitCode === "number") exit = output;
+      else await toCaller.write(output);
+    };
+    const taskId = await this.runForLeader(command, [], { write }, signal);
+    if (exit === undefined) return;
+    const isGone = (view: StoreView) => view.get("task", taskId) === undefined;
+    // The command has ended, so its exit code counts even if the leader changes now.
+    await this.#until(isGone, removalTimeoutMs, signal).catch(() => {});
+    await toCaller.write(exit);
+  }
+
+  /**
+   * Resolves with the task's id as soon as the command has ended. The commands of users cannot crowd these out, so the
+   * caller must limit their number.
+   */
+  async runForLeader(
+    command: ExecCommand,
+    constraints: readonly string[],
+    toCaller: MessageSink<ExecOutput>,
+    signal: AbortSignal,
+  ): Promise<string> {
+    const { store, clock, random } = this.#deps;
+    const taskId = newId(random);
+    this.#taskIds.add(taskId);
+    try {
+      const context = { nowMs: clock.now(), newId: () => taskId };
+      await this.#until(
+        (view) => !waitsForVolumes(view, command, context),
+        volumesTimeoutMs,
+        signal,
+      );
+      const warnings = await store.update((tx) => {
+        const plan = planOneOff(tx, command, { ...context, nowMs: clock.now() }, constraints);
+        tx.create("task", plan.task);
+        return plan.warnings.map((text) => `WARNING: ${text}\r\n`);
+      });
+      if (!(await this.#until((view) => isStarted(view, taskId), startTimeoutMs, signal))) {
+        const { err, message } = store.view().get("task", taskId)?.status ?? {};
+        const text = `the task has not started within 15 minutes: ${err || message}`;
+        throw new ClusterError("DEADLINE_EXCEEDED", text);
+      }
+      const write = async (output: ExecOutput): Promise<void> => {
+        await toCaller.write(output);
+        // The warnings follow the first message, which says that the command has started.
+        for (const text of output.error === "" ? warnings.splice(0) : [])
+          await toCaller.write({ ...output, stderr: Buffer.from(text) });
+      };
+      // The container has the command, its user and its folder. The variables are no templates, and stay out of the store.
+      const inTask = { ...command, taskId, args: [], user: "", workingDir: "" };
+      await this.#relay.run(inTask, { write }, signal);
+    } finally {
+      void this.#remove(taskId).finally(() => this.#taskIds.delete(taskId));
+    }
+    return taskId;
+  }
+
+  /** Resolves with false after `timeoutMs`. Rejects when the caller leaves or the leader changes. */
+  async #until(
+    isDone: (view: StoreView) => boolean,
+    timeoutMs: number,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { store, clock } = this.#deps;
+    const endMs = clock.monotonic() + timeoutMs;
+    while (!isDone(store.view())) {
+      this.#stopped.signal.throwIfAborted();
+      if (clock.monotonic() > endMs) return false;
+      await sleep(clock, pollMs, signal);
+    }
+    return true;
+  }
+
+  /** Tries until it succeeds, or another leader takes over. */
+  async #remove(taskId: string): Promise<void> {
+    const { store, clock } = this.#deps;
+    const { signal } = this.#stopped;
+    while (!signal.aborted) {
+      try {
+        await store.catchUp(); // A creation that seemed to fail may still be applied.
+        await store.update((tx) => {
+          const task = tx.get("task", taskId);
+          if (task === undefined || task.desiredState === "REMOVE") return;
+          tx.update("task", { ...task, desiredState: "REMOVE" });
+        });
+        return;
+      } catch {
+        await sleep(clock, retryMs, signal).catch(() => {});
+      }
+    }
+  }
+}
+
+/** Throws FAILED_PRECONDITION if the task will not start. Nobody waits for a node to become free. */
+function isStarted(view: StoreView, taskId: string): boolean {
+  const task = view.get("task", taskId);
+  const failure = (why: string) =>
+    new ClusterError("FAILED_PRECONDITION", `the task cannot start: ${why}`);
+  if (task === undefined) throw failure("it was removed");
+  const { state, err = "", message = "" } = task.status ?? {};
+  const node = view.get("node", task.nodeId);
+  const place = node ? `node ${node.description?.hostname ?? node.id}: ` : "";
+  if (hasEnded(task) || (isUnassigned(task) && err !== "")) throw failure(place + (err || message));
+  if (isOnDownNode(task, { get: () => node })) throw failure(`${place}the node is down`);
+  return state === "RUNNING";
+}

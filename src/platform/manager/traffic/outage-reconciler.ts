@@ -1,0 +1,53 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import { observedState, shouldRun } from "../../../manager/orchestrator/task-facts.ts";
+import { stackOfSpec } from "../../../model/releases.ts";
+import { maintenanceOf } from "../../../model/routes/maintenance.ts";
+import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
+import { toTimestamp } from "../../../model/time.ts";
+import type { Reconciler } from "../../../store/reconcile-loop.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { judgeSite } from "./judge-site.ts";
+import type { TaskAnswers } from "./task-answers.ts";
+
+/** The counts are not in the store, and so cause no events. */
+const lookEveryMs = 3_000;
+
+/** Writes `Service.doubted_at` and `Service.outage`. Keys are service ids. */
+export function outageReconciler(answers: TaskAnswers): Reconciler {
+  return {
+    name: "outages",
+    *keysOf({ table, object }, view) {
+      if (table === "service" && isWatched(object)) yield object.id;
+      if (table === "task" && view.get("service", object.serviceId)?.outage) yield object.serviceId;
+    },
+    allKeys: (view) => [...view.all("service")].filter(isWatched).map(({ id }) => id),
+    reconcile(view, key, { nowMs }) {
+      const service = view.get("service", key);
+      if (service === undefined || !isWatched(service)) return { changes: [] };
+      const { outage, _outage, doubtedAt, _doubtedAt, ...rest } = service;
+      const tasks = isOpen(view, service) ? view.tasksOfService(key) : [];
+      const running = tasks.filter((task) => shouldRun(task) && observedState(task) === "RUNNING");
+      const { isDown, isDoubted } = judgeSite(service, running, answers, nowMs);
+      const wakeAtMs = nowMs + lookEveryMs;
+      if (isDown === Boolean(outage) && isDoubted === Boolean(doubtedAt))
+        return { changes: [], wakeAtMs };
+      const next = {
+        ...rest,
+        ...(isDown && { outage: outage ?? toTimestamp(nowMs) }),
+        ...(isDoubted && { doubtedAt: doubtedAt ?? toTimestamp(nowMs) }),
+      };
+      return { changes: [(tx) => tx.update("service", next)], wakeAtMs };
+    },
+  };
+}
+
+function isWatched({ spec, outage, doubtedAt }: Service): boolean {
+  return isRouted(spec) || Boolean(outage ?? doubtedAt);
+}
+
+/** Whether visitors reach the service. During maintenance, only those who work on it do. */
+function isOpen(view: StoreView, { spec }: Service): boolean {
+  return routesOf(spec?.annotations?.labels).some(
+    ({ host, port }) => port !== 0 && !maintenanceOf(view.cluster(), host, stackOfSpec(spec)),
+  );
+}

@@ -1,0 +1,47 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { dirtyTest } from "../../../manager/orchestrator/dirty.ts";
+import {
+  hasEnded,
+  type NodeLookup,
+  observedState,
+  shouldRun,
+} from "../../../manager/orchestrator/task-facts.ts";
+import { isPaused } from "../../../manager/orchestrator/update-status.ts";
+import { canaryPercentOf } from "../../../model/canary.ts";
+import { defaultWeight } from "../../../model/routes/service-routes.ts";
+
+/** HAProxy's limit. */
+const weightMax = 256;
+
+/**
+ * Pure: the weights of a service's tasks in the proxies, by id. The new tasks of an update with a canary get its share
+ * together, and have their weight before they run. Tasks that have failed by their answers get no requests while the
+ * update is paused and until they are replaced, unless that would more than double the load of the others.
+ */
+export function routeWeights(
+  service: Service,
+  tasks: readonly Task[],
+  nodes: NodeLookup,
+): Record<string, number> {
+  const weights: Record<string, number> = {};
+  const percent = canaryPercentOf(service);
+  if (percent === undefined && !tasks.some((task) => task.trafficFailure)) return weights;
+  const live = tasks.filter((task) => shouldRun(task) && !hasEnded(task));
+  const running = live.filter((task) => observedState(task) === "RUNNING");
+  const isOld = dirtyTest(service, nodes);
+  const failed = running.filter(
+    (task) => task.trafficFailure && (isPaused(service) || isOld(task)),
+  );
+  if (2 * failed.length <= running.length) for (const { id } of failed) weights[id] = 0;
+  const old = running.filter((task) => isOld(task) && weights[task.id] !== 0);
+  const fresh = live.filter((task) => !isOld(task) && weights[task.id] !== 0);
+  if (percent === undefined || old.length === 0 || fresh.length === 0) return weights;
+  // Both weights are rounded in favour of the old tasks, which keep their usual one if they can.
+  const ratio = (percent * old.length) / ((100 - percent) * fresh.length);
+  const weight = Math.min(weightMax, Math.max(1, Math.floor(defaultWeight * ratio)));
+  for (const { id } of fresh) weights[id] = weight;
+  if (weight > 1 && weight < weightMax) return weights;
+  for (const { id } of old) weights[id] = Math.min(weightMax, Math.ceil(weight / ratio));
+  return weights;
+}
