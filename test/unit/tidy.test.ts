@@ -106,16 +106,7 @@ const onlyWithin: Readonly<Record<string, readonly string[]>> = {
 const innerLayers: Readonly<Record<string, readonly (readonly string[])[]>> = {
   manager: [
     ["common"],
-    [
-      "allocator",
-      "ca",
-      "encryption",
-      "events",
-      "features",
-      "logs",
-      "membership",
-      "orchestrator",
-    ],
+    ["allocator", "ca", "encryption", "events", "features", "logs", "membership", "orchestrator"],
     ["recovery", "dispatcher"],
     ["network-check"],
     ["control"],

@@ -7,26 +7,7 @@ import {
   isClusterError,
   isDiskFailure,
   isShortage,
-<<<<<<< HEAD:src/platform/worker/images/peer-fetch.ts
 } from "../../../base/errors.ts";
-
-
-=======
-} from "../../base/errors.ts";
-
-import type { Logger } from "../../base/log.ts";
-import type { DescribeImageRequest } from "../../gen/skep/DescribeImageRequest.ts";
-import type { DescribeImageResponse } from "../../gen/skep/DescribeImageResponse.ts";
-import type { ImagePeer } from "../../gen/skep/ImagePeer.ts";
-import type { LocateImageResponse } from "../../gen/skep/LocateImageResponse.ts";
-import type { ReadLayerRequest } from "../../gen/skep/ReadLayerRequest.ts";
-import type { StoredLayer } from "../../image/image-index.ts";
-import { goArchitecture } from "../../image/parse-image-config.ts";
-import { type VerifiedOffer, verifyOffer } from "../../image/peers/image-offer.ts";
-import type { IncomingImage, ReadBlob } from "../../image/peers/incoming-image.ts";
-import type { ChannelPool } from "../../rpc/channel-pool.ts";
-
->>>>>>> 0103530e (dispatcher: ask nodes in one typed way, and check the names of calls):src/worker/images/peer-fetch.ts
 
 import type { OpenImage } from "./image-source.ts";
 
