@@ -11,7 +11,7 @@ import type { FrameTables } from "../../platform/manager/monitoring/history/curv
 import type { ClusterMetrics } from "../../platform/manager/monitoring/metrics/cluster-metrics.ts";
 import type { Store } from "../../store/store.ts";
 import type { NodeRpc } from "../dispatcher/node-rpc.ts";
-import type { ProbeOrders } from "../network-check/probe-orders.ts";
+import type { ProbeOrders } from "../dispatcher/probe-orders.ts";
 
 /** The unary methods of the Control service, with decoded requests and complete responses. */
 export type ControlMethods = {

@@ -7,11 +7,11 @@ import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { encryptsAll } from "../../model/networks/network-settings.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { resolve } from "../common/resolve.ts";
+import type { ProbeOrders } from "../dispatcher/probe-orders.ts";
 import { judgePaths } from "./judge-paths.ts";
 import { type Outcome, pathsByNodes, summaryOf } from "./paths.ts";
 import { planOrders, trialGroup, trialId } from "./plan-orders.ts";
 import { groupsOf, hostnameOf, type Member, planProbes } from "./plan-probes.ts";
-import type { ProbeOrders } from "./probe-orders.ts";
 import { surveyPorts } from "./survey-ports.ts";
 
 /** The maximum number of problems in a response. The measurements of their paths are reported regardless. */

@@ -3,8 +3,8 @@ import type { Network, NetworkInput } from "../../gen/skep/Network.ts";
 import type { Probe } from "../../gen/skep/Probe.ts";
 import type { TrialNetwork } from "../../gen/skep/TrialNetwork.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
+import type { Order } from "../dispatcher/probe-orders.ts";
 import type { Member, Pair } from "./plan-probes.ts";
-import type { Order } from "./probe-orders.ts";
 
 /** No network of the store can have this id or name. */
 export const trialId = "(vxlan)";

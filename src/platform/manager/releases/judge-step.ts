@@ -18,8 +18,8 @@ import { isBroken } from "../standing/broken-slot.ts";
 import { judgeService, type Standing } from "../standing/judge-service.ts";
 import { endText, faultText, titleOf, waitText } from "../standing/texts.ts";
 import { type WantedSlots, wantedSlots } from "../standing/wanted-slots.ts";
-import { doubtRoutes } from "../traffic/judge-routes.ts";
 import { patientUntilMs } from "./first-start.ts";
+import { doubtRoutes } from "./judge-routes.ts";
 import { excusedSlots } from "./release-terms.ts";
 
 export const completion = "service_completed_successfully";

@@ -6,7 +6,7 @@ import type { ProbeOrder } from "../../gen/skep/ProbeOrder.ts";
 import type { ProbeResult } from "../../gen/skep/ProbeResult.ts";
 import type { ReportProbesRequest } from "../../gen/skep/ReportProbesRequest.ts";
 import type { TunnelTrialResult } from "../../gen/skep/TunnelTrialResult.ts";
-import type { NodeRpc } from "../dispatcher/node-rpc.ts";
+import type { NodeRpc } from "./node-rpc.ts";
 
 /** How long nodes have for their reports. It must be shorter than a call of the control API may take. */
 const reportsTimeoutMs = 14_000;

@@ -1,19 +1,19 @@
-import { must } from "../../../base/assert.ts";
-import { ClusterError } from "../../../base/errors.ts";
-import type { ContentChange } from "../../../gen/skep/ContentChange.ts";
-import type { ContentOutcome } from "../../../gen/skep/ContentOutcome.ts";
-import type { Service } from "../../../gen/skep/Service.ts";
-import type { FileTable } from "../../../manager/common/file-references.ts";
-import { stackOfSpec } from "../../../model/releases.ts";
-import type { Transaction } from "../../../store/store-view.ts";
-import { checkOwnCertificate } from "../certificates/own-certificates.ts";
+import { must } from "../../base/assert.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { ContentChange } from "../../gen/skep/ContentChange.ts";
+import type { ContentOutcome } from "../../gen/skep/ContentOutcome.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import { stackOfSpec } from "../../model/releases.ts";
+import { checkOwnCertificate } from "../../platform/manager/certificates/own-certificates.ts";
+import { rollOut } from "../../platform/manager/control/file-rollout.ts";
 import {
   type FileObject,
   type FileSpec,
   fileName,
   putVersion,
-} from "../stacks/file-versions/versions.ts";
-import { rollOut } from "./file-rollout.ts";
+} from "../../platform/manager/stacks/file-versions/versions.ts";
+import type { Transaction } from "../../store/store-view.ts";
+import type { FileTable } from "../common/file-references.ts";
 
 export interface FileUpdate {
   readonly table: FileTable;

@@ -5,11 +5,11 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import { scheduleOf } from "../../../model/job-schedule.ts";
 import { isWell, routesToProbe } from "../../../model/routes/update-probe.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { patientUntilMs } from "../releases/first-start.ts";
 import { judgeService } from "../standing/judge-service.ts";
-import { deployOverride } from "./judge-update.ts";
-import { mayBeStarting } from "./probes.ts";
-import { patienceMs } from "./suspicion.ts";
+import { deployOverride } from "../traffic/judge-update.ts";
+import { mayBeStarting } from "../traffic/probes.ts";
+import { patienceMs } from "../traffic/suspicion.ts";
+import { patientUntilMs } from "./first-start.ts";
 
 /** A node reports on its GET within a second. It sends none if the image has a health check, which only it knows. */
 export const answerMs = 1_500;
