@@ -6,17 +6,30 @@ const unitNanos: Readonly<Record<string, number>> = {
   s: 1e9,
   m: 60e9,
   h: 3600e9,
+  d: 86_400e9,
+  w: 604_800e9,
 };
 
-/** The nanoseconds of a duration as Docker writes it, such as "1h30m", "500ms" or "0"; undefined for other text. */
+/** The nanoseconds of a duration such as "1h30m", "500ms", "2w" or "0"; undefined for other text. */
 export function readDurationNanos(text: string): number | undefined {
   if (text === "0") return 0;
-  const parts = [...text.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/gy)];
+  const parts = [...text.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h|d|w)/gy)];
   if (parts.length === 0 || parts.map(([whole]) => whole).join("") !== text) return undefined;
   return parts.reduce(
     (sum, [, value, unit]) => sum + Math.round(Number(value) * (unitNanos[unit ?? ""] ?? 0)),
     0,
   );
+}
+
+/** The same without days and weeks, which Go lacks. It is for labels, which every daemon of a swarm must read alike. */
+export function readGoDurationNanos(text: string): number | undefined {
+  return /[dw]/.test(text) ? undefined : readDurationNanos(text);
+}
+
+/** Turns days and weeks into hours, which every daemon reads. Any other text stays as it is. */
+export function inGoUnits(text: string): string {
+  const nanos = readDurationNanos(text);
+  return nanos === undefined || nanos === readGoDurationNanos(text) ? text : formatDuration(nanos);
 }
 
 /** Formats nanoseconds like Go, and so `docker stack config`: 90e9 is "1m30s". */

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { arch, availableParallelism, release, totalmem } from "node:os";
+import { goArchitecture, machineArchitecture } from "../base/architectures.ts";
 import { withoutCredentials } from "../base/http/choose-proxy.ts";
 import { buildCommit, skepVersion } from "../base/version.ts";
 import type { NodeInfoData, VersionData } from "../rest/backend/node-info.ts";
 import type { HostFacts } from "../runtime/host-facts.ts";
-import { machineArchitecture } from "../worker/node-description.ts";
 import { volumeDriverNames } from "../worker/volumes/plugins/plugin-files.ts";
 import type { DaemonConfig } from "./config/config.ts";
 
@@ -16,7 +16,7 @@ export function versionData(): VersionData {
     buildTime: buildCommit.time,
     nodeVersion: process.version,
     kernelVersion: release(),
-    architecture: arch() === "x64" ? "amd64" : arch(),
+    architecture: goArchitecture(arch()),
     os: "linux",
     components: [],
   };

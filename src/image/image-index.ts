@@ -1,6 +1,7 @@
-import { readFile, rm, stat, writeFile } from "node:fs/promises";
+import { rm, stat, writeFile } from "node:fs/promises";
 import { writeFileAtomic } from "../base/atomic-file.ts";
-import { ClusterError, errnoCode, isShortage } from "../base/errors.ts";
+import { isShortage } from "../base/errors.ts";
+import { readJsonRecord } from "../base/json-record.ts";
 
 const reserveStepBytes = 16 * 1024;
 
@@ -60,23 +61,11 @@ export interface StoredImage {
 
 /** Reads the index file; empty when there is none. Throws DATA_LOSS when it is damaged. */
 export async function readIndex(path: string): Promise<StoredImage[]> {
-  let text: string;
-  try {
-    text = await readFile(path, "utf8");
-  } catch (error) {
-    if (errnoCode(error) === "ENOENT") return [];
-    throw error;
-  }
-  try {
-    const value = JSON.parse(text) as { version: number; images: StoredImage[] };
-    if (value.version === 1 && Array.isArray(value.images)) return value.images;
-  } catch {
-    // Not JSON: handled below.
-  }
-  throw new ClusterError(
-    "DATA_LOSS",
-    `the image index ${path} is damaged; move the file away to start without images`,
-  );
+  const index = await readJsonRecord<{ version: number; images: StoredImage[] }>(path, {
+    isValid: ({ version, images }) => version === 1 && Array.isArray(images),
+    wayOut: "move the file away to start without images",
+  });
+  return index?.images ?? [];
 }
 
 /** Replaces the index file atomically. A second file holds the room for that, so that a full disk can be freed. */

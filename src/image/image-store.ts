@@ -1,6 +1,7 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
+import { goArchitecture } from "../base/architectures.ts";
 import type { Clock } from "../base/clock.ts";
 import { defined } from "../base/defined.ts";
 import { ClusterError } from "../base/errors.ts";
@@ -27,7 +28,6 @@ import { ImageList } from "./image-list.ts";
 import { findStored, mustFind, planRemoval, planSave } from "./image-lookup.ts";
 import { ImageUpkeep } from "./image-upkeep.ts";
 import { LayerStore } from "./layer-store.ts";
-import { goArchitecture } from "./parse-image-config.ts";
 import { withOrigin } from "./peers/tag-origin.ts";
 import { familiarTag, parseReference } from "./reference.ts";
 import { briefPatienceMs } from "./registry/patience.ts";

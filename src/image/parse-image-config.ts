@@ -64,12 +64,6 @@ export function parseImageConfig(raw: unknown): ParsedConfig {
   };
 }
 
-/** Converts Node's name of an architecture to Go's, which images use. */
-export function goArchitecture(nodeArchitecture: string): string {
-  const names: Readonly<Record<string, string>> = { x64: "amd64", ia32: "386", ppc64: "ppc64le" };
-  return names[nodeArchitecture] ?? nodeArchitecture;
-}
-
 /** Throws FAILED_PRECONDITION for an image that this node cannot run. */
 export function checkPlatform(
   name: string,

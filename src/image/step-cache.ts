@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
-import { readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { CoalescedRun } from "../base/async/coalesced-run.ts";
 import { writeFileAtomic } from "../base/atomic-file.ts";
 import type { Clock } from "../base/clock.ts";
-import { errnoCode } from "../base/errors.ts";
+import { readJsonRecord } from "../base/json-record.ts";
 import type { Logger } from "../base/log.ts";
 import type { ContentStore } from "./content-store.ts";
 import type { StoredLayer } from "./image-index.ts";
@@ -54,18 +54,16 @@ export class StepCache {
   async open(): Promise<void> {
     const { content, layers, log } = this.#deps;
     try {
-      const { version, steps } = JSON.parse(await readFile(this.#path, "utf8")) as {
-        version: number;
-        steps: CachedStep[];
-      };
+      const stored = await readJsonRecord<{ version: number; steps: CachedStep[] }>(this.#path);
+      if (stored?.version !== 1) return;
       const blobs = new Set(await content.digests());
-      for (const step of version === 1 ? steps : []) {
+      for (const step of stored.steps) {
         const { layer } = step;
         if (layer === undefined || (blobs.has(layer.blob) && (await layers.has(layer.diffId))))
           this.#insert(step);
       }
     } catch (err) {
-      if (errnoCode(err) !== "ENOENT") log.warn({ err }, "could not read the build cache");
+      log.warn({ err }, "could not read the build cache");
     }
   }
 

@@ -1,4 +1,4 @@
-import { readdir, readFile, rm } from "node:fs/promises";
+import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import {
   makeFolderDurably,
@@ -7,6 +7,7 @@ import {
   writeFileAtomic,
 } from "../base/atomic-file.ts";
 import { errorMessage } from "../base/errors.ts";
+import { readJsonRecord } from "../base/json-record.ts";
 import type { Logger } from "../base/log.ts";
 import type { LocalNetwork, LocalSandbox } from "./local-state.ts";
 
@@ -57,7 +58,8 @@ export class LocalStore {
       if (name.includes(".json.tmp")) await rm(path, { force: true });
       if (!name.endsWith(".json")) continue;
       try {
-        found.push(JSON.parse(await readFile(path, "utf8")) as T);
+        const record = await readJsonRecord<T>(path);
+        if (record) found.push(record);
       } catch (error) {
         // Renamed instead of removed, so that an administrator can examine it.
         this.#log.error({ path, err: errorMessage(error) }, "a local network's file is damaged");

@@ -1,8 +1,8 @@
 import { isIPv4, isIPv6 } from "node:net";
+import { normalizeArchitecture } from "../base/architectures.ts";
 import { ClusterError } from "../base/errors.ts";
 import { parseSubnet, splitHostPort, subnetContains } from "../base/ip.ts";
 import type { Node } from "../gen/skep/Node.ts";
-import { normalizeArchitecture } from "./platform.ts";
 
 /** A parsed placement constraint such as `node.labels.zone==a`. */
 export interface Constraint {

@@ -1,5 +1,5 @@
 import { serviceLabels } from "../api/syntax/service-labels.ts";
-import { readDurationNanos } from "../base/duration.ts";
+import { readGoDurationNanos } from "../base/duration.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import { invalid } from "./common-checks.ts";
 import { isJob } from "./service-mode.ts";
@@ -11,7 +11,7 @@ const limitMs = { min: 1_000, max: 8_760 * 3_600_000 };
 export function jobTimeoutMs(spec: ServiceSpec | null): number | undefined {
   const text = spec?.annotations?.labels[label];
   if (text === undefined || !isJob({ spec })) return undefined;
-  const ms = Math.round((readDurationNanos(text) ?? 0) / 1e6);
+  const ms = Math.round((readGoDurationNanos(text) ?? 0) / 1e6);
   return ms >= limitMs.min && ms <= limitMs.max ? ms : undefined;
 }
 

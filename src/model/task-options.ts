@@ -7,6 +7,7 @@ import {
   optionLabels,
 } from "../api/syntax/compose-labels.ts";
 import { routesIn } from "../api/syntax/service-labels.ts";
+import { tryJson } from "../base/json-field.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import { invalid } from "./common-checks.ts";
@@ -123,12 +124,8 @@ function isCpuRange(text: string): boolean {
 }
 
 function readList<T>(text: string, isItem: (value: unknown) => value is T): T[] | undefined {
-  try {
-    const list: unknown = JSON.parse(text);
-    return Array.isArray(list) && list.length <= itemsMax && list.every(isItem) ? list : undefined;
-  } catch {
-    return undefined;
-  }
+  const list = tryJson(text);
+  return Array.isArray(list) && list.length <= itemsMax && list.every(isItem) ? list : undefined;
 }
 
 function isHook(value: unknown): value is Hook {

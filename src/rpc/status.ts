@@ -1,5 +1,6 @@
 import { status as grpcStatus, Metadata } from "@grpc/grpc-js";
 import { ClusterError, type ErrorCode } from "../base/errors.ts";
+import { tryJson } from "../base/json-field.ts";
 
 const codeKey = "skep-code";
 const detailsKey = "skep-details-bin";
@@ -125,12 +126,8 @@ function readDetails(metadata: Metadata): Record<string, string> {
 
 /** Returns an empty object when the text is not a JSON object. */
 function parseObject(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const parsed: unknown = JSON.parse(text);
-    return typeof parsed === "object" && parsed !== null ? { ...parsed } : {};
-  } catch {
-    return {};
-  }
+  const parsed = tryJson(text);
+  return typeof parsed === "object" && parsed !== null ? { ...parsed } : {};
 }
 
 function textsOf(value: unknown): Record<string, string> {

@@ -1,4 +1,5 @@
-import { arch, cpus, hostname, totalmem } from "node:os";
+import { cpus, hostname, totalmem } from "node:os";
+import { machineArchitecture } from "../base/architectures.ts";
 import { engineVersion } from "../base/version.ts";
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { NodeDescription } from "../gen/skep/NodeDescription.ts";
@@ -65,14 +66,4 @@ export function describeNode(options: NodeDescriptionOptions): NodeDescription {
     ...(names.length > 0 && { lackingControllers: { names } }),
     ...(shortages.length > 0 && { pressure: { shortages } }),
   };
-}
-
-/** The machine's architecture, named as by `uname -m` and by Docker for nodes. */
-export function machineArchitecture(): string {
-  const names: Readonly<Record<string, string>> = {
-    x64: "x86_64",
-    arm64: "aarch64",
-    arm: "armv7l",
-  };
-  return names[arch()] ?? arch();
 }

@@ -8,9 +8,8 @@ export const lifetimeForm = "a time between 1s and 365d, such as 3d or 12h, or n
 /** The milliseconds of a stack's lifetime such as "3d" or "1d12h", and 0 for "never". Undefined for other text. */
 export function readLifetimeMs(text: string): number | undefined {
   if (text === "never") return 0;
-  const [start = "", days = 0] = /^(\d+(?:\.\d+)?)d/.exec(text) ?? [];
-  const nanos = readDurationNanos(text.slice(start.length) || "0") ?? Number.NaN;
-  const ms = Math.round(Number(days) * dayMs + nanos / 1e6);
+  // A 0 needs no unit, also after days.
+  const ms = Math.round((readDurationNanos(text.replace(/d0$/, "d")) ?? 0) / 1e6);
   return ms >= 1_000 && ms <= 365 * dayMs ? ms : undefined;
 }
 

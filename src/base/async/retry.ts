@@ -2,7 +2,7 @@ import { type Clock, sleep } from "../clock.ts";
 
 interface Rules {
   /** Whether another attempt may mend this error. Without it, every error counts as such. */
-  readonly when?: (error: unknown) => boolean;
+  readonly when?: (error: unknown, failures: number) => boolean;
   readonly attemptsMax?: number;
   /** No attempt starts after its abort, and `retry` rejects with its reason. */
   readonly signal?: AbortSignal | undefined;
@@ -33,7 +33,8 @@ export async function retry<T>(
     try {
       return await work(attempt);
     } catch (error) {
-      if (when?.(error) === false || attempt >= attemptsMax || nowMs() >= untilMs) throw error;
+      if (when?.(error, attempt) === false || attempt >= attemptsMax || nowMs() >= untilMs)
+        throw error;
       await options.onRetry?.(error, attempt);
     }
     if (clock) await sleep(clock, typeof pauseMs === "number" ? pauseMs : pauseMs(attempt), signal);

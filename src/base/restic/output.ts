@@ -1,5 +1,6 @@
 import { StringDecoder } from "node:string_decoder";
 import { ClusterError } from "../errors.ts";
+import { tryJson } from "../json-field.ts";
 
 /** A snapshot in the repository. */
 export interface Snapshot {
@@ -92,9 +93,8 @@ function listIn<T extends { readonly id: string }>(
 }
 
 function parseMessage(line: string): Message | undefined {
-  try {
-    return line.includes("{") ? (JSON.parse(line.slice(line.indexOf("{"))) as Message) : undefined;
-  } catch {
-    return undefined; // Older versions print some plain text between the messages.
-  }
+  // Older versions of restic print some plain text between the messages.
+  return line.includes("{")
+    ? (tryJson(line.slice(line.indexOf("{"))) as Message | undefined)
+    : undefined;
 }

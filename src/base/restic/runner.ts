@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { anySignal } from "../async/any-signal.ts";
 import { backoffMs } from "../async/backoff.ts";
 import { setPatientTimer } from "../async/patient-timer.ts";
+import { retry } from "../async/retry.ts";
 import { type Clock, sleep } from "../clock.ts";
 import type { Proxies } from "../http/choose-proxy.ts";
 import { newId } from "../ids.ts";
@@ -135,23 +136,23 @@ export class Runner {
   /** Like `watched`, for a command that locks the repository. It is started again while another one has the lock. */
   async locking(access: ResticAccess, command: Command, call: CallOptions): Promise<Exit> {
     const untilMs = this.#clock.monotonic() + (call.lockWaitMs ?? lockExpiryMs + 5 * 60_000);
+    const leftMs = () => untilMs - this.#clock.monotonic();
     await this.removeOwnLocks(access, call.signal);
-    for (let attempt = 0; ; attempt += 1) {
-      try {
-        return await this.#recorded(access, command, call.signal);
-      } catch (error) {
-        const isLate = attempt > 0 && this.#clock.monotonic() >= untilMs;
-        if (!failedFor(error, "locked") || isLate) throw error;
-      }
-      call.onLocked?.();
-      const unlock = nextUnlock(await this.#locks(access, call.signal));
-      if (unlock === "expired") await this.briefly(access, ["unlock"], call.signal);
-      if (unlock === "all") await this.briefly(access, ["unlock", "--remove-all"], call.signal);
-      await this.removeOwnLocks(access, call.signal);
+    return await retry(() => this.#recorded(access, command, call.signal), {
+      when: (error, failures) => failedFor(error, "locked") && (failures === 1 || leftMs() > 0),
+      onRetry: async () => {
+        call.onLocked?.();
+        const unlock = nextUnlock(await this.#locks(access, call.signal));
+        if (unlock === "expired") await this.briefly(access, ["unlock"], call.signal);
+        if (unlock === "all") await this.briefly(access, ["unlock", "--remove-all"], call.signal);
+        await this.removeOwnLocks(access, call.signal);
+      },
       // Two commands that lock at the same time both give up, so their pauses must differ.
-      const pauseMs = backoffMs(lockPauses, attempt + 1, this.#random.float());
-      await sleep(this.#clock, Math.min(pauseMs, untilMs - this.#clock.monotonic()), call.signal);
-    }
+      pauseMs: (failures) =>
+        Math.min(backoffMs(lockPauses, failures, this.#random.float()), leftMs()),
+      clock: this.#clock,
+      signal: call.signal,
+    });
   }
 
   /** Removes the locks that killed commands of this folder have left. Without any, restic is not started. */

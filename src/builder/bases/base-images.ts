@@ -1,3 +1,4 @@
+import { goArchitecture } from "../../base/architectures.ts";
 import { anySignal } from "../../base/async/any-signal.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -5,7 +6,6 @@ import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts
 import type { Image, OnProgress } from "../../image/image.ts";
 import type { StoredLayer, TagOrigin } from "../../image/image-index.ts";
 import type { ImageStore } from "../../image/image-store.ts";
-import { goArchitecture } from "../../image/parse-image-config.ts";
 import { originOf } from "../../image/peers/tag-origin.ts";
 import { familiarDigest, isDigest, parseReference } from "../../image/reference.ts";
 import type { BuildSource, OnBuildOutput } from "../../model/images/build-request.ts";

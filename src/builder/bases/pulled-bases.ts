@@ -1,6 +1,6 @@
-import { readFile } from "node:fs/promises";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
+import { readJsonRecord } from "../../base/json-record.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 
 /** What a tag meant in its registry at some time. */
@@ -40,11 +40,9 @@ export class PulledBases {
   }
 
   async #read(): Promise<Map<string, PulledBase>> {
-    try {
-      const entries: [string, PulledBase][] = JSON.parse(await readFile(this.#path, "utf8"));
-      return new Map(entries.filter(([, { id }]) => this.#images.find(id) !== undefined));
-    } catch {
-      return new Map(); // The registries tell again what a missing or damaged file has lost.
-    }
+    // The registries tell again what a missing or damaged file has lost.
+    return await readJsonRecord<[string, PulledBase][]>(this.#path)
+      .then((entries) => new Map(entries?.filter(([, { id }]) => this.#images.find(id))))
+      .catch(() => new Map());
   }
 }

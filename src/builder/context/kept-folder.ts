@@ -1,10 +1,11 @@
 import { createReadStream } from "node:fs";
-import { readFile, rm, rmdir, stat, unlink, utimes, writeFile } from "node:fs/promises";
+import { rm, rmdir, stat, unlink, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { runCommand } from "../../base/command.ts";
 import { errnoCode } from "../../base/errors.ts";
+import { readJsonRecord } from "../../base/json-record.ts";
 import { removeFolder } from "../../image/folders.ts";
 import type { LayerThread } from "../../image/layers/layer-thread.ts";
 import type { OfferedEntry, OfferedFolder } from "../../model/images/offered-folder.ts";
@@ -52,7 +53,7 @@ export class KeptFolder {
   async load(): Promise<void> {
     try {
       this.lastUsedMs = (await stat(this.#root)).mtimeMs;
-      this.state = JSON.parse(await readFile(join(this.#root, "state.json"), "utf8"));
+      this.state = await readJsonRecord(join(this.#root, "state.json"));
     } catch {
       this.state = undefined;
     }

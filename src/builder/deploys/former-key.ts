@@ -1,4 +1,4 @@
-import { goArchitecture } from "../../image/parse-image-config.ts";
+import { goArchitecture } from "../../base/architectures.ts";
 import type { BuildRequest } from "../../model/images/build-request.ts";
 import { parsePlatformText, platformText } from "../../model/images/image-platform.ts";
 import { BuildContext } from "../context/build-context.ts";

@@ -1,3 +1,4 @@
+import { tryJson } from "../../base/json-field.ts";
 import { refusal } from "./refusals.ts";
 
 /** The character that continues a line, and that takes away the meaning of the next one. */
@@ -30,12 +31,8 @@ export function unquote(word: string, escapeCharacter: Escape = "\\"): string {
 /** The words of operands in the form `["a", "b"]`; undefined for any other form. Throws INVALID_ARGUMENT. */
 export function jsonWords(operands: string): string[] | undefined {
   if (!operands.startsWith("[")) return undefined;
-  let list: unknown[];
-  try {
-    list = JSON.parse(operands);
-  } catch {
-    return undefined; // It is a command such as `[ -f x ]`, or a pattern.
-  }
+  const list = tryJson(operands);
+  if (!Array.isArray(list)) return undefined; // It is a command such as `[ -f x ]`, or a pattern.
   if (list.every((word) => typeof word === "string")) return list;
   throw refusal("a list in JSON may have only strings; put each word in double quotes");
 }

@@ -1,5 +1,6 @@
 import { readFileSync, type Stats, writeFileSync } from "node:fs";
 import type { BytePath } from "../../base/file-selection/match-source.ts";
+import { parseJsonRecord } from "../../base/json-record.ts";
 
 /** Beyond this, the oldest are forgotten, and their files are read again. */
 const entriesMax = 200_000;
@@ -21,7 +22,9 @@ export class KnownDigests {
   constructor(file: string) {
     this.file = file;
     try {
-      this.#entries = new Map(JSON.parse(readFileSync(file, "utf8")));
+      this.#entries = new Map(
+        parseJsonRecord<[BytePath, string][]>(readFileSync(file, "utf8"), file),
+      );
     } catch {
       this.#entries = new Map();
     }

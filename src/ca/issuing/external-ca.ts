@@ -2,7 +2,7 @@ import { rootCertificates } from "node:tls";
 import { systemClock } from "../../base/clock.ts";
 import { ClusterError, type ErrorCode, errorMessage, isClusterError } from "../../base/errors.ts";
 import { sendRequest } from "../../base/http/send-request.ts";
-import { field } from "../../base/json-field.ts";
+import { field, tryJson } from "../../base/json-field.ts";
 import type { ExternalCa } from "../../gen/skep/ExternalCa.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { type NodeRoleName, organizationalUnits } from "../../rpc/roles.ts";
@@ -73,12 +73,8 @@ export async function askExternalCa(
 
 /** Reads a response of cfssl: {"success":true,"result":{"certificate":"…"},"errors":[{"code":1,"message":"…"}]}. */
 function readAnswer(status: number, text: string): string | { readonly problem: string } {
-  let answer: unknown;
-  try {
-    answer = JSON.parse(text);
-  } catch {
-    return { problem: `it answered ${status} without JSON` };
-  }
+  const answer = tryJson(text);
+  if (answer === undefined) return { problem: `it answered ${status} without JSON` };
   if (field(answer, "success") !== true) {
     const message = field(field(field(answer, "errors"), "0"), "message");
     return {

@@ -1,5 +1,7 @@
 import { relative } from "node:path";
 import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
+import { normalizeArchitecture } from "../../base/architectures.ts";
+import { inGoUnits } from "../../base/duration.ts";
 import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { pruneOf } from "../../project/load/locate-project.ts";
 import { checkSameProject } from "../../project/plan/check-project.ts";
@@ -174,7 +176,7 @@ async function planRelease(
     ...(reading.inputs && { Inputs: reading.inputs }),
     Untouched: [...reading.untouched, ...chosen.untouched],
     Revision: reading.revision,
-    ...(flags.expires && { Expires: flags.expires }),
+    ...(flags.expires && { Expires: inGoUnits(flags.expires) }),
     ...(flags.ignoreTraffic && { IgnoreTraffic: true }),
     ...(flags.renewAnonVolumes && { RenewVolumes: true }),
   };
@@ -206,12 +208,12 @@ async function warnOfArchitectures(
 ): Promise<void> {
   if (images.size === 0) return;
   const nodes = await session.client.nodes.list().catch(() => []);
-  const goNames: Readonly<Record<string, string>> = { x86_64: "amd64", aarch64: "arm64" };
+
   const present = nodes
     .map(({ Description }) => Description.Platform?.Architecture ?? "")
     .filter(Boolean);
   for (const [name, { architecture }] of images) {
-    if (architecture === "" || present.every((one) => (goNames[one] ?? one) === architecture))
+    if (architecture === "" || present.every((one) => normalizeArchitecture(one) === architecture))
       continue;
     session.warn(`the image ${name} is built for ${architecture}, so it runs only on such nodes`);
   }

@@ -4,6 +4,7 @@ import { hasReason, ignoring } from "../../client/routes/api-error.ts";
 import { stackLabel } from "../../project/names.ts";
 import { checkAllExist } from "../input/check-all-exist.ts";
 import { confirm } from "../input/confirm.ts";
+import { retryFor } from "../patiently.ts";
 import { pause } from "../pause.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { hasEnded } from "../rollout/judge.ts";
@@ -173,15 +174,11 @@ async function objectsOf(session: Session, name: string) {
 type Noun = "service" | "secret" | "config" | "network";
 
 async function removeWhenFree(session: Session, noun: Noun, id: string): Promise<void> {
-  const until = session.now() + networkGoneMs;
-  for (;;) {
-    try {
-      return await session.client[`${noun}s`].remove(id).catch(ignoring(404));
-    } catch (error) {
-      if (!hasReason(error, "in-use") || session.now() > until) throw error;
-      if (!(await pause(session.interrupted, pollMs))) throw error;
-    }
-  }
+  await retryFor(session, () => session.client[`${noun}s`].remove(id).catch(ignoring(404)), {
+    when: (error) => hasReason(error, "in-use"),
+    timeoutMs: networkGoneMs,
+    pauseMs: pollMs,
+  });
 }
 
 async function waitForEnd(session: Session, name: string): Promise<void> {

@@ -4,6 +4,7 @@ import type {
   ReleaseOptionsJson,
   ReleaseRequestJson,
 } from "../../api/wire/release.ts";
+import { retry } from "../../base/async/retry.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
 import { changesOfRelease } from "../../project/plan/object-changes.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
@@ -69,14 +70,11 @@ export async function replanning<T>(
   stack: string,
   run: () => Promise<T>,
 ): Promise<T> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await run();
-    } catch (error) {
-      if (!hasReason(error, "stack-changed") || attempt === attemptsMax) throw error;
-      session.warn(`stack ${stack} has changed meanwhile, so the plan is made again`);
-    }
-  }
+  return await retry(run, {
+    when: (error) => hasReason(error, "stack-changed"),
+    attemptsMax,
+    onRetry: () => session.warn(`stack ${stack} has changed meanwhile, so the plan is made again`),
+  });
 }
 
 /**

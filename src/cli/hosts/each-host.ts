@@ -4,7 +4,7 @@ import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { SshAddress } from "../../client/connection/endpoint.ts";
 import { Interrupted } from "../exit-code.ts";
-import { pause } from "../pause.ts";
+import { retryFor } from "../patiently.ts";
 import type { Session } from "../session.ts";
 import { RemoteHost } from "./remote-host.ts";
 
@@ -81,12 +81,5 @@ export async function persistently<T>(
   attempt: () => Promise<T>,
   pauseMs = retryMs,
 ): Promise<T> {
-  const deadlineMs = session.now() + timeoutMs;
-  for (;;) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (session.now() >= deadlineMs || !(await pause(session.interrupted, pauseMs))) throw error;
-    }
-  }
+  return await retryFor(session, attempt, { timeoutMs, pauseMs });
 }

@@ -1,4 +1,4 @@
-import { readDurationNanos } from "../../base/duration.ts";
+import { readDurationNanos, readGoDurationNanos } from "../../base/duration.ts";
 import { invalid } from "../../project/values/values.ts";
 import { zonedTime } from "../text/local-time.ts";
 import { dayMs } from "./time-zones.ts";
@@ -20,14 +20,15 @@ export interface TimeRange {
 
 const textLengthMax = 100;
 const timeMsMax = Date.UTC(10_000, 0);
-const unitsMs: readonly (readonly [RegExp, number])[] = [
-  [/^(s|secs?|seconds?)$/, 1000],
-  [/^(m|mins?|minutes?)$/, 60_000],
-  [/^(h|hrs?|hours?)$/, 3_600_000],
-  [/^(d|days?)$/, dayMs],
-  [/^(w|weeks?)$/, 7 * dayMs],
-  [/^months?$/, 30 * dayMs],
-  [/^(y|years?)$/, 365 * dayMs],
+/** The durations that words stand for. */
+const unitWords: readonly (readonly [RegExp, string])[] = [
+  [/^(secs?|seconds?)$/, "1s"],
+  [/^(mins?|minutes?)$/, "1m"],
+  [/^(hrs?|hours?)$/, "1h"],
+  [/^days?$/, "1d"],
+  [/^weeks?$/, "1w"],
+  [/^months?$/, "30d"],
+  [/^(y|years?)$/, "365d"],
 ];
 
 /** Parses a moment as seconds since 1970. "02:00" is the last such time. Throws INVALID_ARGUMENT. */
@@ -64,7 +65,7 @@ export function streamRange({ since, until }: RangeFlags, nowMs: number): TimeRa
 /** Puts the time of a filter "until=…" in seconds, unless it has one of Docker's forms, which the daemon reads. */
 export function untilFilter(filter: string, nowMs: number): string {
   const [, text] = /^until=(?!\d{4}-[\d-]+(?:T|$))(.+)/.exec(filter) ?? [];
-  if (text === undefined || readDurationNanos(text) !== undefined) return filter;
+  if (text === undefined || readGoDurationNanos(text) !== undefined) return filter;
   return `until=${timeSeconds("--filter until", text, nowMs)}`;
 }
 
@@ -134,7 +135,8 @@ function readAgeMs(text: string): number | undefined {
   const rest = age
     .replace(/^an? /, "1")
     .replace(/(\d+(?:\.\d+)?) ?([a-z]+) ?/gy, (_, count, unit) => {
-      sumMs += Number(count) * (unitsMs.find(([name]) => name.test(unit))?.[1] ?? Number.NaN);
+      const one = unitWords.find(([word]) => word.test(unit))?.[1] ?? `1${unit}`;
+      sumMs += Number(count) * ((readDurationNanos(one) ?? Number.NaN) / 1e6);
       return "";
     });
   return age === "" || rest !== "" || Number.isNaN(sumMs) ? undefined : sumMs;

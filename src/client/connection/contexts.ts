@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { defaultSocket } from "../../base/default-socket.ts";
 import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
+import { parseJsonRecord } from "../../base/json-record.ts";
 import {
   chooseTls,
   type Endpoint,
@@ -37,8 +38,9 @@ export function contextsPath(env: Readonly<Record<string, string | undefined>>):
 /** Reads the contexts file; a missing file has no contexts. Throws FAILED_PRECONDITION when it cannot be read. */
 export function readContexts(path: string): Contexts {
   try {
-    const { current, known } = JSON.parse(readFileSync(path, "utf8")) as Partial<Contexts>;
-    if (typeof current !== "string" || typeof known !== "object") throw new Error("not contexts");
+    const { current, known } = parseJsonRecord<Contexts>(readFileSync(path, "utf8"), "it", {
+      isValid: (read) => typeof read.current === "string" && typeof read.known === "object",
+    });
     return { current, known };
   } catch (error) {
     if (errnoCode(error) === "ENOENT") return { current: defaultContext, known: {} };

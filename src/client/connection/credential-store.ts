@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { tryJson } from "../../base/json-field.ts";
 import { askHelper } from "./credential-helper.ts";
 
 // Credentials are kept where and how docker keeps them, so that one login serves both programs.
@@ -138,11 +139,8 @@ async function writeConfig(config: DockerConfig): Promise<void> {
 }
 
 function parseObject(text: string, source: string): object {
-  try {
-    const value: unknown = JSON.parse(text);
-    if (typeof value === "object" && value !== null && !Array.isArray(value)) return value;
-  } catch {
-    // The parser's message would quote the text, which has passwords.
-  }
+  // The parser's message would quote the text, which has passwords.
+  const value = tryJson(text);
+  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value;
   throw new ClusterError("FAILED_PRECONDITION", `${source} is not a JSON object; correct it`);
 }

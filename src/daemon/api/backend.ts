@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { goArchitecture } from "../../base/architectures.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -11,7 +12,6 @@ import { apparmorProblems, pressureProblem, warningText } from "../../doctor/dia
 import { examineHost } from "../../doctor/examine-host.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
 import type { ServiceSpecInput } from "../../gen/skep/ServiceSpec.ts";
-import { goArchitecture } from "../../image/parse-image-config.ts";
 import { subnetsOf } from "../../local-networks/local-state.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import { taskName } from "../../model/task-name.ts";

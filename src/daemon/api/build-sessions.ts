@@ -1,7 +1,7 @@
 import { Duplex, PassThrough } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { goArchitecture } from "../../base/architectures.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
-import { goArchitecture } from "../../image/parse-image-config.ts";
 import { builderLabel, chooseBuildNode } from "../../model/build-nodes.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import type { Builder } from "../../model/images/build-request.ts";

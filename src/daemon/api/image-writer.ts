@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { Readable } from "node:stream";
+import { goArchitecture } from "../../base/architectures.ts";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
@@ -8,7 +9,6 @@ import { createImage, type NewImage } from "../../image/commit/create-image.ts";
 import { packChanges } from "../../image/commit/pack-changes.ts";
 import type { Image } from "../../image/image.ts";
 import { decompress } from "../../image/layers/decompress.ts";
-import { goArchitecture } from "../../image/parse-image-config.ts";
 import { pushImages } from "../../image/push/push-image.ts";
 import { HttpClient } from "../../image/registry/http/http-client.ts";
 import { readBody } from "../../image/registry/http/response-body.ts";

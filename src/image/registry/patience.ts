@@ -1,4 +1,5 @@
 import { backoffMs } from "../../base/async/backoff.ts";
+import { retry } from "../../base/async/retry.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { type ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
@@ -86,13 +87,7 @@ export class Patience {
 
   /** Repeats `work` until it succeeds or is given up. */
   async run<T>(work: () => Promise<T>): Promise<T> {
-    for (;;) {
-      try {
-        return await work();
-      } catch (error) {
-        await this.after(error);
-      }
-    }
+    return await retry(work, { onRetry: (error) => this.after(error) });
   }
 
   /** Resolves when it is time for the next try. Throws `error` when there is none. */
@@ -103,11 +98,11 @@ export class Patience {
     if (this.#count === 1) this.#firstAtMs = clock.monotonic();
     const sinceFirstMs = clock.monotonic() - this.#firstAtMs;
     const failures = { count: this.#count, sinceFirstMs, hasAnswered: hasAnswered(), patienceMs };
-    const retry = planRetry(error, failures, random.float());
-    if (retry === undefined) throw error;
-    if (retry.isPatient)
-      onWait?.(`Retrying in ${Math.ceil(retry.delayMs / 1000)} s: ${error.message}`);
-    await sleep(clock, retry.delayMs, signal);
+    const next = planRetry(error, failures, random.float());
+    if (next === undefined) throw error;
+    if (next.isPatient)
+      onWait?.(`Retrying in ${Math.ceil(next.delayMs / 1000)} s: ${error.message}`);
+    await sleep(clock, next.delayMs, signal);
   }
 
   /** Forgets the failures, because the work has made progress. */

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from "node:http";
+import { retry } from "../../base/async/retry.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
@@ -65,16 +66,12 @@ export class RegistryClient {
       this.request(`blob ${digest}`, { method: "GET", path, headers });
     const { signal } = this.#options;
     const damages = this.#patience();
-    for (;;) {
-      try {
-        return await keep((start) =>
-          resumedDownload({ start, sizeBytes: size, request, patience: this.#patience(), signal }),
-        );
-      } catch (error) {
-        if (!isClusterError(error, "DATA_LOSS")) throw error;
-        await damages.after(error);
-      }
-    }
+    const open = (start: number) =>
+      resumedDownload({ start, sizeBytes: size, request, patience: this.#patience(), signal });
+    return await retry(() => keep(open), {
+      when: (error) => isClusterError(error, "DATA_LOSS"),
+      onRetry: (error) => damages.after(error),
+    });
   }
 
   /** Sends a request once, and throws unless it succeeds. `subject` is its object in error messages. */

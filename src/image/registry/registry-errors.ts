@@ -1,6 +1,6 @@
 import { defined } from "../../base/defined.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
-import { field } from "../../base/json-field.ts";
+import { field, tryJson } from "../../base/json-field.ts";
 import { familiarName, type Reference } from "../reference.ts";
 import type { Trouble } from "./patience.ts";
 
@@ -101,12 +101,8 @@ function denial(refusal: Refusal, answer: string): ClusterError {
 
 // The distribution specification has `errors`. Token servers and gateways have other fields, or plain text.
 function messagesOf(body: string): string[] {
-  let document: unknown;
-  try {
-    document = JSON.parse(body);
-  } catch {
-    return /^\s*[<{]/.test(body) ? [] : [body]; // Proxies answer with HTML.
-  }
+  const document = tryJson(body);
+  if (document === undefined) return /^\s*[<{]/.test(body) ? [] : [body]; // Proxies answer with HTML.
   const errors = field(document, "errors");
   const found = Array.isArray(errors)
     ? errors.flatMap((one) => [field(one, "message") || field(one, "code"), field(one, "detail")])

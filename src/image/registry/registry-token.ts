@@ -1,4 +1,5 @@
 import { ClusterError } from "../../base/errors.ts";
+import { field, tryJson } from "../../base/json-field.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
 import { basicAuthorization, type Challenge } from "./auth-challenge.ts";
 import type { HttpRequest } from "./http/http-client.ts";
@@ -38,13 +39,9 @@ export function tokenRequest(
  * when there is none.
  */
 export function readToken(bytes: Buffer, { host }: URL): string {
-  try {
-    const value = JSON.parse(bytes.toString()) as { token?: unknown; access_token?: unknown };
-    const token = value.token || value.access_token;
-    if (typeof token === "string" && token !== "") return token;
-  } catch {
-    // Not JSON: handled below.
-  }
+  const value = tryJson(bytes.toString());
+  const token = field(value, "token") || field(value, "access_token");
+  if (typeof token === "string" && token !== "") return token;
   throw new ClusterError("UNAUTHENTICATED", `token server ${host} answered without a token`);
 }
 

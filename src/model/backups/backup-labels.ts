@@ -1,7 +1,7 @@
 import { Cron } from "croner";
 import type { Labels } from "../../api/syntax/service-labels.ts";
 import { backupLabels, policyLabel, volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
-import { readDurationNanos } from "../../base/duration.ts";
+import { readGoDurationNanos } from "../../base/duration.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { policyOf } from "../mounts/volume-policy.ts";
 import { parseRetention } from "./retention.ts";
@@ -78,7 +78,7 @@ function cacheProblem(labels: Labels): string {
 }
 
 function readPauseMs(text: string): number | undefined {
-  const ms = Math.round((readDurationNanos(text) ?? 0) / 1e6);
+  const ms = Math.round((readGoDurationNanos(text) ?? 0) / 1e6);
   return ms >= pauseMs.min && ms <= pauseMs.max ? ms : undefined;
 }
 

@@ -1,3 +1,4 @@
+import { architectures, normalizeArchitecture } from "../../base/architectures.ts";
 import { ClusterError } from "../../base/errors.ts";
 
 /** What an image runs on (OCI image specification). */
@@ -8,24 +9,6 @@ export interface Platform {
 }
 
 const systems = "linux windows darwin freebsd netbsd openbsd solaris illumos aix zos".split(" ");
-const architectures =
-  "amd64 386 arm64 arm ppc64 ppc64le s390x riscv64 loong64 mips mipsle mips64 mips64le wasm".split(
-    " ",
-  );
-const aliases: ReadonlyMap<string, string> = new Map([
-  ["x86_64", "amd64"],
-  ["x86-64", "amd64"],
-  ["i386", "386"],
-  ["aarch64", "arm64"],
-  ["armhf", "arm/v7"],
-  ["armel", "arm/v6"],
-]);
-/** The variant that an architecture has when none is named. */
-const defaultVariants: ReadonlyMap<string, string> = new Map([
-  ["amd64", "v1"],
-  ["arm64", "v8"],
-  ["arm", "v7"],
-]);
 
 /**
  * Parses "os/arch[/variant]", "os" or "arch" as Docker does. What is left out is Linux on `architecture`. Throws
@@ -39,17 +22,16 @@ export function parsePlatformText(text: string | undefined, architecture: string
       return normalizePlatform({ os: first, architecture: second, variant });
     if (systems.includes(first)) return { os: first, architecture };
     const platform = normalizePlatform({ os: "linux", architecture: first });
-    if (architectures.includes(platform.architecture)) return platform;
+    if (architectures.has(platform.architecture)) return platform;
   }
   throw new ClusterError("INVALID_ARGUMENT", `"${text}" is not a platform such as linux/amd64`);
 }
 
 /** Replaces other spellings, such as "aarch64" or the variant "7", by those of Go. */
 export function normalizePlatform(platform: Platform): Platform {
-  const [architecture = "", implied] = (
-    aliases.get(platform.architecture) ?? platform.architecture
-  ).split("/");
-  const variant = (implied ?? platform.variant ?? "").replace(/^(?=\d)/, "v");
+  const architecture = normalizeArchitecture(platform.architecture);
+  const implied = architectures.get(architecture)?.aliases?.[platform.architecture];
+  const variant = (implied || platform.variant || "").replace(/^(?=\d)/, "v");
   return { os: platform.os, architecture, ...(variant === "" ? {} : { variant }) };
 }
 
@@ -60,7 +42,7 @@ export function normalizePlatform(platform: Platform): Platform {
 export function platformDistance(image: Platform, wanted: Platform): number | undefined {
   const [has, wants] = [normalizePlatform(image), normalizePlatform(wanted)];
   if (has.os !== wants.os || has.architecture !== wants.architecture) return undefined;
-  const usual = defaultVariants.get(has.architecture);
+  const usual = architectures.get(has.architecture)?.variant;
   if (has.variant === wants.variant) return 0;
   if (usual === undefined) return wants.variant === undefined ? 1 : undefined;
   const level = ({ variant = usual }: Platform) => Number(variant.slice(1));

@@ -4,7 +4,7 @@ import {
   type Labels,
   serviceLabels,
 } from "../../api/syntax/service-labels.ts";
-import { readDurationNanos } from "../../base/duration.ts";
+import { readGoDurationNanos } from "../../base/duration.ts";
 import { invalid } from "../common-checks.ts";
 
 const drainLabel = serviceLabels.stopDrainPeriod;
@@ -83,7 +83,7 @@ export function traefikSendsToTasks(labels: Labels): boolean {
 }
 
 function readPeriodMs(text: string): number | undefined {
-  const nanos = readDurationNanos(text);
+  const nanos = readGoDurationNanos(text);
   return nanos === undefined || nanos / 1e6 > periodMaxMs ? undefined : nanos / 1e6;
 }
 

@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { replaceUntilBoot } from "../../base/atomic-file.ts";
+import { parseJsonRecord } from "../../base/json-record.ts";
 
 /** Keeps one JSON file per container, from which a restarted daemon restores its sandboxes. */
 export class SandboxStore<R extends { readonly containerId: string }> {
@@ -17,7 +18,7 @@ export class SandboxStore<R extends { readonly containerId: string }> {
       if (!name.endsWith(".json")) continue;
       const text = await readFile(join(this.#folder, name), "utf8");
       try {
-        records.push(JSON.parse(text) as R);
+        records.push(parseJsonRecord<R>(text, name));
       } catch {
         // An exec root on a disk has outlasted a power cut, which the sandbox has not.
         await rm(join(this.#folder, name));

@@ -1,10 +1,9 @@
 import { isRow, noteSuffix, type Row, type Table, treatmentOf } from "../../api/fields/field.ts";
-import { formatDuration } from "../../base/duration.ts";
-import { errorMessage } from "../../base/errors.ts";
+import { formatDuration, readDurationNanos } from "../../base/duration.ts";
 import { type Entry, kindName, type ScalarTree, type Tree } from "../load/tree.ts";
 import type { Problems } from "../problems.ts";
 import { shellWords } from "../values/shell-words.ts";
-import { parseDuration, readNanoCpus } from "../values/values.ts";
+import { readNanoCpus } from "../values/values.ts";
 import type { Shape } from "./shape.ts";
 
 /**
@@ -145,11 +144,8 @@ export const duration: Decode<string> = decoder(
   "a duration such as 1m30s",
   (tree, path, problems) => {
     if (tree.kind === "scalar" && typeof tree.value !== "boolean" && tree.value !== null) {
-      try {
-        return formatDuration(parseDuration(path, tree.text));
-      } catch (error) {
-        if (!(error instanceof Error)) throw new Error(errorMessage(error));
-      }
+      const nanos = readDurationNanos(tree.text);
+      if (nanos !== undefined) return formatDuration(nanos);
     }
     return reportWrongType(tree, path, "a duration such as 10s or 1m30s", problems);
   },

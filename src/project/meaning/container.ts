@@ -1,6 +1,7 @@
 import { composeServiceLabel, type Hook } from "../../api/syntax/compose-labels.ts";
 import { renewalIn, renewalLabel } from "../../api/syntax/kept-volume.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { normalizeArchitecture } from "../../base/architectures.ts";
 import { defined } from "../../base/defined.ts";
 import type { Variables } from "../load/substitute.ts";
 import type { Draft, UpContext } from "./draft.ts";
@@ -14,11 +15,6 @@ export interface Surroundings {
 }
 
 const defaultCpuPeriodUs = 100_000;
-const goArchitectures: Readonly<Record<string, string>> = {
-  x86_64: "amd64",
-  aarch64: "arm64",
-  armv7l: "arm",
-};
 
 /** Rewrites the keys that concern only the service's own containers. */
 export function rewriteContainer(
@@ -192,9 +188,10 @@ function setPlatform(draft: Draft, { nodes }: UpContext): void {
   const partsOf = (text: string) => text.replace(/^linux(\/|$)/, "").split("/");
   const [written, variant] = partsOf(platform);
   if (!written) return;
-  const inGo = (name: string) =>
-    Object.hasOwn(goArchitectures, name) ? goArchitectures[name] : name;
-  const fitting = nodes.filter(({ architecture }) => inGo(architecture) === inGo(written));
+
+  const fitting = nodes.filter(
+    ({ architecture }) => normalizeArchitecture(architecture) === normalizeArchitecture(written),
+  );
   if (draft.isEarlier && fitting.length === nodes.length) return;
   if (nodes.length > 0 && fitting.length === 0) {
     draft.refuse(
@@ -203,13 +200,19 @@ function setPlatform(draft: Draft, { nodes }: UpContext): void {
     );
   } else if (draft.takes("platform")) {
     const placement = draft.fields.deploy?.placement;
-    const constraints = [...(placement?.constraints ?? []), `node.platform.arch==${inGo(written)}`];
+    const constraints = [
+      ...(placement?.constraints ?? []),
+      `node.platform.arch==${normalizeArchitecture(written)}`,
+    ];
     draft.setDeploy({ placement: { ...placement, constraints } });
     const { build } = draft.fields;
     const [built] = build?.platforms ?? [];
     // Where all nodes fit, the build stays the same as that of a service without the key, and they share it.
     const goesWithoutSaying = nodes.length > 0 && fitting.length === nodes.length && !variant;
-    if (built !== undefined && inGo(partsOf(built)[0] || written) !== inGo(written))
+    if (
+      built !== undefined &&
+      normalizeArchitecture(partsOf(built)[0] || written) !== normalizeArchitecture(written)
+    )
       draft.error("platform", `it differs from build.platforms, which has ${built}; remove one`);
     else if (build && built === undefined && !goesWithoutSaying)
       draft.fields.build = { ...build, platforms: [platform] };

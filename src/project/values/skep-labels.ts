@@ -2,6 +2,7 @@ import { autoscaleLabel, parsePolicy } from "../../api/syntax/autoscale/policy.t
 import { canaryLabel, canaryShareShape, readCanaryShare } from "../../api/syntax/canary-share.ts";
 import { accessLogLabel } from "../../api/syntax/routes/access-log.ts";
 import { type Labels, serviceLabels } from "../../api/syntax/service-labels.ts";
+import { inGoUnits } from "../../base/duration.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { invalid, parseChoice, parseDuration } from "./values.ts";
 
@@ -80,8 +81,8 @@ export function withSkepLabels(labels: Labels, flags: SkepFlags): Labels {
     accessLog: accessLog && (accessLog === "on" ? "true" : ""),
     updateCanary,
     autoscale,
-    stopDelay,
-    stopDrainPeriod,
+    stopDelay: stopDelay && inGoUnits(stopDelay),
+    stopDrainPeriod: stopDrainPeriod && inGoUnits(stopDrainPeriod),
     schedule: flags.schedule,
     scheduleTimezone: flags.scheduleTimezone,
     scheduleOverlap: overlap,
@@ -101,7 +102,9 @@ function choiceOf(flag: string, text: string | undefined, words: string[]): stri
 
 function jobTimeoutOf({ jobTimeout }: SkepFlags): string | undefined {
   if (jobTimeout === undefined) return undefined;
-  return jobTimeout === "off" || parseDuration("--job-timeout", jobTimeout) === 0 ? "" : jobTimeout;
+  return jobTimeout === "off" || parseDuration("--job-timeout", jobTimeout) === 0
+    ? ""
+    : inGoUnits(jobTimeout);
 }
 
 function checkPolicy(text: string): void {

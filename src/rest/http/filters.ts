@@ -1,3 +1,4 @@
+import { tryJson } from "../../base/json-field.ts";
 import { badRequest } from "./http-error.ts";
 
 /** The values of each filter in a request. No list of values is empty. */
@@ -63,12 +64,7 @@ export function labelsAllow(filters: Filters, labels: Readonly<Record<string, st
 }
 
 function parseObject(text: string): object {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    throw invalid(text);
-  }
+  const value = tryJson(text);
   if (value === null) return {};
   if (typeof value !== "object" || Array.isArray(value)) throw invalid(text);
   return value;

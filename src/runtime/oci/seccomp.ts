@@ -1,3 +1,4 @@
+import { goArchitecture } from "../../base/architectures.ts";
 import type { SeccompCondition, SeccompProfile } from "../../model/containers/host-options.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import type { HostFacts } from "../host-facts.ts";
@@ -66,7 +67,7 @@ function applyProfile(
   capabilities: readonly string[],
   { architecture, kernelRelease }: HostFacts,
 ): OciSeccomp {
-  const goName = architecture === "x64" ? "amd64" : architecture;
+  const goName = goArchitecture(architecture);
   const isAtLeast = (version: string) => versionRank(kernelRelease) >= versionRank(version);
   const evaluate = ({ caps, arches, minKernel }: SeccompCondition): boolean[] => [
     ...caps.map((name) => capabilities.includes(name)),

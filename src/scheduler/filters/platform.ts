@@ -1,4 +1,4 @@
-import { normalizeArchitecture } from "../../model/platform.ts";
+import { normalizeArchitecture } from "../../base/architectures.ts";
 import { type Filter, nodes } from "./filter.ts";
 
 /** Checks that the image supports the node's platform. An empty architecture or OS matches any. */

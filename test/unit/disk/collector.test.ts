@@ -297,7 +297,7 @@ describe("the marks of the collector", () => {
   }
 
   it("refuses wrong values", () => {
-    for (const age of ["3d", "-1h", ""]) assert.throws(() => collectorOptions(age, ""), /--gc-age/);
+    for (const age of ["3x", "-1h", ""]) assert.throws(() => collectorOptions(age, ""), /--gc-age/);
     for (const free of ["100%", "-1", "much"])
       assert.throws(() => collectorOptions("0", free), /--gc-min-free/);
   });

@@ -1,4 +1,4 @@
-import { readDurationNanos } from "../../../base/duration.ts";
+import { readGoDurationNanos } from "../../../base/duration.ts";
 import { readBytes } from "../../../base/size.ts";
 import type { Labels } from "../service-labels.ts";
 import { invalidPolicy, PolicyFields, type ValueType } from "./policy-fields.ts";
@@ -139,7 +139,7 @@ const memory: ValueType<AutoscalePolicy["memory"]> = {
 
 const delay: ValueType<number> = {
   wanted: "a duration of at most 1h, such as 30s",
-  read: (text) => between((readDurationNanos(text) ?? Number.NaN) / 1e6, 0, delayMaxMs),
+  read: (text) => between((readGoDurationNanos(text) ?? Number.NaN) / 1e6, 0, delayMaxMs),
 };
 
 const promQl: ValueType<string> = {

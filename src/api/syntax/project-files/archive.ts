@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { ClusterError } from "../../../base/errors.ts";
-import { field } from "../../../base/json-field.ts";
+import { field, tryJson } from "../../../base/json-field.ts";
 import type { Entry, Owner } from "./entry.ts";
 
 // An archive has a line of JSON for each entry, followed by the content of a file. Unlike tar, it has no times, so equal
@@ -97,12 +97,8 @@ export async function* readArchive(source: AsyncIterable<Buffer>): AsyncGenerato
 }
 
 function parseEntry(line: string): Entry {
-  let json: unknown;
-  try {
-    json = JSON.parse(line);
-  } catch {
-    throw damaged(); // The parser's message would quote the content.
-  }
+  const json = tryJson(line);
+  if (json === undefined) throw damaged();
   const [path, owner] = [field(json, "path"), field(json, "owner") ?? { uid: 0, gid: 0 }];
   const numbers = [
     field(json, "mode"),

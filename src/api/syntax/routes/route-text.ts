@@ -1,5 +1,5 @@
 import { familyOf, formatCidr, parseCidr } from "../../../base/cidr.ts";
-import { readDurationNanos } from "../../../base/duration.ts";
+import { readGoDurationNanos } from "../../../base/duration.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import { routesLabel } from "../service-labels.ts";
 
@@ -238,7 +238,7 @@ function unitOf(seconds: number): string | undefined {
 }
 
 function boundOf(before: number | undefined, value: string | undefined, fail: Fail): number {
-  const ms = (readDurationNanos(value ?? "") ?? 0) / 1e6;
+  const ms = (readGoDurationNanos(value ?? "") ?? 0) / 1e6;
   if (before === undefined && ms >= 1 && ms <= boundMaxMs) return Math.round(ms);
   throw fail("slow takes one duration from 1ms to 30m, such as slow=500ms or slow=2s");
 }

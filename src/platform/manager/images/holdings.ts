@@ -1,7 +1,7 @@
+import { normalizeArchitecture } from "../../../base/architectures.ts";
 import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
 import type { ImageInventory } from "../../../gen/skep/ImageInventory.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
-import { normalizeArchitecture } from "../../../model/platform.ts";
 
 /** An image on a node. */
 export interface Holding {

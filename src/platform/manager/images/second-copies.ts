@@ -1,9 +1,9 @@
+import { normalizeArchitecture } from "../../../base/architectures.ts";
 import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import { matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
-import { normalizeArchitecture } from "../../../model/platform.ts";
 import { shortagesOf } from "../../../model/pressure.ts";
 import { atLeast } from "../../../model/task-state.ts";
 import { timestampMs } from "../../../model/time.ts";

@@ -1,3 +1,4 @@
+import { goArchitecture } from "../../../base/architectures.ts";
 import { anySignal } from "../../../base/async/any-signal.ts";
 import { withDeadline } from "../../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../../base/clock.ts";
@@ -8,6 +9,17 @@ import {
   isDiskFailure,
   isShortage,
 } from "../../../base/errors.ts";
+import type { Logger } from "../../../base/log.ts";
+import type { DescribeImageRequest } from "../../../gen/skep/DescribeImageRequest.ts";
+import type { DescribeImageResponse } from "../../../gen/skep/DescribeImageResponse.ts";
+import type { ImagePeer } from "../../../gen/skep/ImagePeer.ts";
+import type { LocateImageResponse } from "../../../gen/skep/LocateImageResponse.ts";
+import type { ReadLayerRequest } from "../../../gen/skep/ReadLayerRequest.ts";
+import type { StoredLayer } from "../../../image/image-index.ts";
+import type { VerifiedOffer } from "../../../image/peers/image-offer.ts";
+import { verifyOffer } from "../../../image/peers/image-offer.ts";
+import type { IncomingImage, ReadBlob } from "../../../image/peers/incoming-image.ts";
+import type { ChannelPool } from "../../../rpc/channel-pool.ts";
 
 import type { OpenImage } from "./image-source.ts";
 

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import { must } from "../../../base/assert.ts";
+import { retry } from "../../../base/async/retry.ts";
 import { isClusterError } from "../../../base/errors.ts";
 import type { CreateReleaseRequestInput } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { CreateReleaseResponse } from "../../../gen/skep/CreateReleaseResponse.ts";
@@ -40,13 +41,10 @@ export function stackReleases(cluster: ClusterApi, deployer: Deployer): Partial<
       const { images } = await cluster.listBuiltImages({ stack: own(given).stack ?? "" });
       const services = (given.services ?? []).map((step) => withMarkedKey(step, images));
       const request = { ...given, services, isLimited: true };
-      for (let attempt = 1; ; attempt += 1) {
-        try {
-          return await judgeAndCreate(cluster, deployer, request);
-        } catch (error) {
-          if (!isClusterError(error, "OUT_OF_DATE") || attempt === attemptsMax) throw error;
-        }
-      }
+      return await retry(() => judgeAndCreate(cluster, deployer, request), {
+        when: (error) => isClusterError(error, "OUT_OF_DATE"),
+        attemptsMax,
+      });
     },
   };
 }

@@ -1,3 +1,4 @@
+import { tryJson } from "../../../base/json-field.ts";
 import {
   type Platform,
   parsePlatformText,
@@ -50,12 +51,9 @@ export async function checkImagePlatform(
 }
 
 function textOfJson(name: string, json: string): string {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(json);
-  } catch {
+  const parsed = tryJson(json);
+  if (parsed === undefined)
     throw badRequest(`invalid ${name}: write it as {"os":"linux","architecture":"amd64"}`);
-  }
   const platform = new JsonObject(parsed, name);
   const parts = ["os", "architecture", "variant"].map((part) => platform.text(part));
   return parts.filter((part) => part !== "").join("/");

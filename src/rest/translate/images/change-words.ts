@@ -1,3 +1,4 @@
+import { tryJson } from "../../../base/json-field.ts";
 import { badRequest } from "../../http/http-error.ts";
 
 /** Variables that contain each other double in size with each instruction. Linux passes no longer one to a program. */
@@ -38,12 +39,8 @@ export function expandWord(word: string, env: readonly string[]): string {
 
 /** Reads the JSON form of an instruction's arguments. Undefined when they are in another form. */
 export function jsonWords(text: string): string[] | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return Array.isArray(value) && value.every((word) => typeof word === "string")
-      ? value
-      : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = tryJson(text);
+  return Array.isArray(value) && value.every((word) => typeof word === "string")
+    ? value
+    : undefined;
 }

@@ -1,9 +1,9 @@
 import { posix } from "node:path";
+import { readDurationNanos } from "../../../base/duration.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import { signalNumber } from "../../../model/containers/signal.ts";
 import type { HealthcheckConfig, ImageConfig } from "../../../model/images/image-config.ts";
 import { badRequest } from "../../http/http-error.ts";
-import { durationMs } from "../../http/until-filter.ts";
 import { expandWord, jsonWords, splitWords } from "./change-words.ts";
 
 const changesLengthMax = 16 * 1024;
@@ -118,11 +118,11 @@ function healthcheck(text: string): HealthcheckConfig {
   for (; word.startsWith("--"); [word, rest] = firstWord(rest)) {
     const [name = "", value = ""] = word.slice(2).split("=");
     const field = healthTimes.get(name);
-    const ms = durationMs(value);
+    const nanos = readDurationNanos(value);
     if (name === "retries" && /^\d{1,9}$/.test(value))
       numbers = { ...numbers, retries: Number(value) };
-    else if (field !== undefined && ms !== undefined)
-      numbers = { ...numbers, [field]: Math.round(ms) };
+    else if (field !== undefined && nanos !== undefined)
+      numbers = { ...numbers, [field]: Math.round(nanos / 1e6) };
     else throw badRequest(`${word} is not an option such as --interval=30s or --retries=3`);
   }
   if (word.toUpperCase() === "NONE" && rest === "") return { ...numbers, test: ["NONE"] };

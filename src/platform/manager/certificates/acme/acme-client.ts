@@ -1,8 +1,9 @@
+import { retry } from "../../../../base/async/retry.ts";
 import type { Clock } from "../../../../base/clock.ts";
 import { errnoCode, errorMessage } from "../../../../base/errors.ts";
 import type { Proxies } from "../../../../base/http/choose-proxy.ts";
 import { type Answer, type Call, sendRequest } from "../../../../base/http/send-request.ts";
-import { field } from "../../../../base/json-field.ts";
+import { field, tryJson } from "../../../../base/json-field.ts";
 import type { AccountBinding } from "../../../../gen/skep/AccountBinding.ts";
 import type { AcmeSpec } from "../../../../gen/skep/AcmeSpec.ts";
 import { AcmeFailure, failureOf, textOf } from "../acme-failure.ts";
@@ -84,18 +85,17 @@ export class AcmeClient {
 
   /** Makes a signed request. Without a payload, it only reads. */
   async post(url: string, payload?: object, accountUrl = this.#account.accountUrl): Promise<Reply> {
-    for (let attempt = 1; ; attempt += 1) {
+    const send = async () => {
       const body = this.#key.sign({ url, nonce: await this.#takeNonce(), accountUrl }, payload);
       const headers = { "content-type": "application/jose+json" };
       const answer = await this.#send(url, { method: "POST", headers, body });
       this.#nonce = nonceOf(answer);
-      try {
-        return this.#accepted(answer);
-      } catch (error) {
-        const isBadNonce = error instanceof AcmeFailure && error.details.type === "badNonce";
-        if (!isBadNonce || attempt === nonceAttemptsMax) throw error;
-      }
-    }
+      return this.#accepted(answer);
+    };
+    return await retry(send, {
+      when: (error) => error instanceof AcmeFailure && error.details.type === "badNonce",
+      attemptsMax: nonceAttemptsMax,
+    });
   }
 
   /** Makes a request that needs no account. */
@@ -129,7 +129,7 @@ export class AcmeClient {
     const { directory } = this.#account.spec;
     const answer = await this.#send(directory, { method: "GET" });
     const isBusy = answer.status === 429 || answer.status >= 500;
-    const json = isBusy ? this.#accepted(answer).json : jsonOf(answer);
+    const json = isBusy ? this.#accepted(answer).json : tryJson(answer.text);
     if (["newNonce", "newAccount", "newOrder"].some((name) => textOf(json, name) === "")) {
       const found = `is not an ACME directory (HTTP status ${answer.status})`;
       throw new AcmeFailure("authority", `${directory} ${found}: correct --directory`);
@@ -154,7 +154,7 @@ export class AcmeClient {
   }
 
   #accepted(answer: Answer): Reply {
-    const json = jsonOf(answer);
+    const json = tryJson(answer.text);
     const retryAtMs = retryAtOf(answer.headers["retry-after"], this.#clock.now());
     if (answer.status >= 200 && answer.status < 300) return { ...answer, json, retryAtMs };
     throw failureOf(this.host, answer.status, json, retryAtMs);
@@ -179,12 +179,4 @@ export function retryAtOf(header: string | undefined, nowMs: number): number | u
 
 function nonceOf({ headers }: Answer): string {
   return String(headers["replay-nonce"] ?? "");
-}
-
-function jsonOf({ text }: Answer): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,6 +1,6 @@
 import type { Clock } from "../../../../base/clock.ts";
 import { sendRequest } from "../../../../base/http/send-request.ts";
-import { field } from "../../../../base/json-field.ts";
+import { field, tryJson } from "../../../../base/json-field.ts";
 
 /** Enough for one series with many labels. A longer response fails the query. */
 const bytesMax = 64 * 1024;
@@ -21,7 +21,7 @@ export async function queryPrometheus(
 
 /** Pure: the number in a response of Prometheus. Throws unless there is exactly one, which can be a load. */
 export function readQueryResponse(status: number, body: string): number {
-  const json = parseJson(body);
+  const json = tryJson(body);
   const error = field(json, "error");
   if (typeof error === "string") throw new Error(error.slice(0, errorCharactersMax));
   const type = field(field(json, "data"), "resultType");
@@ -44,12 +44,4 @@ function sampleValue(sample: unknown): number {
     typeof text === "string" ? Number.parseFloat(text.replace("Inf", "Infinity")) : Number.NaN;
   if (Number.isFinite(value) && value >= 0) return value;
   throw new Error(`it returns ${value} instead of a finite number of at least 0`);
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
