@@ -1,5 +1,8 @@
-import { taskReasonFromTexts, updateReasonFromText } from "../syntax/reasons/from-texts.ts";
 import { isPull, type TaskReasonKind, type UpdateReasonFacts } from "../syntax/reasons/kinds.ts";
+import {
+  taskReasonFromTexts,
+  updateReasonFromText,
+} from "../syntax/reasons/older-versions/from-texts.ts";
 import type { ServiceJson } from "./service.ts";
 import type { TaskJson } from "./task.ts";
 

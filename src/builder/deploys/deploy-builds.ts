@@ -17,7 +17,7 @@ import type { BuildPlan } from "../dockerfile/plan.ts";
 import { contextReads } from "../dockerfile/reads.ts";
 import { digestRead, type FileOperations } from "../files/file-operations.ts";
 import { buildKeyOf, compareBase, isSameButForPulls } from "./build-key.ts";
-import { downloads, formerKeyOf } from "./former-key.ts";
+import { downloads, formerKeyOf } from "./older-versions/former-key.ts";
 
 type DeployImages = Pick<ImageStore, "storedImages" | "find" | "tag" | "update" | "upkeep">;
 

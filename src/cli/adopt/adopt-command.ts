@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { AdoptionItemJson, AdoptionLineJson } from "../../api/wire/adoption.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { itemText, nextStep } from "./adopt-texts.ts";
 

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { FailureJson } from "../../api/wire/problem.ts";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { formatAge, parseTime, shortId } from "../output/units.ts";
 import type { OpenSession } from "../session.ts";

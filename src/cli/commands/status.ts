@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { ProblemsJson } from "../../api/wire/problem.ts";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { printReport } from "../output/problem-report.ts";
 import type { OpenSession } from "../session.ts";
 import { formatTable } from "../text/table.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { TimelineJson } from "../../api/wire/history.ts";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import { timeExamples, timeRange } from "../input/times.ts";

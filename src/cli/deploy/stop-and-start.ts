@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { parse } from "yaml";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { serviceNameOf } from "../../project/names.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";

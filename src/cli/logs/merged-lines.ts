@@ -1,6 +1,6 @@
 import type { LogLineJson, LogRecordJson } from "../../api/wire/log-line.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import type { LogQuery, Ref } from "../../client/routes/api.ts";
 import type { Options } from "../../client/routes/caller.ts";
 import { type ChoiceFlags, logChoice, requireSearched } from "../output/log-choice.ts";

@@ -1,6 +1,6 @@
 import { addAbortSignal, type Readable } from "node:stream";
 import type { ApiClient } from "../../client/connection/client.ts";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { frames } from "../output/logs.ts";
 
 /** Awaits the request for a run on some node, and resolves with its ID. Rejects if the user or the cluster cannot have it. */

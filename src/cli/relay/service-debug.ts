@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { invalid } from "../../project/values/values.ts";
 import { CliCommand } from "../command.ts";

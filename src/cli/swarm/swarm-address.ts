@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { AddressJson, AddressSpecJson } from "../../api/wire/swarm-address.ts";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid, parseDuration } from "../../project/values/values.ts";
 import { patiently } from "../patiently.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { NodeCheckJson, SwarmCheckJson } from "../../api/wire/swarm-check.ts";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { printFormatted } from "../output/problem-report.ts";
 import { byRemedy, lossLines, type RiskLine } from "../output/risk-lines.ts";
 import type { OpenSession } from "../session.ts";

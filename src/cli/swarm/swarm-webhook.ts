@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { WebhookSpecJson } from "../../api/wire/problem.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { invalid, parseChoice, parseDuration } from "../../project/values/values.ts";
 import { readSecret } from "../input/read-secret.ts";
 import { jsonOption } from "../output/json-option.ts";

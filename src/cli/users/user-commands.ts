@@ -4,7 +4,7 @@ import { parseRights } from "../../api/syntax/users/rights.ts";
 import type { LoginJson, UsersJson } from "../../api/wire/user.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
-import { explainOldDaemon } from "../../client/connection/old-daemon.ts";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { checkUserName } from "../access/user-name.ts";

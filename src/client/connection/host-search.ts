@@ -11,7 +11,7 @@ import {
 import { type Endpoint, parseAddress, splitHosts } from "./endpoint.ts";
 import { addressesOf, hostsToTry } from "./known-cluster.ts";
 import { Link } from "./link.ts";
-import { type Asked, noBeacon, olderBeacon } from "./older-beacon.ts";
+import { type Asked, noBeacon, olderBeacon } from "./older-versions/beacon.ts";
 import { openTransport } from "./open-transport.ts";
 import type { Way } from "./transport.ts";
 

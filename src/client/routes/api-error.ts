@@ -1,5 +1,5 @@
-import { errorReasonFromText } from "../../api/syntax/reasons/from-texts.ts";
 import type { ErrorReason } from "../../api/syntax/reasons/kinds.ts";
+import { errorReasonFromText } from "../../api/syntax/reasons/older-versions/from-texts.ts";
 
 /** An error response of the daemon or of the console's server. In the browser, status 0 means that none came. */
 export class ApiError extends Error {

@@ -14,11 +14,11 @@ import type { SegmentRules } from "../sandboxes/segment-rules.ts";
 import { bridgeGateway } from "../state/bridge-addresses.ts";
 import type { PublishedPort } from "../state/published-ports.ts";
 import type { EgressBridge } from "./egress-bridge.ts";
-import { moveFormerFlows } from "./former-flows.ts";
 import { HeldPorts } from "./held-ports.ts";
 import { HostIpv6, type HostIpv6Options } from "./host-ipv6.ts";
 import { planHostRules } from "./host-rules.ts";
 import { IngressGateway } from "./ingress-gateway.ts";
+import { moveFormerFlows } from "./older-versions/former-flows.ts";
 import type { IngressLink } from "./plan-ingress-link.ts";
 
 export interface HostNetworkOptions extends HostIpv6Options, FastPathOptions {

@@ -1,6 +1,6 @@
 import type { Correction, Problems } from "../problems.ts";
 import { type Assignment, type Dotenv, parseDotenv } from "./dotenv.ts";
-import { parseOlderDotenv } from "./older-dotenv.ts";
+import { parseOlderDotenv } from "./older-versions/dotenv.ts";
 import type { Variables } from "./substitute.ts";
 
 /** An env file in a list, of which a later one takes precedence. */

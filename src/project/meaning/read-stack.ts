@@ -17,7 +17,7 @@ import type { StackFile, StackModel } from "../schema/stack-model.ts";
 import { seccompFileOf, seccompOption } from "../values/security-options.ts";
 import type { Surroundings } from "./container.ts";
 import { noContext, type UpContext } from "./draft.ts";
-import { reportCorrections } from "./older-values.ts";
+import { reportCorrections } from "./older-versions/changed-values.ts";
 import { decodeUpProject, finishUpModel } from "./up-project.ts";
 
 /** Access to files. */

@@ -6,7 +6,7 @@ import type { Variables } from "../load/substitute.ts";
 import type { UpContext } from "../meaning/draft.ts";
 import { Problems } from "../problems.ts";
 import { dotenvsOf, isEnvFile, joinedText, onlyAssignments, valuesIn } from "./env-texts.ts";
-import { differingFiles, inferFiles } from "./infer-files.ts";
+import { differingFiles, inferFiles } from "./older-versions/infer-files.ts";
 import { type ProjectSource, publicNames, type Reading, readInputs } from "./read-inputs.ts";
 import { overridesOf, storedDotenvs, storedNames, storedNamesAt } from "./stored-files.ts";
 

@@ -3,7 +3,7 @@ import { BoundedQueue } from "../../../src/base/async/bounded-queue.ts";
 import type { Clock } from "../../../src/base/clock.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import type { Random } from "../../../src/base/random.ts";
-import { noBeacon } from "../../../src/client/connection/older-beacon.ts";
+import { noBeacon } from "../../../src/client/connection/older-versions/beacon.ts";
 import { emptyDiskReport } from "../../../src/model/disk-report.ts";
 import type { ContainerData } from "../../../src/rest/backend/containers.ts";
 import type { HostReportData } from "../../../src/rest/backend/host-report.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/base/log.ts";
-import { noBeacon } from "../../../../src/client/connection/older-beacon.ts";
+import { noBeacon } from "../../../../src/client/connection/older-versions/beacon.ts";
 import { parsePolicy } from "../../../../src/rest/access/rights.ts";
 import { RestApp } from "../../../../src/rest/app.ts";
 import { FakeBackend } from "../../../support/fakes/fake-backend.ts";

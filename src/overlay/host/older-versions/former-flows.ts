@@ -1,6 +1,6 @@
-import { addressOf, parseSubnet, subnetContains, subnetOf } from "../../base/ip.ts";
-import { ipBatch, type Namespace, runIn } from "../../network/kernel/commands.ts";
-import type { IngressLink } from "./plan-ingress-link.ts";
+import { addressOf, parseSubnet, subnetContains, subnetOf } from "../../../base/ip.ts";
+import { ipBatch, type Namespace, runIn } from "../../../network/kernel/commands.ts";
+import type { IngressLink } from "../plan-ingress-link.ts";
 
 // Version 0.1.0 translated a connection to a published port once, on the host. Now the host and the ingress network's
 // namespace each do a part (decision 0029). Open connections survive an upgrade only if their conntrack entries are

@@ -1,8 +1,8 @@
-import { sshIn } from "../../api/syntax/ssh-label.ts";
-import type { BeaconJson } from "../../api/wire/link.ts";
-import type { Api } from "../routes/api.ts";
-import { ignoring } from "../routes/api-error.ts";
-import type { KnownCluster } from "./endpoint.ts";
+import { sshIn } from "../../../api/syntax/ssh-label.ts";
+import type { BeaconJson } from "../../../api/wire/link.ts";
+import type { Api } from "../../routes/api.ts";
+import { ignoring } from "../../routes/api-error.ts";
+import type { KnownCluster } from "../endpoint.ts";
 
 export type Asked = Pick<Api<unknown, never>, "system" | "nodes">;
 

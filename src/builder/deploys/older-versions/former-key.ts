@@ -1,9 +1,9 @@
-import { goArchitecture } from "../../base/architectures.ts";
-import type { BuildRequest } from "../../model/images/build-request.ts";
-import { parsePlatformText, platformText } from "../../model/images/image-platform.ts";
-import { BuildContext } from "../context/build-context.ts";
-import type { BuildInputs } from "../context/build-inputs.ts";
-import type { BuildPlan, Step } from "../dockerfile/plan.ts";
+import { goArchitecture } from "../../../base/architectures.ts";
+import type { BuildRequest } from "../../../model/images/build-request.ts";
+import { parsePlatformText, platformText } from "../../../model/images/image-platform.ts";
+import { BuildContext } from "../../context/build-context.ts";
+import type { BuildInputs } from "../../context/build-inputs.ts";
+import type { BuildPlan, Step } from "../../dockerfile/plan.ts";
 
 /**
  * The key that versions up to 0.4.0 gave a build; "" if a step downloads something. It covers the whole context as soon

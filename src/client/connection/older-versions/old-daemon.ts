@@ -1,5 +1,5 @@
-import { ClusterError } from "../../base/errors.ts";
-import { hasReason } from "../routes/api-error.ts";
+import { ClusterError } from "../../../base/errors.ts";
+import { hasReason } from "../../routes/api-error.ts";
 
 /** For `catch`: says that `command` needs a newer daemon if the route is unknown, and passes other errors on. */
 export function explainOldDaemon(command: string): (error: unknown) => never {

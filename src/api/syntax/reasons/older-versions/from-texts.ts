@@ -1,4 +1,4 @@
-import type { ErrorReason, TaskReasonFacts, TaskReasonKind, UpdateReasonFacts } from "./kinds.ts";
+import type { ErrorReason, TaskReasonFacts, TaskReasonKind, UpdateReasonFacts } from "../kinds.ts";
 
 // dockerd and Skep before 0.4.0 give their reasons only as English. This is the one file that reads it. The patterns
 // describe released programs, so they do not follow changes of our own messages.

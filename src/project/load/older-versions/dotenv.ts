@@ -1,5 +1,5 @@
-import type { Assignment, Dotenv, DotenvProblem } from "./dotenv.ts";
-import { SubstitutionError, substitute, type Variables } from "./substitute.ts";
+import type { Assignment, Dotenv, DotenvProblem } from "../dotenv.ts";
+import { SubstitutionError, substitute, type Variables } from "../substitute.ts";
 
 const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 

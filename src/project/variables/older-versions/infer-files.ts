@@ -1,12 +1,12 @@
 import { join, relative } from "node:path";
 import { parseDocument } from "yaml";
-import type { InputFileJson, StackValuesJson } from "../../api/wire/variables.ts";
-import { field } from "../../base/json-field.ts";
-import { configOf } from "../export/print-config.ts";
-import type { UpContext } from "../meaning/draft.ts";
-import { envText, valuesIn } from "./env-texts.ts";
-import { type ProjectSource, pathsOf, type Reading, readInputs } from "./read-inputs.ts";
-import { storedNames } from "./stored-files.ts";
+import type { InputFileJson, StackValuesJson } from "../../../api/wire/variables.ts";
+import { field } from "../../../base/json-field.ts";
+import { configOf } from "../../export/print-config.ts";
+import type { UpContext } from "../../meaning/draft.ts";
+import { envText, valuesIn } from "../env-texts.ts";
+import { type ProjectSource, pathsOf, type Reading, readInputs } from "../read-inputs.ts";
+import { storedNames } from "../stored-files.ts";
 
 /** Marks count up from here. As numbers of ports, they are valid in most fields. */
 const firstMark = 61_234;

@@ -1,7 +1,7 @@
-import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import type { Correction, Problems } from "../problems.ts";
-import type { StackModel } from "../schema/stack-model.ts";
-import { presentSpec, type UpContext } from "./draft.ts";
+import type { ServiceSpecJson } from "../../../api/wire/service.ts";
+import type { Correction, Problems } from "../../problems.ts";
+import type { StackModel } from "../../schema/stack-model.ts";
+import { presentSpec, type UpContext } from "../draft.ts";
 
 /** Which reading of a value the stack runs with. */
 type Running = "former" | "corrected" | "unknown";
