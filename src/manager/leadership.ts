@@ -1,19 +1,15 @@
 import { Backoff } from "../base/async/backoff.ts";
 import { type Clock, sleep } from "../base/clock.ts";
-import type { Proxies } from "../base/http/choose-proxy.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import type { Peer } from "../gen/skep/Peer.ts";
-import { hookRunner } from "../platform/manager/exec/one-off/hooks.ts";
-import { FailureRecorder } from "../platform/manager/failures/failure-recorder.ts";
-import type { LentLogins } from "../platform/manager/images/lent-logins.ts";
-import { Autoscaler } from "../platform/manager/monitoring/autoscaler/autoscaler.ts";
-import type { CurveRecorder } from "../platform/manager/monitoring/history/curves/curve-recorder.ts";
-import { startFailureLogs } from "../platform/manager/releases/failure-logs.ts";
 import type { HostWatches } from "../rpc/host-watch.ts";
 import type { Store } from "../store/store.ts";
 import type { Transaction } from "../store/store-view.ts";
+import type { CoreLeader, LeaderAdditions } from "./additions.ts";
 import type { NewCluster } from "./cluster-init.ts";
+import type { Loop } from "./common/loop.ts";
+import { startAll } from "./common/loop.ts";
 import { Dispatcher } from "./dispatcher/dispatcher.ts";
 import { startLeaderLoops } from "./leader-loops.ts";
 import { LogBroker } from "./logs/log-broker.ts";
@@ -22,7 +18,7 @@ import type { RaftControl } from "./membership/raft-control.ts";
 const retryMs = { initialMs: 100, maxMs: 1_000 };
 const startWait = { pollMs: 20, maxMs: 10_000 };
 
-export interface LeadershipDeps {
+export interface LeadershipDeps<Added> {
   readonly nodeId: string;
   readonly store: Store;
   readonly raft: RaftControl;
@@ -36,43 +32,37 @@ export interface LeadershipDeps {
   /** Tells which hosts answer. Without it, only the probes of other nodes can tell. */
   readonly hosts?: HostWatches;
   readonly clock: Clock;
-  /** The clock of the host, if `clock` is the cluster's. */
-  readonly hostClock?: Clock;
   readonly random: Random;
-  readonly curves?: CurveRecorder;
   readonly inheritHistory?: (address: string) => Promise<void>;
-  readonly lentLogins?: LentLogins;
-  readonly proxies?: Proxies | undefined;
+  readonly lead?: (core: CoreLeader) => Added | undefined;
   readonly log: Logger;
 }
 
-interface LeaderParts {
+interface LeaderParts<Added> {
   readonly dispatcher: Dispatcher;
   readonly logBroker: LogBroker;
-  readonly releaseLogs: { stop(): Promise<void> };
-  readonly failures: FailureRecorder;
-  readonly autoscaler: Autoscaler;
-  readonly loops: { stop(): Promise<void> };
+  readonly added: Added | undefined;
+  readonly running: readonly Pick<Loop, "stop">[];
 }
 
 /**
  * Starts the leader's loops when this member becomes the leader, and stops them when it loses the leadership. These
  * changes run one after another.
  */
-export class Leadership {
-  readonly #deps: LeadershipDeps;
+export class Leadership<Added extends LeaderAdditions = LeaderAdditions> {
+  readonly #deps: LeadershipDeps<Added>;
   readonly #log: Logger;
   #unsubscribe: (() => void)[] = [];
   #isWanted = false;
   #term = 0;
   #changed = new AbortController();
-  #parts: LeaderParts | undefined;
+  #parts: LeaderParts<Added> | undefined;
   #isPrepared = false;
   #tail: Promise<void> = Promise.resolve();
   #takeOver: ((tx: Transaction) => void) | undefined;
   #starting: Promise<void> | undefined;
 
-  constructor(deps: LeadershipDeps) {
+  constructor(deps: LeadershipDeps<Added>) {
     this.#deps = deps;
     this.#takeOver = deps.takeOver;
     this.#log = deps.log.child({ module: "leadership" });
@@ -99,8 +89,8 @@ export class Leadership {
     return this.isLeading ? this.#parts?.logBroker : undefined;
   }
 
-  get autoscaler(): Autoscaler | undefined {
-    return this.isLeading ? this.#parts?.autoscaler : undefined;
+  get added(): Added | undefined {
+    return this.isLeading ? this.#parts?.added : undefined;
   }
 
   /** If this member has just won an election, resolves when its loops run, or will not soon. Otherwise at once. */
@@ -115,7 +105,7 @@ export class Leadership {
     const { raft } = this.#deps;
     this.#unsubscribe = [
       raft.onLeadership(({ isLeader, term }) => this.#want(isLeader, term)),
-      raft.onMembers(() => this.#parts?.dispatcher.peersChanged()),
+      raft.onMembers(() => this.#parts?.dispatcher.sessions.wakeAll()),
     ];
     const { isLeader, term } = raft.status();
     this.#want(isLeader, term);
@@ -168,35 +158,20 @@ export class Leadership {
     this.#log.info({ term }, "this manager is the leader");
     await this.#bootstrap();
     this.#isPrepared = true;
-    const { store, clock, random } = this.#deps;
     const dispatcher = new Dispatcher(this.#deps);
+    const logBroker = new LogBroker(this.#deps);
+    const added = this.#deps.lead?.({ ...this.#deps, dispatcher, logBroker });
+    const running = [logBroker, startAll(added?.sessionLoops ?? []), dispatcher];
     try {
-      await dispatcher.start();
+      await dispatcher.start(added?.sessionParts, added?.assignmentParts);
     } catch (error) {
-      await dispatcher.stop();
+      await Promise.all(running.map((part) => part.stop()));
       throw error;
     }
-    const { curves } = this.#deps;
-    if (curves) dispatcher.metrics.onReadings((readings) => void curves.add(readings));
-    const autoscaler = new Autoscaler({ ...this.#deps, samples: dispatcher.metrics });
-    autoscaler.start();
-    const logBroker = new LogBroker({ store, clock, random });
-    const failures = new FailureRecorder({ ...this.#deps, logs: logBroker });
-    failures.start();
-    this.#parts = {
-      autoscaler,
-      dispatcher,
-      logBroker,
-      releaseLogs: startFailureLogs({ ...this.#deps, logBroker }),
-      failures,
-      loops: startLeaderLoops({
-        ...this.#deps,
-        slowVerdicts: dispatcher.metrics.traffic.routes,
-        answers: dispatcher.metrics.traffic,
-        runHook: hookRunner(this.#deps, dispatcher.oneOffs),
-        isConnected: (nodeId) => dispatcher.rollCalls.isConnected(nodeId),
-      }),
-    };
+    const isConnected = (nodeId: string) => dispatcher.rollCalls.isConnected(nodeId);
+    const deps = { ...this.#deps, isConnected, updateGates: added?.updateGates };
+    const loops = startLeaderLoops(deps, added?.loops() ?? []);
+    this.#parts = { dispatcher, logBroker, added, running: [...running, loops] };
     this.#deps.onLeading();
   }
 
@@ -205,14 +180,7 @@ export class Leadership {
     const parts = this.#parts;
     if (parts === undefined) return;
     this.#parts = undefined;
-    parts.logBroker.stop();
-    await Promise.all([
-      parts.dispatcher.stop(),
-      parts.autoscaler.stop(),
-      parts.loops.stop(),
-      parts.releaseLogs.stop(),
-      parts.failures.stop(),
-    ]);
+    await Promise.all(parts.running.map((part) => part.stop?.()));
     this.#log.info({}, "this manager is no longer the leader");
   }
 

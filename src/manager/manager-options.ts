@@ -1,5 +1,4 @@
 import type { Clock } from "../base/clock.ts";
-import type { Proxies } from "../base/http/choose-proxy.ts";
 import type { Logger } from "../base/log.ts";
 import type { Meter } from "../base/meter.ts";
 import type { Random } from "../base/random.ts";
@@ -18,8 +17,6 @@ export interface ManagerOptions {
   readonly raftId: number;
   /** The "host:port" at which other managers reach this one. */
   readonly address: string;
-  /** Holds the curves and the journal. Without it, only the latest are kept, in memory. */
-  readonly historyFolder?: string;
   /** Set when the first manager of a new cluster starts for the first time. */
   readonly bootstrap?: Pick<NewCluster, "cluster" | "node">;
   /** Set when this manager becomes the only one, after a forced new cluster or a restore. Contains its certificate. */
@@ -57,8 +54,6 @@ export interface ManagerDeps {
   readonly server: Pick<RpcServer, "add" | "remove">;
   /** Tells which hosts answer. Without it, only the probes of other nodes can tell. */
   readonly hosts?: HostWatches;
-  /** The HTTP proxies on the way to the webhook and to the ACME authority. */
-  readonly proxies?: Proxies | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

@@ -1,12 +1,8 @@
 import { caHandlers, caRoles } from "../ca/issuing/ca-server.ts";
 import type { Signer } from "../ca/issuing/signer.ts";
-import { taskExecHandlers, taskExecRoles } from "../platform/manager/exec/exec-server.ts";
-import {
-  type HistoryRecord,
-  historyRoles,
-} from "../platform/manager/monitoring/history/record/history-record.ts";
 import type { RpcServer } from "../rpc/server/rpc-server.ts";
 import type { Store } from "../store/store.ts";
+import type { ManagerAdditions } from "./additions.ts";
 import { caStateOver } from "./ca/ca-state.ts";
 import { controlHandlers, controlRoles } from "./control/control-server.ts";
 import type { ControlMethods } from "./control/methods.ts";
@@ -23,7 +19,7 @@ import { raftMembershipHandlers, raftMembershipRoles } from "./membership/raft-m
 export interface ServingParts {
   readonly store: Store;
   readonly news: LeaderNews;
-  readonly record: HistoryRecord;
+  readonly platform: ManagerAdditions | undefined;
   readonly signer: Signer;
   readonly isLeader: () => boolean;
   readonly leaderAddress: () => string | undefined;
@@ -60,7 +56,6 @@ export function addManagerServices(
   const recordedAddress = (nodeId: string) => store.view().get("node", nodeId)?.status?.addr;
   const dispatcher = { active: parts.dispatcher, leaderAddress, recordedAddress, readBarrier };
   add("Dispatcher", dispatcherHandlers(dispatcher, news, parts.started), dispatcherRoles);
-  add("TaskExec", taskExecHandlers(dispatcher), taskExecRoles);
   const state = caStateOver({ store, isLeader, leaderAddress, readBarrier });
   add("NodeCa", caHandlers({ state, signer, clock, random }), caRoles);
   const membership = raftMembershipHandlers({ raft, store, channels, random });
@@ -68,7 +63,7 @@ export function addManagerServices(
   const logs = { active: parts.logBroker, leaderAddress };
   add("Logs", logsHandlers(logs), logsRoles);
   add("LogBroker", logBrokerHandlers(logs), logBrokerRoles);
-  add("History", parts.record.handlers(), historyRoles);
+  parts.platform?.prepare(add);
   return () => {
     for (const service of added.splice(0)) server.remove(service);
   };

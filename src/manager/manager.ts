@@ -4,33 +4,16 @@ import { ClusterError, isClusterError } from "../base/errors.ts";
 import { noMeter, Stopwatch } from "../base/meter.ts";
 import { Signer } from "../ca/issuing/signer.ts";
 import type { Peer } from "../gen/skep/Peer.ts";
-import type { Problem } from "../gen/skep/Problem.ts";
 import type { RaftMember } from "../gen/skep/RaftMember.ts";
 import type { SubscribeLogsMessage } from "../gen/skep/SubscribeLogsMessage.ts";
 import type { SubscribeLogsRequestInput } from "../gen/skep/SubscribeLogsRequest.ts";
-import { clockAheadMs } from "../model/agreed-time.ts";
-import { requireFeature } from "../model/features/availability.ts";
-import {
-  execInTask,
-  type RemoteProcess,
-  type TaskCommand,
-} from "../platform/manager/exec/exec-client.ts";
-import { Notifier } from "../platform/manager/health/alerts/notifier.ts";
-import { postMessage } from "../platform/manager/health/alerts/post-message.ts";
-import { Journal } from "../platform/manager/health/journal/journal.ts";
-import { ProblemWatch } from "../platform/manager/health/journal/problem-watch.ts";
-import { listProblems } from "../platform/manager/health/problems/find-problems.ts";
-import { noLeaderProblem } from "../platform/manager/health/problems/node-problems.ts";
-import { LentLogins } from "../platform/manager/images/lent-logins.ts";
-import { CurveRecorder } from "../platform/manager/monitoring/history/curves/curve-recorder.ts";
-import { HistoryRecord } from "../platform/manager/monitoring/history/record/history-record.ts";
-import type { ClusterMetrics } from "../platform/manager/monitoring/metrics/cluster-metrics.ts";
 import type { NodeRoleName, PeerIdentity } from "../rpc/roles.ts";
 import { Store } from "../store/store.ts";
+import type { CoreManager, ManagerAdditions } from "./additions.ts";
 import { issueForSelf } from "./ca/ca-state.ts";
 import { ClusterClock } from "./cluster-clock.ts";
 import { type ControlApi, createControlApi } from "./control/control-api.ts";
-import { createControl } from "./control/local-control.ts";
+import { coreMethods, refusingOthers } from "./control/local-control.ts";
 import type { ControlMethods } from "./control/methods.ts";
 import { currentUnlockKey } from "./control/unlock-key.ts";
 import { LeaderNews } from "./dispatcher/leader-news.ts";
@@ -55,29 +38,29 @@ const pollMs = 5;
  * The parts that run on every manager: the raft member, the store and the gRPC services. On the leader it also runs all
  * control loops.
  */
-export class Manager {
+export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
   readonly news = new LeaderNews();
   readonly store: Store;
-  readonly journal: Journal;
-  readonly lentLogins: LentLogins;
+  readonly platform: Platform | undefined;
   /** The control API. It forwards requests to the leader. */
   readonly control: ControlApi;
-  readonly #record: HistoryRecord;
   readonly #options: ManagerOptions;
   readonly #deps: ManagerDeps;
   readonly #stopping = new AbortController();
   readonly #localControl: ControlMethods;
   readonly #signer: Signer;
   readonly #clusterClock: ClusterClock;
-  #problemWatch: ProblemWatch | undefined;
   #raft: RaftControl | undefined;
   #leadership: Leadership | undefined;
-  #notifier: Notifier | undefined;
   readonly #stopwatch: Stopwatch;
   #unmeter: () => void = () => {};
   #removeServices: () => void = () => {};
 
-  private constructor(options: ManagerOptions, deps: ManagerDeps) {
+  private constructor(
+    options: ManagerOptions,
+    deps: ManagerDeps,
+    platformOf?: (core: CoreManager) => Platform,
+  ) {
     this.#options = options;
     this.#deps = deps;
     this.#stopwatch = new Stopwatch(deps.meter ?? noMeter, deps.clock);
@@ -87,53 +70,44 @@ export class Manager {
     const store = new Store({
       proposer: { propose: (data) => this.#propose(data) },
       clock: this.#clusterClock,
-      trueNow: () => this.journal.now(),
+      trueNow: () => (this.platform ?? clock).now(),
       log,
       stopwatch: this.#stopwatch,
     });
     this.#clusterClock.follow(store);
     this.store = store;
-    this.#record = new HistoryRecord(options.historyFolder, {
-      ...deps,
-      peers: () =>
-        this.peers().flatMap((one) => (one.nodeId === options.nodeId ? [] : one.address)),
-      now: () => clock.now() - clockAheadMs(store.view(), options.nodeId),
-    });
-    this.journal = new Journal({ store, tables: this.#record, clock, log });
-    this.lentLogins = new LentLogins({ store, clock });
-    this.#localControl = createControl({
-      lentLogins: this.lentLogins,
+    const core: CoreManager = {
       store,
+      clock,
+      random,
+      clusterClock: this.#clusterClock,
       readBarrier: () => this.#readBarrier(),
       probeOrders: () => this.#leadership?.dispatcher?.probeOrders,
-      paths: () => this.#leadership?.dispatcher?.paths,
-      floating: () => this.#leadership?.dispatcher?.floating,
-      nodes: () => this.#leadership?.dispatcher?.nodes,
-      autoscaler: () => this.#leadership?.autoscaler,
-      metrics: () => this.#leadership?.dispatcher?.metrics,
-      curves: this.#record,
-      proxies: deps.proxies,
-      clock,
-      random,
-    });
-    this.control = createControlApi({
-      local: () => this.#localWhenLeading(),
+      isLeader: () => this.isLeader(),
       leaderAddress: () => this.leaderAddress(),
-      leaderlessMs: () => this.#raft?.status().leaderlessMs ?? 0,
-      curves: this.#record,
-      store,
+      peers: () => this.peers(),
+    };
+    this.platform = platformOf?.(core);
+    this.#localControl = this.platform?.controlMethods ?? refusingOthers(coreMethods(core));
+    const control = createControlApi({
+      ...core,
       channels,
-      clock,
-      random,
+      local: () => this.#localWhenLeading(),
+      leaderlessMs: () => this.#raft?.status().leaderlessMs ?? 0,
     });
+    this.control = this.platform?.wrapControl(control) ?? control;
   }
 
   /**
    * Resolves when this manager has joined raft. The first manager of a cluster must also have become the leader. Throws
    * the errors of raft, and PERMISSION_DENIED when the leader refuses this manager.
    */
-  static async start(options: ManagerOptions, deps: ManagerDeps): Promise<Manager> {
-    const manager = new Manager(options, deps);
+  static async start<Platform extends ManagerAdditions>(
+    options: ManagerOptions,
+    deps: ManagerDeps,
+    platformOf?: (core: CoreManager) => Platform,
+  ): Promise<Manager<Platform>> {
+    const manager = new Manager(options, deps, platformOf);
     try {
       await manager.#start();
     } catch (error) {
@@ -156,23 +130,6 @@ export class Manager {
       }),
   };
 
-  /** Runs a command in a task on any node. */
-  async exec(command: TaskCommand): Promise<RemoteProcess> {
-    if (command.oneOff) requireFeature(this.store.view(), "one-off-tasks", "the command");
-    if (command.forwardPort || command.volumeFiles)
-      requireFeature(this.store.view(), "relays", "the command");
-    return await execInTask(command, this.leaderAddress(), this.#deps.channels);
-  }
-
-  /** What the nodes measure. Only the leader has it. */
-  metrics(): ClusterMetrics | undefined {
-    return this.#leadership?.dispatcher?.metrics;
-  }
-
-  debugsWith(nodeId: string, image: string): boolean {
-    return this.#leadership?.dispatcher?.execRelay.debugsWith(nodeId, image) === true;
-  }
-
   /** Whether this manager is the leader and its loops run. */
   isLeader(): boolean {
     return this.#leadership?.isLeading ?? false;
@@ -181,13 +138,6 @@ export class Manager {
   /** The leader's "host:port", even if it is this manager; undefined without a leader. */
   leaderAddress(): string | undefined {
     return this.#raft === undefined ? undefined : leaderAddressOf(this.#raft);
-  }
-
-  /** The cluster's problems by this manager's own state, which needs no answer of the leader. */
-  async problems(): Promise<Problem[]> {
-    const view = this.store.view();
-    if (this.leaderAddress() === undefined) return [noLeaderProblem(view)];
-    return await listProblems(view, this.#clusterClock);
   }
 
   /** All managers, including this one. */
@@ -239,18 +189,15 @@ export class Manager {
     this.#stopping.abort();
     this.news.stop();
     this.#unmeter();
-    this.#problemWatch?.stop();
-    await this.#notifier?.stop();
+    await this.platform?.quiet();
     if (this.isLeader() && this.peers().length > 1) {
       await this.#raft?.transferLeadership().catch((error: unknown) => {
         this.#deps.log.debug({ err: error }, "leadership not handed over");
       });
     }
     await this.#leadership?.stop();
-    this.journal.stop();
-    await this.#record.stop();
+    await this.platform?.stop();
     this.#removeServices();
-    this.lentLogins.stop();
     await this.#raft?.stop();
   }
 
@@ -259,7 +206,6 @@ export class Manager {
     const { startRaft, onRaftId, stopping, log } = this.#deps;
     const clock = this.#clusterClock;
     this.#addServices();
-    this.journal.start();
     let ownId = raftId;
     let peers: readonly RaftMember[] = [];
     if (raftId === 0) {
@@ -282,7 +228,7 @@ export class Manager {
       oldSnapshots: () => spec()?.keepOldSnapshots ?? 0,
     });
     this.#raft = raft;
-    this.#record.start();
+    this.platform?.start();
     let resolveReady: () => void = () => {};
     const ready = new Promise<void>((resolve) => {
       resolveReady = resolve;
@@ -294,15 +240,13 @@ export class Manager {
       raft,
       bootstrap,
       takeOver: taking && ((tx) => takeOver(tx, { nodeId, raftId: ownId, address, ...taking })),
-      lentLogins: this.lentLogins,
       peers: () => this.peers(),
-      curves: new CurveRecorder({ ...this.#deps, record: this.#record }),
-      inheritHistory: (from) => this.#record.inherit(from),
+      lead: (core) => this.platform?.lead(core),
+      inheritHistory: async (from) => await this.platform?.inherit(from),
       onLeading: () => {
-        this.journal.noteLeading(nodeId);
+        this.platform?.onLeading();
         resolveReady();
       },
-      hostClock: this.#deps.clock,
       log,
       clock,
     });
@@ -310,18 +254,6 @@ export class Manager {
     const isLeader = (): boolean => this.isLeader();
     const meter = this.#deps.meter ?? noMeter;
     this.#unmeter = meterTasks({ store: this.store, isLeader, clock, meter });
-    const hasLeader = (): boolean => this.leaderAddress() !== undefined;
-    const watching = { nodeId, store: this.store, isLeader, hasLeader, clock, log };
-    const problems = () => this.problems();
-    this.#problemWatch = new ProblemWatch({ ...watching, journal: this.journal, problems });
-    this.#problemWatch.start();
-    this.#notifier = new Notifier({
-      ...watching,
-      readBarrier: () => this.#readBarrier(),
-      post: postMessage,
-      proxies: this.#deps.proxies,
-    });
-    this.#notifier.start();
     if (isBootstrap || taking !== undefined) await ready;
     if (raftId === 0) await this.#untilCaughtUp();
   }
@@ -343,7 +275,7 @@ export class Manager {
       {
         store: this.store,
         news: this.news,
-        record: this.#record,
+        platform: this.platform,
         signer: this.#signer,
         isLeader: () => this.isLeader(),
         leaderAddress: () => this.leaderAddress(),

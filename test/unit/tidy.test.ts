@@ -37,7 +37,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   overlay: ["base", "api/syntax", "model", "network"],
   "local-networks": ["base", "api/syntax", "model", "network"],
   dns: ["base", "api/syntax", "model"],
-  manager: [...belowManager, "platform/manager"],
+  manager: belowManager,
   "platform/manager": [...belowManager, "manager"],
   platform: [],
   "platform/worker": [...belowWorker, "worker"],

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { goArchitecture } from "../../base/architectures.ts";
+import { must } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -65,7 +66,7 @@ export function makeBackend(deps: BackendDeps): { backend: Backend; collector: C
     backend: {
       cluster: clusterApi(deps.swarm),
       node: { ...node, carryOutDiskOrder },
-      journal: () => deps.swarm.member()?.manager()?.journal,
+      journal: () => deps.swarm.member()?.manager()?.platform?.journal,
     },
     collector,
   };
@@ -204,13 +205,13 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     networks: localNetworks(host.localNetworks, swarm),
     events: (sinceMs, signal) => events.follow(sinceMs, signal),
     execInTask: (taskId, { args, env, consoleSize = null, ...options }) =>
-      managerOf(swarm).exec({ ...options, taskId, args: [...args], env: [...env], consoleSize }),
+      platformOf(swarm).exec({ ...options, taskId, args: [...args], env: [...env], consoleSize }),
     async prepareRun({ id: serviceId, specVersion }, { slot, entrypoint, ...command }) {
       const oneOff = { serviceId, specVersion: specVersion?.index ?? 0, slot, entrypoint };
-      return (stdin, signal) => managerOf(swarm).exec({ ...command, oneOff, stdin, signal });
+      return (stdin, signal) => platformOf(swarm).exec({ ...command, oneOff, stdin, signal });
     },
     prepareRelay: (request) => (stdin, signal) =>
-      managerOf(swarm).exec({ ...request, stdin, signal }),
+      platformOf(swarm).exec({ ...request, stdin, signal }),
     async checkLogPattern(pattern, scope) {
       // An older leader would drop the pattern.
       if (scope === "swarm") requireFeature(managerOf(swarm).store.view(), "log-search", "--grep");
@@ -257,6 +258,10 @@ async function* serviceLogs(
     return task ? { ...message, context: { ...context, taskName: taskName(task) } } : message;
   };
   for await (const { messages } of stream) yield* messages.map(named);
+}
+
+function platformOf(swarm: ClusterMembership) {
+  return must(managerOf(swarm).platform, "the platform");
 }
 
 function managerOf(swarm: ClusterMembership) {

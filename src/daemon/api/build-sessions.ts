@@ -39,7 +39,7 @@ export function buildSessions(builder: Builder, deps: Deps): BuildSessions {
         mayStandIn: (one) =>
           request.deploy !== undefined && request.platform !== "" && isTrustedNode(one),
       });
-      if (manager === undefined || node === undefined) {
+      if (manager?.platform === undefined || node === undefined) {
         const build = { request, isQuiet: queryFlag(query, "q") };
         return (socket) => serveBuildSession(build, socket, { builder, clock, signal });
       }
@@ -48,7 +48,7 @@ export function buildSessions(builder: Builder, deps: Deps): BuildSessions {
       const known = [...(deploy?.known ?? [])];
       const build = { nodeId: node.id, query: String(query), user, limitedTo, known };
       const stdin = new PassThrough();
-      const remote = await manager.exec({ build, stdin, signal });
+      const remote = await manager.platform.exec({ build, stdin, signal });
       return async (socket) => {
         socket.once("end", remote.close).pipe(stdin);
         remote.stderr.resume();

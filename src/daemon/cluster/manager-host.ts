@@ -14,6 +14,7 @@ import { nodesThatLostPermissions } from "../../manager/membership/lost-permissi
 import { HealthLoop } from "../../platform/manager/data/backups/health/health-loop.ts";
 import { RepositoryLoop } from "../../platform/manager/data/repository/repository-loop.ts";
 import { catalogHandlers, catalogRoles } from "../../platform/manager/images/catalog-server.ts";
+import { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
 import {
   type ImageSourceDeps,
   sourceHandlers,
@@ -85,13 +86,13 @@ export interface ManagerHostDeps {
 
 /** Runs the manager of this node with its gRPC server, Raft log and snapshots. */
 export class ManagerHost {
-  readonly manager: Manager;
+  readonly manager: Manager<ManagerPlatform>;
   readonly #server: RpcServer;
   readonly #closing: (() => Promise<void>)[];
   readonly #raft: () => RaftNode | undefined;
 
   private constructor(
-    manager: Manager,
+    manager: Manager<ManagerPlatform>,
     server: RpcServer,
     closing: (() => Promise<void>)[],
     raft: () => RaftNode | undefined,
@@ -111,7 +112,7 @@ export class ManagerHost {
   static async start(options: ManagerHostOptions, deps: ManagerHostDeps): Promise<ManagerHost> {
     const { identity, clock, log } = deps;
     const closing: (() => Promise<void>)[] = [];
-    let manager: Manager | undefined;
+    let manager: Manager<ManagerPlatform> | undefined;
     let raft: RaftNode | undefined;
     let images: RestoredImages | undefined;
     const server = new RpcServer({
@@ -135,7 +136,6 @@ export class ManagerHost {
           nodeId: options.state.nodeId,
           raftId: options.state.raftId,
           address: options.state.advertiseAddress,
-          historyFolder: options.historyFolder,
           ...(options.bootstrap === undefined ? {} : { bootstrap: options.bootstrap }),
           ...(options.state.takingOver === undefined ? {} : { takeOver: identity.current() }),
         },
@@ -155,6 +155,13 @@ export class ManagerHost {
             return raft;
           },
         },
+        (core) =>
+          new ManagerPlatform({
+            ...deps,
+            ...core,
+            nodeId: options.state.nodeId,
+            historyFolder: options.historyFolder,
+          }),
       );
       closing.push(closeRevokedStreams(manager, server));
       checkCluster(manager, options.state);
@@ -185,7 +192,7 @@ export class ManagerHost {
 
 // Encrypted logs cannot be opened with the keys of another cluster. This check is for unencrypted logs of old
 // versions.
-function checkCluster(manager: Manager, { clusterId }: MemberState): void {
+function checkCluster(manager: Manager<ManagerPlatform>, { clusterId }: MemberState): void {
   const found = manager.store.view().cluster()?.id ?? clusterId;
   if (found === clusterId) return;
   throw new ClusterError(
@@ -239,7 +246,7 @@ async function startRaft(
 }
 
 function startRepositoryLoop(
-  manager: Manager,
+  manager: Manager<ManagerPlatform>,
   { state, resticFolder }: ManagerHostOptions,
   deps: ManagerHostDeps,
 ): () => Promise<void> {
@@ -257,7 +264,7 @@ function startRepositoryLoop(
 }
 
 function startSavedImages(
-  manager: Manager,
+  manager: Manager<ManagerPlatform>,
   { resticFolder }: ManagerHostOptions,
   deps: ManagerHostDeps & { closing: (() => Promise<void>)[] },
 ): RestoredImages {
@@ -274,7 +281,10 @@ function startSavedImages(
 
 function serveImages(
   server: RpcServer,
-  started: () => { manager: Manager | undefined; images: RestoredImages | undefined },
+  started: () => {
+    manager: Manager<ManagerPlatform> | undefined;
+    images: RestoredImages | undefined;
+  },
   { state }: ManagerHostOptions,
   { clock, imageSource }: ManagerHostDeps,
 ): void {

@@ -4,6 +4,7 @@ import { CertificateRenewer } from "../../ca/node/renewer.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import type { Manager } from "../../manager/manager.ts";
+import type { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
 import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
@@ -151,7 +152,7 @@ export class NodeRunner {
   }
 
   /** Undefined on a worker. */
-  manager(): Manager | undefined {
+  manager(): Manager<ManagerPlatform> | undefined {
     return this.#role.host?.manager;
   }
 

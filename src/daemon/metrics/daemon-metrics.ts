@@ -1,9 +1,8 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type { Clock } from "../../base/clock.ts";
 import type { Meter } from "../../base/meter.ts";
-import type { Problem } from "../../gen/skep/Problem.ts";
 import { taskStates } from "../../model/task-state.ts";
-import type { ClusterMetrics } from "../../platform/manager/monitoring/metrics/cluster-metrics.ts";
+import type { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { clusterSeries } from "./cluster-series.ts";
@@ -11,10 +10,9 @@ import { withUntypedTotals } from "./exposition.ts";
 
 /** What the metrics show of a manager. */
 export interface MetricsManager {
+  readonly platform: Pick<ManagerPlatform, "metrics" | "problems"> | undefined;
   readonly store: { view(): StoreView };
   isLeader(): boolean;
-  problems(): Promise<readonly Problem[]>;
-  metrics(): ClusterMetrics | undefined;
 }
 
 /** Where the metrics are read from at each request. */
@@ -109,7 +107,7 @@ export class DaemonMetrics implements Meter {
   async *page(): AsyncGenerator<string, undefined> {
     yield withUntypedTotals(await this.#registry.metrics());
     const manager = this.#sources.manager();
-    const metrics = manager?.metrics();
+    const metrics = manager?.platform?.metrics();
     if (manager && metrics) yield* clusterSeries(metrics, manager.store, this.#sources.clock);
   }
 
@@ -205,7 +203,7 @@ export class DaemonMetrics implements Meter {
       labelNames: ["kind", "object", "name", "stack"],
       registers: [this.#registry],
       async collect() {
-        const problems = (await manager()?.problems()) ?? [];
+        const problems = (await manager()?.platform?.problems()) ?? [];
         this.reset();
         for (const { kind, object, name, stack } of problems)
           this.inc({ kind, object, name, stack });

@@ -1,4 +1,5 @@
 import type { Manager } from "../../manager/manager.ts";
+import type { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
 import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import type { Worker } from "../../worker/worker.ts";
 import type { MemberState } from "./member-file.ts";
@@ -11,7 +12,7 @@ export interface SwarmMember {
   /** Whether it waits for the leader to take it into the Raft group. */
   readonly isNewManager?: boolean;
   /** Undefined on a worker. */
-  manager(): Manager | undefined;
+  manager(): Manager<ManagerPlatform> | undefined;
   /** Undefined until the worker has started. */
   worker(): Worker | undefined;
   /** Undefined on a worker. */

@@ -1,5 +1,10 @@
+import type { Config } from "../../gen/skep/Config.ts";
+import type { ConfigSpec } from "../../gen/skep/ConfigSpec.ts";
+import type { SecretSpec } from "../../gen/skep/SecretSpec.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import type { ObjectOf } from "../../store/objects.ts";
+import type { StoreView } from "../../store/store-view.ts";
 
 /** Secrets and configs are both files for containers, with the same rules. */
 export const fileTables = ["secret", "config"] as const;
@@ -39,4 +44,17 @@ export function withFileIds(
     }));
   }
   return { ...spec, task: { ...task, container } };
+}
+
+export type FileSpec = SecretSpec | ConfigSpec;
+export type FileObject = ObjectOf[FileTable];
+
+export function fileName({ spec }: Pick<Config, "spec">): string {
+  return spec?.annotations?.name ?? "";
+}
+
+/** The current and all earlier versions of a name. This is a full scan, for user commands. */
+export function versionsOf(view: StoreView, table: FileTable, name: string): FileObject[] {
+  const key = name.toLowerCase();
+  return [...view.all(table)].filter((one) => fileName(one).toLowerCase() === key);
 }

@@ -4,6 +4,7 @@ import { newJoinToken } from "../../ca/join-token.ts";
 import { newUnlockKey } from "../../ca/unlock-key.ts";
 import { readCertificate } from "../../ca/x509/certificate.ts";
 import { issuerInfo, signingRootOf } from "../../ca/x509/trust.ts";
+import type { Acme } from "../../gen/skep/Acme.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { NodeTlsInfo } from "../../gen/skep/NodeTlsInfo.ts";
 import type { UpdateClusterRequest } from "../../gen/skep/UpdateClusterRequest.ts";
@@ -11,7 +12,6 @@ import { requireOfNodes } from "../../model/features/availability.ts";
 import { withKeptSettings } from "../../model/kept-settings.ts";
 import { encryptsAll, sendersOf } from "../../model/networks/network-settings.ts";
 import { validateClusterSpec } from "../../model/validate/cluster.ts";
-import { withoutAcmeKeys } from "../../platform/manager/certificates/acme/setting.ts";
 import { updateRoot } from "../ca/ca-update.ts";
 import { checkVersion, required } from "../common/resolve.ts";
 import { switchSwarm } from "../encryption/switch-encryption.ts";
@@ -130,4 +130,10 @@ function unlockKeyOf(
   if (spec?.encryption?.autoLockManagers !== true) return "";
   if (cluster.unlockKey !== "" && !rotate) return cluster.unlockKey;
   return newUnlockKey(random);
+}
+
+/** The ACME setting as callers may see it. */
+export function withoutAcmeKeys(acme: Acme): Acme {
+  const { binding } = acme;
+  return { ...acme, accountKey: "", ...(binding && { binding: { ...binding, key: "" } }) };
 }

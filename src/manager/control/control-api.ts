@@ -2,13 +2,7 @@ import type { Clock } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import type { ControlClient } from "../../gen/skep/Control.ts";
-import type { ListProblemsResponse } from "../../gen/skep/ListProblemsResponse.ts";
 import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
-import { listProblems } from "../../platform/manager/health/problems/find-problems.ts";
-import { noLeaderProblem } from "../../platform/manager/health/problems/node-problems.ts";
-import type { FrameTables } from "../../platform/manager/monitoring/history/curves/pieces.ts";
-import { queryCurves } from "../../platform/manager/monitoring/history/curves/query-curves.ts";
-import { listHidden } from "../../platform/manager/stacks/variables/hidden.ts";
 import type { UnaryApi } from "../../rpc/api.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { createLeaderApi } from "../../rpc/leader-forward.ts";
@@ -40,8 +34,6 @@ export interface ControlApiDeps {
   readonly leaderAddress: () => string | undefined;
   readonly leaderlessMs?: () => number;
   readonly store: WatchedStore;
-  /** With this record, curves are read on this manager, which needs no leader. */
-  readonly curves?: FrameTables;
   readonly channels: Pick<ChannelPool, "unary">;
   readonly clock: Clock;
   readonly random: Random;
@@ -82,28 +74,9 @@ export function createControlApi(deps: ControlApiDeps): ControlApi {
   const unary = Object.fromEntries(methods) as UnaryApi<ControlClient>;
   return {
     ...unary,
-    getCurves: (request) =>
-      deps.curves ? queryCurves(deps.curves, request) : unary.getCurves(request),
     listConfigs: (request) =>
       deps.local() === undefined ? listConfigsInParts(unary, request) : unary.listConfigs(request),
-    listProblems: (request) => unary.listProblems(request).catch(listOwnProblems(deps)),
-    // Readers can look at this node's containers also while there is no leader, or an old one.
-    listHiddenValues: async (request) => {
-      const own = () => listHidden(deps.store.view());
-      return hasLeader() ? await unary.listHiddenValues(request).catch(own) : own();
-    },
     watch: (signal) => watchStore(deps.store, clock, signal),
-  };
-}
-
-/** The list matters most when no leader answers. For a leader that is too old for it, this manager's state does. */
-function listOwnProblems({ store, clock }: ControlApiDeps) {
-  return async (error: unknown): Promise<ListProblemsResponse> => {
-    if (isClusterError(error, "UNIMPLEMENTED")) {
-      return { problems: await listProblems(store.view(), clock) };
-    }
-    if (!isClusterError(error, "NOT_LEADER", "UNAVAILABLE", "DEADLINE_EXCEEDED")) throw error;
-    return { problems: [noLeaderProblem(store.view())] };
   };
 }
 

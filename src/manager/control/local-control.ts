@@ -1,20 +1,5 @@
 import { must } from "../../base/assert.ts";
-import { addressMethods } from "../../platform/manager/control/addresses.ts";
-import { adoptionMethods } from "../../platform/manager/control/adoption.ts";
-import { certificateMethods } from "../../platform/manager/control/certificates.ts";
-import { diskMethods } from "../../platform/manager/control/disks.ts";
-import { dryRunMethods } from "../../platform/manager/control/dry-run-control.ts";
-import { expiryMethods } from "../../platform/manager/control/expiries.ts";
-import { forecastMethods } from "../../platform/manager/control/forecast.ts";
-import { metricsMethods } from "../../platform/manager/control/metrics.ts";
-import { problemMethods } from "../../platform/manager/control/problems.ts";
-import { releaseMethods } from "../../platform/manager/control/releases.ts";
-import { repositoryMethods } from "../../platform/manager/control/repository.ts";
-import { routeMethods } from "../../platform/manager/control/routes.ts";
-import { withServiceNotes } from "../../platform/manager/control/service-notes.ts";
-import { userMethods } from "../../platform/manager/control/users.ts";
-import { variableMethods } from "../../platform/manager/control/variables.ts";
-import { volumeMethods } from "../../platform/manager/control/volumes.ts";
+import { ClusterError } from "../../base/errors.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
 import { clusterMethods } from "./clusters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
@@ -27,35 +12,29 @@ import { serviceMethods } from "./services.ts";
 import { stopServiceMethods } from "./stop-service.ts";
 import { taskMethods } from "./tasks.ts";
 
-/** Creates the control methods on this manager's store. Only the leader's results are current. */
-export function createControl(deps: ControlDeps): ControlMethods {
+/** The control methods for the objects of a swarm. Only the leader's results are current. */
+export function coreMethods(deps: ControlDeps) {
   return {
+    ...serviceMethods(deps),
     ...nodeMethods(deps),
-    ...withServiceNotes(serviceMethods(deps), deps),
     ...pauseUpdateMethods(deps),
     ...stopServiceMethods(deps),
     ...taskMethods(deps),
     ...networkMethods(deps),
     ...networkCheckMethods(deps),
-    ...diskMethods(deps),
-    ...expiryMethods(deps),
-    ...forecastMethods(deps),
-    ...adoptionMethods(deps),
-    ...routeMethods(deps),
     ...secretMethods(deps),
     ...configMethods(deps),
-    ...variableMethods(deps),
-    ...addressMethods(deps),
-    ...userMethods(deps),
-    ...certificateMethods(deps),
     ...clusterMethods(deps),
-    ...repositoryMethods(deps),
-    ...volumeMethods(deps),
-    ...dryRunMethods(deps),
-    ...releaseMethods(deps),
-    ...problemMethods(deps),
-    ...metricsMethods(deps),
   };
+}
+
+/** Adds the missing methods, which throw UNIMPLEMENTED. */
+export function refusingOthers(methods: Partial<ControlMethods>): ControlMethods {
+  const refusals = Object.keys(serviceDefinition("Control")).map((name) => [
+    name.charAt(0).toLowerCase() + name.slice(1),
+    () => Promise.reject(new ClusterError("UNIMPLEMENTED", `this manager has no method ${name}`)),
+  ]);
+  return { ...Object.fromEntries(refusals), ...methods };
 }
 
 /**

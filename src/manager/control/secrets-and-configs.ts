@@ -7,24 +7,21 @@ import type { Secret } from "../../gen/skep/Secret.ts";
 import type { UpdateConfigRequest } from "../../gen/skep/UpdateConfigRequest.ts";
 import type { UpdateSecretRequest } from "../../gen/skep/UpdateSecretRequest.ts";
 import { isFeatureAvailable } from "../../model/features/availability.ts";
+import { toTimestamp } from "../../model/time.ts";
 import { validateConfigSpec } from "../../model/validate/config.ts";
 import { validateSecretSpec } from "../../model/validate/secret.ts";
-import { checkOwnCertificate } from "../../platform/manager/certificates/own-certificates.ts";
-import { checkNotServed } from "../../platform/manager/certificates/secret-in-use.ts";
-import { checkNotForRepository } from "../../platform/manager/data/repository/spec.ts";
-import { noteByHand } from "../../platform/manager/releases/by-hand.ts";
-import { servicesRouting } from "../../platform/manager/stacks/file-versions/route-files.ts";
-import {
-  type FileObject,
-  fileName,
-  supersede,
-  versionsOf,
-} from "../../platform/manager/stacks/file-versions/versions.ts";
 import type { InputOf, ObjectOf } from "../../store/objects.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
-import { type FileTable, usesFile } from "../common/file-references.ts";
+import {
+  type FileObject,
+  type FileTable,
+  fileName,
+  usesFile,
+  versionsOf,
+} from "../common/file-references.ts";
 import { checkVersion, nameConflict, required, resolve } from "../common/resolve.ts";
 import { servicesThatNeed, type User } from "../orchestrator/needed-objects.ts";
+import type { WriteContext } from "./admission.ts";
 import { changeFile } from "./change-file.ts";
 import { withDataUpTo } from "./config-lists.ts";
 import { matchesAnnotated } from "./filters.ts";
@@ -77,7 +74,12 @@ export function configMethods(deps: ControlDeps): ConfigMethods {
  * Removes a secret or config with its earlier versions, or one of those. Throws if it is in use. Tools such as OpenTofu
  * remove one as soon as no spec names it, so what an unfinished update needs stays as an earlier version.
  */
-export function removeFile(tx: Transaction, table: FileTable, ref: string, nowMs: number): void {
+export function removeFile(
+  tx: Transaction,
+  table: FileTable,
+  ref: string,
+  { admissions, nowMs }: WriteContext,
+): void {
   const object: FileObject = resolve(tx, table, ref);
   const name = fileName(object);
   const versions = object.superseded ? [object] : versionsOf(tx, table, name);
@@ -88,14 +90,11 @@ export function removeFile(tx: Transaction, table: FileTable, ref: string, nowMs
   );
   const maySetAside = !object.superseded && isFeatureAvailable(tx, "file-versions");
   checkUnused(table, name, maySetAside ? users.filter(({ note }) => note === "") : users);
-  if (!object.superseded) checkUnused(table, name, servicesRouting(tx, { kind: table, name }));
-  if (table === "secret" && !object.superseded) {
-    checkNotForRepository(tx, name);
-    checkNotServed(tx, name, nowMs);
-  }
+  if (!object.superseded)
+    for (const one of admissions) one.checkFileRemoval?.(tx, table, name, nowMs);
   for (const version of versions) {
     if (usersOf(tx, table, [version.id]).length === 0) tx.remove(table, version.id);
-    else if (!version.superseded) supersede(tx, table, version, nowMs);
+    else if (!version.superseded) tx.update(table, { ...version, superseded: toTimestamp(nowMs) });
   }
 }
 
@@ -115,7 +114,7 @@ interface FileOperations<T extends FileTable> {
 function fileOperations<T extends FileTable>(
   table: T,
   validateSpec: (spec: SpecOf<T>) => void,
-  { store, readBarrier, random, clock }: ControlDeps,
+  { store, readBarrier, random, clock, admissions = [] }: ControlDeps,
 ): FileOperations<T> {
   const stored = (id: string): ObjectOf[T] | null => store.view().get(table, id) ?? null;
   return {
@@ -133,7 +132,8 @@ function fileOperations<T extends FileTable>(
     async create(requested) {
       const spec = required(requested, `the ${table}'s spec`);
       validateSpec(spec);
-      if (table === "secret") checkOwnCertificate(spec, undefined, clock.now());
+      if (table === "secret")
+        for (const one of admissions) one.checkSecret?.(spec, undefined, clock.now());
       const id = newId(random);
       await store.update((tx) => {
         const name = spec.annotations?.name ?? "";
@@ -148,14 +148,13 @@ function fileOperations<T extends FileTable>(
       const { id, ...outcome } = await store.update((tx) => {
         const object: FileObject = resolve(tx, table, ref);
         checkVersion(object, version);
-        const result = changeFile(tx, { table, stored: object, wanted, change }, context);
-        if (result.content?.isChanged) noteByHand(tx, table, object.spec, byHand, context.nowMs);
-        return result;
+        const update = { table, stored: object, wanted, byHand, ...context };
+        return changeFile(tx, update, change, admissions);
       });
       return { object: stored(id), ...outcome };
     },
     async remove(ref) {
-      await store.update((tx) => removeFile(tx, table, ref, clock.now()));
+      await store.update((tx) => removeFile(tx, table, ref, { admissions, nowMs: clock.now() }));
       return {};
     },
   };
@@ -176,7 +175,7 @@ function usersOf(view: StoreView, table: FileTable, ids: readonly string[]): Use
 }
 
 /** Throws INVALID_ARGUMENT when a service uses the object. */
-function checkUnused(table: FileTable, name: string, services: readonly User[]): void {
+export function checkUnused(table: FileTable, name: string, services: readonly User[]): void {
   const users = services.map(
     ({ service, note }) => `${service.spec?.annotations?.name ?? service.id}${note}`,
   );

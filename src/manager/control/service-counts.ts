@@ -1,18 +1,15 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceCounts } from "../../gen/skep/ServiceCounts.ts";
-import type { ServiceStanding } from "../../gen/skep/ServiceStanding.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { desiredReplicas, isGlobal, isGlobalJob, isJob } from "../../model/service-mode.ts";
 import { isUpOn, shownTask } from "../../model/unreachable.ts";
-import { judgeService } from "../../platform/manager/standing/judge-service.ts";
-import { faultText } from "../../platform/manager/standing/texts.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
 /**
  * Counts the desired and running tasks of a service, and the completed tasks of a job's current run. Tasks on nodes
  * that are down count as running only while they serve.
  */
-export function countTasks(view: StoreView, service: Service, nowMs: number): ServiceCounts {
+export function countTasks(view: StoreView, service: Service): ServiceCounts {
   const tasks = view.tasksOfService(service.id).filter((task) => isOfThisRun(service, task));
   const running = tasks.filter((task) => isUpOn(view.get("node", task.nodeId), task));
   const completed = tasks.filter((task) => task.status?.state === "COMPLETE");
@@ -24,23 +21,7 @@ export function countTasks(view: StoreView, service: Service, nowMs: number): Se
     ),
     runningTasks: running.length,
     completedTasks: isJob(service) ? completed.length : 0,
-    standing: shownStanding(view, service, nowMs),
-  };
-}
-
-function shownStanding(view: StoreView, service: Service, nowMs: number): ServiceStanding {
-  const standing = judgeService(view, service, nowMs);
-  const { state, serves, wanted, ready, completed, hasStarted } = standing;
-  return {
-    state,
-    serves,
-    wanted,
-    ready,
-    completed,
-    hasStarted,
-    isOnSchedule: ready < wanted && nowMs < standing.quietSinceMs,
-    problem: faultText(service, standing),
-    givenUpTaskId: standing.givenUp?.id ?? "",
+    standing: null,
   };
 }
 

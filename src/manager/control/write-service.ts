@@ -10,26 +10,19 @@ import { onRequest, updateState } from "../../model/reasons.ts";
 import { accessLogWarnings } from "../../model/routes/service-routes.ts";
 import { desiredReplicas, isJob, serviceModeOf } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
-import { takeOverAlone } from "../../platform/manager/data/handover/take-over.ts";
-import {
-  inheritedState,
-  rememberRemoval,
-} from "../../platform/manager/data/kept/removed-services.ts";
-import {
-  appliedVolumesOf,
-  checkChangedDrivers,
-} from "../../platform/manager/data/volumes/changed-drivers.ts";
-import { volumeWarnings } from "../../platform/manager/data/volumes/spec-warnings.ts";
-import type { TagContext } from "../../platform/manager/images/tag-claims.ts";
-import { tagWarnings } from "../../platform/manager/images/tag-warnings.ts";
-import { unmountedVolumeWarnings } from "../../platform/manager/images/unmounted-volumes.ts";
-import { admitSpec } from "../../platform/manager/monitoring/autoscaler/admit-spec.ts";
-import { checkRouteClaims } from "../../platform/manager/routes/claims.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
-import { admitService } from "../features/admit.ts";
+import { requireServiceFeatures } from "../features/admit.ts";
+import type {
+  AdjustedSpec,
+  Admission,
+  Before,
+  Recorded,
+  WriteContext,
+  WrittenService,
+} from "./admission.ts";
 import { limitWarnings } from "./limit-warnings.ts";
 import { logWarnings } from "./log-warnings.ts";
-import { boundPortWarnings, checkPublishedPorts, hostModeWarnings } from "./published-ports.ts";
+import { checkPublishedPorts } from "./published-ports.ts";
 import { withFreedName } from "./removed-name.ts";
 import { checkFileNames, resolveReferences } from "./service-references.ts";
 
@@ -40,83 +33,87 @@ export function writeNewService(
   tx: Transaction,
   id: string,
   wanted: ServiceSpec,
-  nowMs: number,
+  context: WriteContext,
   origin: Pick<Service, "isReleased"> = {},
 ): string[] {
-  const { spec: resolved, warnings } = admitSpec(tx, resolveReferences(tx, wanted));
-  checkName(tx, resolved);
-  checkFileNames(tx, resolved);
-  admitService(tx, resolved);
-  checkPublishedPorts(tx, resolved, id);
-  checkRouteClaims(tx, resolved, id);
-  checkChangedDrivers(tx, { id, spec: resolved }, null);
-  const jobStatus = jobStatusOf(resolved, undefined, nowMs);
-  const taken = takeOverAlone(tx, { id, spec: resolved });
-  const ofVolumes = volumeWarnings(tx, { id, spec: resolved, ...origin }, null);
-  const applied = appliedVolumesOf(resolved, undefined);
-  tx.create("service", {
-    id,
-    spec: resolved,
-    specVersion: null,
-    jobStatus,
-    ...applied,
-    ...taken,
-    ...origin,
-    ...inheritedState(tx, resolved.annotations?.name ?? ""),
-  });
-  return [
-    ...warnings,
-    ...ofVolumes,
-    ...limitWarnings(tx, resolved),
-    ...logWarnings(resolved),
-    ...trafficWarnings(resolved),
-  ];
+  const { spec, warnings } = adjusted(tx, resolveReferences(tx, wanted), context);
+  checkName(tx, spec);
+  checkSpec(tx, id, spec, {}, context);
+  const jobStatus = jobStatusOf(spec, undefined, context.nowMs);
+  const { warnings: more, ...records } = recorded(tx, { id, spec, ...origin }, {}, context);
+  tx.create("service", { id, spec, specVersion: null, jobStatus, ...origin, ...records });
+  return [...warnings, ...more, ...specWarnings(tx, spec)];
 }
 
 /** Without a spec, the service is rolled back. */
 export function writeUpdate(
   tx: Transaction,
-  service: Service,
+  stored: Service,
   { spec, registryAuthFrom }: Pick<UpdateServiceRequest, "spec" | "registryAuthFrom">,
-  nowMs: number,
+  context: WriteContext,
 ): string[] {
   const { updated, warnings } =
     spec === null
-      ? { updated: rolledBack(tx, service, nowMs), warnings: [] }
-      : changed(tx, service, spec, registryAuthFrom, nowMs);
-  const taken = takeOverAlone(tx, updated, service, spec === null);
-  const ofVolumes = volumeWarnings(tx, updated, service.spec);
-  tx.update("service", { ...updated, ...taken, ...appliedVolumesOf(updated.spec, service) });
-  const ofLimits = limitWarnings(tx, updated.spec);
-  return [
-    ...warnings,
-    ...ofVolumes,
-    ...ofLimits,
-    ...logWarnings(updated.spec),
-    ...trafficWarnings(updated.spec),
-  ];
+      ? { updated: rolledBack(tx, stored, context), warnings: [] }
+      : changed(tx, stored, spec, registryAuthFrom, context);
+  const before = { stored, isRollback: spec === null };
+  const { warnings: more, ...records } = recorded(tx, updated, before, context);
+  tx.update("service", { ...updated, ...records });
+  return [...warnings, ...more, ...specWarnings(tx, updated.spec)];
 }
 
 /** The orchestrator removes the tasks and then the service. The name can be used again immediately. */
-export function writeRemoval(tx: Transaction, service: Service): void {
-  rememberRemoval(tx, service);
+export function writeRemoval(
+  tx: Transaction,
+  service: Service,
+  admissions: readonly Admission[],
+): void {
+  for (const one of admissions) one.recordRemoval?.(tx, service);
   tx.update("service", { ...service, pendingDelete: true, spec: withFreedName(service) });
 }
 
-/** The warnings that depend on what the nodes have, for a service that has just been written. */
-export function imageAndPortWarnings(
-  context: TagContext & { readonly view: StoreView },
-  service: Service | null,
-): string[] {
-  const image = service?.spec?.task?.container?.image ?? "";
-  const isNew = image !== service?.previousSpec?.task?.container?.image;
-  const imageWarnings = [
-    ...(isNew ? tagWarnings(context, image) : []),
-    ...(service === null ? [] : unmountedVolumeWarnings(context, service)),
-  ];
-  const spec = service?.spec ?? null;
-  const portWarnings = [...boundPortWarnings(context.view, spec), ...hostModeWarnings(spec)];
-  return [...imageWarnings, ...portWarnings];
+function adjusted(
+  view: StoreView,
+  spec: ServiceSpec,
+  { admissions }: WriteContext,
+  stored?: Service,
+): AdjustedSpec {
+  return admissions.reduce<AdjustedSpec>(
+    (sum, one) => {
+      const next = one.adjust?.(view, sum.spec, stored);
+      return next ? { spec: next.spec, warnings: [...sum.warnings, ...next.warnings] } : sum;
+    },
+    { spec, warnings: [] },
+  );
+}
+
+function checkSpec(
+  view: StoreView,
+  id: string,
+  spec: ServiceSpec,
+  before: Before,
+  { admissions }: WriteContext,
+): void {
+  if (!before.isRollback) {
+    checkFileNames(view, spec, before.stored?.spec);
+    requireServiceFeatures(view, spec, before.stored?.spec);
+  }
+  checkPublishedPorts(view, spec, id);
+  for (const one of admissions) one.check?.(view, id, spec, before);
+}
+
+function recorded(
+  tx: Transaction,
+  service: WrittenService,
+  before: Before,
+  { admissions }: WriteContext,
+): Recorded & { warnings: string[] } {
+  const all = admissions.flatMap((one) => one.record?.(tx, service, before) ?? []);
+  return Object.assign({}, ...all, { warnings: all.flatMap(({ warnings = [] }) => warnings) });
+}
+
+function specWarnings(view: StoreView, spec: ServiceSpec | null): string[] {
+  return [...limitWarnings(view, spec), ...logWarnings(spec), ...trafficWarnings(spec)];
 }
 
 function checkName(tx: Transaction, spec: ServiceSpec): void {
@@ -133,7 +130,7 @@ function changed(
   service: Service,
   wanted: ServiceSpec,
   registryAuthFrom: string,
-  nowMs: number,
+  context: WriteContext,
 ): { readonly updated: Service; readonly warnings: string[] } {
   if (wanted.annotations?.name !== service.spec?.annotations?.name) {
     throw new ClusterError("UNIMPLEMENTED", "renaming services is not supported");
@@ -142,13 +139,9 @@ function changed(
     throw new ClusterError("UNIMPLEMENTED", "service mode change is not allowed");
   }
   const resolved = resolveReferences(tx, wanted);
-  checkFileNames(tx, resolved, service.spec);
-  admitService(tx, resolved, service.spec);
-  checkPublishedPorts(tx, resolved, service.id);
-  checkRouteClaims(tx, resolved, service.id);
-  checkChangedDrivers(tx, { id: service.id, spec: resolved }, service.spec);
+  checkSpec(tx, service.id, resolved, { stored: service }, context);
   const complete = withRegistryAuth(service, resolved, registryAuthFrom);
-  const { spec, warnings } = admitSpec(tx, complete, service);
+  const { spec, warnings } = adjusted(tx, complete, context, service);
   const updated = {
     ...service,
     spec,
@@ -156,13 +149,13 @@ function changed(
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
     updateStatus: null,
-    jobStatus: jobStatusOf(resolved, service, nowMs),
+    jobStatus: jobStatusOf(resolved, service, context.nowMs),
   };
   return { updated, warnings };
 }
 
 /** Swaps the current and the previous spec, so that a second rollback undoes the first. */
-function rolledBack(tx: Transaction, service: Service, nowMs: number): Service {
+function rolledBack(tx: Transaction, service: Service, context: WriteContext): Service {
   const name = service.spec?.annotations?.name ?? service.id;
   if (service.previousSpec === null) {
     throw new ClusterError(
@@ -171,8 +164,7 @@ function rolledBack(tx: Transaction, service: Service, nowMs: number): Service {
     );
   }
   checkReferences(tx, name, service.previousSpec);
-  checkPublishedPorts(tx, service.previousSpec, service.id);
-  checkRouteClaims(tx, service.previousSpec, service.id);
+  checkSpec(tx, service.id, service.previousSpec, { stored: service, isRollback: true }, context);
   return {
     ...service,
     spec: withAutoscaledReplicas(service.previousSpec, desiredReplicas(service)),
@@ -181,10 +173,10 @@ function rolledBack(tx: Transaction, service: Service, nowMs: number): Service {
     previousSpecVersion: service.specVersion,
     updateStatus: {
       ...updateState("ROLLBACK_STARTED", onRequest),
-      startedAt: toTimestamp(nowMs),
+      startedAt: toTimestamp(context.nowMs),
       completedAt: null,
     },
-    jobStatus: jobStatusOf(service.previousSpec, service, nowMs),
+    jobStatus: jobStatusOf(service.previousSpec, service, context.nowMs),
   };
 }
 

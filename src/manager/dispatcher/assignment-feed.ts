@@ -8,6 +8,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { Acknowledgements, type Awaited } from "./acknowledgements.ts";
+import type { AssignmentPart } from "./assignment-index.ts";
 import { AssignmentIndex, type DirtyItem } from "./assignment-index.ts";
 import { isOnlyProgress } from "./assignment-items.ts";
 import { FeedPace } from "./feed-pace.ts";
@@ -58,9 +59,9 @@ export class AssignmentFeed {
     this.#proxyHolds = new ProxyHolds(deps.clock, onRelease);
   }
 
-  async start(): Promise<void> {
+  async start(parts: readonly AssignmentPart[] = []): Promise<void> {
     const view = this.#store.view();
-    this.#index.reset(view);
+    this.#index.reset(view, parts);
     this.#proxyHolds.managerReturned();
     // The previous leader may have held these tasks, and not every node may have received the changes yet.
     this.#hold([...view.all("task")].filter((task) => isStopping(task) && !task.forwarding));

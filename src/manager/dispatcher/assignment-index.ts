@@ -1,14 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
+import type { Assignment } from "../../gen/skep/Assignment.ts";
 import type { EndpointAssignment } from "../../gen/skep/EndpointAssignment.ts";
 import type { Node } from "../../gen/skep/Node.ts";
-import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceAssignment } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { canaryPercentOf } from "../../model/canary.ts";
 import { probeMtuOf } from "../../model/networks/probe-mtu.ts";
-import { reorderedVolumes } from "../../platform/manager/data/volumes/orders.ts";
-import { routeAssignment, routesConcerned } from "../../platform/manager/routes/route-extras.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { rekeyedNetworks, TunnelAssignments } from "../encryption/tunnel-assignments.ts";
@@ -23,8 +20,8 @@ import {
 import { Trials } from "./trials.ts";
 import { networkSenders, taskSources } from "./vxlan-senders.ts";
 
-/** Whom an assignment concerns: the nodes of a network, one node, those that run the proxy, or all nodes. */
-export type Scope = `network/${string}` | `node/${string}` | "proxy" | "all";
+/** Whom an assignment concerns: the nodes of a network, one node, those that an `AssignmentPart` includes, or all nodes. */
+export type Scope = `network/${string}` | `node/${string}` | `part/${string}` | "all";
 
 /** An assignment that may have changed for the nodes of a scope. */
 export interface DirtyItem {
@@ -37,8 +34,18 @@ interface IndexedService {
   readonly scopes: ReadonlySet<Scope>;
 }
 
-/** Whether a node runs the proxy is decided anew with each of its messages, so this key also makes it start or stop. */
-export const proxyKey: ItemKey = "proxy/proxy";
+/** Further kinds of assignments. */
+export interface AssignmentPart {
+  readonly scope: `part/${string}`;
+  reset?(view: StoreView): void;
+  /** Asked for each message of a node. If the answer changes, all keys are sent or withdrawn. */
+  includes(view: StoreView, nodeId: string): boolean;
+  keys(view: StoreView): ItemKey[];
+  /** Returns the assignments that may have changed. `view` includes the event. */
+  apply(event: StoreEvent, view: StoreView): DirtyItem[];
+  /** Undefined for the keys of other parts too. */
+  itemOf(key: ItemKey, nodeId: string, view: StoreView): Assignment | undefined;
+}
 
 const noKeys: ReadonlySet<ItemKey> = new Set();
 
@@ -47,28 +54,28 @@ const noKeys: ReadonlySet<ItemKey> = new Set();
  * size of the change and not on the size of the cluster.
  */
 export class AssignmentIndex {
+  parts: readonly AssignmentPart[] = [];
   readonly tunnels = new TunnelAssignments();
   readonly trials = new Trials();
   readonly #endpoints = new Map<string, EndpointAssignment>();
   readonly #services = new Map<string, IndexedService>();
-  readonly #routes = new Map<string, RouteAssignment>();
   readonly #keysOfScope = new Map<Scope, Set<ItemKey>>();
   readonly #ingressNetworks = new Set<string>();
 
   /** Rebuilds the index from the current state. */
-  reset(view: StoreView): void {
+  reset(view: StoreView, parts: readonly AssignmentPart[] = []): void {
+    this.parts = parts;
+    for (const part of parts) part.reset?.(view);
     this.trials.clear();
     this.#endpoints.clear();
     this.#services.clear();
-    this.#routes.clear();
     this.#keysOfScope.clear();
     this.#ingressNetworks.clear();
     const dirty: DirtyItem[] = [];
     for (const network of view.all("network")) {
       if (network.spec?.ingress === true) this.#ingressNetworks.add(network.id);
     }
-    for (const service of view.all("service")) this.#putService(service, view, dirty);
-    for (const { id } of view.all("certificate")) this.#link("proxy", `certificate/${id}`, dirty);
+    for (const service of view.all("service")) this.#putService(service, dirty);
     for (const node of view.all("node")) this.#swap([], endpointsOfNode(node), dirty);
     for (const task of view.all("task")) {
       this.trials.change(undefined, task);
@@ -84,16 +91,11 @@ export class AssignmentIndex {
     return this.#services.get(id);
   }
 
-  /** The routes of each service that has any. */
-  get routes(): ReadonlyMap<string, RouteAssignment> {
-    return this.#routes;
-  }
-
   get ingressNetworks(): ReadonlySet<string> {
     return this.#ingressNetworks;
   }
 
-  /** The endpoints, services, routes and certificates that nodes of this scope must know. */
+  /** The endpoints and services that nodes of this scope must know. */
   keysOf(scope: Scope): ReadonlySet<ItemKey> {
     return this.#keysOfScope.get(scope) ?? noKeys;
   }
@@ -105,7 +107,6 @@ export class AssignmentIndex {
       case "task": {
         const { kind, object, previous } = event;
         this.trials.change(previous ?? object, kind === "remove" ? undefined : object);
-        this.#reweigh(object, view, dirty);
         const idsBefore = (previous?.networks ?? []).map(
           ({ networkId }) => `${networkId}/${object.id}`,
         );
@@ -118,7 +119,7 @@ export class AssignmentIndex {
         break;
       case "service":
         this.#removeService(event.object.id, dirty);
-        if (event.kind !== "remove") this.#putService(event.object, view, dirty);
+        if (event.kind !== "remove") this.#putService(event.object, dirty);
         break;
       case "network": {
         const isIngress = event.kind !== "remove" && event.object.spec?.ingress === true;
@@ -131,27 +132,19 @@ export class AssignmentIndex {
       case "config":
         dirty.push({ scope: "all", key: `${event.table}/${event.object.id}` });
         break;
-      case "certificate":
-        if (event.kind === "remove") this.#unlink("proxy", `certificate/${event.object.id}`, dirty);
-        else this.#link("proxy", `certificate/${event.object.id}`, dirty);
-        break;
       case "cluster":
-        if (this.#routes.size > 0) dirty.push({ scope: "all", key: proxyKey });
         if (isDeepStrictEqual(networkSenders(event.object), networkSenders(event.previous))) break;
         for (const { id } of view.all("network"))
           dirty.push({ scope: "all", key: `network/${id}` });
         break;
-      case "volume":
+      default:
         break;
     }
-    for (const id of routesConcerned(event, this.#routes)) this.#reroute(id, view, dirty);
-    for (const id of reorderedVolumes(event, view))
-      dirty.push({ scope: "all", key: `volume/${id}` });
     for (const id of rekeyedNetworks(event, view)) {
       const scope = `network/${id}` as const;
       for (const key of [scope, ...this.keysOf(scope)]) dirty.push({ scope, key });
     }
-    return dirty;
+    return dirty.concat(...this.parts.map((part) => part.apply(event, view)));
   }
 
   #applyNode(
@@ -173,7 +166,6 @@ export class AssignmentIndex {
         this.#swap([], this.#endpointsOf(task, node), dirty);
       }
     }
-    if (this.#routes.size > 0) dirty.push({ scope: `node/${object.id}`, key: proxyKey });
     for (const { networkId } of [...(previous?.attachments ?? []), ...object.attachments]) {
       dirty.push({ scope: `node/${object.id}`, key: `network/${networkId}` });
     }
@@ -202,36 +194,13 @@ export class AssignmentIndex {
     }
   }
 
-  #putService(service: Service, view: StoreView, dirty: DirtyItem[]): void {
+  #putService(service: Service, dirty: DirtyItem[]): void {
     const scopes = new Set<Scope>(
       [...networksOfService(service)].map((id): Scope => `network/${id}`),
     );
     if (isOnIngress(service)) scopes.add("all");
     this.#services.set(service.id, { item: serviceItem(service), scopes });
     for (const scope of scopes) this.#link(scope, `service/${service.id}`, dirty);
-    const routes = routeAssignment(view, service);
-    if (routes === undefined) return;
-    if (this.#routes.size === 0) dirty.push({ scope: "all", key: proxyKey });
-    this.#routes.set(service.id, routes);
-    this.#link("proxy", `route/${service.id}`, dirty);
-  }
-
-  /** The weights of a route depend on its tasks only if one is a canary or has failed by its answers. */
-  #reweigh(task: Task, view: StoreView, dirty: DirtyItem[]): void {
-    const before = this.#routes.get(task.serviceId);
-    const service = before && view.get("service", task.serviceId);
-    if (before === undefined || service === undefined) return;
-    const isEven = Object.keys(before.weights).length === 0;
-    if (isEven && !task.trafficFailure && canaryPercentOf(service) === undefined) return;
-    this.#reroute(service.id, view, dirty);
-  }
-
-  #reroute(id: string, view: StoreView, dirty: DirtyItem[]): void {
-    const service = view.get("service", id);
-    const routes = service && routeAssignment(view, service);
-    if (routes === undefined || isDeepStrictEqual(routes, this.#routes.get(id))) return;
-    this.#routes.set(id, routes);
-    dirty.push({ scope: "proxy", key: `route/${id}` });
   }
 
   #removeService(id: string, dirty: DirtyItem[]): void {
@@ -239,7 +208,6 @@ export class AssignmentIndex {
       this.#unlink(scope, `service/${id}`, dirty);
     }
     this.#services.delete(id);
-    if (this.#routes.delete(id)) this.#unlink("proxy", `route/${id}`, dirty);
   }
 
   #link(scope: Scope, key: ItemKey, dirty: DirtyItem[]): void {

@@ -1,4 +1,5 @@
 import { must } from "../../base/assert.ts";
+import { defined } from "../../base/defined.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import type { DispatcherHandlers } from "../../gen/skep/Dispatcher.ts";
 import type { NodeReport } from "../../gen/skep/NodeReport.ts";
@@ -63,8 +64,7 @@ export function dispatcherHandlers(
   };
   const report = async (request: NodeReport, context: CallContext) => {
     checkReportSize(request);
-    active().nodes.report(nodeIdOf(context), request);
-    if (request.traffic) active().metrics.traffic.report(nodeIdOf(context), request.traffic);
+    active().report(nodeIdOf(context), request);
     return {};
   };
   return {
@@ -87,18 +87,14 @@ export function dispatcherHandlers(
         await active().left(nodeIdOf(context), sessionId);
         return { period: null };
       }
-      const periodMs = active().heartbeat(nodeIdOf(context), sessionId);
-      active().clocks.report(nodeIdOf(context), clockMs);
+      const periodMs = active().heartbeat(nodeIdOf(context), sessionId, defined({ clockMs }));
       if (rollCall) active().rollCalls.answer(nodeIdOf(context), rollCall);
       return { period: toDuration(periodMs), takesStream: true };
     },
     async streamHeartbeats(heartbeats, context) {
-      for await (const { sessionId, period, usages, host, clockMs } of heartbeats) {
-        const wantedMs = active().heartbeat(nodeIdOf(context), sessionId);
-        active().clocks.report(nodeIdOf(context), clockMs);
-        if (host) active().metrics.hosts.add(nodeIdOf(context), host);
-        if (usages.length > 0) active().metrics.report(nodeIdOf(context), usages);
-        if (!fitsPeriod(durationMs(period, 0), wantedMs)) break;
+      for await (const beat of heartbeats) {
+        const wantedMs = active().heartbeat(nodeIdOf(context), beat.sessionId, beat);
+        if (!fitsPeriod(durationMs(beat.period, 0), wantedMs)) break;
       }
       return {};
     },

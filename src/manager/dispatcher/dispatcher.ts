@@ -10,18 +10,11 @@ import type { AssignmentsRequest } from "../../gen/skep/AssignmentsRequest.ts";
 import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
+import type { NodeReport } from "../../gen/skep/NodeReport.ts";
 import type { Peer } from "../../gen/skep/Peer.ts";
 import type { SessionMessageInput } from "../../gen/skep/SessionMessage.ts";
+import type { StreamedHeartbeat } from "../../gen/skep/StreamedHeartbeat.ts";
 import type { TaskStatusUpdate } from "../../gen/skep/TaskStatusUpdate.ts";
-import { NodeClocks } from "../../platform/manager/clocks/node-clocks.ts";
-import { PathQuestions } from "../../platform/manager/data/volumes/path-questions.ts";
-import { ExecRelay } from "../../platform/manager/exec/exec-relay.ts";
-import { hookRunner } from "../../platform/manager/exec/one-off/hooks.ts";
-import { OneOffs } from "../../platform/manager/exec/one-off/one-offs.ts";
-import { AddressLoop } from "../../platform/manager/floating/address-loop.ts";
-import { Holdings } from "../../platform/manager/images/holdings.ts";
-import { described } from "../../platform/manager/images/tag-records.ts";
-import { ClusterMetrics } from "../../platform/manager/monitoring/metrics/cluster-metrics.ts";
 import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
@@ -29,7 +22,9 @@ import { changeNode, withState } from "../common/change-node.ts";
 import { servicesWithNews } from "../common/upcoming-images.ts";
 import { demotedIfTooOld } from "../features/manager-role.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
+import type { AssignmentPart } from "./assignment-index.ts";
 import { nextBeatMs } from "./heartbeats.ts";
+import type { Contact } from "./hosts/missing-hosts.ts";
 import { MissingHosts } from "./hosts/missing-hosts.ts";
 import { NetworkAttacher } from "./network-attacher.ts";
 import { NodeLiveness } from "./node-liveness.ts";
@@ -41,9 +36,10 @@ import type { AttachmentRequest } from "./plan-attachment.ts";
 import { ProbeOrders } from "./probe-orders.ts";
 import { RollCalls } from "./roll-calls.ts";
 import { sessionFacts } from "./session-message.ts";
+import type { SessionPart } from "./session-part.ts";
 import { SessionRateLimit } from "./session-rate-limit.ts";
+import { type Session, Sessions } from "./sessions.ts";
 import { StatusIntake } from "./status-intake.ts";
-import { Wakeup } from "./wakeup.ts";
 
 export interface DispatcherDeps {
   readonly store: Store;
@@ -58,31 +54,17 @@ export interface DispatcherDeps {
   readonly log: Logger;
 }
 
-interface Session {
-  readonly id: string;
-  readonly nodeId: string;
-  readonly ended: AbortController;
-  readonly wakeup: Wakeup;
-}
-
 /**
  * The leader's side of all agents: it handles sessions and heartbeats, sends assignments, and receives task statuses.
  * It exists for one term of leadership.
  */
 export class Dispatcher {
-  readonly execRelay: ExecRelay;
-  readonly oneOffs: OneOffs;
-  readonly floating: AddressLoop;
+  readonly sessions = new Sessions();
   readonly probeOrders: ProbeOrders;
   readonly nodes: NodeRpc;
-  readonly paths: PathQuestions;
   readonly rollCalls: RollCalls;
-  readonly metrics: ClusterMetrics;
-  readonly clocks: NodeClocks;
   readonly #deps: DispatcherDeps;
   readonly #log: Logger;
-  readonly #sessions = new Map<string, Session>();
-  readonly #holdings = new Holdings();
   readonly #liveness: NodeLiveness;
   readonly #sessionLimit: SessionRateLimit;
   readonly #feed: AssignmentFeed;
@@ -90,61 +72,54 @@ export class Dispatcher {
   readonly #intake: StatusIntake;
   readonly #attacher: NetworkAttacher;
   #unsubscribe: () => void = () => {};
+  #parts: readonly SessionPart[] = [];
   #stopped = false;
 
   constructor(deps: DispatcherDeps) {
     this.#deps = deps;
     this.#log = deps.log.child({ module: "dispatcher" });
     this.#feed = new AssignmentFeed(deps, (nodeId) => this.#missing.mayBeAlive(nodeId));
-    this.#intake = new StatusIntake(deps);
+    this.#intake = new StatusIntake({ ...deps, parts: () => this.#parts });
     this.#attacher = new NetworkAttacher(deps);
-    const wakeSession = (nodeId: string): void => this.#sessions.get(nodeId)?.wakeup.wake();
+    const wakeSession = (nodeId: string): void => this.sessions.wake(nodeId);
     this.nodes = new NodeRpc(deps.clock, wakeSession);
     this.probeOrders = new ProbeOrders(this.nodes, deps.random);
-    this.paths = new PathQuestions(deps, () => this.peersChanged());
-    this.execRelay = new ExecRelay(deps, wakeSession);
-    this.oneOffs = new OneOffs(deps, this.execRelay);
     this.rollCalls = new RollCalls({ ...deps, log: this.#log }, (nodeId) => {
       this.#liveness.beat(nodeId); // One of the two machines is alive.
       wakeSession(nodeId);
-    });
-    this.floating = new AddressLoop({
-      ...deps,
-      runHook: hookRunner(deps, this.oneOffs),
-      wakeSessions: () => this.peersChanged(),
-      contactOf: (nodeId) => this.#missing.contactOf(nodeId),
     });
     this.#missing = new MissingHosts({
       ...deps,
       log: this.#log,
       wakeSession,
       isConnected: (nodeId) => this.rollCalls.isConnected(nodeId),
-      onContact: () => this.floating.changed(),
+      onContact: () => this.#contactChanged(),
     });
-    this.clocks = new NodeClocks(deps);
-    this.metrics = new ClusterMetrics(deps);
     this.#sessionLimit = new SessionRateLimit(deps.clock);
     this.#liveness = new NodeLiveness({
       ...deps,
       log: this.#log,
       missing: this.#missing,
       onOverdue: (nodeId) =>
-        this.#end(nodeId, new ClusterError("DEADLINE_EXCEEDED", "heartbeat failure")),
+        this.sessions.end(nodeId, new ClusterError("DEADLINE_EXCEEDED", "heartbeat failure")),
     });
   }
 
   /** Starts the dispatcher. Nodes that were up count as unknown until they open a session. */
-  async start(): Promise<void> {
+  async start(
+    parts: readonly SessionPart[] = [],
+    assigned: readonly AssignmentPart[] = [],
+  ): Promise<void> {
+    this.#parts = parts;
     const { store } = this.#deps;
-    const fed = this.#feed.start();
+    const fed = this.#feed.start(assigned);
     this.#missing.start();
-    this.oneOffs.start();
     this.#unsubscribe = store.subscribe((events) => this.#apply(events));
     const nodes = [...store.view().all("node")].filter(({ status }) => status?.state !== "DOWN");
     for (const { id } of nodes) this.#liveness.expect(id);
     await store.batch(
       nodes.map(({ id }) => (tx) => {
-        if (!this.#sessions.has(id)) changeNode(tx, id, afterLeaderChange);
+        if (!this.sessions.has(id)) changeNode(tx, id, afterLeaderChange);
       }),
     );
     await fed;
@@ -156,20 +131,14 @@ export class Dispatcher {
     this.#unsubscribe();
     this.#liveness.stop();
     this.#missing.stop();
-    this.metrics.stop();
-    this.execRelay.stop();
-    this.oneOffs.stop();
-    this.floating.stop();
     const reason = new ClusterError("NOT_LEADER", "this manager is no longer the leader");
-    for (const { ended } of this.#sessions.values()) ended.abort(reason);
-    this.#sessions.clear();
+    this.sessions.endAll(reason);
     this.#feed.stop();
     await this.#intake.stop();
   }
 
-  /** Informs all sessions that the list of managers has changed. */
-  peersChanged(): void {
-    for (const { wakeup } of this.#sessions.values()) wakeup.wake();
+  contactOf(nodeId: string): Contact {
+    return this.#missing.contactOf(nodeId);
   }
 
   /** Watches the node's host through its connection from "ip:port", on which it opens a session. */
@@ -187,7 +156,7 @@ export class Dispatcher {
     const session = await this.#open(nodeId, request.description, request.address);
     const either = anySignal(signal, session.ended.signal);
     this.rollCalls.hold(nodeId, { sessionId: session.id, address: request.address }, either);
-    this.floating.changed();
+    this.#contactChanged();
     let last: SessionMessageInput | undefined;
     while (!either.aborted) {
       const message = this.#sessionMessage(session);
@@ -201,8 +170,15 @@ export class Dispatcher {
   }
 
   /** Records a heartbeat and returns when the next one is due, in milliseconds. */
-  heartbeat(nodeId: string, sessionId: string): number {
-    return nextBeatMs(this.#heard(nodeId, sessionId), this.#deps.random);
+  heartbeat(nodeId: string, sessionId: string, beat: Partial<StreamedHeartbeat> = {}): number {
+    const periodMs = this.#heard(nodeId, sessionId);
+    for (const part of this.#parts) part.onHeartbeat?.(nodeId, beat);
+    return nextBeatMs(periodMs, this.#deps.random);
+  }
+
+  report(nodeId: string, report: NodeReport): void {
+    this.nodes.report(nodeId, report);
+    for (const part of this.#parts) part.onReport?.(nodeId, report);
   }
 
   /**
@@ -210,13 +186,13 @@ export class Dispatcher {
    * only after missed heartbeats.
    */
   async left(nodeId: string, sessionId: string): Promise<void> {
-    this.#check(nodeId, sessionId);
+    this.sessions.check(nodeId, sessionId);
     await this.#deps.store.update((tx) => {
       changeNode(tx, nodeId, (node) => withState(node, "DOWN", leaveMessage(node)));
     });
     this.#liveness.left(nodeId);
     this.#missing.forget(nodeId);
-    this.#end(nodeId, new ClusterError("CANCELLED", "the node has left the swarm"));
+    this.sessions.end(nodeId, new ClusterError("CANCELLED", "the node has left the swarm"));
     this.#log.info({ nodeId }, "node has left");
   }
 
@@ -249,7 +225,7 @@ export class Dispatcher {
     write: (message: AssignmentsMessageInput) => Promise<void>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { ended } = this.#check(nodeId, sessionId);
+    const { ended } = this.sessions.check(nodeId, sessionId);
     await this.#feed.run(nodeId, takesParts, write, anySignal(signal, ended.signal));
     if (ended.signal.aborted) throw ended.signal.reason;
   }
@@ -265,7 +241,7 @@ export class Dispatcher {
     sessionId: string,
     request: AttachmentRequest,
   ): Promise<AttachNetworkResponse> {
-    this.#check(nodeId, sessionId);
+    this.sessions.check(nodeId, sessionId);
     return await this.#attacher.attach(nodeId, request);
   }
 
@@ -283,15 +259,7 @@ export class Dispatcher {
         `node ${nodeId} opens sessions too often; try again in a few seconds`,
       );
     }
-    const session = {
-      id: newId(random),
-      nodeId,
-      ended: new AbortController(),
-      wakeup: new Wakeup(),
-    };
-    const before = this.#sessions.get(nodeId);
-    this.#sessions.set(nodeId, session);
-    before?.ended.abort(new ClusterError("ABORTED", "the node has opened a newer session"));
+    const session = this.sessions.open(nodeId, newId(random));
     this.#liveness.beat(nodeId);
     // This writes even if nothing changes. The write fails if this manager is no longer the leader without knowing it,
     // so the node does not get outdated tasks. It also conflicts with a concurrent write that marks the node as down.
@@ -308,7 +276,7 @@ export class Dispatcher {
       return true;
     });
     if (!isKnown) {
-      this.#end(nodeId, removed(nodeId));
+      this.sessions.end(nodeId, removed(nodeId));
       throw removed(nodeId);
     }
     this.#missing.hear(nodeId, description?.dataPaths?.answering);
@@ -319,79 +287,64 @@ export class Dispatcher {
 
   #described(node: Node, description: NodeDescription | null): Node {
     const { store, clock } = this.#deps;
-    const context = { view: store.view(), holdings: this.#holdings, nowMs: clock.now() };
-    return description === null
-      ? node
-      : described(context, node, withRecordedPaths(context, node, description));
+    if (description === null) return node;
+    const recorded = withRecordedPaths(
+      { view: store.view(), nowMs: clock.now() },
+      node,
+      description,
+    );
+    const part = this.#parts.find(({ describe }) => describe);
+    return part?.describe?.(node, recorded) ?? { ...node, description: recorded };
   }
 
-  #sessionMessage(session: Session): SessionMessageInput {
-    return {
-      sessionId: session.id,
-      ...sessionFacts(this.#deps.store.view(), session.nodeId, this.#deps.peers()),
-      ...this.#missing.questionFor(session.nodeId),
-      ...this.#missing.absence(),
-      ...orderFields(
-        this.#deps.store.view().get("node", session.nodeId),
-        this.nodes.ordersFor(session.nodeId),
-      ),
-      ...this.paths.question(),
-      ...this.floating.ordersFor(session.nodeId),
-      ...this.execRelay.offersFor(session.nodeId),
-      ...this.rollCalls.questionFor(session.nodeId),
-    };
+  #contactChanged(): void {
+    for (const part of this.#parts) part.onContact?.();
+  }
+
+  #sessionMessage({ id, nodeId }: Session): SessionMessageInput {
+    const view = this.#deps.store.view();
+    return Object.assign(
+      { sessionId: id },
+      sessionFacts(view, nodeId, this.#deps.peers()),
+      this.#missing.questionFor(nodeId),
+      this.#missing.absence(),
+      this.rollCalls.questionFor(nodeId),
+      orderFields(view.get("node", nodeId), this.nodes.ordersFor(nodeId)),
+      ...this.#parts.map((part) => part.messageFor?.(nodeId)),
+    );
   }
 
   /** Any report shows that a node is alive, even if it is too busy for its heartbeats. Returns their period. */
   #heard(nodeId: string, sessionId: string): number {
-    this.#check(nodeId, sessionId);
+    this.sessions.check(nodeId, sessionId);
     return this.#liveness.beat(nodeId);
   }
 
-  #check(nodeId: string, sessionId: string): Session {
-    const session = this.#sessions.get(nodeId);
-    if (session === undefined || session.id !== sessionId) {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
-        `node ${nodeId} does not have this session; open a new one`,
-      );
-    }
-    return session;
-  }
-
   #apply(events: readonly StoreEvent[]): void {
-    if (events.some(({ table }) => table === "cluster" || table === "node"))
-      this.floating.changed();
+    for (const part of this.#parts) part.onEvents?.(events);
     for (const event of events) {
       this.#missing.apply(event);
-      this.metrics.apply(event);
-      this.paths.apply(event);
-      if (event.table === "cluster") this.peersChanged();
+      if (event.table === "cluster") this.sessions.wakeAll();
       for (const serviceId of servicesWithNews(event)) this.#announceImages(serviceId);
       if (event.table !== "node") continue;
       const { id } = event.object;
       if (event.kind === "remove") {
         this.#liveness.forget(id);
         this.#sessionLimit.forget(id);
-        this.#end(id, removed(id));
+        this.sessions.end(id, removed(id));
       } else if (event.kind === "create") {
         // The node has just received its certificate.
         this.#liveness.expect(id);
       } else {
-        this.#sessions.get(id)?.wakeup.wake();
+        this.sessions.wake(id);
       }
     }
   }
 
   #announceImages(serviceId: string): void {
     for (const { nodeId } of this.#deps.store.view().tasksOfService(serviceId)) {
-      this.#sessions.get(nodeId)?.wakeup.wake();
+      this.sessions.wake(nodeId);
     }
-  }
-
-  #end(nodeId: string, reason: ClusterError): void {
-    this.#sessions.get(nodeId)?.ended.abort(reason);
-    this.#sessions.delete(nodeId);
   }
 }
 

@@ -3,14 +3,8 @@ import type { AssignmentChange } from "../../gen/skep/AssignmentChange.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasFeature } from "../../model/features/features.ts";
 import { featuresOfNetwork } from "../../model/features/uses.ts";
-import { assignmentFor } from "../../platform/manager/data/volumes/orders.ts";
-import {
-  certificateItem,
-  getsRoutes,
-  proxyItem,
-} from "../../platform/manager/routes/route-items.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { type AssignmentIndex, proxyKey, type Scope } from "./assignment-index.ts";
+import type { AssignmentIndex, AssignmentPart, Scope } from "./assignment-index.ts";
 import {
   type ItemKey,
   isAllocated,
@@ -46,7 +40,8 @@ export class NodeAssignments {
   #interests: NodeInterests = noInterests;
   #trials: readonly Task[] = [];
   #interestsDirty = true;
-  #runsProxy = false;
+  /** The parts that include this node. */
+  readonly #parts = new Map<Scope, AssignmentPart>();
   #sequence = 0;
   #isComplete = false;
 
@@ -76,7 +71,7 @@ export class NodeAssignments {
   /** Whether the node belongs to a scope. */
   isIn(scope: Scope): boolean {
     if (scope === "all" || scope === `node/${this.nodeId}`) return true;
-    if (scope === "proxy") return this.#runsProxy;
+    if (this.#parts.has(scope)) return true;
     return (
       scope.startsWith("network/") && this.#interests.networks.has(scope.slice("network/".length))
     );
@@ -94,10 +89,9 @@ export class NodeAssignments {
   /** Returns the changes since the last message, and records them as sent. The first call returns the complete set. */
   collect(source: AssignmentSource): AssignmentChange[] {
     if (this.#interestsDirty) this.#updateInterests(source);
-    this.#updateProxy(source);
+    this.#updateParts(source);
     if (!this.#isComplete) {
       for (const key of source.index.keysOf("all")) this.#dirty.add(key);
-      for (const { id } of source.view.all("volume")) this.#dirty.add(`volume/${id}`);
     }
     const changes: AssignmentChange[] = [];
     for (const key of this.#dirty) {
@@ -139,11 +133,12 @@ export class NodeAssignments {
     };
   }
 
-  #updateProxy({ view, index }: AssignmentSource): void {
-    const runsProxy = index.routes.size > 0 && getsRoutes(view, view.get("node", this.nodeId));
-    if (runsProxy === this.#runsProxy) return;
-    this.#runsProxy = runsProxy;
-    for (const key of [proxyKey, ...index.keysOf("proxy")]) this.#dirty.add(key);
+  #updateParts({ view, index }: AssignmentSource): void {
+    for (const part of index.parts) {
+      if (part.includes(view, this.nodeId) === this.#parts.has(part.scope)) continue;
+      if (!this.#parts.delete(part.scope)) this.#parts.set(part.scope, part);
+      for (const key of part.keys(view)) this.#dirty.add(key);
+    }
   }
 
   #itemOf(key: ItemKey, { view, index, held }: AssignmentSource): Assignment | undefined {
@@ -163,20 +158,6 @@ export class NodeAssignments {
         const config = this.#interests.configs.has(id) ? view.get("config", id) : undefined;
         return config === undefined ? undefined : { config, item: "config" };
       }
-      case "volume": {
-        const volume = assignmentFor(view, id, this.nodeId);
-        return volume && { volume, item: "volume" };
-      }
-      case "proxy":
-        return this.#runsProxy ? { proxy: proxyItem(view), item: "proxy" } : undefined;
-      case "route": {
-        const route = this.#runsProxy ? index.routes.get(id) : undefined;
-        return route && { route, item: "route" };
-      }
-      case "certificate": {
-        const certificate = this.#runsProxy ? certificateItem(view, id) : undefined;
-        return certificate && { certificate, item: "certificate" };
-      }
       case "network":
         return this.#networkItem(id, view, index);
       case "endpoint": {
@@ -191,6 +172,10 @@ export class NodeAssignments {
         const isOurs = [...service.scopes].some((scope) => this.isIn(scope));
         return isOurs ? { service: service.item, item: "service" } : undefined;
       }
+      default:
+        return [...this.#parts.values()]
+          .map((part) => part.itemOf(key, this.nodeId, view))
+          .find(Boolean);
     }
   }
 

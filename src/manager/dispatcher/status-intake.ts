@@ -12,9 +12,9 @@ import { reasonOf, withReason } from "../../model/reasons.ts";
 import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { triedTaskId } from "../../model/trial.ts";
-import { maskedStatus } from "../../platform/manager/stacks/variables/hidden.ts";
 import type { Store } from "../../store/store.ts";
 import { boundedStatus } from "./check-description.ts";
+import type { SessionPart } from "./session-part.ts";
 import { afterTrial } from "./trials.ts";
 
 /** The least time between two writes, in which statuses are collected. */
@@ -35,6 +35,7 @@ export interface StatusIntakeDeps {
   readonly store: Pick<Store, "batch">;
   /** The id of this manager, which is stored as `appliedBy`. */
   readonly nodeId: string;
+  readonly parts?: () => readonly SessionPart[];
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -104,13 +105,15 @@ export class StatusIntake {
     this.#pending = new Map();
     this.#waiters = [];
     const { store, clock, nodeId: managerId } = this.#deps;
+    const parts = this.#deps.parts?.() ?? [];
     try {
       await store.batch(
         [...pending].map(([key, { nodeId, status: reported }]) => (tx) => {
           const id = key.slice(key.indexOf("/") + 1);
           const task = tx.get("task", triedTaskId(id));
           if (task === undefined) return;
-          const status = maskedStatus(tx, task, reported);
+          let status = reported;
+          for (const part of parts) status = part.amendStatus?.(tx, task, status) ?? status;
           const writer = { managerId, nowMs: clock.now() };
           if (task.id === id) {
             const after = nextStatus(task, nodeId, status, writer);

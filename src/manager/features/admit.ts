@@ -24,7 +24,7 @@ export function admitNetwork(view: FeatureView, spec: NetworkSpec): void {
   }
 }
 
-export function admitService(
+export function requireServiceFeatures(
   view: FeatureView,
   spec: ServiceSpec,
   before?: ServiceSpec | null,

@@ -4,7 +4,7 @@ import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { isJob } from "../../model/service-mode.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isPendingDelete } from "../common/resolve.ts";
-import { nodesOf } from "./service-reconciler.ts";
+import { nodesOf } from "./node-list.ts";
 import { slotKeysOf, slotsOf } from "./slots.ts";
 import { isPaused } from "./update-status.ts";
 import { fallbackOf } from "./updates/stand-in.ts";

@@ -3,26 +3,18 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { isJob } from "../../model/service-mode.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { keptOfSlot } from "../../model/volumes/task-volumes.ts";
-import type { ReleaseTerms } from "../../platform/manager/releases/release-terms.ts";
-import type { TaskAnswers } from "../../platform/manager/traffic/task-answers.ts";
 import type { Action, DesiredState } from "./actions.ts";
 import { earlierRestarts } from "./earlier-restarts.ts";
+import type { SlotKey } from "./slots.ts";
 import { startPeriodMs } from "./start-period.ts";
+import type { UpdateGate } from "./update-gate.ts";
 
 /** The input of a decision besides the objects: time, new ids and the cluster's default log driver. */
 export interface DecisionContext {
   readonly nowMs: number;
   newId(): string;
   readonly logDriver?: Task["logDriver"];
-  /** Without them, as in a dry run, updates are not judged by their traffic. */
-  readonly answers?: TaskAnswers | undefined;
-  readonly termsOf?: (service: Service) => ReleaseTerms | undefined;
-}
-
-/** Identifies a slot: by number in a replicated service, or by node in a global one (slot 0). */
-export interface SlotKey {
-  readonly slot: number;
-  readonly nodeId: string;
+  readonly gates?: readonly UpdateGate[];
 }
 
 /** Creates a task in state NEW from the service's current spec. `before` are the earlier tasks of its slot. */

@@ -1,16 +1,16 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
-import { outageReconciler } from "../../platform/manager/traffic/outage-reconciler.ts";
-import type { TaskAnswers } from "../../platform/manager/traffic/task-answers.ts";
 import { ReconcileLoop } from "../../store/reconcile-loop.ts";
 import type { Store } from "../../store/store.ts";
+import { startAll } from "../common/loop.ts";
 import { jobScheduleReconciler } from "./job-schedule-reconciler.ts";
 import { jobTimeoutReconciler } from "./job-timeout-reconciler.ts";
 import { nodeReconciler } from "./node-reconciler.ts";
 import { reaperReconciler } from "./reaper-reconciler.ts";
 import { rebalanceReconciler } from "./rebalance-reconciler.ts";
 import { serviceReconciler } from "./service-reconciler.ts";
+import type { UpdateGates } from "./update-gate.ts";
 
 /** How long the reaper collects tasks, so that it removes many with one proposal. It is not urgent. */
 const reapDebounceMs = 250;
@@ -20,24 +20,17 @@ export interface OrchestrationDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  readonly answers?: TaskAnswers;
+  readonly updateGates?: UpdateGates | undefined;
 }
 
 /** Starts the leader's orchestration loops. `stop` resolves when they will not propose any more changes. */
 export function startOrchestration(deps: OrchestrationDeps): { stop(): Promise<void> } {
-  const loops = [
-    new ReconcileLoop(serviceReconciler(deps.answers), deps),
+  return startAll([
+    new ReconcileLoop(serviceReconciler(deps.updateGates), deps),
     new ReconcileLoop(nodeReconciler, deps),
     new ReconcileLoop(jobScheduleReconciler, deps),
     new ReconcileLoop(jobTimeoutReconciler, deps),
     new ReconcileLoop(rebalanceReconciler, deps),
     new ReconcileLoop(reaperReconciler, { ...deps, debounceMs: reapDebounceMs }),
-    ...(deps.answers ? [new ReconcileLoop(outageReconciler(deps.answers), deps)] : []),
-  ];
-  for (const loop of loops) loop.start();
-  return {
-    async stop() {
-      await Promise.all(loops.map((loop) => loop.stop()));
-    },
-  };
+  ]);
 }

@@ -7,8 +7,8 @@ import { earliestWake } from "./actions.ts";
 import { changesOf } from "./apply-action.ts";
 import { planAttachmentReap } from "./attachments.ts";
 import { keepsLastTask } from "./handover/drain-handover.ts";
+import { nodesOf } from "./node-list.ts";
 import { planReap } from "./reaper.ts";
-import { nodesOf } from "./service-reconciler.ts";
 
 /**
  * Removes tasks from the store that are no longer needed. Keys are service ids, "SERVICE/SLOT" after a change of one

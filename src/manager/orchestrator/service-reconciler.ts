@@ -1,28 +1,23 @@
 import { isDeepStrictEqual } from "node:util";
-import { stopsBlocked } from "../../api/syntax/drain-label.ts";
 import type { Node } from "../../gen/skep/Node.ts";
-import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasBinds } from "../../model/host-paths/binds.ts";
-import { isHeldByPaths } from "../../model/host-paths/path-limit.ts";
 import { isReplicated, isReplicatedJob } from "../../model/service-mode.ts";
-import { isWithItsVolume, volumesOfTask } from "../../model/volumes/tracking.ts";
-import { releaseTermsOf } from "../../platform/manager/releases/release-terms.ts";
-import type { TaskAnswers } from "../../platform/manager/traffic/task-answers.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { type Action, earliestWake } from "./actions.ts";
 import { changesOf } from "./apply-action.ts";
-import type { NodeList } from "./modes/global.ts";
+import { nodesOf } from "./node-list.ts";
 import { reconcileService } from "./reconcile-service.ts";
 import { isDecidedBySlot, reconcileSlot } from "./reconcile-slot.ts";
+import type { UpdateGates } from "./update-gate.ts";
 
 /**
  * Creates, replaces and removes tasks as the services' specs require. Keys are service ids, or "SERVICE/SLOT" when a
  * change can only affect one slot of a replicated service.
  */
-export function serviceReconciler(answers?: TaskAnswers): Reconciler {
+export function serviceReconciler(gatesOf?: UpdateGates): Reconciler {
   return {
     name: "services",
     keysOf: serviceKeysOf,
@@ -32,8 +27,7 @@ export function serviceReconciler(answers?: TaskAnswers): Reconciler {
     },
     reconcile(view, key, { nowMs, newId }) {
       const logDriver = view.cluster()?.spec?.taskDefaults?.logDriver ?? null;
-      const termsOf = (one: Service) => releaseTermsOf(view, one);
-      const context = { nowMs, newId, logDriver, answers, termsOf };
+      const context = { nowMs, newId, logDriver, gates: gatesOf?.(view) ?? [] };
       const [serviceId = "", slot] = key.split("/");
       const service = view.get("service", serviceId);
       const nodes = nodesOf(view);
@@ -56,32 +50,6 @@ export function serviceReconciler(answers?: TaskAnswers): Reconciler {
       };
     },
   };
-}
-
-/** The nodes of a view. */
-export function nodesOf(view: StoreView): NodeList {
-  return {
-    get: (nodeId) => view.get("node", nodeId),
-    all: () => view.all("node"),
-    hasVolumeOf: (task) => staysWithItsData(view, task),
-    hasLostVolume: (task) =>
-      volumesOfTask(view, task).some(
-        ({ home, transfer }) =>
-          (home !== null && home.nodeId !== task.nodeId) || transfer?.stage === "STAGE_FINAL",
-      ),
-    isLeaderIsolated: () => {
-      const all = [...view.all("node")];
-      return all.length > 2 && all.filter(({ status }) => status?.state !== "DOWN").length === 1;
-    },
-  };
-}
-
-function staysWithItsData(view: StoreView, task: Task): boolean {
-  const hasVolume = isWithItsVolume(view, task);
-  if (!stopsBlocked(view.get("node", task.nodeId)?.spec?.annotations?.labels)) {
-    return hasVolume || isHeldByPaths(view, task);
-  }
-  return hasVolume && volumesOfTask(view, task).every(({ obstacle }) => obstacle === "");
 }
 
 function* serviceKeysOf(event: StoreEvent, view: StoreView): Iterable<string> {

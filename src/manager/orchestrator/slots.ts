@@ -8,7 +8,6 @@ import { runsAlike } from "../../model/specs/same-specs.ts";
 import { timestampMs } from "../../model/time.ts";
 import { dirtyTest } from "./dirty.ts";
 import { awaitsReplacement, lastToLeave } from "./handover/drain-handover.ts";
-import type { SlotKey } from "./new-task.ts";
 import { mayRestart } from "./restart-policy.ts";
 import {
   byAge,
@@ -164,4 +163,10 @@ function getsSuccessor(service: Service, newest: Task, tasks: readonly Task[]): 
   if (!service.stopped && sinceStart.includes(newest)) return mayRestart(newest, sinceStart);
   const isOver = isJob(service) ? endedByItself(newest) : observedState(newest) === "COMPLETE";
   return !isOver || mayRestart(newest, tasks);
+}
+
+/** Identifies a slot: by number in a replicated service, or by node in a global one (slot 0). */
+export interface SlotKey {
+  readonly slot: number;
+  readonly nodeId: string;
 }

@@ -44,23 +44,26 @@ export function startedAtMs(service: Service): number {
   return startedAt ? timestampMs(startedAt) : 0;
 }
 
-/** Starts the update unless it `isActive`, and keeps its status in step with the judgement of its traffic. */
+/** What an update waits for, and what a gate must remember across elections. */
+export interface UpdateNote {
+  readonly reason: UpdateReasonFacts | undefined;
+  readonly traffic: UpdateTraffic;
+}
+
+/** Starts the update unless it `isActive`, and keeps its status in step with the note. */
 export function continueUpdate(
   service: Service,
   isActive: boolean,
-  judgement: { readonly waitsFor: string | undefined; readonly traffic: UpdateTraffic } | undefined,
+  note: UpdateNote | undefined,
   nowMs: number,
 ): Action[] {
-  const { waitsFor: detail, traffic } = judgement ?? {};
-  const kind = traffic?.canaryEnded ? "traffic" : "canary";
-  const taskId = traffic?.watchedTaskId ?? "";
-  const reason = detail === undefined ? undefined : ({ kind, taskId, detail } as const);
+  const { reason, traffic } = note ?? {};
   const status = service.updateStatus;
   const isWritten = isDeepStrictEqual(
     [status?.reason ?? undefined, status?.traffic],
     [reason, traffic],
   );
-  if (isActive && (judgement === undefined || isWritten)) return [];
+  if (isActive && (note === undefined || isWritten)) return [];
   const sinceMs = isActive ? startedAtMs(service) : nowMs;
   return [setStatus(service, "UPDATING", reason, { startedAtMs: sinceMs, traffic })];
 }

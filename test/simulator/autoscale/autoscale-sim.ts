@@ -104,7 +104,7 @@ export class AutoscaleSim {
       cpus: (this.loadCpus / running.length) * (0.97 + 0.06 * this.random.float()),
     });
     const own = running.filter(({ nodeId }) => nodeId === agent.name);
-    const metrics = this.#members.leader()?.leadership?.dispatcher?.metrics;
+    const metrics = this.#members.leader()?.leadership?.added?.metrics;
     metrics?.report(
       agent.name,
       own.map(({ id }) => ({ taskId: id, usage })),

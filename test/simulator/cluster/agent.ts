@@ -329,7 +329,7 @@ export class SimAgent {
     const report = visitsOf(this.#running(), store.view(), timeline.nowMs);
     if (report.tasks.length + report.waits.length === 0) return;
     network.carry(this.name, process, "traffic", () =>
-      dispatcher.metrics.traffic.report(this.name, report),
+      dispatcher.report(this.name, { orderId: "", isAtWork: false, traffic: report }),
     );
   }
 

@@ -3,11 +3,13 @@ import { ClusterError, isClusterError } from "../../../src/base/errors.ts";
 import type { Logger } from "../../../src/base/log.ts";
 import type { Random } from "../../../src/base/random.ts";
 import { ClusterClock } from "../../../src/manager/cluster-clock.ts";
-import { createControl } from "../../../src/manager/control/local-control.ts";
 import type { ControlMethods } from "../../../src/manager/control/methods.ts";
 import { Leadership } from "../../../src/manager/leadership.ts";
 import { removedRaftIds } from "../../../src/manager/membership/removed-members.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
+import { createControl } from "../../../src/platform/manager/control/all-methods.ts";
+import type { PlatformLeader } from "../../../src/platform/manager/platform-leader.ts";
+import { platformLeader } from "../../../src/platform/manager/platform-leader.ts";
 import { RaftNode } from "../../../src/raft/node/raft-node.ts";
 import type { RaftNodeOptions } from "../../../src/raft/node/raft-node-options.ts";
 import type { StateMachine } from "../../../src/raft/node/state-machine.ts";
@@ -57,7 +59,7 @@ interface Life {
   readonly store: Store;
   readonly control: ControlMethods;
   raft: RaftNode | undefined;
-  leadership: Leadership | undefined;
+  leadership: Leadership<PlatformLeader> | undefined;
   /** The voters now, and those before the last membership change. */
   voters: readonly (readonly number[])[];
 }
@@ -113,7 +115,7 @@ export class SimManager {
     return this.#life?.control;
   }
 
-  get leadership(): Leadership | undefined {
+  get leadership(): Leadership<PlatformLeader> | undefined {
     return this.#life?.leadership;
   }
 
@@ -180,6 +182,7 @@ export class SimManager {
       store: life.store,
       raft,
       bootstrap: this.#peers.length > 0 ? undefined : this.#firstObjects(),
+      lead: platformLeader,
       takeOver: undefined,
       ...(hostWatchesOf && { hosts: hostWatchesOf(this.name) }),
       peers: () => raft.status().members.map(({ nodeId, address }) => ({ nodeId, address })),

@@ -8,8 +8,10 @@ import { ApiClient, type CallOptions } from "../../../src/client/connection/clie
 import { apiError } from "../../../src/client/connection/response-error.ts";
 import { type Query, withQuery } from "../../../src/client/routes/caller.ts";
 import { createControlApi } from "../../../src/manager/control/control-api.ts";
-import { createControl } from "../../../src/manager/control/local-control.ts";
 import { Leadership } from "../../../src/manager/leadership.ts";
+import { createControl } from "../../../src/platform/manager/control/all-methods.ts";
+import type { PlatformLeader } from "../../../src/platform/manager/platform-leader.ts";
+import { platformLeader } from "../../../src/platform/manager/platform-leader.ts";
 import { RestApp } from "../../../src/rest/app.ts";
 import { Store } from "../../../src/store/store.ts";
 import { aCluster } from "../../support/fakes/builders.ts";
@@ -22,7 +24,7 @@ import { managerNode } from "../cluster/manager.ts";
 /** The product's leader and REST API on a log in memory, and a client of them. */
 export class SimLeader extends ApiClient {
   readonly store: Store;
-  readonly leadership: Leadership;
+  readonly leadership: Leadership<PlatformLeader>;
   readonly errors: string[] = [];
   /** The number of requests that wait for their answers. */
   openCalls = 0;
@@ -47,12 +49,13 @@ export class SimLeader extends ApiClient {
       raft,
       nodeId: "m1",
       bootstrap: { cluster: aCluster(), node: managerNode("m1") },
+      lead: platformLeader,
       takeOver: undefined,
       peers: () => [],
       onLeading() {},
     });
-    const paths = () => this.leadership.dispatcher?.paths;
-    const control = createControl({ ...deps, paths, async readBarrier() {} });
+    const leader = () => this.leadership.added;
+    const control = createControl({ ...deps, leader, async readBarrier() {} });
     const cluster = createControlApi({
       ...deps,
       local: () => control,

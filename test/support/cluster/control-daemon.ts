@@ -7,7 +7,7 @@ import { problemText, type Session } from "../../../src/cli/session.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import type { ClusterInput } from "../../../src/gen/skep/Cluster.ts";
 import { createControlApi } from "../../../src/manager/control/control-api.ts";
-import { createControl } from "../../../src/manager/control/local-control.ts";
+import { createControl } from "../../../src/platform/manager/control/all-methods.ts";
 import { CurveRecorder } from "../../../src/platform/manager/monitoring/history/curves/curve-recorder.ts";
 import { ClusterMetrics } from "../../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
 import { RestApp } from "../../../src/rest/app.ts";
@@ -52,13 +52,12 @@ export class ControlDaemon {
     this.backend = new FakeBackend(deps);
     const { store } = this.memory;
     this.metrics = new ClusterMetrics({ store, clock });
-    const metrics = (): ClusterMetrics => this.metrics;
     const curves = loneRecord(undefined, () => clock.now());
     this.curves = new CurveRecorder({ ...deps, record: curves });
     const methods = createControl({
       curves,
       store,
-      metrics,
+      leader: () => ({ metrics: this.metrics }),
       readBarrier: async () => {},
       clock,
       random,

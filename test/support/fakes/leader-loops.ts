@@ -15,6 +15,7 @@ import {
   shouldRun,
 } from "../../../src/manager/orchestrator/task-facts.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
+import { updateGates } from "../../../src/platform/manager/update-gates.ts";
 import { SchedulerLoop } from "../../../src/scheduler/scheduler-loop.ts";
 import { seededRandom } from "../seeded-random.ts";
 import { aCluster, aNode, aService, aServiceSpec } from "./builders.ts";
@@ -51,7 +52,11 @@ export class LeaderLoops {
     const deps = { store, clock, random: seededRandom(store.view().index), log: silentLogger };
     const scheduler = new SchedulerLoop(deps);
     scheduler.start();
-    this.#loops = [startOrchestration(deps), startAllocator(deps), scheduler];
+    this.#loops = [
+      startOrchestration({ ...deps, updateGates: updateGates() }),
+      startAllocator(deps),
+      scheduler,
+    ];
   }
 
   async stop(): Promise<void> {

@@ -22,7 +22,7 @@ export function recordedMeans(
     clock,
     random,
     curves: record,
-    metrics: () => metrics,
+    leader: () => ({ metrics }),
     readBarrier: async () => {},
   });
   return async (ref) =>

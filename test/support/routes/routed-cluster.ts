@@ -8,10 +8,14 @@ import { wantedProbes } from "../../../src/model/routes/update-probe.ts";
 import { TrafficRecords } from "../../../src/platform/manager/monitoring/metrics/traffic-records.ts";
 import type { ReleaseTerms } from "../../../src/platform/manager/releases/release-terms.ts";
 import { routeWeights } from "../../../src/platform/manager/traffic/weights.ts";
+import { updateGates } from "../../../src/platform/manager/update-gates.ts";
 import type { TableName } from "../../../src/store/objects.ts";
 import type { StoreView } from "../../../src/store/store-view.ts";
+import { createMemoryStore } from "../fakes/memory-proposer.ts";
 import { specWith, ToyCluster } from "../raft/toy-cluster.ts";
 import { seededRandom } from "../seeded-random.ts";
+
+const noView = createMemoryStore().store.view();
 
 export interface RoutedService {
   readonly replicas: number;
@@ -42,7 +46,7 @@ export class RoutedCluster extends ToyCluster {
   /** All requests so far, and those that have failed. */
   readonly seen = { requests: 0, errors: 0 };
   readonly #given: RoutedService;
-  #records: TrafficRecords;
+  records: TrafficRecords;
   /** The counts of a proxy whose reports arrive a second later than those of the other. */
   #late: { id: string; requests: number; errors: number; latencyMs: number }[] = [];
 
@@ -50,13 +54,13 @@ export class RoutedCluster extends ToyCluster {
     super(specOf("v1", given));
     this.#given = given;
     this.random = seededRandom(seed);
-    this.#records = this.#newRecords();
+    this.records = this.#newRecords();
     this.settle();
     this.nowMs += 60_000;
   }
 
   override get context(): DecisionContext {
-    return { ...super.context, answers: this.#records, termsOf: () => this.terms };
+    return { ...super.context, gates: updateGates(this.records, () => this.terms)(noView) };
   }
 
   get state(): string | undefined {
@@ -77,7 +81,7 @@ export class RoutedCluster extends ToyCluster {
   }
 
   changeLeader(): void {
-    this.#records = this.#newRecords();
+    this.records = this.#newRecords();
   }
 
   /** Runs for so many seconds, or until `isDone`. Returns the seconds that have passed. */
@@ -118,15 +122,15 @@ export class RoutedCluster extends ToyCluster {
       });
     const tasks = [...ofOneProxy(), ...this.#late];
     this.#late = ofOneProxy();
-    this.#records.report("node1", { durationMs: 1_000, services: [], tasks });
+    this.records.report("node1", { durationMs: 1_000, services: [], tasks });
     for (const task of serving) {
       const { good = 0, errors = 0, ...rest } = this.further(task);
       const count = { id: task.id, requests: good + errors, errors, latencyMs: 1 };
       const waits = [{ id: task.id, waiting: 0, abandoned: 0, dropped: 0, ...rest }];
-      this.#records.report("node1", { durationMs: 1_000, tasks: [count], waits });
+      this.records.report("node1", { durationMs: 1_000, tasks: [count], waits });
       for (const [client, answers, failedRequest = ""] of this.visits(task)) {
         const own = { requests: answers, errors: failedRequest ? answers : 0, latencyMs: 1 };
-        this.#records.report("node1", {
+        this.records.report("node1", {
           durationMs: 1_000,
           services: [{ id: task.serviceId, ...own }],
           tasks: [{ id: task.id, ...own }],
@@ -140,7 +144,7 @@ export class RoutedCluster extends ToyCluster {
     for (const task of wantedProbes(this.service).routes.length > 0 ? this.serving : []) {
       const status = this.probeStatus(task);
       if (status === undefined) continue;
-      this.#records.report(task.nodeId, {
+      this.records.report(task.nodeId, {
         probes: [{ taskId: task.id, route: "shop.test", status }],
       });
     }

@@ -8,7 +8,7 @@ import type { VolumeCopy } from "../../../src/gen/skep/VolumeCopy.ts";
 import type { VolumeInventory } from "../../../src/gen/skep/VolumeInventory.ts";
 import type { VolumeOrder } from "../../../src/gen/skep/VolumeOrder.ts";
 import { startAllocator } from "../../../src/manager/allocator/allocator-loop.ts";
-import { completeRequests, createControl } from "../../../src/manager/control/local-control.ts";
+import { completeRequests } from "../../../src/manager/control/local-control.ts";
 import { startOrchestration } from "../../../src/manager/orchestrator/orchestration.ts";
 import {
   hasEnded,
@@ -20,9 +20,11 @@ import { featureNames } from "../../../src/model/features/features.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
 import { activeCopyOn, inventoryOf, isDown } from "../../../src/model/volumes/copies.ts";
 import { namedVolumesOf } from "../../../src/model/volumes/task-volumes.ts";
+import { createControl } from "../../../src/platform/manager/control/all-methods.ts";
 import { releaseWrites } from "../../../src/platform/manager/control/release-writes.ts";
 import { orderFor } from "../../../src/platform/manager/data/volumes/orders.ts";
 import { volumeReconciler } from "../../../src/platform/manager/data/volumes/volume-reconciler.ts";
+import { updateGates } from "../../../src/platform/manager/update-gates.ts";
 import { SchedulerLoop } from "../../../src/scheduler/scheduler-loop.ts";
 import { ReconcileLoop } from "../../../src/store/reconcile-loop.ts";
 import { aCluster, aNode, aServiceSpec } from "../fakes/builders.ts";
@@ -60,7 +62,11 @@ export class VolumeCluster {
     const deps = { ...this.memory, random: this.#random, log: silentLogger };
     const loops = [new SchedulerLoop(deps), new ReconcileLoop(volumeReconciler, deps)];
     for (const loop of loops) loop.start();
-    this.#loops = [startOrchestration(deps), startAllocator(deps), ...loops];
+    this.#loops = [
+      startOrchestration({ ...deps, updateGates: updateGates() }),
+      startAllocator(deps),
+      ...loops,
+    ];
     return this;
   }
 

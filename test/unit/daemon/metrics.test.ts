@@ -29,8 +29,7 @@ async function someMetrics(manager = true): Promise<DaemonMetrics> {
         ? {
             store,
             isLeader: () => true,
-            problems,
-            metrics: () => new ClusterMetrics({ store, clock }),
+            platform: { problems, metrics: () => new ClusterMetrics({ store, clock }) },
           }
         : undefined,
     raft: () =>

@@ -1,13 +1,11 @@
 import assert from "node:assert/strict";
 import type { NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { NodeDescriptionInput } from "../../../src/gen/skep/NodeDescription.ts";
+import type { Contact } from "../../../src/manager/dispatcher/hosts/missing-hosts.ts";
 import { takeOver } from "../../../src/manager/recovery/take-over.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
 import { withAddress } from "../../../src/platform/manager/floating/admit-address.ts";
-import {
-  type Contact,
-  planAddresses,
-} from "../../../src/platform/manager/floating/choose-holder.ts";
+import { planAddresses } from "../../../src/platform/manager/floating/choose-holder.ts";
 import { writeAddresses } from "../../../src/platform/manager/floating/write-addresses.ts";
 import { addressProblems } from "../../../src/platform/manager/health/problems/address-problems.ts";
 import { aCluster, aNode } from "../../support/fakes/builders.ts";

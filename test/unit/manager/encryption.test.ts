@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { must } from "../../../src/base/assert.ts";
 import type { NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { TunnelTrialResult } from "../../../src/gen/skep/TunnelTrialResult.ts";
-import { completeRequests, createControl } from "../../../src/manager/control/local-control.ts";
+import { completeRequests } from "../../../src/manager/control/local-control.ts";
 import type { ProbeOrders } from "../../../src/manager/dispatcher/probe-orders.ts";
 import { nodeSources } from "../../../src/manager/dispatcher/vxlan-senders.ts";
 import { judgeTrial } from "../../../src/manager/encryption/try-tunnel.ts";
 import { featureNames } from "../../../src/model/features/features.ts";
 import { describeClearTraffic } from "../../../src/model/networks/clear-traffic.ts";
+import { createControl } from "../../../src/platform/manager/control/all-methods.ts";
 import { pathProblems } from "../../../src/platform/manager/health/problems/path-problems.ts";
 import {
   clearTrafficProblems,

@@ -11,6 +11,7 @@ import {
   joinRaft,
   raftMembershipHandlers,
 } from "../../../src/manager/membership/raft-membership.ts";
+import { ManagerPlatform } from "../../../src/platform/manager/manager-platform.ts";
 import type { ServiceHandlers } from "../../../src/rpc/api.ts";
 import { ChannelPool } from "../../../src/rpc/channel-pool.ts";
 import { aNetwork, aNode, aTask } from "../../support/fakes/builders.ts";
@@ -57,6 +58,8 @@ class Setup {
         random: systemRandom,
         log: silentLogger,
       },
+      (core) =>
+        new ManagerPlatform({ ...core, nodeId: made.identity.nodeId, channels, log: silentLogger }),
     );
   }
 }

@@ -9,7 +9,6 @@ import type { Task } from "../../../gen/skep/Task.ts";
 import { mayStillRun } from "../../../model/may-still-run.ts";
 import { isServing } from "../../../model/networks/endpoint-assignments.ts";
 import { reportedPathsMax } from "../../../model/networks/path-verdicts.ts";
-import type { Contact } from "../../../platform/manager/floating/choose-holder.ts";
 import type { HostWatch, HostWatches } from "../../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { Store } from "../../../store/store.ts";
@@ -312,3 +311,9 @@ function endAttempts(host: Missing): void {
   for (const attempt of host.attempts) attempt.stop();
   host.attempts = [];
 }
+
+/**
+ * What the leader knows of a node beyond the store. A daemon that restarts is "disconnected": its host still answers.
+ * It is "outdated" once it has missed the end of a backend. A "silent" host answers no node.
+ */
+export type Contact = "connected" | "disconnected" | "outdated" | "silent";

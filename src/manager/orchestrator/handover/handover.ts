@@ -4,7 +4,6 @@ import { needsAddressOf } from "../../../model/networks/full-subnets.ts";
 import { atLeast } from "../../../model/task-state.ts";
 import { trialIdOf } from "../../../model/trial.ts";
 import type { Action } from "../actions.ts";
-import type { DecisionContext } from "../new-task.ts";
 import { isUnassigned, observedState, specVersionOf } from "../task-facts.ts";
 
 /**
@@ -32,7 +31,7 @@ export function planTrial(
   old: Task,
   next: Task,
   startFirst: boolean,
-  context: DecisionContext,
+  context: { newId(): string },
 ): Action[] {
   const nodeId = next.nodeId || old.nodeId;
   if (!needsPlaceOf(old, next, startFirst) || next.trial?.nodeId === nodeId) return [];

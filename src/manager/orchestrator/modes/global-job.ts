@@ -2,10 +2,11 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
+import type { NodeList } from "../node-list.ts";
 import { isCompleted, nodeSlot, type Slot, slotsOf } from "../slots.ts";
 import { superviseSlot } from "../supervise-slot.ts";
 import { runsUnattended } from "../task-facts.ts";
-import { eligibleNodes, isPaused, leaveNode, type NodeList } from "./global.ts";
+import { eligibleNodes, isPaused, leaveNode } from "./global.ts";
 import { ofIteration } from "./replicated-job.ts";
 
 /**

@@ -5,6 +5,7 @@ import { matchesConstraints, parseConstraint } from "../../../model/constraint.t
 import type { Action } from "../actions.ts";
 import { isPrepared } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
+import type { NodeList } from "../node-list.ts";
 import { isOccupied, nodeSlot, type Slot, slotsOf } from "../slots.ts";
 import { superviseSlot } from "../supervise-slot.ts";
 import {
@@ -16,12 +17,8 @@ import {
   stopTask,
 } from "../task-facts.ts";
 import { isPaused as isUpdatePaused } from "../update-status.ts";
-import { isStartFirst, isUpdating, planUpdate } from "../updates/update.ts";
-
-/** Nodes that can also be iterated. */
-export interface NodeList extends NodeLookup {
-  all(): Iterable<Node>;
-}
+import { isUpdating, planUpdate } from "../updates/update.ts";
+import { isStartFirst } from "../updates/update-settings.ts";
 
 /** Plans the next actions of a global service: one task on each node that keeps tasks and matches the constraints. */
 export function reconcileGlobal(

@@ -3,10 +3,10 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { isGlobalJob, isJob } from "../../../model/service-mode.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { nodesOf } from "../service-reconciler.ts";
+import type { NodeList } from "../node-list.ts";
+import { nodesOf } from "../node-list.ts";
 import { isCompleted, slotKeysOf, slotsOf } from "../slots.ts";
 import { endedByItself, observedAtMs, observedState } from "../task-facts.ts";
-import type { NodeList } from "./global.ts";
 import { runningSinceMs } from "./job-runs.ts";
 import { ofIteration } from "./replicated-job.ts";
 

@@ -6,7 +6,8 @@ import { createTask, type DecisionContext } from "../new-task.ts";
 import { isOccupied, numberedSlot, type Slot, slotsOf } from "../slots.ts";
 import { type SlotRules, superviseSlot } from "../supervise-slot.ts";
 import type { NodeLookup } from "../task-facts.ts";
-import { isStartFirst, planUpdate } from "../updates/update.ts";
+import { planUpdate } from "../updates/update.ts";
+import { isStartFirst } from "../updates/update-settings.ts";
 import { lowestFree, scaleDownVictims } from "./scale.ts";
 
 /**

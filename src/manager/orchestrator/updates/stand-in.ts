@@ -22,7 +22,8 @@ import {
   specVersionOf,
 } from "../task-facts.ts";
 import { isPaused } from "../update-status.ts";
-import { isStartFirst, isUpdating } from "./update.ts";
+import { isUpdating } from "./update.ts";
+import { isStartFirst } from "./update-settings.ts";
 
 /**
  * The task whose spec the slot falls back to as long as no newer spec has taken over: the last one that was started.

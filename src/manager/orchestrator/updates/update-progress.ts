@@ -5,6 +5,7 @@ import { isNodeFault } from "../../../model/pressure.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { Slot } from "../slots.ts";
+import { isRunning } from "../slots.ts";
 import {
   endedByItself,
   hasEnded,
@@ -15,6 +16,7 @@ import {
   specVersionOf,
 } from "../task-facts.ts";
 import type { Failure } from "../update-status.ts";
+import { isRollback, startedAtMs } from "../update-status.ts";
 
 /** The progress of an update in one slot. */
 export type SlotProgress = Stage & { readonly failure?: Failure };
@@ -101,4 +103,24 @@ function wasStoppedEarly(task: Task): boolean {
   if (isNodeFault(task)) return true;
   if (endedByItself(task) || runningAtMs(task) !== undefined) return false;
   return !shouldRun(task) || hasEnded(task) || observedState(task) === "ORPHANED";
+}
+
+export interface TrackedSlot {
+  readonly slot: Slot;
+  readonly progress: SlotProgress;
+}
+
+/** One failure for each slot that has any since the update began, oldest first. */
+export function failuresOf(service: Service, tracked: readonly TrackedSlot[]): Failure[] {
+  const sinceMs = startedAtMs(service);
+  const failures = tracked.flatMap(({ slot, progress }) => {
+    const all = [progress.failure, ...(isRollback(service) ? [] : trafficFailuresOf(slot))];
+    return all.find((failure) => failure !== undefined && failure.atMs >= sinceMs) ?? [];
+  });
+  return failures.sort((a, b) => a.atMs - b.atMs);
+}
+
+/** Whether the slot has a running task that has not failed by its answers. */
+export function works(slot: Slot): boolean {
+  return isRunning(slot) && !slot.dirty.some((task) => task.trafficFailure);
 }

@@ -1,20 +1,6 @@
 import type { Service } from "../../../gen/skep/Service.ts";
-import { canaryPercentOf, hasCanaryBesideOld } from "../../../model/canary.ts";
-import { restartPolicyOf, updateConfigOf, updateValues } from "../../../model/defaults.ts";
-import { mustStopFirst } from "../../../model/mounts/update-order.ts";
+import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
-import { rollbackSettings } from "../../../model/rollback-settings.ts";
-import { isRouted } from "../../../model/routes/service-routes.ts";
-import {
-  excusedSlots,
-  type ReleaseTerms,
-} from "../../../platform/manager/releases/release-terms.ts";
-import {
-  type Judgement,
-  judgeEveryMs,
-  judgeUpdate,
-  unjudged,
-} from "../../../platform/manager/traffic/judge-update.ts";
 import type { Action } from "../actions.ts";
 import { fitsNowhere } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
@@ -22,33 +8,19 @@ import { afterNodeFaultsMs } from "../node-faults.ts";
 import { mayRestart } from "../restart-policy.ts";
 import { isRunning, type Slot } from "../slots.ts";
 import { endedByItself, observedAtMs, specVersionOf } from "../task-facts.ts";
+import type { GateVerdict } from "../update-gate.ts";
 import {
   completeUpdate,
   continueUpdate,
-  type Failure,
   failUpdate,
   isPaused,
-  isRollback,
   startedAtMs,
 } from "../update-status.ts";
-import {
-  needsUpdate,
-  progressOf,
-  type SlotProgress,
-  trafficFailuresOf,
-} from "./update-progress.ts";
+import type { TrackedSlot } from "./update-progress.ts";
+import { failuresOf, needsUpdate, progressOf, works } from "./update-progress.ts";
+import { configOf, failureRatioMax, startsBesideOld, watchedMsOf } from "./update-settings.ts";
 
 const retryPollMs = 1_000;
-
-interface TrackedSlot {
-  readonly slot: Slot;
-  readonly progress: SlotProgress;
-}
-
-/** Whether updates of the service start the new task before they stop the old one. */
-export function isStartFirst(service: Service): boolean {
-  return configOf(service).order === "START_FIRST" && !mustStopFirst(service);
-}
 
 /**
  * Plans the next actions of a rolling update. It keeps no state between calls: the progress of each slot is determined
@@ -73,9 +45,11 @@ export function planUpdate(
   );
   const isActive = isUpdating(service);
   const isDue = ({ slot, progress }: TrackedSlot) => needsUpdate(progress) && mayUpdate(slot);
-  const terms = isActive || tracked.some(isDue) ? context.termsOf?.(service) : undefined;
-  // As many slots as were broken before a release may stay without a place, or fail. They do not hold up the others.
-  const excused = excusedSlots(terms?.damage, slots.length);
+  const gates = isActive || tracked.some(isDue) ? (context.gates ?? []) : [];
+  const excused = Math.max(
+    0,
+    ...gates.map((gate) => gate.excusedSlots?.(service, slots.length) ?? 0),
+  );
   const stranded = tracked.filter(isStranded).slice(0, excused);
   const awaited = tracked.filter((one) => !stranded.includes(one));
   if (!isActive && !awaited.some(isDue)) {
@@ -88,23 +62,18 @@ export function planUpdate(
   const [first] = failed;
   if (first !== undefined && config.failureAction !== "CONTINUE_UPDATE") {
     const total = tracked.filter(({ progress }) => progress.kind !== "untouched").length;
-    // A canary stands for all tasks.
-    const ratioMax = canaryPercentOf(service) === undefined ? config.maxFailureRatio : 0;
-    if (failed.length / total > ratioMax) {
+    if (failed.length / total > failureRatioMax(service)) {
       return [failUpdate(service, config.failureAction, first, nowMs)];
     }
   }
-  const judgement = judgementOf(
-    service,
-    awaited.map(({ slot }) => slot),
-    failures.length > 0,
-    terms,
-    context,
-  );
-  if (isActive && judgement?.actions.length) return [...judgement.actions];
-  const actions = continueUpdate(service, isActive, judgement, nowMs);
-  if (judgement) actions.push({ kind: "wakeAt", atMs: nowMs + judgeEveryMs });
-  const slotsMax = judgement?.slotsMax ?? Number.POSITIVE_INFINITY;
+  const awaitedSlots = awaited.map(({ slot }) => slot);
+  let verdict: GateVerdict | undefined;
+  for (const gate of gates)
+    verdict ??= gate.judge?.(service, awaitedSlots, failures.length > 0, nowMs);
+  if (isActive && verdict?.actions.length) return [...verdict.actions];
+  const actions = continueUpdate(service, isActive, verdict, nowMs);
+  if (verdict) actions.push({ kind: "wakeAt", atMs: verdict.atMs });
+  const slotsMax = verdict?.slotsMax ?? Number.POSITIVE_INFINITY;
   const steps = updateSlots(service, awaited, waiting, slotsMax, context);
   const begun = steps.filter(({ kind }) => kind === "createTask").length;
   const retries = replaceRunning(service, awaited, mayUpdate, begun, context);
@@ -118,26 +87,6 @@ export function planUpdate(
     actions.push(finishOrWait(service, tracked, nowMs));
   }
   return actions;
-}
-
-function judgementOf(
-  service: Service,
-  slots: readonly Slot[],
-  hasFailed: boolean,
-  terms: ReleaseTerms | undefined,
-  { answers, nowMs }: DecisionContext,
-): Judgement | undefined {
-  if (answers === undefined || isRollback(service) || !isRouted(service.spec)) return undefined;
-  if (!terms?.ignoresTraffic)
-    return judgeUpdate(
-      service,
-      slots,
-      { hasFailed, isOfRelease: terms !== undefined },
-      answers,
-      nowMs,
-    );
-  // The next decision sees that there is no canary, and so replaces tasks in the update's own order.
-  return canaryPercentOf(service) === undefined ? unjudged : { ...unjudged, slotsMax: 0 };
 }
 
 /** Whether nothing runs in the slot, and no node takes its new task. */
@@ -170,9 +119,9 @@ function updateSlots(
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
     else order.push(one);
   }
-  const works = ({ slot }: TrackedSlot): number =>
-    Number(isRunning(slot) && !slot.dirty.some((task) => task.trafficFailure));
-  order.sort((a, b) => works(a) - works(b) || a.slot.key.slot - b.slot.key.slot);
+  order.sort(
+    (a, b) => Number(works(a.slot)) - Number(works(b.slot)) || a.slot.key.slot - b.slot.key.slot,
+  );
   for (const { slot } of order.slice(0, Math.max(0, Math.min(free, slotsMax)))) {
     actions.push(createSuccessor(service, slot, context));
   }
@@ -225,14 +174,13 @@ function retryTimeMs(service: Service, slot: Slot): number | undefined {
 
 // The slot's supervisor stops the old task when the new one is far enough.
 function createSuccessor(service: Service, slot: Slot, context: DecisionContext): Action {
-  const overlaps = isStartFirst(service) || hasCanaryBesideOld(service);
-  return createTask(service, slot.key, overlaps ? "RUNNING" : "READY", context, slot.tasks);
-}
-
-/** How long each batch is watched at least. The delay counts, so that the last batch is watched as long as the others. */
-function watchedMsOf(service: Service): number {
-  const { monitorMs, delayMs } = configOf(service);
-  return Math.max(monitorMs, delayMs + 1000);
+  return createTask(
+    service,
+    slot.key,
+    startsBesideOld(service) ? "RUNNING" : "READY",
+    context,
+    slot.tasks,
+  );
 }
 
 /** An update is complete when its last batch has been watched. */
@@ -246,24 +194,8 @@ function finishOrWait(service: Service, tracked: readonly TrackedSlot[], nowMs: 
   return completeUpdate(service, nowMs);
 }
 
-/** One failure for each slot that has any since the update began, oldest first. */
-function failuresOf(service: Service, tracked: readonly TrackedSlot[]): Failure[] {
-  const sinceMs = startedAtMs(service);
-  const failures = tracked.flatMap(({ slot, progress }) => {
-    const all = [progress.failure, ...(isRollback(service) ? [] : trafficFailuresOf(slot))];
-    return all.find((failure) => failure !== undefined && failure.atMs >= sinceMs) ?? [];
-  });
-  return failures.sort((a, b) => a.atMs - b.atMs);
-}
-
 /** Whether an update or a rollback is in progress. */
 export function isUpdating(service: Service): boolean {
   const state = service.updateStatus?.state;
   return state === "UPDATING" || state === "ROLLBACK_STARTED";
-}
-
-function configOf(service: Service) {
-  if (!isRollback(service)) return updateConfigOf(service);
-  const { updateStatus, previousSpec, spec } = service;
-  return updateValues(updateStatus?.rollback ?? rollbackSettings(previousSpec, spec));
 }

@@ -1,16 +1,17 @@
 import { ClusterError } from "../../../base/errors.ts";
-import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { judgeAnswers, parseAddress, withAddress } from "../floating/admit-address.ts";
 import { addressesOf } from "../floating/choose-holder.ts";
 import { listAddresses } from "../floating/list-addresses.ts";
 import { writeAddresses } from "../floating/write-addresses.ts";
+import type { PlatformControlDeps } from "./deps.ts";
 
 /** Control methods for floating addresses. */
 export function addressMethods({
   store,
   readBarrier,
-  floating,
-}: ControlDeps): Pick<ControlMethods, "listAddresses" | "addAddress" | "removeAddress"> {
+  leader,
+}: PlatformControlDeps): Pick<ControlMethods, "listAddresses" | "addAddress" | "removeAddress"> {
   const list = () => ({ addresses: listAddresses(store.view()) });
   return {
     async listAddresses() {
@@ -22,7 +23,7 @@ export function addressMethods({
       const ip = parseAddress(request.ip);
       const isNew = withAddress(store.view(), request).length > addressesOf(store.view()).length;
       const write = () => store.update((tx) => writeAddresses(tx, withAddress(tx, request)));
-      const loop = floating?.();
+      const loop = leader?.()?.floating;
       if (loop === undefined) throw new ClusterError("NOT_LEADER", "the leader is still starting");
       if (isNew) {
         await loop.check(ip, request.hook !== "", async (nodes) => {

@@ -2,12 +2,13 @@ import { isDeepStrictEqual } from "node:util";
 import { ClusterError } from "../../../base/errors.ts";
 import type { AcmeResponse } from "../../../gen/skep/AcmeResponse.ts";
 import { required } from "../../../manager/common/resolve.ts";
+import { withoutAcmeKeys } from "../../../manager/control/clusters.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
 import { requireFeature } from "../../../model/features/availability.ts";
 import type { Store } from "../../../store/store.ts";
 import type { Transaction } from "../../../store/store-view.ts";
 import { createKey } from "../certificates/acme/account-key.ts";
-import { nextSetting, withoutAcmeKeys } from "../certificates/acme/setting.ts";
+import { nextSetting } from "../certificates/acme/setting.ts";
 import { nextDnsSpec } from "../certificates/dns/dns-setting.ts";
 import { ensureSiteCa, replaceSiteCa } from "../certificates/site-ca.ts";
 

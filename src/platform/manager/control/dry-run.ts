@@ -15,10 +15,10 @@ import { checkPublishedPorts } from "../../../manager/control/published-ports.ts
 import { withFreedName } from "../../../manager/control/removed-name.ts";
 import { checkFileNames } from "../../../manager/control/service-references.ts";
 import { trafficWarnings } from "../../../manager/control/write-service.ts";
-import { admitService } from "../../../manager/features/admit.ts";
+import { requireServiceFeatures } from "../../../manager/features/admit.ts";
 import type { DecisionContext } from "../../../manager/orchestrator/new-task.ts";
+import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import { reconcileService } from "../../../manager/orchestrator/reconcile-service.ts";
-import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
 import { stayingTasks } from "../../../manager/orchestrator/updates/staying-tasks.ts";
 import { withFollowedTag } from "../../../model/images/followed-tag.ts";
 import { withStoredLogin } from "../../../model/images/stored-login.ts";
@@ -216,7 +216,7 @@ function serviceOf(
 function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string, templates: Budget): string {
   try {
     validateServiceSpec(withFileIds(spec), templates);
-    admitService(view, spec, view.get("service", ownId)?.spec);
+    requireServiceFeatures(view, spec, view.get("service", ownId)?.spec);
     checkFileNames(view, spec, view.get("service", ownId)?.spec);
     checkPublishedPorts(view, spec, ownId);
     checkRouteClaims(view, spec, ownId, true);

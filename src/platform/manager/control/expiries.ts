@@ -6,12 +6,13 @@ import { agreedNowMs } from "../../../model/agreed-time.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import { requestEnd } from "../stacks/expiry/admit.ts";
 import type { Removals } from "../stacks/expiry/end-reconciler.ts";
+import { admissions } from "./admissions.ts";
 
 /** The end of a stack gets the checks of single requests. */
 export const removals: Removals = {
-  service: removeService,
+  service: (tx, ref, nowMs) => removeService(tx, ref, { admissions, nowMs }),
   network: removeNetwork,
-  file: removeFile,
+  file: (tx, table, ref, nowMs) => removeFile(tx, table, ref, { admissions, nowMs }),
 };
 
 /** Control methods for the stacks that the leader removes. */

@@ -1,10 +1,19 @@
 import { must } from "../../../base/assert.ts";
+import type { ContentChange } from "../../../gen/skep/ContentChange.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
-import { type FileTable, withFileIds } from "../../../manager/common/file-references.ts";
+import {
+  type FileTable,
+  fileName,
+  versionsOf,
+  withFileIds,
+} from "../../../manager/common/file-references.ts";
 import { isPendingDelete } from "../../../manager/common/resolve.ts";
+import type { ChangedFile, FileUpdate } from "../../../manager/control/admission.ts";
 import { checkVariables } from "../../../manager/control/service-references.ts";
+import { stackOfSpec } from "../../../model/releases.ts";
 import type { Transaction } from "../../../store/store-view.ts";
-import { fileName, versionsOf } from "../stacks/file-versions/versions.ts";
+import { noteByHand } from "../releases/by-hand.ts";
+import { putVersion } from "../stacks/file-versions/versions.ts";
 
 /**
  * Updates the `chosen` services that use another version of the same name to the version `id`. Returns them, and those
@@ -38,4 +47,30 @@ export function rollOut(
     });
   }
   return { updated, kept: users.filter((service) => !updated.includes(service)) };
+}
+
+/** Stores a new version, and updates its users. Throws the errors of `putVersion`. */
+export function changeContent(
+  tx: Transaction,
+  { table, stored, wanted, byHand, ...context }: FileUpdate,
+  change: ContentChange,
+): ChangedFile {
+  const { id, outcome } = putVersion(tx, table, wanted, context);
+  const isChanged = outcome === "changed";
+  const { deployedStack, isLimited, serviceIds } = change;
+  if (deployedStack !== "" && !isChanged) return { id };
+  const isOutside = (service: Service) =>
+    deployedStack === "" || stackOfSpec(service.spec) !== deployedStack;
+  const isAllowed = (service: Service) => !isLimited || serviceIds.includes(service.id);
+  const { updated, kept } = rollOut(tx, table, id, (one) => isOutside(one) && isAllowed(one));
+  if (isChanged) noteByHand(tx, table, stored.spec, byHand, context.nowMs);
+  const updatedServices = namesOf(updated);
+  return {
+    id,
+    content: { isChanged, updatedServices, keptServices: namesOf(kept.filter(isOutside)) },
+  };
+}
+
+function namesOf(services: readonly Service[]): string[] {
+  return services.map(({ spec }) => spec?.annotations?.name ?? "").sort();
 }

@@ -1,7 +1,8 @@
 import { ClusterError } from "../../../base/errors.ts";
 import { whenLeading } from "../../../manager/common/not-leader.ts";
-import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { checkHosts } from "../health/forecast/check-hosts.ts";
+import type { PlatformControlDeps } from "./deps.ts";
 
 /** Each forecast holds a copy of the store's indexes, so further ones are refused. */
 const forecastsMax = 8;
@@ -11,8 +12,8 @@ export function forecastMethods({
   store,
   readBarrier,
   clock,
-  nodes,
-}: ControlDeps): Pick<ControlMethods, "getForecast" | "checkHosts"> {
+  leader,
+}: PlatformControlDeps): Pick<ControlMethods, "getForecast" | "checkHosts"> {
   let running = 0;
   return {
     async getForecast({ node }) {
@@ -35,7 +36,7 @@ export function forecastMethods({
     },
     async checkHosts(request) {
       await readBarrier();
-      return checkHosts(request, store.view(), whenLeading(nodes?.()));
+      return checkHosts(request, store.view(), whenLeading(leader?.()?.nodes));
     },
   };
 }

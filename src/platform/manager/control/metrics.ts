@@ -2,7 +2,7 @@ import { must } from "../../../base/assert.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import { resolve } from "../../../manager/common/resolve.ts";
-import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { hostnameOf } from "../../../model/volumes/copies.ts";
 import { queryCurves } from "../monitoring/history/curves/query-curves.ts";
@@ -10,14 +10,15 @@ import { recentMeans } from "../monitoring/history/curves/recent-means.ts";
 import type { ClusterMetrics } from "../monitoring/metrics/cluster-metrics.ts";
 import { currentRows } from "../monitoring/metrics/current-rows.ts";
 import { judgeService } from "../standing/judge-service.ts";
+import type { PlatformControlDeps } from "./deps.ts";
 
 /** The control methods that read the leader's metrics. */
 export function metricsMethods(
-  deps: ControlDeps,
+  deps: PlatformControlDeps,
 ): Pick<ControlMethods, "getMetrics" | "getMetricsHistory" | "getCurves"> {
   const leadersMetrics = async (): Promise<ClusterMetrics> => {
     await deps.readBarrier();
-    const metrics = deps.metrics?.();
+    const metrics = deps.leader?.()?.metrics;
     if (metrics !== undefined) return metrics;
     throw new ClusterError("UNAVAILABLE", "the leader has only just been elected; try again");
   };

@@ -1,7 +1,7 @@
 import { ClusterError } from "../../../base/errors.ts";
 import type { Webhook } from "../../../gen/skep/Webhook.ts";
 import { required, resolve } from "../../../manager/common/resolve.ts";
-import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { requireFeature } from "../../../model/features/availability.ts";
 import { features } from "../../../model/features/features.ts";
 import { toTimestamp } from "../../../model/time.ts";
@@ -9,6 +9,7 @@ import { saveHeartbeatError } from "../health/alerts/heartbeat.ts";
 import { callHeartbeat, postMessage } from "../health/alerts/post-message.ts";
 import { nextWebhook, noWebhook, withoutSecret } from "../health/alerts/webhook-setting.ts";
 import { listProblems } from "../health/problems/find-problems.ts";
+import type { PlatformControlDeps } from "./deps.ts";
 
 type Methods = "listProblems" | "listFailures" | `${"get" | "set" | "unset" | "test"}Webhook`;
 
@@ -18,7 +19,7 @@ export function problemMethods({
   readBarrier,
   clock,
   proxies,
-}: ControlDeps): Pick<ControlMethods, Methods> {
+}: PlatformControlDeps): Pick<ControlMethods, Methods> {
   const shown = () => {
     const webhook = store.view().cluster()?.webhook;
     if (!webhook) throw noWebhook();

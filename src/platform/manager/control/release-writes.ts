@@ -1,7 +1,6 @@
 import { must } from "../../../base/assert.ts";
 import { writeNewNetwork } from "../../../manager/control/networks.ts";
 import {
-  imageAndPortWarnings,
   writeNewService,
   writeRemoval,
   writeUpdate,
@@ -12,8 +11,9 @@ import type { StoreView } from "../../../store/store-view.ts";
 import { Holdings } from "../images/holdings.ts";
 import type { Writes } from "../releases/writes.ts";
 import { routeWarnings } from "../routes/route-warnings.ts";
+import { admissions } from "./admissions.ts";
 import { rollOut } from "./file-rollout.ts";
-import { settingWarnings } from "./service-notes.ts";
+import { imageAndPortWarnings, settingWarnings } from "./service-notes.ts";
 
 const origin = { isReleased: true };
 
@@ -35,7 +35,10 @@ export function releaseWrites(): Writes {
     },
     createService(tx, id, spec, nowMs) {
       validateServiceSpec(spec);
-      return [...writeNewService(tx, id, spec, nowMs, origin), ...warningsOf(tx, id, nowMs)];
+      return [
+        ...writeNewService(tx, id, spec, { admissions, nowMs }, origin),
+        ...warningsOf(tx, id, nowMs),
+      ];
     },
     updateService(tx, service, spec, nowMs) {
       validateServiceSpec(spec);
@@ -43,13 +46,18 @@ export function releaseWrites(): Writes {
         tx,
         { ...service, ...origin },
         { spec, registryAuthFrom: "spec" },
-        nowMs,
+        { admissions, nowMs },
       );
       return [...warnings, ...warningsOf(tx, service.id, nowMs)];
     },
     returnService: (tx, service, previousSpec, nowMs) =>
-      writeUpdate(tx, { ...service, previousSpec }, { spec: null, registryAuthFrom: "" }, nowMs),
-    removeService: writeRemoval,
+      writeUpdate(
+        tx,
+        { ...service, previousSpec },
+        { spec: null, registryAuthFrom: "" },
+        { admissions, nowMs },
+      ),
+    removeService: (tx, service) => writeRemoval(tx, service, admissions),
     rollOutFile: rollOut,
   };
 }

@@ -3,7 +3,7 @@ import { ClusterError } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
-import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { tryTunnel } from "../../../manager/encryption/try-tunnel.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
 import { isEncrypted } from "../../../model/networks/encrypted-network.ts";
@@ -15,6 +15,7 @@ import { failed } from "../releases/apply-move.ts";
 import { findRelease } from "../releases/kept.ts";
 import { progressOf } from "../releases/progress.ts";
 import { maskedRelease, stackMask } from "../stacks/variables/hidden.ts";
+import type { PlatformControlDeps } from "./deps.ts";
 import { releaseWrites } from "./release-writes.ts";
 
 type ReleaseMethods = Pick<
@@ -28,7 +29,7 @@ type ReleaseMethods = Pick<
 >;
 
 /** Control methods for the releases of stacks. */
-export function releaseMethods(deps: ControlDeps): ReleaseMethods {
+export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
   const { store, readBarrier, clock, random } = deps;
   const holdings = new Holdings();
   const writes = releaseWrites();

@@ -3,13 +3,14 @@ import { sleep } from "../../../base/clock.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import { whenLeading } from "../../../manager/common/not-leader.ts";
 import { required } from "../../../manager/common/resolve.ts";
-import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
 import { usageIntervalMs } from "../../../model/usage.ts";
 import { listRoutes } from "../routes/list-routes.ts";
 import { planMaintenance } from "../routes/plan-maintenance.ts";
 import { routeTop } from "../routes/route-top.ts";
 import { listProxies, routeWarnings } from "../routes/route-warnings.ts";
+import type { PlatformControlDeps } from "./deps.ts";
 
 /** The answer to a cluster's first route waits this long for the nodes to say whether they can serve it. */
 const reportWaitMs = 3_000;
@@ -20,14 +21,13 @@ export function routeMethods({
   store,
   readBarrier,
   clock,
-  metrics,
-  nodes,
-}: ControlDeps): Pick<ControlMethods, "listRoutes" | "getRouteTop" | "setMaintenance"> {
+  leader,
+}: PlatformControlDeps): Pick<ControlMethods, "listRoutes" | "getRouteTop" | "setMaintenance"> {
   return {
     async listRoutes({ withTraffic }) {
       await readBarrier();
       const answer = listRoutes(store.view(), clock.now());
-      const records = withTraffic ? metrics?.()?.traffic.routes : undefined;
+      const records = withTraffic ? leader?.()?.metrics?.traffic.routes : undefined;
       for (const listed of answer.routes) {
         const { serviceId, route } = listed;
         const traffic =
@@ -38,7 +38,7 @@ export function routeMethods({
     },
     async getRouteTop(order) {
       await readBarrier();
-      return routeTop(order, store.view(), whenLeading(nodes?.()), clock.now());
+      return routeTop(order, store.view(), whenLeading(leader?.()?.nodes), clock.now());
     },
     async setMaintenance(request) {
       await store.update((tx) => {
@@ -55,7 +55,7 @@ export function routeMethods({
 /** The warnings about the routes of a service that has just been written. */
 export async function awaitRouteWarnings(
   service: Service | null,
-  { store, clock }: ControlDeps,
+  { store, clock }: PlatformControlDeps,
 ): Promise<string[]> {
   if (service === null || !isRouted(service.spec)) return [];
   const isAwaited = () => listProxies(store.view()).some(({ status }) => status === null);

@@ -1,24 +1,36 @@
 import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceStanding } from "../../../gen/skep/ServiceStanding.ts";
 import { hiddenRouteWarnings } from "../../../manager/allocator/hidden-routes.ts";
-import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import type { ControlMethods } from "../../../manager/control/methods.ts";
+import { boundPortWarnings, hostModeWarnings } from "../../../manager/control/published-ports.ts";
 import { withJobFailure } from "../../../manager/orchestrator/modes/job-failure.ts";
 import { idleSettingWarnings } from "../../../model/idle-settings.ts";
 import { proxyGapWarnings } from "../../../model/proxy-gap.ts";
 import { rollbackWarnings } from "../../../model/rollback-settings.ts";
 import { privilegeWarnings } from "../../../model/withheld-keys.ts";
 import type { StoreView } from "../../../store/store-view.ts";
+import { Holdings } from "../images/holdings.ts";
+import type { TagContext } from "../images/tag-claims.ts";
+import { tagWarnings } from "../images/tag-warnings.ts";
+import { unmountedVolumeWarnings } from "../images/unmounted-volumes.ts";
+import { judgeService } from "../standing/judge-service.ts";
+import { faultText } from "../standing/texts.ts";
+import type { PlatformControlDeps } from "./deps.ts";
 import { awaitRouteWarnings } from "./routes.ts";
 
 type NotedMethods = Pick<
   ControlMethods,
-  "getService" | "listServices" | "createService" | "updateService"
+  "getService" | "listServices" | "listServiceCounts" | "createService" | "updateService"
 >;
 
-/** Adds to the answers about services what is not stored: that a job has failed, and warnings about settings. */
-export function withServiceNotes<M extends NotedMethods>(methods: M, deps: ControlDeps): M {
-  const { store } = deps;
-  const noted = (service: Service) => withJobFailure(withoutRecords(service), store.view());
-  const notes: NotedMethods = {
+/** Adds to the answers about services what is not stored: how they stand, why they scale, and warnings. */
+export function withServiceNotes(methods: NotedMethods, deps: PlatformControlDeps): NotedMethods {
+  const { store, clock } = deps;
+  const holdings = new Holdings();
+  const explained = (service: Service) => deps.leader?.()?.autoscaler?.explain(service) ?? service;
+  const noted = (service: Service) =>
+    withJobFailure(withoutRecords(explained(service)), store.view());
+  return {
     async getService(request) {
       const answer = await methods.getService(request);
       return { ...answer, service: answer.service && noted(answer.service) };
@@ -27,10 +39,17 @@ export function withServiceNotes<M extends NotedMethods>(methods: M, deps: Contr
       const answer = await methods.listServices(request);
       return { ...answer, services: answer.services.map(noted) };
     },
-    createService: async (request) => warned(await methods.createService(request), deps),
-    updateService: async (request) => warned(await methods.updateService(request), deps),
+    async listServiceCounts(request) {
+      const { counts } = await methods.listServiceCounts(request);
+      for (const one of counts) {
+        const service = store.view().get("service", one.serviceId);
+        if (service) one.standing = shownStanding(store.view(), service, clock.now());
+      }
+      return { counts };
+    },
+    createService: async (request) => warned(await methods.createService(request), holdings, deps),
+    updateService: async (request) => warned(await methods.updateService(request), holdings, deps),
   };
-  return { ...methods, ...notes };
 }
 
 /** The records of failures are large, and have a call of their own. */
@@ -40,9 +59,14 @@ function withoutRecords(service: Service): Service {
 
 async function warned<A extends { service: Service | null; warnings: string[] }>(
   answer: A,
-  deps: ControlDeps,
+  holdings: Holdings,
+  deps: PlatformControlDeps,
 ): Promise<A> {
-  const more = settingWarnings(deps.store.view(), answer.service);
+  const context = { view: deps.store.view(), holdings, nowMs: deps.clock.now() };
+  const more = [
+    ...imageAndPortWarnings(context, answer.service),
+    ...settingWarnings(context.view, answer.service),
+  ];
   const ofRoutes = await awaitRouteWarnings(answer.service, deps);
   return { ...answer, warnings: [...answer.warnings, ...more, ...ofRoutes] };
 }
@@ -58,4 +82,36 @@ export function settingWarnings(view: StoreView, service: Service | null): strin
     ...privilegeWarnings(spec, view.all("node")),
     ...hiddenRouteWarnings(view, service),
   ];
+}
+
+/** The warnings that depend on what the nodes have, for a service that has just been written. */
+export function imageAndPortWarnings(
+  context: TagContext & { readonly view: StoreView },
+  service: Service | null,
+): string[] {
+  const image = service?.spec?.task?.container?.image ?? "";
+  const isNew = image !== service?.previousSpec?.task?.container?.image;
+  const imageWarnings = [
+    ...(isNew ? tagWarnings(context, image) : []),
+    ...(service === null ? [] : unmountedVolumeWarnings(context, service)),
+  ];
+  const spec = service?.spec ?? null;
+  const portWarnings = [...boundPortWarnings(context.view, spec), ...hostModeWarnings(spec)];
+  return [...imageWarnings, ...portWarnings];
+}
+
+function shownStanding(view: StoreView, service: Service, nowMs: number): ServiceStanding {
+  const standing = judgeService(view, service, nowMs);
+  const { state, serves, wanted, ready, completed, hasStarted } = standing;
+  return {
+    state,
+    serves,
+    wanted,
+    ready,
+    completed,
+    hasStarted,
+    isOnSchedule: ready < wanted && nowMs < standing.quietSinceMs,
+    problem: faultText(service, standing),
+    givenUpTaskId: standing.givenUp?.id ?? "",
+  };
 }

@@ -1,13 +1,14 @@
 import { ClusterError } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
 import { resolve } from "../../../manager/common/resolve.ts";
-import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
+import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { requireFeature } from "../../../model/features/availability.ts";
 import type { Transaction } from "../../../store/store-view.ts";
 import { listVolumes } from "../data/volumes/list-volumes.ts";
 import { noSuchVolume, planPrune, planRemoval } from "../data/volumes/remove-volumes.ts";
 import { requestMove, requestUse } from "../data/volumes/requests.ts";
 import { putVolume } from "../data/volumes/volume-reconciler.ts";
+import type { PlatformControlDeps } from "./deps.ts";
 import { type BackupMethods, backupMethods } from "./volume-backups.ts";
 
 type VolumeMethods = Pick<
@@ -16,7 +17,7 @@ type VolumeMethods = Pick<
 >;
 
 /** Control methods for the volumes of the whole cluster. */
-export function volumeMethods(deps: ControlDeps): VolumeMethods & BackupMethods {
+export function volumeMethods(deps: PlatformControlDeps): VolumeMethods & BackupMethods {
   const { store, readBarrier, clock, random } = deps;
   const context = () => ({ nowMs: clock.now(), newId: () => newId(random) });
   // A request that turns out to change nothing must have seen the newest state too.
@@ -37,7 +38,7 @@ export function volumeMethods(deps: ControlDeps): VolumeMethods & BackupMethods 
     },
     async findPaths({ paths }) {
       await readBarrier();
-      const questions = deps.paths?.();
+      const questions = deps.leader?.()?.paths;
       if (questions === undefined)
         throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
       return { paths: await questions.find(paths) };

@@ -5,9 +5,10 @@ import { newId } from "../../../base/ids.ts";
 import type { FloatingOrder } from "../../../gen/skep/FloatingOrder.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { SessionMessage } from "../../../gen/skep/SessionMessage.ts";
+import type { Contact } from "../../../manager/dispatcher/hosts/missing-hosts.ts";
 import { hasFeature } from "../../../model/features/features.ts";
 import { addressesMax } from "./admit-address.ts";
-import { addressesOf, type Contact, orderFor, planAddresses, reportOf } from "./choose-holder.ts";
+import { addressesOf, orderFor, planAddresses, reportOf } from "./choose-holder.ts";
 import { HookRuns, type HookRunsDeps } from "./hook-runs.ts";
 import { writeAddresses } from "./write-addresses.ts";
 

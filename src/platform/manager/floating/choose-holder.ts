@@ -4,16 +4,11 @@ import type { FloatingOrder } from "../../../gen/skep/FloatingOrder.ts";
 import type { FloatingReport } from "../../../gen/skep/FloatingReport.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import { hasIngressPorts } from "../../../manager/allocator/allocate-service.ts";
+import type { Contact } from "../../../manager/dispatcher/hosts/missing-hosts.ts";
 import { hasFeature } from "../../../model/features/features.ts";
 import { judgeDataPaths } from "../../../model/networks/path-verdicts.ts";
 import { isProxyNode, proxySettingsOf } from "../../../model/routes/proxy-nodes.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-
-/**
- * What the leader knows of a node beyond the store. A daemon that restarts is "disconnected": its host still answers.
- * It is "outdated" once it has missed the end of a backend. A "silent" host answers no node.
- */
-export type Contact = "connected" | "disconnected" | "outdated" | "silent";
 
 /** Each drawback weighs more than all smaller ones together. */
 const drawbacks = { drained: 1, oneSitePort: 2, cutOff: 4, noProxy: 8, shuttingDown: 16 };

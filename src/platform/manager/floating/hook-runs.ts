@@ -3,9 +3,10 @@ import { type Clock, sleep } from "../../../base/clock.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { Random } from "../../../base/random.ts";
 import type { FloatingAddress } from "../../../gen/skep/FloatingAddress.ts";
+import type { Contact } from "../../../manager/dispatcher/hosts/missing-hosts.ts";
 import type { Store } from "../../../store/store.ts";
 import { describeHookFailure, type HookCall, type RunHook } from "../exec/hook.ts";
-import { addressesOf, type Contact, reportOf, settled } from "./choose-holder.ts";
+import { addressesOf, reportOf, settled } from "./choose-holder.ts";
 import { writeAddresses } from "./write-addresses.ts";
 
 const retryMs = { initialMs: 2_000, maxMs: 30_000 };

@@ -17,9 +17,13 @@ import { locateSaved, type OfferSaved } from "./saved/locate-saved.ts";
 /** The manager on which the catalog runs. */
 export interface CatalogHost {
   readonly store: { view(): StoreView };
-  readonly lentLogins: LentLogins;
-  /** Whether an administrator runs `service debug` with this image on the node. */
-  debugsWith(nodeId: string, image: string): boolean;
+  readonly platform:
+    | {
+        readonly lentLogins: LentLogins;
+        /** Whether an administrator runs `service debug` with this image on the node. */
+        debugsWith(nodeId: string, image: string): boolean;
+      }
+    | undefined;
   isLeader(): boolean;
   leaderAddress(): string | undefined;
 }
@@ -40,7 +44,7 @@ export function catalogHandlers(
   offerSaved: OfferSaved,
 ): ServiceHandlers<ImageCatalogHandlers> {
   const check: typeof checkReader = (state, nodeId, reference) => {
-    if (!manager()?.debugsWith(nodeId, reference)) checkReader(state, nodeId, reference);
+    if (!manager()?.platform?.debugsWith(nodeId, reference)) checkReader(state, nodeId, reference);
   };
   const catalog = new ImageCatalog(clock, check);
   const view = (): StoreView => {
@@ -60,7 +64,7 @@ export function catalogHandlers(
       const located = catalog.locate(view(), nodeId, request);
       const answer = locateSaved(view(), { ...request, nodeId }, located, offerSaved);
       if (request.isInquiry || (answer.isClusterOnly && !answer.isUntrusted)) return answer;
-      const { lentLogins } = must(manager(), "the manager");
+      const { lentLogins } = must(manager()?.platform, "the manager");
       return { ...answer, registryAuth: pullLogin(view(), lentLogins, nodeId, request.reference) };
     },
     async abandonFetch({ digest }, context) {

@@ -7,7 +7,7 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec, ServiceSpecInput } from "../../../gen/skep/ServiceSpec.ts";
 import type { StepAction } from "../../../gen/skep/StepAction.ts";
 import { filesOf, fileTables } from "../../../manager/common/file-references.ts";
-import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
+import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import { isPaused } from "../../../manager/orchestrator/update-status.ts";
 import { stayingTasks } from "../../../manager/orchestrator/updates/staying-tasks.ts";
 import { withAutoscaledReplicas } from "../../../model/autoscale.ts";

@@ -1,8 +1,7 @@
 import { ClusterError } from "../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
-import { fileTables, withFileIds } from "../../../manager/common/file-references.ts";
+import { type FileSpec, fileTables, withFileIds } from "../../../manager/common/file-references.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
-import type { FileSpec } from "../stacks/file-versions/versions.ts";
 import type { Content } from "./content.ts";
 
 /** Pure: the content of a rollback, with the specs and files into which its client has filled today's variables. */

@@ -4,7 +4,7 @@ import type { Node } from "../../../gen/skep/Node.ts";
 import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
 import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
-import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
+import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import { hasFeature } from "../../../model/features/features.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { isProxyNode, proxySettingsOf } from "../../../model/routes/proxy-nodes.ts";

@@ -2,7 +2,7 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { dirtyTest } from "../../../manager/orchestrator/dirty.ts";
 import { failedForGood } from "../../../manager/orchestrator/modes/job-failure.ts";
-import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
+import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import {
   endedByItself,
   hasEnded,

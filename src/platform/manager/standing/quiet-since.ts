@@ -2,7 +2,7 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { dirtyTest } from "../../../manager/orchestrator/dirty.ts";
 import { keepGettingRejected, lastNodeFaults } from "../../../manager/orchestrator/node-faults.ts";
-import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
+import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import type { Slot } from "../../../manager/orchestrator/slots.ts";
 import {
   createdAtMs,

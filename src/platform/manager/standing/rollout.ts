@@ -2,7 +2,7 @@ import { isPull } from "../../../api/syntax/reasons/kinds.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { dirtyTest } from "../../../manager/orchestrator/dirty.ts";
-import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
+import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import { isCompleted, isRunning, type Slot } from "../../../manager/orchestrator/slots.ts";
 import {
   createdAtMs,

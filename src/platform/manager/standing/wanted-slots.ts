@@ -2,7 +2,7 @@ import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import { eligibleNodes } from "../../../manager/orchestrator/modes/global.ts";
 import { ofIteration } from "../../../manager/orchestrator/modes/replicated-job.ts";
-import { nodesOf } from "../../../manager/orchestrator/service-reconciler.ts";
+import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
 import {
   isOccupied,
   isRunning,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { ClusterError } from "../../../../src/base/errors.ts";
 import { type ControlApi, createControlApi } from "../../../../src/manager/control/control-api.ts";
-import { createControl } from "../../../../src/manager/control/local-control.ts";
 import type { ControlMethods } from "../../../../src/manager/control/methods.ts";
+import { createControl } from "../../../../src/platform/manager/control/all-methods.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";

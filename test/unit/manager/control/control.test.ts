@@ -3,8 +3,8 @@ import { must } from "../../../../src/base/assert.ts";
 import { isClusterError } from "../../../../src/base/errors.ts";
 import type { ServiceSpec, ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
-import { createControl } from "../../../../src/manager/control/local-control.ts";
 import type { ControlMethods } from "../../../../src/manager/control/methods.ts";
+import { createControl } from "../../../../src/platform/manager/control/all-methods.ts";
 import { CaFixture } from "../../../support/certificates/ca-fixtures.ts";
 import {
   aCluster,

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { must } from "../../../../src/base/assert.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
 import { judgeSite } from "../../../../src/platform/manager/traffic/judge-site.ts";
 import { imageOf, RoutedCluster } from "../../../support/routes/routed-cluster.ts";
@@ -88,13 +87,8 @@ describe("a site whose requests all fail", () => {
         cluster.visits = () => (at < 100 ? visitsAt(at) : []);
         if (at === 170) cluster.changeLeader();
         cluster.run(1);
-        const { service, serving, context, nowMs } = cluster;
-        const { isDown, isDoubted } = judgeSite(
-          service,
-          serving,
-          must(context.answers, "answers"),
-          nowMs,
-        );
+        const { service, serving, nowMs } = cluster;
+        const { isDown, isDoubted } = judgeSite(service, serving, cluster.records, nowMs);
         cluster.update("service", {
           ...service,
           outage: isDown ? (service.outage ?? toTimestamp(nowMs)) : null,

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { newId } from "../../../../src/base/ids.ts";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
-import { createControl } from "../../../../src/manager/control/local-control.ts";
 import {
   jobScheduleReconciler,
   nextScheduleStep,
@@ -13,6 +12,7 @@ import { serviceReconciler } from "../../../../src/manager/orchestrator/service-
 import { hasEnded, observedState } from "../../../../src/manager/orchestrator/task-facts.ts";
 import { checkSchedule, nextRunMs } from "../../../../src/model/job-schedule.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
+import { createControl } from "../../../../src/platform/manager/control/all-methods.ts";
 import type { Reconciler } from "../../../../src/store/reconcile-loop.ts";
 import {
   aNode,

@@ -5,8 +5,8 @@ import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { taskItem } from "../../../../src/manager/dispatcher/assignments.ts";
 import { changesOf } from "../../../../src/manager/orchestrator/apply-action.ts";
+import { nodesOf } from "../../../../src/manager/orchestrator/node-list.ts";
 import { reconcileService } from "../../../../src/manager/orchestrator/reconcile-service.ts";
-import { nodesOf } from "../../../../src/manager/orchestrator/service-reconciler.ts";
 import { isolationPatienceMs } from "../../../../src/manager/orchestrator/unreachable/replacement-wait.ts";
 import {
   isUnreachable,

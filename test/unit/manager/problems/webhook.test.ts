@@ -6,6 +6,7 @@ import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import type { ProblemsJson } from "../../../../src/api/wire/problem.ts";
 import { ClusterError } from "../../../../src/base/errors.ts";
 import { createControlApi } from "../../../../src/manager/control/control-api.ts";
+import { withOwnAnswers } from "../../../../src/platform/manager/control/own-answers.ts";
 import { requestFor } from "../../../../src/platform/manager/health/alerts/webhook-request.ts";
 import { problemOf, theSwarm } from "../../../../src/platform/manager/health/problems/problem.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
@@ -152,13 +153,14 @@ describe("problems, failures and the webhook in the API", () => {
   ] as const) {
     it(`are listed by a follower whose leader answers ${code}`, async () => {
       breakStacks();
-      const follower = createControlApi({
+      const deps = {
         ...daemon.memory,
         local: () => undefined,
         leaderAddress: () => "leader",
         channels: { unary: () => Promise.reject(new ClusterError(code, "no")) },
         random: seededRandom(1),
-      });
+      };
+      const follower = withOwnAnswers(createControlApi(deps), deps);
       const { problems } = await follower.listProblems({});
       assert.deepEqual(
         problems.map(({ kind }) => kind),

@@ -9,7 +9,7 @@ import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
-import { completeRequests, createControl } from "../../../../src/manager/control/local-control.ts";
+import { completeRequests } from "../../../../src/manager/control/local-control.ts";
 import { nextStatus } from "../../../../src/manager/dispatcher/status-intake.ts";
 import {
   isUnassigned,
@@ -19,6 +19,7 @@ import {
 import { isUnderWay, releasesOf } from "../../../../src/model/releases.ts";
 import { probedRoutes } from "../../../../src/model/routes/update-probe.ts";
 import { toTimestamp } from "../../../../src/model/time.ts";
+import { createControl } from "../../../../src/platform/manager/control/all-methods.ts";
 import { removals } from "../../../../src/platform/manager/control/expiries.ts";
 import { releaseWrites } from "../../../../src/platform/manager/control/release-writes.ts";
 import { releaseReconciler } from "../../../../src/platform/manager/releases/release-reconciler.ts";

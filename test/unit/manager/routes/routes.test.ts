@@ -9,6 +9,7 @@ import { updateConfigOf } from "../../../../src/model/defaults.ts";
 import { rollbackSettings } from "../../../../src/model/rollback-settings.ts";
 import { checkRouteClaims } from "../../../../src/platform/manager/routes/claims.ts";
 import { listRoutes } from "../../../../src/platform/manager/routes/list-routes.ts";
+import { RouteAssignments } from "../../../../src/platform/manager/routes/route-assignments.ts";
 import { routeWarnings } from "../../../../src/platform/manager/routes/route-warnings.ts";
 import { aCluster, aNode, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
@@ -133,7 +134,7 @@ describe("the assignments for a proxy", () => {
     it(name, () => {
       const view = viewOf([...services], nodes, { "skep.routes.nodes": selector });
       const index = new AssignmentIndex();
-      index.reset(view);
+      index.reset(view, [new RouteAssignments()]);
       const kindsFor = (id: string) =>
         new NodeAssignments(id)
           .collect({ view, index, held: new Set() })

@@ -46,12 +46,6 @@ export function nextSetting(
   };
 }
 
-/** Pure: the setting as callers may see it. */
-export function withoutAcmeKeys(acme: Acme): Acme {
-  const { binding } = acme;
-  return { ...acme, accountKey: "", ...(binding && { binding: { ...binding, key: "" } }) };
-}
-
 function checkedBinding({ keyId, key }: AccountBinding): AccountBinding | undefined {
   if (keyId === "" && key === "") return undefined;
   if (!/^[!-~]{1,256}$/.test(keyId))

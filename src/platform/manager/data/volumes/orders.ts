@@ -4,6 +4,8 @@ import type { ReceiveOrder } from "../../../../gen/skep/ReceiveOrder.ts";
 import type { SendOrder } from "../../../../gen/skep/SendOrder.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
+import type { AssignmentPart } from "../../../../manager/dispatcher/assignment-index.ts";
+import { splitKey } from "../../../../manager/dispatcher/assignment-items.ts";
 import { hasFeature } from "../../../../model/features/features.ts";
 import { copiesOn, inventoryOf } from "../../../../model/volumes/copies.ts";
 import { idleOrder, isIdle } from "../../../../model/volumes/idle-order.ts";
@@ -107,3 +109,16 @@ function sendOrder({ transfer, home }: Volume): SendOrder | null {
   const { id, stage, toNodeId } = transfer;
   return { transferId: id, stage, copyId: home.copyId, toNodeId };
 }
+
+export const volumeAssignments: AssignmentPart = {
+  scope: "part/volumes",
+  includes: () => true,
+  keys: (view) => [...view.all("volume")].map(({ id }) => `volume/${id}` as const),
+  apply: (event, view) =>
+    [...reorderedVolumes(event, view)].map((id) => ({ scope: "all", key: `volume/${id}` })),
+  itemOf(key, nodeId, view) {
+    const { kind, id } = splitKey(key);
+    const volume = kind === "volume" && assignmentFor(view, id, nodeId);
+    return volume ? { volume, item: "volume" } : undefined;
+  },
+};

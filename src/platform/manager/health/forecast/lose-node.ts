@@ -5,7 +5,7 @@ import type { Task } from "../../../../gen/skep/Task.ts";
 import { applyAction } from "../../../../manager/orchestrator/apply-action.ts";
 import { replicatedRules } from "../../../../manager/orchestrator/modes/replicated.ts";
 import type { DecisionContext } from "../../../../manager/orchestrator/new-task.ts";
-import { nodesOf } from "../../../../manager/orchestrator/service-reconciler.ts";
+import { nodesOf } from "../../../../manager/orchestrator/node-list.ts";
 import { numberedSlot, slotsOf } from "../../../../manager/orchestrator/slots.ts";
 import { superviseSlot } from "../../../../manager/orchestrator/supervise-slot.ts";
 import { hasEnded, shouldRun } from "../../../../manager/orchestrator/task-facts.ts";

@@ -6,7 +6,7 @@ import type { PauseRisk } from "../../../../gen/skep/PauseRisk.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { UnplacedRisk } from "../../../../gen/skep/UnplacedRisk.ts";
-import { nodesOf } from "../../../../manager/orchestrator/service-reconciler.ts";
+import { nodesOf } from "../../../../manager/orchestrator/node-list.ts";
 import {
   isOnDownNode,
   observedState,

@@ -7,7 +7,7 @@ import {
   ofIteration,
 } from "../../../../manager/orchestrator/modes/replicated-job.ts";
 import { jobIterationOf } from "../../../../manager/orchestrator/new-task.ts";
-import { nodesOf } from "../../../../manager/orchestrator/service-reconciler.ts";
+import { nodesOf } from "../../../../manager/orchestrator/node-list.ts";
 import {
   createdAtMs,
   hasEnded,

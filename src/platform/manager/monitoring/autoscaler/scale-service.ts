@@ -2,7 +2,7 @@ import type { AutoscalePolicy } from "../../../../api/syntax/autoscale/policy.ts
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import { dirtyTest } from "../../../../manager/orchestrator/dirty.ts";
-import { nodesOf } from "../../../../manager/orchestrator/service-reconciler.ts";
+import { nodesOf } from "../../../../manager/orchestrator/node-list.ts";
 import { hasEnded, isUnassigned, shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
 import { isPaused, isRollback } from "../../../../manager/orchestrator/update-status.ts";
 import { desiredReplicas } from "../../../../model/service-mode.ts";

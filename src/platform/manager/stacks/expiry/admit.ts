@@ -24,7 +24,7 @@ export function admitExpiry(
 ): string[] {
   checkNotEnding(tx, stack);
   recordExternalVolumes(tx, stack, specs, { haveRun: false });
-  if (lifetimeMs === undefined) admitService(tx, stack);
+  if (lifetimeMs === undefined) admitNewService(tx, stack);
   const stored = tx.get("expiry", stack);
   if (!lifetimeMs) {
     if (stored === undefined) return [];
@@ -51,7 +51,7 @@ export function admitExpiry(
 }
 
 /** For a service that comes without an expiry: if it begins the stack anew, that does not inherit the former one's. */
-export function admitService(tx: Transaction, stack: string): void {
+export function admitNewService(tx: Transaction, stack: string): void {
   checkNotEnding(tx, stack);
   if (tx.get("expiry", stack) === undefined || servicesOfStack(tx, stack).length > 0) return;
   if (!releasesOf(tx, stack).some(isUnderWay)) tx.remove("expiry", stack);

@@ -26,7 +26,7 @@ type Change = (tx: Transaction) => void;
 
 /** The removals that users can ask for one by one. Each throws before it writes if something needs the object. */
 export interface Removals {
-  service(tx: Transaction, id: string): void;
+  service(tx: Transaction, id: string, nowMs: number): void;
   network(tx: Transaction, id: string): void;
   file(tx: Transaction, table: FileTable, id: string, nowMs: number): void;
 }
@@ -47,7 +47,7 @@ export function endReconciler(remove: Removals): Reconciler {
           mayStillRun(task) &&
           !isDown(view.get("node", task.nodeId)),
       );
-      const stops = planStops(view, expiry, tasks, remove);
+      const stops = planStops(view, expiry, tasks, remove, nowMs);
       if (stops.length + tasks.length > 0) return { changes: stops, wakeAtMs };
       const volumeIds = ownVolumes(view, expiry).map(({ id }) => id);
       if (volumeIds.some((id) => isBusy(view, view.get("volume", id))))
@@ -71,13 +71,14 @@ function planStops(
   expiry: StackExpiry,
   tasks: readonly Task[],
   remove: Removals,
+  nowMs: number,
 ): Change[] {
   const changes: Change[] = [];
   const services = servicesOfStack(view, expiry.id);
   const specs = services.flatMap(({ spec }) => spec ?? []);
   if (specs.length > 0) changes.push((tx) => tx.update("expiry", withSpecs(tx, expiry, specs)));
   for (const { id } of releasesOf(view, expiry.id)) changes.push((tx) => tx.remove("release", id));
-  for (const { id } of services) changes.push((tx) => remove.service(tx, id));
+  for (const { id } of services) changes.push((tx) => remove.service(tx, id, nowMs));
   for (const task of tasks.filter((one) => one.spec?.oneOff && shouldRun(one)))
     changes.push((tx) => tx.update("task", { ...task, desiredState: "SHUTDOWN" }));
   return changes;

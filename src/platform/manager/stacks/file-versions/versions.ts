@@ -1,38 +1,27 @@
 import { isDeepStrictEqual } from "node:util";
 import { must } from "../../../../base/assert.ts";
 import { ClusterError } from "../../../../base/errors.ts";
-import type { Config } from "../../../../gen/skep/Config.ts";
-import type { ConfigSpec } from "../../../../gen/skep/ConfigSpec.ts";
-import type { SecretSpec } from "../../../../gen/skep/SecretSpec.ts";
 import type { FileTable } from "../../../../manager/common/file-references.ts";
+import {
+  type FileObject,
+  type FileSpec,
+  fileName,
+  versionsOf,
+} from "../../../../manager/common/file-references.ts";
 import { requireFeature } from "../../../../model/features/availability.ts";
 import { toTimestamp } from "../../../../model/time.ts";
 import { validateConfigSpec } from "../../../../model/validate/config.ts";
 import { validateSecretSpec } from "../../../../model/validate/secret.ts";
-import type { ObjectOf } from "../../../../store/objects.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { checkOwnCertificate } from "../../certificates/own-certificates.ts";
 import { checkNotForRepository } from "../../data/repository/spec.ts";
 import { checkContentForRoutes } from "./route-files.ts";
-
-export type FileSpec = SecretSpec | ConfigSpec;
-export type FileObject = ObjectOf[FileTable];
 
 export interface PutResult {
   /** The version that is current now. */
   readonly id: string;
   /** What happened to the content of the name. Labels do not count. */
   readonly outcome: "created" | "changed" | "unchanged";
-}
-
-export function fileName({ spec }: Pick<Config, "spec">): string {
-  return spec?.annotations?.name ?? "";
-}
-
-/** The current and all earlier versions of a name. This is a full scan, for user commands. */
-export function versionsOf(view: StoreView, table: FileTable, name: string): FileObject[] {
-  const key = name.toLowerCase();
-  return [...view.all(table)].filter((one) => fileName(one).toLowerCase() === key);
 }
 
 /**

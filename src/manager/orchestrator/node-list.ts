@@ -1,0 +1,38 @@
+import { stopsBlocked } from "../../api/syntax/drain-label.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { isHeldByPaths } from "../../model/host-paths/path-limit.ts";
+import { isWithItsVolume, volumesOfTask } from "../../model/volumes/tracking.ts";
+import type { StoreView } from "../../store/store-view.ts";
+import type { NodeLookup } from "./task-facts.ts";
+
+/** Nodes that can also be iterated. */
+export interface NodeList extends NodeLookup {
+  all(): Iterable<Node>;
+}
+
+/** The nodes of a view. */
+export function nodesOf(view: StoreView): NodeList {
+  return {
+    get: (nodeId) => view.get("node", nodeId),
+    all: () => view.all("node"),
+    hasVolumeOf: (task) => staysWithItsData(view, task),
+    hasLostVolume: (task) =>
+      volumesOfTask(view, task).some(
+        ({ home, transfer }) =>
+          (home !== null && home.nodeId !== task.nodeId) || transfer?.stage === "STAGE_FINAL",
+      ),
+    isLeaderIsolated: () => {
+      const all = [...view.all("node")];
+      return all.length > 2 && all.filter(({ status }) => status?.state !== "DOWN").length === 1;
+    },
+  };
+}
+
+function staysWithItsData(view: StoreView, task: Task): boolean {
+  const hasVolume = isWithItsVolume(view, task);
+  if (!stopsBlocked(view.get("node", task.nodeId)?.spec?.annotations?.labels)) {
+    return hasVolume || isHeldByPaths(view, task);
+  }
+  return hasVolume && volumesOfTask(view, task).every(({ obstacle }) => obstacle === "");
+}

@@ -1,0 +1,33 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import { canaryPercentOf, hasCanaryBesideOld } from "../../../model/canary.ts";
+import { updateConfigOf, updateValues } from "../../../model/defaults.ts";
+import { mustStopFirst } from "../../../model/mounts/update-order.ts";
+import { rollbackSettings } from "../../../model/rollback-settings.ts";
+import { isRollback } from "../update-status.ts";
+
+export function configOf(service: Service) {
+  if (!isRollback(service)) return updateConfigOf(service);
+  const { updateStatus, previousSpec, spec } = service;
+  return updateValues(updateStatus?.rollback ?? rollbackSettings(previousSpec, spec));
+}
+
+/** Whether updates of the service start the new task before they stop the old one. */
+export function isStartFirst(service: Service): boolean {
+  return configOf(service).order === "START_FIRST" && !mustStopFirst(service);
+}
+
+/** How long each batch is watched at least. The delay counts, so that the last batch is watched as long as the others. */
+export function watchedMsOf(service: Service): number {
+  const { monitorMs, delayMs } = configOf(service);
+  return Math.max(monitorMs, delayMs + 1000);
+}
+
+/** Whether the next new task may run at once. */
+export function startsBesideOld(service: Service): boolean {
+  return isStartFirst(service) || hasCanaryBesideOld(service);
+}
+
+/** A canary stands for all tasks, so none may fail. */
+export function failureRatioMax(service: Service): number {
+  return canaryPercentOf(service) === undefined ? configOf(service).maxFailureRatio : 0;
+}

@@ -1,0 +1,77 @@
+import { must } from "../../../base/assert.ts";
+import type { Admission } from "../../../manager/control/admission.ts";
+import { checkUnused } from "../../../manager/control/secrets-and-configs.ts";
+import { stackOfSpec } from "../../../model/releases.ts";
+import { checkOwnCertificate } from "../certificates/own-certificates.ts";
+import { checkNotServed } from "../certificates/secret-in-use.ts";
+import { checkRollback, checkServiceEdit } from "../data/handover/check-edit.ts";
+import { endHolds, holdBack } from "../data/handover/hold-back.ts";
+import { takeOverAlone } from "../data/handover/take-over.ts";
+import { inheritedState, rememberRemoval } from "../data/kept/removed-services.ts";
+import { checkNotForRepository } from "../data/repository/spec.ts";
+import { appliedVolumesOf, checkChangedDrivers } from "../data/volumes/changed-drivers.ts";
+import { volumeWarnings } from "../data/volumes/spec-warnings.ts";
+import { admitSpec } from "../monitoring/autoscaler/admit-spec.ts";
+import { noteByHand } from "../releases/by-hand.ts";
+import { checkRouteClaims } from "../routes/claims.ts";
+import { admitNewService, admitRemoval } from "../stacks/expiry/admit.ts";
+import { servicesRouting } from "../stacks/file-versions/route-files.ts";
+import { changeContent } from "./file-rollout.ts";
+
+const expiries: Admission = {
+  beforeRequest(tx, wanted, stored) {
+    if (stored === undefined) admitNewService(tx, stackOfSpec(wanted));
+    return [];
+  },
+  beforeRemove: (tx, { spec }) => admitRemoval(tx, stackOfSpec(spec)),
+};
+
+const routes: Admission = {
+  check: (view, id, spec) => checkRouteClaims(view, spec, id),
+  checkFileRemoval: (view, kind, name) =>
+    checkUnused(kind, name, servicesRouting(view, { kind, name })),
+};
+
+const handovers: Admission = {
+  beforeRequest: (tx, wanted, stored) =>
+    wanted ? checkServiceEdit(tx, wanted) : checkRollback(tx, must(stored, "the service")),
+  afterCreate: (tx, id, { dockerDeploy }) => dockerDeploy && holdBack(tx, id, dockerDeploy),
+  afterUpdate: (tx, { id }, { dockerDeploy }) => endHolds(tx, id, dockerDeploy),
+  afterRemove: (tx, { id }) => endHolds(tx, id),
+  record: (tx, service, { stored, isRollback }) => takeOverAlone(tx, service, stored, isRollback),
+};
+
+const volumes: Admission = {
+  check(view, id, spec, { stored, isRollback }) {
+    if (!isRollback) checkChangedDrivers(view, { id, spec }, stored?.spec ?? null);
+  },
+  record: (tx, service, { stored }) => ({
+    warnings: volumeWarnings(tx, service, stored?.spec ?? null),
+    ...appliedVolumesOf(service.spec, stored),
+    ...(stored ? {} : inheritedState(tx, service.spec?.annotations?.name ?? "")),
+  }),
+  recordRemoval: rememberRemoval,
+  checkFileRemoval: (view, table, name) => table === "secret" && checkNotForRepository(view, name),
+};
+
+const certificates: Admission = {
+  checkSecret: checkOwnCertificate,
+  checkFileRemoval: (view, table, name, nowMs) =>
+    table === "secret" && checkNotServed(view, name, nowMs),
+};
+
+const changesByHand: Admission = {
+  afterUpdate: (tx, { spec }, { byHand }, nowMs) => noteByHand(tx, "service", spec, byHand, nowMs),
+  beforeRemove: (tx, { spec }, byHand, nowMs) => noteByHand(tx, "service", spec, byHand, nowMs),
+};
+
+export const admissions: readonly Admission[] = [
+  expiries,
+  { adjust: admitSpec },
+  routes,
+  handovers,
+  volumes,
+  certificates,
+  changesByHand,
+  { changeContent },
+];

@@ -1,0 +1,141 @@
+import type { Clock } from "../../base/clock.ts";
+import type { Proxies } from "../../base/http/choose-proxy.ts";
+import type { CoreLeader, LeaderAdditions } from "../../manager/additions.ts";
+import type { Loop } from "../../manager/common/loop.ts";
+import type { SessionPart } from "../../manager/dispatcher/session-part.ts";
+import { ReconcileLoop } from "../../store/reconcile-loop.ts";
+import { AcmeLoop } from "./certificates/acme/acme-loop.ts";
+import { CertificateReconciler } from "./certificates/certificate-reconciler.ts";
+import { NodeClocks } from "./clocks/node-clocks.ts";
+import { removals } from "./control/expiries.ts";
+import { releaseWrites } from "./control/release-writes.ts";
+import { backupReconciler } from "./data/backups/backup-reconciler.ts";
+import { verifyReconciler } from "./data/backups/verify/verify-reconciler.ts";
+import { volumeAssignments } from "./data/volumes/orders.ts";
+import { PathQuestions } from "./data/volumes/path-questions.ts";
+import { volumeReconciler } from "./data/volumes/volume-reconciler.ts";
+import { ExecRelay } from "./exec/exec-relay.ts";
+import { hookRunner } from "./exec/one-off/hooks.ts";
+import { OneOffs } from "./exec/one-off/one-offs.ts";
+import { FailureRecorder } from "./failures/failure-recorder.ts";
+import { AddressLoop } from "./floating/address-loop.ts";
+import { copyReconciler } from "./images/copy-reconciler.ts";
+import { Holdings } from "./images/holdings.ts";
+import type { LentLogins } from "./images/lent-logins.ts";
+import { imageRecorder } from "./images/saved/record-images.ts";
+import { described, tagUpgrader } from "./images/tag-records.ts";
+import { Autoscaler } from "./monitoring/autoscaler/autoscaler.ts";
+import type { CurveRecorder } from "./monitoring/history/curves/curve-recorder.ts";
+import { ClusterMetrics } from "./monitoring/metrics/cluster-metrics.ts";
+import { slowReconciler } from "./monitoring/metrics/routes/slow-reconciler.ts";
+import { startFailureLogs } from "./releases/failure-logs.ts";
+import { releaseReconciler } from "./releases/release-reconciler.ts";
+import { RouteAssignments } from "./routes/route-assignments.ts";
+import { endReconciler } from "./stacks/expiry/end-reconciler.ts";
+import { versionCollector } from "./stacks/file-versions/collector.ts";
+import { maskedStatus } from "./stacks/variables/hidden.ts";
+import { outageReconciler } from "./traffic/outage-reconciler.ts";
+import { updateGates } from "./update-gates.ts";
+
+export interface PlatformLeaderDeps extends CoreLeader {
+  /** The clock of the host, if `clock` is the cluster's. */
+  readonly hostClock?: Clock;
+  readonly curves?: CurveRecorder;
+  readonly lentLogins?: LentLogins;
+  readonly proxies?: Proxies | undefined;
+}
+
+export type PlatformLeader = ReturnType<typeof platformLeader>;
+
+/** What the platform adds to the leader, for one term. */
+export function platformLeader(deps: PlatformLeaderDeps) {
+  const { dispatcher, logBroker, store, clock, curves } = deps;
+  const wakeSessions = () => dispatcher.sessions.wakeAll();
+  const paths = new PathQuestions(deps, wakeSessions);
+  const execRelay = new ExecRelay(deps, (nodeId) => dispatcher.sessions.wake(nodeId));
+  const oneOffs = new OneOffs(deps, execRelay);
+  const runHook = hookRunner(deps, oneOffs);
+  const contactOf = (nodeId: string) => dispatcher.contactOf(nodeId);
+  const floating = new AddressLoop({ ...deps, runHook, wakeSessions, contactOf });
+  const clocks = new NodeClocks(deps);
+  const holdings = new Holdings();
+  const metrics = new ClusterMetrics(deps);
+  if (curves) metrics.onReadings((readings) => void curves.add(readings));
+  const autoscaler = new Autoscaler({ ...deps, samples: metrics });
+  // Browsers and authorities go by the true time, and the cluster's time stays ahead for long after a wrong clock.
+  const byHostClock = { ...deps, runHook, clock: deps.hostClock ?? clock };
+
+  const sessionParts: SessionPart[] = [
+    { messageFor: (nodeId) => execRelay.offersFor(nodeId) },
+    { onHeartbeat: (nodeId, { clockMs }) => clocks.report(nodeId, clockMs) },
+    { amendStatus: maskedStatus },
+    {
+      describe: (node, description) =>
+        described({ view: store.view(), holdings, nowMs: clock.now() }, node, description),
+    },
+    {
+      messageFor: () => paths.question(),
+      onEvents(events) {
+        for (const event of events) paths.apply(event);
+      },
+    },
+    {
+      messageFor: (nodeId) => floating.ordersFor(nodeId),
+      onContact: () => floating.changed(),
+      onEvents(events) {
+        if (events.some(({ table }) => table === "cluster" || table === "node")) floating.changed();
+      },
+    },
+    {
+      onHeartbeat(nodeId, { host, usages = [] }) {
+        if (host) metrics.hosts.add(nodeId, host);
+        if (usages.length > 0) metrics.report(nodeId, usages);
+      },
+      onReport: (nodeId, { traffic }) => traffic && metrics.traffic.report(nodeId, traffic),
+      onEvents(events) {
+        for (const event of events) metrics.apply(event);
+      },
+    },
+  ];
+
+  const loops = (): Loop[] => [
+    autoscaler,
+    new FailureRecorder({ ...deps, logs: logBroker }),
+    startFailureLogs(deps),
+    new ReconcileLoop(outageReconciler(metrics.traffic), deps),
+    new ReconcileLoop(slowReconciler(metrics.traffic.routes), deps),
+    new ReconcileLoop(tagUpgrader(), deps),
+    // By then the tasks of a new service have their nodes, which may fetch the image anyway.
+    new ReconcileLoop(copyReconciler(deps.lentLogins), { ...deps, debounceMs: 2_000 }),
+    new ReconcileLoop(imageRecorder(), { ...deps, debounceMs: 200 }),
+    new ReconcileLoop(releaseReconciler(releaseWrites(), metrics.traffic), {
+      ...deps,
+      debounceMs: 10,
+    }),
+    new ReconcileLoop(volumeReconciler, deps),
+    new ReconcileLoop(backupReconciler, deps),
+    new ReconcileLoop(endReconciler(removals), deps),
+    new ReconcileLoop(verifyReconciler, deps),
+    new ReconcileLoop(versionCollector, { ...deps, debounceMs: 500 }),
+    new ReconcileLoop(new CertificateReconciler(), byHostClock),
+    new AcmeLoop(byHostClock),
+  ];
+
+  const lists: LeaderAdditions = {
+    sessionParts,
+    assignmentParts: [new RouteAssignments(), volumeAssignments],
+    updateGates: updateGates(metrics.traffic),
+    sessionLoops: [metrics, execRelay, oneOffs, floating],
+    loops,
+  };
+  return {
+    ...lists,
+    nodes: dispatcher.nodes,
+    paths,
+    execRelay,
+    oneOffs,
+    floating,
+    metrics,
+    autoscaler,
+  };
+}

@@ -1,0 +1,82 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Assignment } from "../../../gen/skep/Assignment.ts";
+import type { RouteAssignment } from "../../../gen/skep/RouteAssignment.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import type { AssignmentPart, DirtyItem } from "../../../manager/dispatcher/assignment-index.ts";
+import type { ItemKey } from "../../../manager/dispatcher/assignment-items.ts";
+import { splitKey } from "../../../manager/dispatcher/assignment-items.ts";
+import { canaryPercentOf } from "../../../model/canary.ts";
+import type { StoreEvent } from "../../../store/objects.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { routeAssignment, routesConcerned } from "./route-extras.ts";
+import { certificateItem, getsRoutes, proxyItem } from "./route-items.ts";
+
+const scope = "part/proxy";
+/** Whether a node runs the proxy is decided anew with each of its messages, so this key also makes it start or stop. */
+const proxyKey = "proxy/proxy";
+
+/** The settings, routes and certificates for the nodes that run the proxy. */
+export class RouteAssignments implements AssignmentPart {
+  readonly scope = scope;
+  /** The routes of each service that has any. */
+  readonly #routes = new Map<string, RouteAssignment>();
+
+  reset(view: StoreView): void {
+    this.#routes.clear();
+    for (const { id } of view.all("service")) this.#reroute(id, view);
+  }
+
+  includes(view: StoreView, nodeId: string): boolean {
+    return this.#routes.size > 0 && getsRoutes(view, view.get("node", nodeId));
+  }
+
+  keys(view: StoreView): ItemKey[] {
+    return [
+      proxyKey,
+      ...[...this.#routes.keys()].map((id) => `route/${id}` as const),
+      ...[...view.all("certificate")].map(({ id }) => `certificate/${id}` as const),
+    ];
+  }
+
+  apply(event: StoreEvent, view: StoreView): DirtyItem[] {
+    const { id } = event.object;
+    const hadRoutes = this.#routes.size > 0;
+    const serviceIds = [...routesConcerned(event, this.#routes)];
+    if (event.table === "service") serviceIds.push(id);
+    if (event.table === "task" && this.#weighs(event.object, view))
+      serviceIds.push(event.object.serviceId);
+    const dirty = serviceIds.flatMap((serviceId) => this.#reroute(serviceId, view));
+    if (event.table === "certificate") dirty.push({ scope, key: `certificate/${id}` });
+    if (this.#routes.size === 0) return dirty;
+    if (event.table === "cluster" || !hadRoutes) dirty.push({ scope: "all", key: proxyKey });
+    if (event.table === "node") dirty.push({ scope: `node/${id}`, key: proxyKey });
+    return dirty;
+  }
+
+  itemOf(key: ItemKey, _nodeId: string, view: StoreView): Assignment | undefined {
+    const { kind, id } = splitKey(key);
+    if (kind === "proxy") return { proxy: proxyItem(view), item: kind };
+    const route = kind === "route" && this.#routes.get(id);
+    if (route) return { route, item: "route" };
+    const certificate = kind === "certificate" && certificateItem(view, id);
+    return certificate ? { certificate, item: "certificate" } : undefined;
+  }
+
+  /** The weights of a route depend on its tasks only if one is a canary or has failed by its answers. */
+  #weighs(task: Task, view: StoreView): boolean {
+    const routes = this.#routes.get(task.serviceId);
+    const service = routes && view.get("service", task.serviceId);
+    if (routes === undefined || service === undefined) return false;
+    const isEven = Object.keys(routes.weights).length === 0;
+    return !isEven || Boolean(task.trafficFailure) || canaryPercentOf(service) !== undefined;
+  }
+
+  #reroute(id: string, view: StoreView): DirtyItem[] {
+    const service = view.get("service", id);
+    const routes = service && routeAssignment(view, service);
+    if (isDeepStrictEqual(routes, this.#routes.get(id))) return [];
+    if (routes === undefined) this.#routes.delete(id);
+    else this.#routes.set(id, routes);
+    return [{ scope, key: `route/${id}` }];
+  }
+}
