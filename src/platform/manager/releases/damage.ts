@@ -1,8 +1,10 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Damage } from "../../../gen/skep/Damage.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { isPaused } from "../../../manager/orchestrator/update-status.ts";
+import { storagesOf, writerOf } from "../../../model/handover/storages.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import { isJob } from "../../../model/service-mode.ts";
 import type { StoreView } from "../../../store/store-view.ts";
@@ -21,7 +23,9 @@ export function withDamage(
     const service = serviceOf(view, step);
     if (!service || !step.spec || isJob(step) || runsOnce(steps, step)) return step;
     const damage = damageOf(view, service, nowMs);
-    return damage && !gainsEntrance(service.spec, step.spec) ? { ...step, damage } : step;
+    const mustWork =
+      gainsEntrance(service.spec, step.spec) || getsOtherData(service.spec, step.spec);
+    return damage && !mustWork ? { ...step, damage } : step;
   });
   // A release that only tries to mend one service has nothing to keep if that fails.
   const [only, ...others] = marked.filter(({ action, damage }) => action !== "STEP_KEEP" || damage);
@@ -66,4 +70,11 @@ function gainsEntrance(before: ServiceSpec | null, spec: ServiceSpec): boolean {
   ];
   const had = entrancesOf(before);
   return entrancesOf(spec).some((entrance) => !had.includes(entrance));
+}
+
+// A version that never works must not part the service from its data.
+function getsOtherData(before: ServiceSpec | null, spec: ServiceSpec): boolean {
+  const dataOf = (one: ServiceSpec | null) =>
+    new Set(storagesOf(writerOf(one)).map(({ path, mount }) => `${mount.target}:${path}`));
+  return !isDeepStrictEqual(dataOf(before), dataOf(spec));
 }

@@ -52,6 +52,15 @@ describe("a release into a broken stack", () => {
     assert.equal((await cluster.deploy(shop("bad:2", "web:1"))).state, "RELEASE_FAILED");
   });
 
+  it("does not excuse a worker that gets other data", async () => {
+    await breakWorker();
+    const mounts = [{ type: "BIND", source: "/srv/other", target: "/data" } as const];
+    const { state } = await cluster.deploy(
+      shop("bad:2", "web:2", { task: { container: { image: "bad:2", mounts } } }),
+    );
+    assert.equal(state, "RELEASE_FAILED");
+  });
+
   it("does not excuse a worker that has recovered", async () => {
     await breakWorker();
     cluster.isHealed = true;
