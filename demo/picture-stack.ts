@@ -13,7 +13,7 @@ services:
   web:
     <<: *common
     image: skep-web:${version}
-    routes: ["shop.test:80"]
+    x-routes: ["shop.test:80"]
     environment: { SIGNUPS: $SIGNUPS }
     deploy:
       replicas: 2
@@ -21,7 +21,7 @@ services:
       resources: { limits: { memory: 32M } }
   api:
     <<: *common
-    routes: ["api.shop.test:80"]
+    x-routes: ["api.shop.test:80"]
     ports: ["8080:80"]
   db:
     <<: *common

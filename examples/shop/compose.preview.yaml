@@ -1,7 +1,7 @@
 # Goes over compose.yaml for the copy of a pull request: its own address and password, one replica, and no backups.
 services:
   web:
-    routes: !override ["${COMPOSE_PROJECT_NAME}.preview.example.com:8000"]
+    x-routes: !override ["${COMPOSE_PROJECT_NAME}.preview.example.com:8000"]
     deploy:
       replicas: 1
 

@@ -1,7 +1,7 @@
 services:
   web:
     build: web
-    routes: [shop.example.com:8000]
+    x-routes: [shop.example.com:8000]
     secrets: [db_password]
     depends_on:
       migrate: { condition: service_completed_successfully }

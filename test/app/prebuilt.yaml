@@ -4,7 +4,7 @@ services:
   web:
     build: !reset null
     image: shop-web:${SHOP_VERSION:-1}
-    routes: !reset []
+    x-routes: !reset []
     ports: ["8080:8000"]
     depends_on:
       redis: { condition: service_started }
