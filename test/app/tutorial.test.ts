@@ -13,11 +13,11 @@ import { TestCluster } from "../support/cluster/test-cluster.ts";
 import { projectRoot, type TestDaemon } from "../support/cluster/test-daemon.ts";
 import type { TestHost } from "../support/cluster/test-hosts.ts";
 import { transcriptsOf } from "../support/manual/page-transcript.ts";
+import { Reader } from "../support/manual/reader.ts";
 import { readmeCommands } from "../support/manual/readme-commands.ts";
 import { SiteClient } from "../support/routes/sites.ts";
 import { startSftp } from "../support/volumes/repositories.ts";
 import { hostnameOf, shutDown, switchOn } from "./host-faults.ts";
-import { Reader } from "./reader.ts";
 import { importBase } from "./shop-images.ts";
 
 const site = "shop.example.com";

@@ -1,16 +1,12 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { must } from "../../src/base/assert.ts";
-import { tryCommand } from "../../src/base/command.ts";
-import { binaries, projectRoot } from "../support/cluster/test-daemon.ts";
-import type { TestHost } from "../support/cluster/test-hosts.ts";
-import {
-  missingLines,
-  type ShownCommand,
-  transcriptsOf,
-} from "../support/manual/page-transcript.ts";
-import { until } from "../support/until.ts";
+import { must } from "../../../src/base/assert.ts";
+import { tryCommand } from "../../../src/base/command.ts";
+import { binaries, projectRoot } from "../cluster/test-daemon.ts";
+import type { TestHost } from "../cluster/test-hosts.ts";
+import { until } from "../until.ts";
+import { missingLines, type ShownCommand, transcriptsOf } from "./page-transcript.ts";
 
 const commandMs = 600_000;
 const waitMs = 180_000;
