@@ -67,7 +67,8 @@ describe("docs/guides/tutorial.md, typed as it stands", function () {
       const node = host(number);
       names.push([`host${number}`, hostnameOf(node)], [`192.0.2.${number}`, node.host.ip]);
     }
-    reader = new Reader({ host: outside, env }, names, await startChat(outside));
+    const machines = { "": { host: outside, env } };
+    reader = new Reader("docs/guides/tutorial.md", machines, names, await startChat(outside));
   });
 
   after(() => cluster?.destroy());

@@ -6,14 +6,21 @@ import { tryCommand } from "../../../src/base/command.ts";
 import { binaries, projectRoot } from "../cluster/test-daemon.ts";
 import type { TestHost } from "../cluster/test-hosts.ts";
 import { until } from "../until.ts";
-import { missingLines, type ShownCommand, transcriptsOf } from "./page-transcript.ts";
+import {
+  missingLines,
+  type ShownCommand,
+  type Transcript,
+  transcriptsOf,
+} from "./page-transcript.ts";
 
 const commandMs = 600_000;
 const waitMs = 180_000;
 /** Test hosts share this machine's files and processes, so a command such as `poweroff` must never be typed. */
 const harmless = /^(skep|curl|ssh-keyscan|head|echo|perl|cd|rm web\/)/;
 /** These only look, so a reader repeats them until the swarm has got there. */
-const looking = /^(skep (status|node ls|route ls)$|curl (?!.*--data))/;
+const looking = /^(skep (status|node ls|route ls|service (ls|ps .*))$|curl (?!.*--data))/;
+/** A command that is shown with such a line must exit with 1. */
+const failing = /PROBLEM$|release \d+ .* failed:|rolled back/;
 /** Problems of backups only name this command, which has their cause. */
 const explaining = "skep swarm repository show";
 
@@ -23,22 +30,25 @@ interface Machine {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Follows docs/guides/tutorial.md in a shell, and asserts that each command prints the lines that the page shows. */
+/** Follows a guide in a shell, and asserts that each command prints the lines that the page shows. */
 export class Reader {
-  readonly #unread = transcriptsOf(
-    readFileSync(join(projectRoot, "docs/guides/tutorial.md"), "utf8"),
-  );
-  readonly #machine: Machine;
+  readonly #unread: Map<string, Transcript>;
+  readonly #machines: Readonly<Record<string, Machine>>;
   readonly #names: Map<string, string>;
   readonly #chat: readonly string[];
 
-  /** `names` replace the page's names and addresses, in their order. `chat` collects the webhook's messages. */
+  /**
+   * `machines` are named by their prompts. `names` replace the page's names and addresses, in their order. `chat`
+   * collects the webhook's messages.
+   */
   constructor(
-    machine: Machine,
+    page: string,
+    machines: Readonly<Record<string, Machine>>,
     names: Iterable<readonly [string, string]>,
-    chat: readonly string[],
+    chat: readonly string[] = [],
   ) {
-    this.#machine = machine;
+    this.#unread = transcriptsOf(readFileSync(join(projectRoot, page), "utf8"));
+    this.#machines = machines;
     this.#names = new Map(names);
     this.#chat = chat;
   }
@@ -66,14 +76,14 @@ export class Reader {
     return printed;
   }
 
-  async #type({ command, output }: ShownCommand): Promise<string> {
+  async #type({ machine, command, output }: ShownCommand): Promise<string> {
     assert.match(command, harmless);
     const shown = output.map((line) => this.#withNames(line));
-    const wantedCode = shown.some((line) => /PROBLEM$|release \d+ .* failed:/.test(line)) ? 1 : 0;
+    const wantedCode = shown.some((line) => failing.test(line)) ? 1 : 0;
     let printed = "";
     let faults: string[] = [];
     const attempt = async (): Promise<boolean> => {
-      const { exitCode, stdout } = await this.#run(this.#withNames(command));
+      const { exitCode, stdout } = await this.#run(machine, this.#withNames(command));
       printed = stdout;
       faults = missingLines(shown, printed).map((line) => `it lacks the line: ${line}`);
       if (exitCode !== wantedCode) faults.push(`its exit code is ${exitCode}`);
@@ -83,14 +93,16 @@ export class Reader {
     else await attempt();
     if (process.env["SKEP_TEST_TRANSCRIPT"]) process.stdout.write(`$ ${command}\n${printed}\n`);
     if (faults.length > 0 && printed.includes(explaining))
-      faults.push(`$ ${explaining}`, (await this.#run(explaining)).stdout);
+      faults.push(`$ ${explaining}`, (await this.#run(machine, explaining)).stdout);
     assert.ok(faults.length === 0, [`$ ${command}`, printed, ...faults].join("\n"));
+    const [token] = /--token SWMTKN\S+/.exec(printed) ?? [];
+    if (token !== undefined) this.#names.set("--token TOKEN", token);
     return printed;
   }
 
   // Each command has a shell of its own, so a file remembers the folder.
-  #run(command: string): ReturnType<typeof tryCommand> {
-    const { host, env } = this.#machine;
+  #run(machine: string, command: string): ReturnType<typeof tryCommand> {
+    const { host, env } = must(this.#machines[machine], `the machine "${machine}"`);
     const script = `cd; [ ! -e .pwd ] || cd "$(cat .pwd)"; trap 'pwd >~/.pwd' EXIT; exec 2>&1\n${command}`;
     const folders = [join(host.stateDir, "bin"), dirname(binaries.skep), process.env["PATH"]];
     return tryCommand("nsenter", [`--net=/run/netns/${host.name}`, "sh", "-c", script], {
