@@ -1,8 +1,6 @@
 import { existsSync, statSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { KeyedMutex } from "../base/async/keyed-mutex.ts";
-import type { Clock } from "../base/clock.ts";
 import { runCommand, tryCommand } from "../base/command.ts";
 import { ClusterError } from "../base/errors.ts";
 import {
@@ -21,6 +19,7 @@ import {
   writeRecord,
   writeSpec,
 } from "./container/container-record.ts";
+import type { ContainerTable } from "./container/container-table.ts";
 import {
   hasUserPaths,
   type MakerDeps,
@@ -29,23 +28,17 @@ import {
 } from "./container/make-container.ts";
 import { readSecrets } from "./container/read-secrets.ts";
 import { startContainer } from "./container/start-container.ts";
-import { validateContainerId } from "./container-paths.ts";
 import type { ContainerResources, ContainerSpec, EtcFiles } from "./container-spec.ts";
 import type { VolumeFreezer } from "./freezer/volume-freezer.ts";
-import type { Limiter } from "./limiter.ts";
 import { buildLimitsUpdate, withKernelDefaults } from "./oci/limits.ts";
 import { mountRootfs } from "./rootfs/mount-rootfs.ts";
 import { addStandardFiles } from "./rootfs/standard-files.ts";
 import type { RemappedUsers } from "./userns/id-map.ts";
 
 export interface ReusableContainersParts extends MakerDeps {
-  readonly clock: Clock;
-  readonly containers: Map<string, Container>;
-  readonly mutex: KeyedMutex;
-  readonly limiter: Limiter;
+  readonly table: ContainerTable;
   readonly freezer: VolumeFreezer;
   readonly logs: ContainerLogs;
-  readonly cgroupOf: (id: string) => string;
 }
 
 /**
@@ -64,13 +57,8 @@ export class ReusableContainers {
 
   /** Creates a container without a process. Throws ALREADY_EXISTS. */
   async define(spec: ContainerSpec): Promise<void> {
-    const { containers, mutex, layout, clock } = this.#parts;
-    validateContainerId(spec.id);
-    await mutex.run(spec.id, async () => {
-      if (containers.has(spec.id)) {
-        throw new ClusterError("ALREADY_EXISTS", `container ${spec.id} exists already`);
-      }
-      const folders = layout.container(spec.id);
+    const { table, clock } = this.#parts;
+    await table.withNewId(spec.id, async (folders) => {
       const record: ContainerRecord = {
         createdAtMs: clock.now(),
         process: { pid: 0, startTicks: "" },
@@ -81,31 +69,31 @@ export class ReusableContainers {
       await mkdir(folders.upper, { recursive: true });
       await writeSpec(folders, spec);
       await writeRecord(folders, record);
-      containers.set(spec.id, new Container(withoutSecrets(spec), folders, record));
+      table.byId.set(spec.id, new Container(withoutSecrets(spec), folders, record));
     });
   }
 
   /** Runs an exited container again, with a new spec and the same writable layer. An error leaves it as it was. */
   async launch(spec: ContainerSpec): Promise<{ pid: number; startedAtMs: number }> {
-    const { containers, mutex, limiter, layout, clock, runcPath } = this.#parts;
-    return await mutex.run(spec.id, async () => {
+    const { table, layout, clock, runcPath } = this.#parts;
+    return await table.mutex.run(spec.id, async () => {
       const before = this.#exited(spec.id);
       const { folders } = before;
       await this.#reset(before);
       try {
-        const created = await limiter.run(() => makeContainer(spec, folders, this.#parts), {
+        const created = await table.limiter.run(() => makeContainer(spec, folders, this.#parts), {
           mayBlock: hasUserPaths(spec),
         });
         const record = { ...created, createdAtMs: before.record.createdAtMs };
         const container = new Container(withoutSecrets(spec), folders, record);
         // Registered before the start, because the program may exit immediately.
-        containers.set(spec.id, container);
+        table.byId.set(spec.id, container);
         await this.#parts.logs.watch(container);
         return await this.#parts.freezer.betweenPauses(spec, () =>
           startContainer(container, { runcPath, runcRoot: layout.runcRoot, clock }),
         );
       } catch (error) {
-        containers.set(spec.id, before);
+        table.byId.set(spec.id, before);
         await this.#reset(before);
         await before.save();
         await this.#parts.logs.watch(before);
@@ -116,7 +104,7 @@ export class ReusableContainers {
 
   /** Whether the container has exited and can `rerun`. A reboot ends that, and so does `finish`. */
   canRerun(id: string): boolean {
-    const container = this.#parts.containers.get(id);
+    const container = this.#parts.table.byId.get(id);
     if (container?.record.exit === undefined || this.#finished.has(container)) return false;
     const { folders, spec } = container;
     const needed = [folders.pidFile, spec.networkNamespacePath ?? "/"];
@@ -137,7 +125,7 @@ export class ReusableContainers {
 
   /** Rules out a `rerun`, also by a later daemon. It needs no space on the disk, and never rejects. */
   async finish(id: string): Promise<void> {
-    const container = this.#parts.containers.get(id);
+    const container = this.#parts.table.byId.get(id);
     if (container === undefined) return;
     this.#finished.add(container);
     await rm(container.folders.pidFile).catch(() => {});
@@ -145,7 +133,7 @@ export class ReusableContainers {
 
   /** Removes the mounts of an exited container, and processes that an interrupted launch has left. */
   async reset(id: string): Promise<void> {
-    await this.#parts.mutex.run(id, () => this.#reset(this.#exited(id)));
+    await this.#parts.table.mutex.run(id, () => this.#reset(this.#exited(id)));
   }
 
   /** Freezes all processes of a running container. */
@@ -163,8 +151,8 @@ export class ReusableContainers {
 
   /** Reads the state from the kernel, so that it is right after a restart of the daemon, too. */
   async isPaused(id: string): Promise<boolean> {
-    const { host, cgroupOf } = this.#parts;
-    const path = freezerFile(host.cgroupVersion, cgroupOf(id));
+    const { host, table } = this.#parts;
+    const path = freezerFile(host.cgroupVersion, table.cgroupOf(id));
     return isFrozenText(await readFile(path, "utf8").catch(() => ""));
   }
 
@@ -172,7 +160,7 @@ export class ReusableContainers {
   async limit(id: string, limits: ContainerResources): Promise<void> {
     const { runcPath, layout, host } = this.#parts;
     const args = ["--root", layout.runcRoot, "update", "--resources", "-", id];
-    const cpuset = await readParentCpuset(host.cgroupVersion, this.#parts.cgroupOf(id));
+    const cpuset = await readParentCpuset(host.cgroupVersion, this.#parts.table.cgroupOf(id));
     const input = JSON.stringify(withKernelDefaults(buildLimitsUpdate(limits, host), host, cpuset));
     await this.#whileRunning(id, () => runCommand(runcPath, args, { input }));
   }
@@ -182,8 +170,8 @@ export class ReusableContainers {
    * be resolved with `openInRoot`.
    */
   async rootfs(id: string): Promise<string> {
-    return await this.#parts.mutex.run(id, async () => {
-      const container = this.#get(id);
+    return await this.#parts.table.mutex.run(id, async () => {
+      const container = this.#parts.table.get(id);
       const { folders, record, spec } = container;
       if (record.exit === undefined) return `/proc/${record.process.pid}/root`;
       if (!isMountPoint(folders.rootfs)) {
@@ -197,14 +185,14 @@ export class ReusableContainers {
 
   /** The user namespace by which the owners of the files below `rootfs` are remapped, if they are. */
   usersOf(id: string): RemappedUsers | undefined {
-    const { idMaps, exit, process } = this.#get(id).record;
+    const { idMaps, exit, process } = this.#parts.table.get(id).record;
     if (idMaps === undefined || exit !== undefined) return undefined;
     return { ...idMaps, namespacePath: `/proc/${process.pid}/ns/user` };
   }
 
   /** Updates /etc/hosts and /etc/resolv.conf of a container, also while it runs. */
   async writeNames(id: string, files: Pick<EtcFiles, "hosts" | "resolvConf">): Promise<void> {
-    const { etc } = this.#get(id).folders;
+    const { etc } = this.#parts.table.get(id).folders;
     // The files must not be replaced, because they are bind-mounted into the container.
     await writeFile(join(etc, "hosts"), files.hosts);
     await writeFile(join(etc, "resolv.conf"), files.resolvConf);
@@ -212,33 +200,33 @@ export class ReusableContainers {
 
   /** The container's writable layer and its image's layers, topmost first, as folders of overlayfs. */
   layersOf(id: string): { readonly upper: string; readonly lower: readonly string[] } {
-    const { folders, spec } = this.#get(id);
+    const { folders, spec } = this.#parts.table.get(id);
     return { upper: folders.upper, lower: spec.layerPaths };
   }
 
   /** Whether the container's files are gone, or are being deleted. */
   isRemoved(id: string): boolean {
-    return this.#parts.containers.get(id)?.removing ?? true;
+    return this.#parts.table.byId.get(id)?.removing ?? true;
   }
 
   /** Path of the container's log. */
   logPath(id: string): string {
-    return this.#get(id).folders.log;
+    return this.#parts.table.get(id).folders.log;
   }
 
   /** The folder with the container's hosts, hostname and resolv.conf, which exists from its first start on. */
   etcFolder(id: string): string {
-    return this.#get(id).folders.etc;
+    return this.#parts.table.get(id).folders.etc;
   }
 
   async #reset({ folders, spec, record }: Container): Promise<void> {
-    const { runcPath, layout, limiter, host, cgroupOf } = this.#parts;
-    const cgroups = cgroupFolders(host.cgroupVersion, cgroupOf(spec.id));
+    const { runcPath, layout, host, table } = this.#parts;
+    const cgroups = cgroupFolders(host.cgroupVersion, table.cgroupOf(spec.id));
     if (!(await removeCgroups(cgroups)) || record.startedAtMs === 0) {
       // A launch that was interrupted may have left processes that are in no record.
       if (await exists(folders.runcState)) {
         const args = ["--root", layout.runcRoot, "delete", "--force", spec.id];
-        await limiter.run(() => tryCommand(runcPath, args), { mayBlock: true });
+        await table.limiter.run(() => tryCommand(runcPath, args), { mayBlock: true });
         await removeCgroups(cgroups);
       }
     }
@@ -246,31 +234,17 @@ export class ReusableContainers {
     await rm(folders.persist, { recursive: true, force: true });
   }
 
-  #get(id: string): Container {
-    const container = this.#parts.containers.get(id);
-    if (container === undefined) throw new ClusterError("NOT_FOUND", `no container ${id}`);
-    return container;
-  }
-
   #exited(id: string): Container {
-    const container = this.#get(id);
+    const container = this.#parts.table.get(id);
     if (container.record.exit === undefined) {
       throw new ClusterError("FAILED_PRECONDITION", `container ${id} is running already`);
     }
     return container;
   }
 
-  #running(id: string): Container {
-    const container = this.#get(id);
-    if (container.info.state !== "running") {
-      throw new ClusterError("FAILED_PRECONDITION", `container ${id} is not running`);
-    }
-    return container;
-  }
-
   // The exit of a program is recorded a moment later. Meanwhile runc refuses, with words that differ by its version.
   async #whileRunning(id: string, work: (container: Container) => Promise<unknown>): Promise<void> {
-    const container = this.#running(id);
+    const container = this.#parts.table.running(id);
     try {
       await work(container);
     } catch (cause) {

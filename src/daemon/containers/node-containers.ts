@@ -141,11 +141,11 @@ export class NodeContainers implements LocalContainers {
   }
 
   async top(id: string, psArgs: string): Promise<TopTable> {
-    return await topTable(await this.#deps.runtime.top(id), psArgs);
+    return await topTable(await this.#deps.runtime.usage.top(id), psArgs);
   }
 
   async stats(id: string): Promise<ContainerStatsData> {
-    return statsData(await this.#deps.runtime.stats(id));
+    return statsData(await this.#deps.runtime.usage.stats(id));
   }
 
   async resize(id: string, height: number, width: number): Promise<void> {

@@ -177,11 +177,11 @@ describe("container runtime with runc and conmon", function () {
       assert.equal((await exec("box", { args: ["nosuch"], tty }, "")).exitCode, 127);
       assert.equal((await exec("box", { args: ["/"], tty }, "")).exitCode, 126);
     }
-    const stats = await runtime.stats("box");
+    const stats = await runtime.usage.stats("box");
     assert.ok(stats.memoryBytes > 0 && stats.cpuNanos > 0);
     assert.equal(stats.pidsLimit, 50);
     assert.deepEqual(
-      (await runtime.top("box")).map((row) => row.command),
+      (await runtime.usage.top("box")).map((row) => row.command),
       ["sleep 1000"],
     );
     await runtime.remove("box", { force: true });
@@ -284,7 +284,7 @@ describe("container runtime with runc and conmon", function () {
   };
 
   /** Waits until the shell has set its trap and begun its loop. */
-  const ready = (id: string) => until(async () => (await runtime.top(id)).length > 1);
+  const ready = (id: string) => until(async () => (await runtime.usage.top(id)).length > 1);
 });
 
 async function until(condition: () => boolean | Promise<boolean>): Promise<void> {

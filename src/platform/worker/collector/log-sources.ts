@@ -33,7 +33,7 @@ export interface LogSources {
 }
 
 export interface LogSourcesDeps {
-  readonly runtime: Pick<ContainerRuntime, "find" | "spec" | "logPath" | "top">;
+  readonly runtime: Pick<ContainerRuntime, "find" | "spec" | "logPath" | "usage">;
   readonly keptLogs: Pick<KeptLogs, "pathOf">;
   readonly accessLogs: Pick<AccessLogFiles, "pathOf">;
   readonly tasks: () => readonly Task[];
@@ -81,7 +81,7 @@ export class NodeLogSources implements LogSources {
     const task = tasks().find((one) => one.id === id);
     if (task === undefined || wishOf(task) === "true") return false;
     if (usesHostNetwork(task.spec)) {
-      const processes = await runtime.top(containerId).catch(() => []);
+      const processes = await runtime.usage.top(containerId).catch(() => []);
       return await listens(
         processes.map(({ pid }) => pid),
         address,

@@ -45,7 +45,7 @@ export class NodeMeter {
     this.#watch = new StrainWatch(join(stateDir, "strains"), deps);
     this.#tasks = new UsageMeter({
       statuses: () => executor.statuses(),
-      readerOf: (taskId) => deps.runtime.counters(containerIdOf(taskId)),
+      readerOf: (taskId) => deps.runtime.usage.counters(containerIdOf(taskId)),
       clock: deps.clock,
     });
   }

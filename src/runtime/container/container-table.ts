@@ -1,0 +1,104 @@
+import { availableParallelism } from "node:os";
+import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
+import { runAll } from "../../base/async/run-all.ts";
+import { tryCommand } from "../../base/command.ts";
+import { ClusterError, isShortage } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import type { ContainerPaths } from "../container-paths.ts";
+import { validateContainerId } from "../container-paths.ts";
+import { Limiter } from "../limiter.ts";
+import { readContainers } from "./adopt-containers.ts";
+import type { Container } from "./container.ts";
+import type { ContainerLogs } from "./container-logs.ts";
+import { destroyContainer, endRun } from "./destroy-container.ts";
+import type { MakerDeps } from "./make-container.ts";
+import { recordExit } from "./record-exit.ts";
+
+/** The containers that exist on this node, and the locks that all changes of them share. */
+export class ContainerTable {
+  readonly byId = new Map<string, Container>();
+  readonly mutex = new KeyedMutex();
+  // More concurrent launches would only slow each other down.
+  readonly limiter = new Limiter(Math.max(2, availableParallelism() * 2));
+  readonly #deps: MakerDeps;
+  readonly #logs: ContainerLogs;
+  readonly #log: Logger;
+
+  constructor(deps: MakerDeps, logs: ContainerLogs, log: Logger) {
+    this.#deps = deps;
+    this.#logs = logs;
+    this.#log = log;
+  }
+
+  /** Runs `make` under the lock of a new id. Throws ALREADY_EXISTS. */
+  async withNewId(id: string, make: (folders: ContainerPaths) => Promise<void>): Promise<void> {
+    validateContainerId(id);
+    await this.mutex.run(id, async () => {
+      if (this.byId.has(id))
+        throw new ClusterError("ALREADY_EXISTS", `container ${id} exists already`);
+      await make(this.#deps.layout.container(id));
+    });
+  }
+
+  get(id: string): Container {
+    const container = this.byId.get(id);
+    if (container === undefined) throw new ClusterError("NOT_FOUND", `no container ${id}`);
+    return container;
+  }
+
+  running(id: string): Container {
+    const container = this.get(id);
+    if (container.info.state !== "running") {
+      throw new ClusterError("FAILED_PRECONDITION", `container ${id} is not running`);
+    }
+    return container;
+  }
+
+  cgroupOf(id: string): string {
+    return `${this.#deps.cgroupParent}/${id}`;
+  }
+
+  /** Takes over the containers of the previous daemon process, and removes incomplete ones. */
+  async adopt(): Promise<void> {
+    const { containers, incomplete, damaged } = await readContainers(this.#deps.layout);
+    for (const id of damaged) {
+      const folder = this.#deps.layout.container(id).data;
+      this.#log.warn({ folder }, "a record of a container cannot be read; its files are kept");
+      await endRun(id, false, { ...this.#deps, limiter: this.limiter });
+    }
+    for (const id of incomplete) {
+      this.#log.info({ containerId: id }, "removing an incomplete container");
+      await this.destroy(id);
+    }
+    for (const container of containers) {
+      this.byId.set(container.spec.id, container);
+      await container.save().catch((error: unknown) => {
+        if (!isShortage(error)) throw error; // The container may be what has filled the disk.
+      });
+      await this.#logs.watch(container);
+    }
+  }
+
+  /** Records the exit status of one container, or of all, if they have exited. */
+  async recordExits(id?: string): Promise<void> {
+    const { clock, host, runcPath, layout } = this.#deps;
+    const deps = {
+      cgroupVersion: host.cgroupVersion,
+      cgroupOf: (one: string) => this.cgroupOf(one),
+      now: () => clock.now(),
+      killRest: (one: string) =>
+        tryCommand(runcPath, ["--root", layout.runcRoot, "kill", "--all", one, "KILL"]),
+    };
+    const containers = id === undefined ? this.byId.values() : [this.byId.get(id)];
+    await runAll(
+      [...containers].map((container) => () => container && recordExit(container, deps)),
+    );
+  }
+
+  /** Removes a container in any state, including an incomplete one. */
+  async destroy(id: string): Promise<void> {
+    await this.#logs.forget(id);
+    const hasExited = this.byId.get(id)?.record.exit !== undefined;
+    await destroyContainer(id, hasExited, { ...this.#deps, limiter: this.limiter });
+  }
+}

@@ -1,0 +1,38 @@
+import { type CounterReader, counterReader } from "../cgroups/counters.ts";
+import { type ContainerStats, cgroupReader, readStats } from "../cgroups/stats.ts";
+import { listProcesses, type ProcessRow } from "../cgroups/top.ts";
+import type { ContainerTable } from "./container-table.ts";
+import type { MakerDeps } from "./make-container.ts";
+
+/** Reads from their cgroups what running containers use. */
+export class ContainerUsage {
+  readonly #table: ContainerTable;
+  readonly #deps: MakerDeps;
+
+  constructor(table: ContainerTable, deps: MakerDeps) {
+    this.#table = table;
+    this.#deps = deps;
+  }
+
+  /** The current resource usage. */
+  async stats(id: string): Promise<ContainerStats> {
+    const { record } = this.#table.running(id);
+    const { cgroupVersion } = this.#deps.host;
+    const read = cgroupReader(cgroupVersion, this.#table.cgroupOf(id));
+    return await readStats(cgroupVersion, read, record.process.pid, this.#deps.clock.now());
+  }
+
+  /** A cheap reader for regular measurements; undefined unless the container runs. */
+  counters(id: string): CounterReader | undefined {
+    const info = this.#table.byId.get(id)?.info;
+    if (info?.state !== "running") return undefined;
+    const pid = this.#table.get(id).spec.hostNetwork === true ? 0 : info.pid;
+    return counterReader(this.#deps.host.cgroupVersion, this.#table.cgroupOf(id), pid);
+  }
+
+  /** The running processes of the container. */
+  async top(id: string): Promise<ProcessRow[]> {
+    this.#table.running(id); // throws if the container does not run
+    return await listProcesses(this.#deps.host.cgroupVersion, this.#table.cgroupOf(id));
+  }
+}
