@@ -12,6 +12,7 @@ import { ImageSharing } from "../platform/worker/images/image-sharing.ts";
 import { NodeMeter } from "../platform/worker/measures/node-meter.ts";
 import { createTaskStorage } from "../platform/worker/mounts/task-storage.ts";
 import type { NodeProxy } from "../platform/worker/proxy/node-proxy.ts";
+import { ExecRunner } from "../platform/worker/relay/exec-runner.ts";
 import { NodeTraffic } from "../platform/worker/traffic/node-traffic.ts";
 import { VolumeAgent } from "../platform/worker/volumes/orders/volume-agent.ts";
 import { VolumeSource } from "../platform/worker/volumes/transfer/volume-source.ts";
@@ -25,7 +26,6 @@ import {
 import { AssignmentStore } from "./agent/assignment-store.ts";
 import { describeNetworks } from "./agent/describe-networks.ts";
 import { DispatcherClient, type SessionListener } from "./agent/dispatcher-client.ts";
-import { ExecRunner } from "./agent/exec-runner.ts";
 import { OrderRunner } from "./agent/order-runner.ts";
 import { Prober } from "./agent/prober.ts";
 import type { Refusal } from "./agent/refusal.ts";

@@ -1,19 +1,19 @@
-import { untilAborted } from "../../base/async/deadline.ts";
-import { errorMessage } from "../../base/errors.ts";
-import type { Logger } from "../../base/log.ts";
-import type { ExecCommand } from "../../gen/skep/ExecCommand.ts";
-import type { ExecInput } from "../../gen/skep/ExecInput.ts";
-import type { ExecOutputInput } from "../../gen/skep/ExecOutput.ts";
-import type { SentBuild } from "../../gen/skep/SentBuild.ts";
-import { containerIdOf } from "../../model/task-name.ts";
-import { type DebugDeps, debugSession } from "../../platform/worker/relay/debug-session.ts";
-import { forwardPort } from "../../platform/worker/relay/forward-port.ts";
-import { type Pipes, pipedSession } from "../../platform/worker/relay/piped-session.ts";
-import { serveVolumeFiles } from "../../platform/worker/relay/volume-files.ts";
-import type { ChannelPool } from "../../rpc/channel-pool.ts";
-import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import type { ExecSession } from "../../runtime/exec/exec.ts";
-import type { Volumes } from "../volumes/volumes.ts";
+import { untilAborted } from "../../../base/async/deadline.ts";
+import { errorMessage } from "../../../base/errors.ts";
+import type { Logger } from "../../../base/log.ts";
+import type { ExecCommand } from "../../../gen/skep/ExecCommand.ts";
+import type { ExecInput } from "../../../gen/skep/ExecInput.ts";
+import type { ExecOutputInput } from "../../../gen/skep/ExecOutput.ts";
+import type { SentBuild } from "../../../gen/skep/SentBuild.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import type { ChannelPool } from "../../../rpc/channel-pool.ts";
+import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
+import type { ExecSession } from "../../../runtime/exec/exec.ts";
+import type { Volumes } from "../../../worker/volumes/volumes.ts";
+import { type DebugDeps, debugSession } from "./debug-session.ts";
+import { forwardPort } from "./forward-port.ts";
+import { type Pipes, pipedSession } from "./piped-session.ts";
+import { serveVolumeFiles } from "./volume-files.ts";
 
 /** Keeps each message below the size that managers accept from workers. */
 const chunkBytesMax = 32 * 1024;
