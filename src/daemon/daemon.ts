@@ -9,6 +9,8 @@ import { holdAlone } from "../base/kernel/linux.ts";
 import type { Logger } from "../base/log.ts";
 import { systemRandom } from "../base/random.ts";
 import { hostFindings } from "../doctor/host-findings.ts";
+import type { NodePlatformDeps } from "../platform/worker/node-platform.ts";
+import { openNodePlatform } from "../platform/worker/node-platform.ts";
 import { RestApp } from "../rest/app.ts";
 import { RestServer } from "../rest/server.ts";
 import { stopAll } from "../runtime/stop-all.ts";
@@ -36,6 +38,13 @@ import { serveInTasks } from "./metrics/task-endpoints.ts";
 import { versionData } from "./node-info.ts";
 import { StateDir } from "./state/state-dir.ts";
 import { SwarmView } from "./state/swarm-view.ts";
+
+/** What runs above the core. Without it, the daemon is a plain swarm. */
+export interface DaemonPlatform {
+  readonly worker?: typeof openNodePlatform;
+}
+
+const wholePlatform: DaemonPlatform = { worker: openNodePlatform };
 
 /** The composition root of `skepd`: creates every part with what it depends on. */
 export class Daemon {
@@ -67,7 +76,11 @@ export class Daemon {
   }
 
   /** Adopts running containers, starts the node in its swarm if it is in one, then serves the API. */
-  static async start(config: DaemonConfig, log: Logger): Promise<Daemon> {
+  static async start(
+    config: DaemonConfig,
+    log: Logger,
+    platform: DaemonPlatform = wholePlatform,
+  ): Promise<Daemon> {
     const [clock, random] = [daemonClock(), systemRandom];
     const stateDir = new StateDir(config.dataRoot);
     await stateDir.prepare();
@@ -107,6 +120,17 @@ export class Daemon {
       log: log.child({ module: "access" }),
     });
     const { certificates, raftLog } = stateDir;
+    const forPlatform: Omit<NodePlatformDeps, "identity" | "addresses"> = {
+      proxies: config.registries.proxies,
+      docker: { ...config.docker, ownSockets: socketPathsOf(config) },
+      proxyHost: host.proxyHost,
+      dataFolders: [stateDir.root, stateDir.images, stateDir.containers],
+      ignoredStrains: config.ignoredStrains,
+      carryOutDiskOrder: (order) => backend.node.carryOutDiskOrder(order),
+      hostFindings: () => hostFindings(() => backend.node.examineHost(), clock),
+      serveBuild: (build, pipes) => backend.node.buildSessions.serveSent(build, pipes),
+    };
+    const { worker } = platform;
     const swarm: ClusterMembership = new ClusterMembership({
       config,
       stateDir,
@@ -116,9 +140,7 @@ export class Daemon {
       view,
       users,
       onRaftFailed: (error) => void exitAfterRaftFailure(error, host.disk, log),
-      carryOutDiskOrder: (order) => backend.node.carryOutDiskOrder(order),
-      hostFindings: () => hostFindings(() => backend.node.examineHost(), clock),
-      serveBuild: (build, pipes) => backend.node.buildSessions.serveSent(build, pipes),
+      workerPlatform: worker && ((core) => worker({ ...core, ...forPlatform })),
       meter: { observe: (name, value) => metrics?.observe(name, value) },
       clock,
       random,

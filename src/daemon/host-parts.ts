@@ -13,6 +13,7 @@ import { readResolvConf } from "../local-networks/resolver-files.ts";
 import { HostFirewall } from "../network/firewall/host-firewall.ts";
 import { Overlay } from "../overlay/overlay.ts";
 import type { ProxyHost } from "../platform/worker/proxy/proxy-deps.ts";
+import { forgetOrders } from "../platform/worker/volumes/orders/order-follower.ts";
 import { SystemReserve } from "../runtime/cgroups/system-reserve.ts";
 import { copyKeptSocket } from "../runtime/container/kept-socket.ts";
 import { ContainerRuntime } from "../runtime/container-runtime.ts";
@@ -195,7 +196,8 @@ export async function openHostParts(
   );
   await volumes.sweep();
   // A node that cannot read its membership may still be a member.
-  if ((await state.readMember().catch(() => null)) === undefined) await volumes.forgetOrders();
+  if ((await state.readMember().catch(() => null)) === undefined)
+    await forgetOrders(volumes, { clock, log });
   const reserve = new SystemReserve({
     host: runtime.host,
     cgroupParent: config.cgroupParent,

@@ -34,7 +34,7 @@ export function openDisk(
     isMember: () => swarm.state().state !== "inactive",
     sharing() {
       const worker = swarm.member()?.worker();
-      return worker?.hasSession ? worker.sharing : undefined;
+      return worker?.hasSession ? worker.platform?.sharing : undefined;
     },
     readDisk: (of) => statfs(of === "images" ? state.images : state.root),
     events,

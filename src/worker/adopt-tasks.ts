@@ -1,12 +1,11 @@
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import { containerIdOf } from "../model/task-name.ts";
 import { isTerminal } from "../model/task-state.ts";
-import { adoptKeptFolders } from "../platform/worker/kept/kept-folders.ts";
 import type { AssignmentSet } from "./agent/assignment-set.ts";
 import type { Executor } from "./executor/executor.ts";
 import { planResumption } from "./executor/resume-task.ts";
 import type { TaskNetworking } from "./executor/task-networking.ts";
-import { hasStandIn } from "./volumes/bind-source.ts";
+import { markEnded, recordDisks } from "./older-versions/unmarked-tasks.ts";
 import type { WorkerDeps } from "./worker-options.ts";
 
 export interface AdoptionDeps extends Pick<WorkerDeps, "runtime" | "overlay" | "volumes" | "log"> {
@@ -21,7 +20,7 @@ export async function adoptTasks(
   deps: AdoptionDeps,
 ): Promise<void> {
   const { runtime, overlay, networking, executor } = deps;
-  await adoptKeptFolders(set.task.values(), deps);
+
   void recordDisks(set, deps); // A file server that is gone must not delay the start.
   networking.restore(set);
   const sandboxes = new Map(overlay.sandboxes().map(({ id, path }) => [id, path]));
@@ -31,11 +30,7 @@ export async function adoptTasks(
     const container = runtime.find(containerId);
     const state = container?.state;
     const stored = statuses.get(task.id) ?? task.status;
-    if (stored !== null && isTerminal(stored.state) && runtime.reusable.canRerun(containerId)) {
-      // Versions before 0.6.0 did not mark the container of a task that has ended.
-      await runtime.reusable.finish(containerId);
-      await deps.volumes.release(containerId);
-    }
+    if (stored !== null && isTerminal(stored.state)) await markEnded(containerId, deps);
     const mayRun =
       state === "running" || state === "created" || runtime.reusable.canRerun(containerId);
     // A container that is yet to start needs the resolver, too, because its start does not create one.
@@ -45,17 +40,6 @@ export async function adoptTasks(
     if (stored !== null) executor.assign(task, planResumption(stored, container));
   }
   await removeUnknown(new Set([...set.task.keys()].map(containerIdOf)), statuses, deps);
-}
-
-// Versions before 0.6.0 did not record on which disks their tasks write.
-async function recordDisks(set: AssignmentSet, { runtime, volumes }: AdoptionDeps): Promise<void> {
-  const paths = [...set.task.values()]
-    .filter(({ id }) => runtime.find(containerIdOf(id))?.state === "running")
-    .flatMap(({ spec }) => spec?.container?.mounts ?? [])
-    .filter(({ readOnly }) => !readOnly)
-    .map(({ source, volume }) => volume?.driverOptions["device"] ?? source)
-    .filter((path) => /^\/(?!\/)/.test(path) && !path.includes("{{") && !hasStandIn(path));
-  for (const path of new Set(paths)) await volumes.disks.record(path);
 }
 
 // Removes the containers and sandboxes of tasks that were withdrawn just before the daemon died.

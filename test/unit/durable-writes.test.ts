@@ -25,10 +25,11 @@ const exceptions: Readonly<Record<string, string>> = {
     cli/volumes/fetch-path image/arrivals/partial-blob image/content-store image/layers/blocking-files
     image/layers/entry-files image/layer-store image/layers/outline-file image/layers/outlines
     worker/containers/archive-write platform/worker/project-files/entry-files
-    platform/worker/project-files/drafts platform/worker/kept/hand-on platform/worker/kept/kept-files worker/volumes/fill-volume`,
+    platform/worker/project-files/drafts platform/worker/kept/hand-on platform/worker/older-versions/files-in-memory
+    worker/volumes/fill-volume`,
   "logs may lose their last lines": `
     daemon/access/audit-log runtime/logs/forward/log-cursor runtime/logs/log-rotator worker/logs/kept-logs
-    daemon/api/bad-ends platform/worker/traffic/access-log-files`,
+    daemon/events/bad-ends platform/worker/traffic/access-log-files`,
   "Raft orders its own syncs, and has checksums": `
     raft/storage/file-snapshot-store raft/storage/frozen-copy raft/storage/high-water raft/storage/segment-files`,
 };

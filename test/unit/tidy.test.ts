@@ -41,7 +41,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   "platform/manager": [...belowManager, "manager"],
   platform: [],
   "platform/worker": [...belowWorker, "worker"],
-  worker: [...belowWorker, "platform/worker"],
+  worker: belowWorker,
   builder: ["base", "api/syntax", "model", "image"],
   "builder/node-builder.ts": ["base", "model", "image", "runtime", "worker"],
   "builder/run": ["base", "model", "image", "runtime", "local-networks", "worker"],

@@ -6,13 +6,13 @@ import type { Manager } from "../../manager/manager.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import { Holdings } from "../../platform/manager/images/holdings.ts";
 import { resolveTag } from "../../platform/manager/images/resolve-tag.ts";
-import type { Worker } from "../../worker/worker.ts";
+import type { NodeWorker } from "../../platform/worker/node-platform.ts";
 import { type FindInSwarm, mustPull } from "./base-images.ts";
 
 /** This node in its swarm. */
 export interface Member {
   manager(): Manager | undefined;
-  worker(): Worker | undefined;
+  worker(): NodeWorker | undefined;
 }
 
 /** Stands for a name that was made in the swarm, but has no single digest. */
@@ -47,7 +47,7 @@ export function swarmBases(
       const known = view && resolveTag({ view, holdings: new Holdings(), nowMs: 0 }, name, true);
       return known?.digest === "" ? known : undefined;
     });
-    if (worker === undefined || made === undefined) return undefined;
+    if (worker?.platform === undefined || made === undefined) return undefined;
     if (made !== several) {
       if (isBase && made.conflict) throw new ClusterError("FAILED_PRECONDITION", made.conflict);
       if (isBase && isCopy && made.digest === "") return mustPull;
@@ -57,7 +57,7 @@ export function swarmBases(
     const pinned = key.digest === "" && digest !== "" ? `${name}@${digest}` : name;
     const present = images.find(pinned);
     if (present !== undefined) return present.id;
-    if (isBase) return (await worker.sharing.tasks.obtain(pinned, "", signal)).id;
+    if (isBase) return (await worker.platform.sharing.tasks.obtain(pinned, "", signal)).id;
     throw new ClusterError(
       "FAILED_PRECONDITION",
       `image ${name} was made on another node of this swarm, and a worker gets only the images of its tasks; build on that node or on a manager, or copy the image with "docker save" and "docker load"`,
@@ -67,14 +67,14 @@ export function swarmBases(
 
 /** Undefined when the leader's version shares no images. */
 async function askLeader(
-  worker: Worker | undefined,
+  worker: NodeWorker | undefined,
   reference: string,
   isBase: boolean,
 ): Promise<ResolveTagResponse | typeof several | undefined> {
   try {
     if (worker === undefined)
       throw new ClusterError("UNAVAILABLE", "this node is locked or still starting");
-    return await worker.sharing.catalog.resolveTag({ reference, isBase });
+    return await worker.platform?.sharing.catalog.resolveTag({ reference, isBase });
   } catch (cause) {
     if (isClusterError(cause, "UNIMPLEMENTED")) return undefined;
     if (isClusterError(cause, "FAILED_PRECONDITION")) return several;

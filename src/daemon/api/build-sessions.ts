@@ -98,7 +98,7 @@ function connectionOf(input: NodeJS.ReadableStream, output: NodeJS.WritableStrea
 
 // The user's next command may give the tag to a service, which would otherwise get the previous image.
 async function untilTagIsKnown(reference: string | undefined, id: string, { swarm, clock }: Deps) {
-  const catalog = swarm.member()?.worker()?.sharing.catalog;
+  const catalog = swarm.member()?.worker()?.platform?.sharing.catalog;
   const endMs = clock.monotonic() + tagWaitMs;
   while (reference !== undefined && clock.monotonic() < endMs) {
     const known = await catalog?.resolveTag({ reference }).catch(() => undefined);

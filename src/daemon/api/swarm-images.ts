@@ -13,11 +13,11 @@ export function swarmImages(member: () => Member | undefined, clock: Clock): Swa
     resolve: (reference) => resolve(member(), reference, clock),
     async release(id, isNamed = false) {
       const worker = member()?.worker();
-      const image = worker?.sharing.heldImages().find((one) => one.id === id);
-      if (worker === undefined || image === undefined) return { kind: "free" };
+      const image = worker?.platform?.sharing.heldImages().find((one) => one.id === id);
+      if (worker?.platform === undefined || image === undefined) return { kind: "free" };
       if (!worker.hasSession) return { kind: "unknown" };
       try {
-        const { neededBy } = await worker.sharing.catalog.releaseImage({ image, isNamed });
+        const { neededBy } = await worker.platform.sharing.catalog.releaseImage({ image, isNamed });
         return neededBy === "" ? { kind: "free" } : { kind: "needed", service: neededBy };
       } catch (error) {
         return { kind: isClusterError(error, "UNIMPLEMENTED") ? "free" : "unknown" };
@@ -41,8 +41,8 @@ async function resolve(
     );
   // A follower may not have applied the newest tag yet, so its own state is the second choice.
   const { digest, architecture, isPushed, isUntrusted, conflict, registryConflict } =
-    worker?.hasSession && !manager.isLeader()
-      ? await worker.sharing.catalog.resolveTag({ reference }).catch(fromOwnState)
+    worker?.hasSession && worker.platform && !manager.isLeader()
+      ? await worker.platform.sharing.catalog.resolveTag({ reference }).catch(fromOwnState)
       : fromOwnState();
   if (conflict) throw new ClusterError("ALREADY_EXISTS", conflict);
   if (digest === "") return undefined;

@@ -63,7 +63,7 @@ export class AddressFollower {
     // A floating address is no substitute for one that the host has lost.
     const own = Object.entries(networkInterfaces()).map(([link, entries]) => [
       link,
-      entries?.filter(({ address }) => !node.worker()?.floating.holds(address)),
+      entries?.filter(({ address }) => !node.worker()?.platform?.edge.floating.holds(address)),
     ]);
     const now = detectAgain(before, { interfaces: Object.fromEntries(own), exists });
     const hasMoved = now.advertiseAddress !== before.advertiseAddress;

@@ -2,18 +2,18 @@ import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { untilAborted, withDeadline } from "../../base/async/deadline.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
-import { newRaftId } from "../../manager/membership/raft-membership.ts";
 import { readBackup } from "../../manager/recovery/backup.ts";
+import { forgetOrders } from "../../platform/worker/volumes/orders/order-follower.ts";
 import type { SwarmStateData } from "../../rest/backend/node-info.ts";
 import type { RestoredSwarm, RestoreSwarmOptions } from "../../rest/backend/swarm-backup.ts";
 import type { InitSwarmOptions, JoinSwarmOptions } from "../../rest/backend.ts";
-import { originsOf, type StoredAddresses } from "../config/address-origins.ts";
-import { addressWarnings, type ChosenAddresses, chooseAddresses } from "../config/addresses.ts";
-import type { MemberState } from "../state/member-file.ts";
-import { type FirstStart, firstManager, joinedNode, restoredManager } from "./first-start.ts";
-import { checkWasManager, forcedAddresses } from "./force-new-cluster.ts";
+import { addressWarnings, type ChosenAddresses } from "../config/addresses.ts";
+import type { MemberDeps } from "./current-member.ts";
+import { CurrentMember } from "./current-member.ts";
+import { firstManager, joinedNode, restoredManager } from "./first-start.ts";
+import { checkWasManager, forcedManager } from "./force-new-cluster.ts";
 import { JoinAttempt, type JoinWork } from "./join-attempt.ts";
-import { isTemporary, MemberStarter } from "./member-starter.ts";
+import { MemberStarter } from "./member-starter.ts";
 import {
   alreadyMemberError,
   erasingLeaveError,
@@ -23,10 +23,10 @@ import {
   managerLeaveError,
   notStartedError,
 } from "./membership-errors.ts";
-import { NodeRunner } from "./node-runner.ts";
+import type { NodeRunner } from "./node-runner.ts";
+import { ownAddresses } from "./own-addresses.ts";
 import { isTokenOfOwnCluster } from "./own-cluster-token.ts";
 import { checkJoinToken, withSwarmPort } from "./request-membership.ts";
-import { type MemberDeps, resumeMember } from "./resume-member.ts";
 import { stateOfMember, stateWithoutMember } from "./swarm-state.ts";
 
 const joinWaitMs = 20_000;
@@ -37,17 +37,17 @@ const registerWaitMs = 5000;
 export class ClusterMembership {
   readonly #deps: MemberDeps;
   readonly #starting: MemberStarter;
-  #member: NodeRunner | undefined;
-  #error = "";
+  readonly #current: CurrentMember;
   /** Set while this node is joining a swarm. */
   #attempt: JoinAttempt | undefined;
   #busy = false;
 
   constructor(deps: MemberDeps) {
     this.#deps = deps;
+    this.#current = new CurrentMember(deps);
     this.#starting = new MemberStarter({
       ...deps,
-      start: () => this.#exclusively(() => this.#startFromDisk()),
+      start: () => this.#exclusively(() => this.#current.startFromDisk()),
     });
   }
 
@@ -59,31 +59,20 @@ export class ClusterMembership {
     await this.#starting.run();
   }
 
-  async #startFromDisk(): Promise<void> {
-    if (this.#member !== undefined) return;
-    try {
-      const member = await resumeMember(this.#deps);
-      if (member === undefined) this.#left();
-      else this.#started(member);
-    } catch (error) {
-      this.#failed(error);
-      throw error;
-    }
-  }
-
   /** Undefined while the node is in no swarm, or has not started there yet. */
   member(): NodeRunner | undefined {
-    return this.#member;
+    return this.#current.node;
   }
 
   /** The node's part in the swarm, as `docker info` shows it. */
   state(): SwarmStateData {
     const attempt = this.#attempt;
-    if (this.#member !== undefined) return stateOfMember(this.#member, attempt !== undefined);
+    if (this.#current.node !== undefined)
+      return stateOfMember(this.#current.node, attempt !== undefined);
     const { stateDir } = this.#deps;
     const isLate = !this.#busy && attempt === undefined && stateDir.hasMember();
     return stateWithoutMember({
-      error: this.#error || (isLate ? lateMemberText(stateDir.swarm) : ""),
+      error: this.#current.error || (isLate ? lateMemberText(stateDir.swarm) : ""),
       joinWaitsFor: attempt?.reason,
       isRetried: this.#starting.isPlanned,
     });
@@ -91,25 +80,24 @@ export class ClusterMembership {
 
   /** Problems with the addresses that the node advertises. The commands init and join show them. */
   warnings(): readonly string[] {
-    const state = this.#member?.state;
+    const state = this.#current.node?.state;
     return state === undefined ? [] : addressWarnings(state, networkInterfaces());
   }
 
   /** Creates a cluster with this node as its first manager. Resolves with the node id. */
   async init(options: InitSwarmOptions): Promise<string> {
     return await this.#changeMembership(async () => {
-      if (options.forceNewCluster && this.#member?.isLocked === true) throw lockedError();
-      if (options.forceNewCluster && (this.#member !== undefined || this.#error !== "")) {
+      if (options.forceNewCluster && this.#current.node?.isLocked === true) throw lockedError();
+      if (
+        options.forceNewCluster &&
+        (this.#current.node !== undefined || this.#current.error !== "")
+      ) {
         return await this.#forceNewCluster(options);
       }
       this.#checkNoMember();
-      const addresses = this.#addresses(
-        options.advertiseAddress,
-        options.listenAddress,
-        options.dataPathAddress,
-      );
+      const addresses = ownAddresses(options, this.#deps.config);
       const member = await firstManager(options, addresses, this.#deps);
-      const { registration } = await this.#begin(member);
+      const { registration } = await this.#current.begin(member);
       // Registering changes the node's version. A client that read the node before could not update it.
       await withDeadline(this.#deps.clock, registerWaitMs, "init", registration).catch(() => {});
       return member.state.nodeId;
@@ -118,37 +106,18 @@ export class ClusterMembership {
 
   /** Makes this manager the only one of its cluster, with the state that its log holds. */
   async #forceNewCluster(options: InitSwarmOptions): Promise<string> {
-    const { stateDir, random } = this.#deps;
-    const state = this.#member?.state ?? (await stateDir.readMember());
+    const state = this.#current.node?.state ?? (await this.#deps.stateDir.readMember());
     if (state === undefined) throw alreadyMemberError();
     await this.#deps.vault.open(state);
-    const identity = this.#member?.identity() ?? (await this.#deps.vault.loadIdentity());
+    const identity = this.#current.node?.identity() ?? (await this.#deps.vault.loadIdentity());
     checkWasManager(state, identity);
-    const { advertise, listen, dataPath } = forcedAddresses(state, options);
-    const addresses = this.#addresses(advertise, listen, dataPath);
-    const namesNone =
-      `${options.advertiseAddress}${options.dataPathAddress}` === "" &&
-      listen === state.listenAddress;
-    const onlyManager: MemberState = {
-      ...state,
-      ...addresses,
-      ...(namesNone && { origins: state.origins }),
-      // With a new id, messages that the other managers still send to the old one are refused.
-      raftId: newRaftId(new Set([state.raftId]), random),
-      takingOver: "force-new-cluster",
-      isRemoved: undefined,
-    };
-    await this.#member?.stop();
-    this.#member = undefined;
-    this.#deps.view.stopped(true);
-    stateDir.checkOwnSwarm();
+    const onlyManager = forcedManager(state, options, this.#deps);
+    await this.#current.stopForTakeover();
     try {
-      await stateDir.writeMember({ ...onlyManager, managers: [onlyManager.advertiseAddress] });
-      this.#deps.view.starting(onlyManager);
-      this.#started(await NodeRunner.start(onlyManager, identity, this.#deps));
+      await this.#current.takeOver(onlyManager, identity);
       this.#starting.cancel();
     } catch (error) {
-      this.#failed(error);
+      this.#current.failed(error);
       this.#starting.failed(error);
       throw error;
     }
@@ -162,11 +131,10 @@ export class ClusterMembership {
   ): Promise<RestoredSwarm> {
     return await this.#changeMembership(async () => {
       this.#checkNoMember();
-      const { advertiseAddress, listenAddress, dataPathAddress } = options;
-      const addresses = this.#addresses(advertiseAddress, listenAddress, dataPathAddress);
+      const addresses = ownAddresses(options, this.#deps.config);
       const backup = await readBackup(file, options.key);
       const member = await restoredManager(backup, addresses, this.#deps);
-      await this.#begin(member);
+      await this.#current.begin(member);
       const { clusterId, createdAt } = backup.metadata;
       this.#deps.log.warn({ clusterId, createdAt }, "restored a cluster from its backup");
       return { nodeId: member.state.nodeId, clusterId, backupCreatedAt: createdAt };
@@ -179,21 +147,21 @@ export class ClusterMembership {
    */
   async join(options: JoinSwarmOptions, signal: AbortSignal): Promise<void> {
     await this.#changeMembership(async () => {
-      const { joinToken, remoteAddresses, advertiseAddress, listenAddress } = options;
-      const member = this.#member;
+      const { joinToken, remoteAddresses } = options;
+      const member = this.#current.node;
       if (member?.isCutOff && isTokenOfOwnCluster(member.identity(), joinToken)) {
         return await member.useManagers(remoteAddresses.map(withSwarmPort));
       }
       this.#checkNoMember();
       checkJoinToken(joinToken);
-      const addresses = this.#addresses(advertiseAddress, listenAddress, options.dataPathAddress);
+      const addresses = ownAddresses(options, this.#deps.config);
       const attempt = new JoinAttempt(
         (work) => this.#join(options, addresses, work),
         this.#deps,
         (error) => {
           // Leaving would delete a membership that this join has not made.
-          if (this.#member === undefined && this.#deps.stateDir.hasMember()) return;
-          this.#error = `could not join: ${errorMessage(error)}; leave the swarm, and join it again`;
+          if (this.#current.node === undefined && this.#deps.stateDir.hasMember()) return;
+          this.#current.error = `could not join: ${errorMessage(error)}; leave the swarm, and join it again`;
         },
       );
       this.#attempt = attempt;
@@ -203,7 +171,9 @@ export class ClusterMembership {
 
   async #join(options: JoinSwarmOptions, addresses: ChosenAddresses, work: JoinWork) {
     try {
-      const member = await this.#begin(await joinedNode(options, addresses, work, this.#deps));
+      const member = await this.#current.begin(
+        await joinedNode(options, addresses, work, this.#deps),
+      );
       await untilAborted(member.registration, work.signal);
     } finally {
       this.#attempt = undefined;
@@ -217,11 +187,11 @@ export class ClusterMembership {
     await this.#changeMembership(async () => {
       if (this.#attempt !== undefined) {
         await this.#attempt.end();
-        if (this.#member === undefined) return;
+        if (this.#current.node === undefined) return;
       }
-      const member = this.#member;
-      if (member === undefined && this.#error === "") {
-        this.#checkNoLateMember();
+      const member = this.#current.node;
+      if (member === undefined && this.#current.error === "") {
+        this.#current.checkNoLateMember();
         throw new ClusterError("UNAVAILABLE", "This node is not part of a swarm");
       }
       this.#deps.stateDir.checkOwnSwarm();
@@ -236,9 +206,9 @@ export class ClusterMembership {
       }
       await member?.leave();
       this.#starting.cancel();
-      this.#left();
+      this.#current.left();
       await this.#deps.stateDir.clearMember();
-      await this.#deps.host.volumes.forgetOrders();
+      await forgetOrders(this.#deps.host.volumes, this.#deps);
       this.#deps.vault.close();
     });
   }
@@ -250,7 +220,7 @@ export class ClusterMembership {
    */
   async unlock(unlockKey: string): Promise<void> {
     await this.#changeMembership(async () => {
-      const member = this.#member;
+      const member = this.#current.node;
       if (member?.isLocked !== true) {
         throw new ClusterError("FAILED_PRECONDITION", "swarm is not locked");
       }
@@ -259,7 +229,7 @@ export class ClusterMembership {
       } catch (error) {
         if (member.isLocked) throw error;
         await member.stop();
-        this.#failed(error);
+        this.#current.failed(error);
         this.#starting.failed(error);
         throw notStartedError(error);
       }
@@ -269,75 +239,18 @@ export class ClusterMembership {
   async stop(): Promise<void> {
     await this.#starting.stop();
     await this.#attempt?.end();
-    await this.#member?.stop();
-  }
-
-  /** Writes the new membership to disk and starts the node with it. If that fails, it deletes the membership again. */
-  async #begin({ state, identity, bootstrap, save }: FirstStart): Promise<NodeRunner> {
-    const { stateDir } = this.#deps;
-    // A join may have waited for long since its first check.
-    this.#checkNoLateMember();
-    try {
-      await stateDir.writeMember({ ...state, isBeginning: true });
-      await save();
-      if (!state.isBeginning) await stateDir.writeMember(state);
-      this.#deps.view.starting(state);
-      const member = await NodeRunner.start(state, identity, this.#deps, {
-        bootstrap,
-        isNew: true,
-      });
-      this.#started(member);
-      for (const warning of this.warnings()) this.#deps.log.warn({}, warning);
-      return member;
-    } catch (error) {
-      this.#left();
-      await stateDir.clearMember();
-      this.#deps.vault.close();
-      throw error;
-    }
-  }
-
-  #started(member: NodeRunner): void {
-    this.#member = member;
-    this.#error = "";
-    this.#deps.view.started(member);
-  }
-
-  #failed(error: unknown): void {
-    this.#member = undefined;
-    this.#error = errorMessage(error);
-    this.#deps.view.stopped(isTemporary(error));
-  }
-
-  #left(): void {
-    this.#member = undefined;
-    this.#error = "";
-    this.#deps.view.left();
-    this.#deps.users.forget();
-  }
-
-  #addresses(advertise: string, listen: string, dataPath: string): StoredAddresses {
-    const wanted = {
-      advertise: advertise || this.#deps.config.defaultAdvertiseAddress,
-      listen,
-      dataPath,
-    };
-    const interfaces = networkInterfaces();
-    const chosen = chooseAddresses(wanted, interfaces);
-    return { ...chosen, origins: originsOf(wanted, chosen, interfaces) };
+    await this.#current.node?.stop();
   }
 
   #checkNoMember(): void {
-    if (this.#member !== undefined || this.#error !== "" || this.#attempt !== undefined) {
+    if (
+      this.#current.node !== undefined ||
+      this.#current.error !== "" ||
+      this.#attempt !== undefined
+    ) {
       throw alreadyMemberError();
     }
-    this.#checkNoLateMember();
-  }
-
-  #checkNoLateMember(): void {
-    const { stateDir } = this.#deps;
-    if (stateDir.hasMember())
-      throw new ClusterError("FAILED_PRECONDITION", lateMemberText(stateDir.swarm));
+    this.#current.checkNoLateMember();
   }
 
   // Runs a user's request. The retried start of a node runs in the background: the request waits until it has ended.

@@ -1,10 +1,13 @@
 import { ClusterError } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
+import { newRaftId } from "../../manager/membership/raft-membership.ts";
 import { defaultSwarmPort } from "../../model/defaults.ts";
 import type { InitSwarmOptions } from "../../rest/backend.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import type { WantedAddresses } from "../config/addresses.ts";
 import type { MemberState } from "../state/member-file.ts";
+import type { NodeRunnerDeps } from "./node-runner-deps.ts";
+import { ownAddresses } from "./own-addresses.ts";
 
 /** Docker's CLI sends this when the user gives no --listen-addr. */
 const clientDefaultListenAddress = "0.0.0.0:2377";
@@ -44,4 +47,26 @@ export function checkWasManager(state: MemberState, identity: TlsIdentity): void
     "FAILED_PRECONDITION",
     'This node is not a swarm manager: only a manager has the state that a new cluster can be forced from. Run it on a manager, or restore a backup with "skep swarm restore".',
   );
+}
+
+/** The state with which a manager goes on as the only one of its cluster. */
+export function forcedManager(
+  state: MemberState,
+  options: InitSwarmOptions,
+  { config, random }: NodeRunnerDeps,
+): MemberState {
+  const { advertise, listen, dataPath } = forcedAddresses(state, options);
+  const given = { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath };
+  const namesNone =
+    `${options.advertiseAddress}${options.dataPathAddress}` === "" &&
+    listen === state.listenAddress;
+  return {
+    ...state,
+    ...ownAddresses(given, config),
+    ...(namesNone && { origins: state.origins }),
+    // With a new id, messages that the other managers still send to the old one are refused.
+    raftId: newRaftId(new Set([state.raftId]), random),
+    takingOver: "force-new-cluster",
+    isRemoved: undefined,
+  };
 }

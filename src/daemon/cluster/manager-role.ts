@@ -2,8 +2,8 @@ import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
+import type { NodeWorker } from "../../platform/worker/node-platform.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
-import type { Worker } from "../../worker/worker.ts";
 import type { CurrentIdentity } from "../keys/current-identity.ts";
 import { ManagerHost } from "./manager-host.ts";
 import type { MemberRecord } from "./member-record.ts";
@@ -17,7 +17,7 @@ export interface HostingNode {
   readonly channels: ChannelPool;
   readonly stopping: AbortSignal;
   readonly managers: () => readonly string[];
-  readonly worker: () => Worker | undefined;
+  readonly worker: () => NodeWorker | undefined;
   /** The leader's latest message. */
   readonly session: () => SessionMessage | undefined;
   readonly isRefused: () => boolean;
@@ -92,8 +92,8 @@ export class ManagerRole {
         channels: this.#node.channels,
         managers: this.#node.managers,
         stopping: this.#node.stopping,
-        imageSource: () => this.#node.worker()?.sharing.source,
-        volumeSource: () => this.#node.worker()?.volumeSource,
+        imageSource: () => this.#node.worker()?.platform?.sharing.source,
+        volumeSource: () => this.#node.worker()?.platform?.volumeSource,
         proxies: this.#deps.config.registries.proxies,
         vault,
         clock,

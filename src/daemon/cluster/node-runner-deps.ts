@@ -2,7 +2,8 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Meter } from "../../base/meter.ts";
 import type { Random } from "../../base/random.ts";
-import type { WorkerDeps } from "../../worker/worker-options.ts";
+import type { NodePlatform, NodePlatformDeps } from "../../platform/worker/node-platform.ts";
+import type { WorkerCore } from "../../worker/worker-platform.ts";
 import type { SwarmUsers } from "../access/swarm-users.ts";
 import type { DaemonConfig } from "../config/config.ts";
 import type { LocalEvents } from "../events/local-events.ts";
@@ -20,9 +21,10 @@ export interface NodeRunnerDeps {
   readonly events: LocalEvents;
   /** Called when the Raft log can no longer be written, after which the daemon must exit. */
   readonly onRaftFailed: (error: unknown) => void;
-  readonly carryOutDiskOrder: WorkerDeps["carryOutDiskOrder"];
-  readonly hostFindings: WorkerDeps["hostFindings"];
-  readonly serveBuild: WorkerDeps["serveBuild"];
+  /** Without it, the worker only runs tasks. */
+  readonly workerPlatform:
+    | ((core: WorkerCore & Pick<NodePlatformDeps, "identity" | "addresses">) => NodePlatform)
+    | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

@@ -1,41 +1,37 @@
 import { runAll } from "../../base/async/run-all.ts";
-import { errorMessage, isClusterError } from "../../base/errors.ts";
-import { CertificateRenewer } from "../../ca/node/renewer.ts";
+import { errorMessage } from "../../base/errors.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import type { Manager } from "../../manager/manager.ts";
 import type { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
+import type { NodeWorker } from "../../platform/worker/node-platform.ts";
 import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
-import { stopServing } from "../../worker/stop-serving.ts";
-import { Worker } from "../../worker/worker.ts";
-import { socketPathsOf } from "../config/config.ts";
 import { CurrentIdentity } from "../keys/current-identity.ts";
-import { IdentityUpdater } from "../keys/identity-updater.ts";
 import type { MemberState } from "../state/member-file.ts";
 import { AddressFollower } from "./address-follower.ts";
-import { describeThisNode } from "./describe-this-node.ts";
+import { CertificateKeeper } from "./certificate-keeper.ts";
 import { followPressure } from "./follow-pressure.ts";
+import type { HostingNode } from "./manager-role.ts";
 import { ManagerRole } from "./manager-role.ts";
 import { MemberRecord } from "./member-record.ts";
 import { openNodeChannels } from "./node-channels.ts";
-import { nodeOffers } from "./node-offers.ts";
 import { NodeRefusal } from "./node-refusal.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
-import { hasOtherRole, isRenewalDue } from "./wanted-role.ts";
+import type { WorkingNode } from "./start-worker.ts";
+import { startWorker } from "./start-worker.ts";
 
 /** Runs this node in its swarm: always as a worker, and as a manager too when its certificate has that role. */
 export class NodeRunner {
   readonly #deps: NodeRunnerDeps;
   readonly #identity: CurrentIdentity;
   readonly #channels: ChannelPool;
-  readonly #identityUpdater: IdentityUpdater;
-  readonly #renewer: CertificateRenewer;
+  readonly #certificate: CertificateKeeper;
   readonly #record: MemberRecord;
   readonly #role: ManagerRole;
   readonly #addresses: AddressFollower;
-  #worker: Worker | undefined;
+  #worker: NodeWorker | undefined;
   #session: SessionMessage | undefined;
   readonly #stopping = new AbortController();
   readonly #refusal: NodeRefusal;
@@ -49,7 +45,7 @@ export class NodeRunner {
   });
 
   private constructor(state: MemberState, identity: TlsIdentity, deps: NodeRunnerDeps) {
-    const { clock, random, log } = deps;
+    const { clock, log } = deps;
     this.#deps = deps;
     this.#record = new MemberRecord(state, deps);
     const [record, stopping] = [this.#record, this.#stopping.signal];
@@ -57,45 +53,34 @@ export class NodeRunner {
     this.#refusal = new NodeRefusal({
       record,
       suspendManager: () => this.#role.suspend(),
-      stopServing: async () => this.#worker && (await stopServing(this.#worker)),
+      stopServing: async () => await this.#worker?.stopServing(),
       log,
     });
     this.#identity = new CurrentIdentity(identity);
     this.#channels = openNodeChannels(this, this.#identity, stopping, deps);
-    this.#role = new ManagerRole(
+    const node: HostingNode = {
+      identity: this.#identity,
+      record: this.#record,
+      channels: this.#channels,
+      stopping: this.#stopping.signal,
+      managers: () => this.managers(),
+      worker: () => this.#worker,
+      session: () => this.#session,
+      isRefused: () => this.refusal !== "",
+      onRefused: (reason) => this.#refusal.refused({ reason, kind: "other" }),
+      followFeatures: () => this.#followFeatures(),
+    };
+    this.#role = new ManagerRole(node, deps);
+    this.#identity.onChange(() => this.#worker?.describeAgain());
+    this.#certificate = new CertificateKeeper(
       {
-        identity: this.#identity,
-        record: this.#record,
-        channels: this.#channels,
-        stopping: this.#stopping.signal,
-        managers: () => this.managers(),
-        worker: () => this.#worker,
-        session: () => this.#session,
-        isRefused: () => this.refusal !== "",
-        onRefused: (reason) => this.#refusal.refused({ reason, kind: "other" }),
-        followFeatures: () => this.#followFeatures(),
+        ...node,
+        refusal: this.#refusal,
+        manager: () => this.manager(),
+        takeRole: () => this.#takeRole(),
       },
       deps,
     );
-    this.#identityUpdater = new IdentityUpdater({
-      identity: this.#identity,
-      save: (changed) => deps.vault.saveIdentity(changed),
-      saveNextKey: (key) => deps.vault.saveNextKey(key, this.#identity.current().role),
-      loadNextKey: () => deps.vault.loadNextKey(),
-      managers: () => this.managers(),
-      manager: () => this.manager(),
-      channels: this.#channels,
-      clock,
-      log: log.child({ module: "identity" }),
-    });
-    this.#identity.onChange(() => this.#worker?.describeAgain());
-    this.#renewer = new CertificateRenewer({
-      identity: this.#identity,
-      renew: () => this.#renew(),
-      clock,
-      random,
-      log: log.child({ module: "renewer" }),
-    });
   }
 
   /**
@@ -162,7 +147,7 @@ export class NodeRunner {
   }
 
   /** Undefined until the worker has started. */
-  worker(): Worker | undefined {
+  worker(): NodeWorker | undefined {
     return this.#worker;
   }
 
@@ -220,7 +205,7 @@ export class NodeRunner {
     await runAll([
       this.#reserving,
       () => this.#addresses.idle(),
-      () => this.#renewer.stop(),
+      () => this.#certificate.renewer.stop(),
       () => this.#joining,
       () => this.#refusal.idle(),
       () => this.#worker?.stop(),
@@ -235,7 +220,7 @@ export class NodeRunner {
     await this.#reserving();
     await this.#addresses.idle();
     // Comes first, because a renewal would make a manager that has left the Raft group join it again.
-    await this.#renewer.stop();
+    await this.#certificate.renewer.stop();
     await Promise.all([this.#joining, this.#refusal.idle()]);
     // Telling the other managers is optional: without it they notice later that this one is gone.
     await this.manager()
@@ -258,10 +243,11 @@ export class NodeRunner {
   // Joining the Raft group can take long or fail: neither tasks nor the API may wait for a new manager.
   // The renewer retries that, and learns of a role that has changed since the certificate was issued.
   #startRenewer(hasNewCertificate = false): void {
-    this.#renewer.start();
+    this.#certificate.renewer.start();
     if (!this.isNewManager) return;
-    if (hasNewCertificate) this.#joining = this.#takeRole().catch(() => this.#renewer.renewNow());
-    else this.#renewer.renewNow();
+    if (hasNewCertificate)
+      this.#joining = this.#takeRole().catch(() => this.#certificate.renewer.renewNow());
+    else this.#certificate.renewer.renewNow();
   }
 
   async #takeRole(): Promise<void> {
@@ -275,55 +261,21 @@ export class NodeRunner {
   }
 
   async #startWorker(): Promise<void> {
-    const { host, events, stateDir, clock, random, log } = this.#deps;
-    this.#worker = await Worker.start(
-      { nodeId: this.state.nodeId, stateDir: stateDir.worker },
-      {
-        channels: this.#channels,
-        managers: () => this.managers(),
-        describe: () =>
-          describeThisNode({
-            config: this.#deps.config,
-            identity: this.#identity,
-            dataPathAddress: this.state.dataPathAddress,
-            isShuttingDown: this.#isShuttingDown,
-            lackingControllers: host.runtime.host.lackingControllers,
-            login: this.#deps.users.report,
-            shortages: host.pressure.shortages,
-            offers: nodeOffers(this.#deps.config, host.runtime),
-          }),
-        onSession: (message) => this.#onSession(message),
-        onAssignments: () => this.#followFeatures(),
-        carryOutDiskOrder: this.#deps.carryOutDiskOrder,
-        hostFindings: this.#deps.hostFindings,
-        serveBuild: this.#deps.serveBuild,
-        proxies: this.#deps.config.registries.proxies,
-        onRefused: (refusal) => {
-          if (!this.#stopping.signal.aborted) this.#refusal.refused(refusal);
-          // A copy of a node must not get certificates in its name.
-          if (refusal.kind === "copy") void this.#renewer.stop();
-        },
-        identity: this.#identity,
-        addresses: this.#record,
-        images: host.images,
-        runtime: host.runtime,
-        overlay: host.overlay,
-        dns: host.dns,
-        volumes: host.volumes,
-        docker: { ...this.#deps.config.docker, ownSockets: socketPathsOf(this.#deps.config) },
-        disk: host.disk,
-        pressure: host.pressure,
-        dataFolders: [stateDir.root, stateDir.images, stateDir.containers],
-        ignoredStrains: this.#deps.config.ignoredStrains,
-        swarmAttachments: host.localNetworks.swarm,
-        taskLinks: host.localNetworks.taskLinks,
-        proxyHost: host.proxyHost,
-        onContainer: (action, id, attributes) => events.emit("container", action, id, attributes),
-        clock,
-        random,
-        log,
+    const node: WorkingNode = {
+      identity: this.#identity,
+      record: this.#record,
+      channels: this.#channels,
+      managers: () => this.managers(),
+      isShuttingDown: () => this.#isShuttingDown,
+      onSession: (message) => this.#onSession(message),
+      onAssignments: () => this.#followFeatures(),
+      onRefused: (refusal) => {
+        if (!this.#stopping.signal.aborted) this.#refusal.refused(refusal);
+        // A copy of a node must not get certificates in its name.
+        if (refusal.kind === "copy") void this.#certificate.renewer.stop();
       },
-    );
+    };
+    this.#worker = await startWorker(node, this.#deps);
   }
 
   #onSession(message: SessionMessage): void {
@@ -332,38 +284,8 @@ export class NodeRunner {
     this.#refusal.accepted(this.#identity.current().role);
     if (this.registered) this.#onRegistered();
     this.#record.followManagers(message);
-    const current = { role: this.#identity.current().role, raftId: this.state.raftId };
     // A locked node has no key to request a certificate with.
-    if (!this.isLocked && isRenewalDue(before, message, current)) this.#renewer.renewNow();
-    if (!this.isLocked) {
-      this.#identityUpdater.trust(message.rootCa.toString()).catch((error: unknown) => {
-        this.#deps.log.warn(
-          { err: errorMessage(error) },
-          "could not adopt the cluster's root certificates",
-        );
-      });
-    }
-  }
-
-  async #renew(): Promise<void> {
-    const { role } = this.#identity.current();
-    const before = this.#session;
-    try {
-      await this.#identityUpdater.renew();
-    } catch (error) {
-      // Only here does a worker with an expired certificate learn that it was refused. A manager keeps running,
-      // because the clock of the leader may be wrong.
-      const isRefused = isClusterError(error) && error.details["refused"] === "node";
-      if (isRefused && role === "worker")
-        this.#refusal.refused({ reason: error.message, kind: "other" });
-      throw error;
-    }
-    if (role === "worker") this.#refusal.accepted(role);
-    const now = this.#identity.current().role;
-    if (now !== role) this.#deps.log.info({ role: now }, "role changed");
-    // A role that arrived during the renewal was compared with the old certificate.
-    if (this.#session !== before && hasOtherRole(this.#session, now)) this.#renewer.renewNow();
-    await this.#takeRole();
+    if (!this.isLocked) this.#certificate.follow(before, message);
   }
 
   #followFeatures(): void {

@@ -19,8 +19,8 @@ export function clusterTraffic(member: SwarmMember | undefined): ClusterTraffic 
   const defaults = manager?.store.view().cluster()?.networkDefaults;
   return {
     address: dataPathAddress,
-    imagePort: member.worker()?.sharing.port ?? 0,
-    sitePorts: member.worker()?.proxy.status?.ports ?? [],
+    imagePort: member.worker()?.platform?.sharing.port ?? 0,
+    sitePorts: member.worker()?.platform?.edge.proxy.status?.ports ?? [],
     managerPort:
       manager === undefined && !member.isNewManager
         ? 0

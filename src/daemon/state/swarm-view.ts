@@ -1,7 +1,7 @@
 import type { Manager } from "../../manager/manager.ts";
 import type { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
+import type { NodeWorker } from "../../platform/worker/node-platform.ts";
 import type { RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
-import type { Worker } from "../../worker/worker.ts";
 import type { MemberState } from "./member-file.ts";
 
 /** The node running in its swarm, as far as the parts of the host need it. */
@@ -14,7 +14,7 @@ export interface SwarmMember {
   /** Undefined on a worker. */
   manager(): Manager<ManagerPlatform> | undefined;
   /** Undefined until the worker has started. */
-  worker(): Worker | undefined;
+  worker(): NodeWorker | undefined;
   /** Undefined on a worker. */
   raftStatus(): RaftNodeStatus | undefined;
 }

@@ -1,75 +1,23 @@
-import { isDeepStrictEqual } from "node:util";
 import { anySignal } from "../../base/async/any-signal.ts";
 import { Backoff } from "../../base/async/backoff.ts";
-import { setPatientTimer } from "../../base/async/patient-timer.ts";
-import { slowdownOf } from "../../base/async/slowdown.ts";
-import { type Clock, sleep, type Timer } from "../../base/clock.ts";
+import { sleep } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
-import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
-import type { AssignmentsMessage } from "../../gen/skep/AssignmentsMessage.ts";
-import type { AttachNetworkRequestInput } from "../../gen/skep/AttachNetworkRequest.ts";
-import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
-import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
-import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import { DescriptionSender } from "./description-sender.ts";
 import { ManagerPicker } from "./manager-picker.ts";
-import { receiveAssignments } from "./receive-assignments.ts";
-import { type Refusal, refusalIn } from "./refusal.ts";
-import type { SendStatuses } from "./reporter.ts";
-import {
-  answerRollCall,
-  busyTimeoutMs,
-  type HeartbeatDeps,
-  sendHeartbeats,
-} from "./send-heartbeats.ts";
+import { refusalIn } from "./refusal.ts";
+import type { SessionAttempt, SessionDeps } from "./run-session.ts";
+import { runSession } from "./run-session.ts";
 
 /** Short, because a node that leaves must not wait for an unavailable leader. */
 const leaveTimeoutMs = 2_000;
-/** Long enough for the leader to allocate an address. */
-const attachTimeoutMs = 15_000;
-/** Time for the connection, and for the manager to accept the call. */
-const acceptTimeoutMs = 5_000;
-/** The same for a manager that has missed that time, and that another still names as the leader. */
-const slowAcceptTimeoutMs = 30_000;
-/**
- * Time for the first message after the manager has accepted the call. It is long, because a manager opens sessions one
- * after the other.
- */
-const firstMessageTimeoutMs = 60_000;
-/** How often the node description is checked for changes, as in Swarm. */
-const descriptionCheckMs = 20_000;
 
-/** Receives the events and messages of the session. */
-export interface SessionListener {
-  /** A session is open. `send` reports task states, and `attach` requests attachments to networks. */
-  connected(
-    address: string,
-    send: SendStatuses,
-    attach: (request: AttachNetworkRequestInput) => Promise<AttachNetworkResponse>,
-  ): void;
-  disconnected(): void;
-  /** A manager refuses this node, for example because it was removed. Unless it is a copy, the client keeps trying. */
-  refused(refusal: Refusal): void;
-  /** The node object, managers and root certificates: at the start of a session and after each change. */
-  message(message: SessionMessage): void;
-  /**
-   * New assignments, in order. When the promise resolves, they are acknowledged: the node's DNS and load balancers must
-   * be up to date.
-   */
-  assignments(message: AssignmentsMessage): Promise<void>;
-}
-
-export interface DispatcherClientDeps extends Pick<HeartbeatDeps, "meter"> {
-  readonly channels: Pick<ChannelPool, "unary" | "serverStream" | "upload" | "exchange"> &
-    Partial<Pick<ChannelPool, "detours">>;
+export interface DispatcherClientDeps extends SessionDeps {
   /** The addresses of the managers, beginning with the most likely leader. */
   readonly managers: () => readonly string[];
   readonly describe: () => NodeDescription;
-  readonly listener: SessionListener;
-  readonly clock: Clock;
   readonly random: Random;
-  readonly log: Logger;
 }
 
 /** Keeps a session with the dispatcher of the current leader. */
@@ -79,6 +27,7 @@ export class DispatcherClient {
   /** Used after a manager has answered that it is overloaded. */
   readonly #busyBackoff: Backoff;
   readonly #picker: ManagerPicker;
+  readonly #descriptions: DescriptionSender;
   readonly #stop = new AbortController();
   #sessionId = "";
   /** The address of the manager that has the session. */
@@ -95,12 +44,11 @@ export class DispatcherClient {
   #refusal = "";
   /** Whether the last attempt ended with a redirect to another manager. */
   #wasRedirected = false;
-  #isCheckRequested = false;
-  #requestCheck: () => void = () => {};
   #done: Promise<void> = Promise.resolve();
 
   constructor(deps: DispatcherClientDeps) {
     this.#deps = deps;
+    this.#descriptions = new DescriptionSender(deps);
     this.#picker = new ManagerPicker(deps.clock);
     this.#backoff = new Backoff({ initialMs: 100, maxMs: 1_000, random: deps.random });
     this.#busyBackoff = new Backoff({ initialMs: 2_000, maxMs: 10_000, random: deps.random });
@@ -115,8 +63,7 @@ export class DispatcherClient {
 
   /** Checks the node description now, and sends it to the leader if it has changed. */
   describeAgain(): void {
-    this.#isCheckRequested = true;
-    this.#requestCheck();
+    this.#descriptions.checkNow();
   }
 
   /** Moves the session to a new leader. A former leader whose host has died cannot end the session itself. */
@@ -179,17 +126,35 @@ export class DispatcherClient {
     }
   }
 
+  #session(address: string, isSlow: boolean): Promise<never> {
+    const session = new AbortController();
+    this.#attempt = { address, end: (reason) => session.abort(reason) };
+    const attempt: SessionAttempt = {
+      address,
+      isSlow,
+      session,
+      sessionId: this.#sessionId,
+      stopping: this.#stop.signal,
+      descriptions: this.#descriptions,
+      onOpen: (sessionId) => {
+        this.#sessionId = sessionId;
+        this.#leader = address;
+        this.#late = "";
+        this.#backoff.reset();
+        this.#busyBackoff.reset();
+        this.#wasRedirected = false;
+      },
+      onLost: () => this.#picker.lost(address),
+    };
+    return runSession(attempt, this.#deps);
+  }
+
   #followPath(address: string): void {
     this.describeAgain();
     this.#pause.abort();
     if (this.#attempt?.address !== address) return;
     this.#news ??= address;
     this.#attempt.end(new ClusterError("UNAVAILABLE", "the path to the manager has changed"));
-  }
-
-  #describe(): NodeDescription {
-    const managers = this.#deps.channels.detours?.managers() ?? [];
-    return { ...this.#deps.describe(), ...(managers.length > 0 && { detours: { managers } }) };
   }
 
   /** Logs once that the manager refuses the node description. A retry cannot change that. */
@@ -204,150 +169,6 @@ export class DispatcherClient {
     this.#news = undefined;
     this.#leaderHint = undefined;
     return named ?? this.#picker.next(this.#deps.managers());
-  }
-
-  async #session(address: string, isSlow: boolean): Promise<void> {
-    const { channels, listener, clock } = this.#deps;
-    const session = new AbortController();
-    const end = (reason: unknown): void => session.abort(reason);
-    this.#attempt = { address, end };
-    const onStop = (): void => end(this.#stop.signal.reason);
-    this.#stop.signal.addEventListener("abort", onStop, { once: true });
-    const signal = session.signal;
-    const waitFor = (timeoutMs: number): Timer =>
-      setPatientTimer(clock, timeoutMs, 2, () =>
-        end(new ClusterError("DEADLINE_EXCEEDED", `manager ${address} does not answer`)),
-      );
-    let firstTimer = waitFor(isSlow ? slowAcceptTimeoutMs : acceptTimeoutMs);
-    const onAccepted = (): void => {
-      if (parallel.length > 0) return;
-      firstTimer.cancel();
-      firstTimer = waitFor(firstMessageTimeoutMs);
-    };
-    const parallel: Promise<void>[] = [];
-    const description = this.#describe();
-    const isRelayed = channels.detours?.relayTo(address) !== undefined;
-    try {
-      const messages = channels.serverStream(
-        address,
-        "Dispatcher",
-        "Session",
-        { description, sessionId: this.#sessionId, ...(isRelayed && { isRelayed }) },
-        { signal, onAccepted },
-      );
-      for await (const message of messages) {
-        if (message.rollCall) answerRollCall(address, message, this.#deps);
-        listener.message(message);
-        if (parallel.length > 0) continue;
-        firstTimer.cancel();
-        this.#sessionId = message.sessionId;
-        this.#leader = address;
-        this.#late = "";
-        this.#backoff.reset();
-        this.#busyBackoff.reset();
-        this.#wasRedirected = false;
-        listener.connected(address, this.#statusSender(address, message, signal), (request) =>
-          this.#attach(address, request),
-        );
-        const opened = { address, sessionId: message.sessionId, signal };
-        parallel.push(
-          sendHeartbeats(opened, this.#deps).catch(end),
-          receiveAssignments(opened, this.#deps).catch(end),
-          this.#descriptions(address, description, signal).catch(end),
-        );
-      }
-      throw (
-        signal.reason ?? new ClusterError("UNAVAILABLE", `manager ${address} ended the session`)
-      );
-    } catch (error) {
-      throw signal.aborted ? signal.reason : error;
-    } finally {
-      firstTimer.cancel();
-      this.#stop.signal.removeEventListener("abort", onStop);
-      end(new ClusterError("CANCELLED", "the session is over"));
-      await Promise.all(parallel);
-      if (parallel.length > 0) {
-        this.#picker.lost(address);
-        listener.disconnected();
-      }
-    }
-  }
-
-  /** Sends the node description whenever it has changed. `sent` is the one that the session began with. */
-  async #descriptions(address: string, sent: NodeDescription, signal: AbortSignal): Promise<void> {
-    const { channels, clock } = this.#deps;
-    let last: NodeDescription | undefined = sent;
-    for (;;) {
-      await this.#untilNextCheck(clock, signal);
-      const description = this.#describe();
-      if (isDeepStrictEqual(description, last)) continue;
-      try {
-        await channels.unary(
-          address,
-          "Dispatcher",
-          "UpdateNodeDescription",
-          { sessionId: this.#sessionId, description },
-          { timeoutMs: busyTimeoutMs, signal },
-        );
-        last = description;
-      } catch (error) {
-        // A new session would cost a slow leader far more than another description.
-        if (signal.aborted || !isClusterError(error, "DEADLINE_EXCEEDED")) throw error;
-        last = undefined;
-        this.#isCheckRequested = true;
-      }
-    }
-  }
-
-  async #untilNextCheck(clock: Clock, signal: AbortSignal): Promise<void> {
-    if (this.#isCheckRequested) {
-      this.#isCheckRequested = false;
-      return;
-    }
-    const requested = new AbortController();
-    this.#requestCheck = () => requested.abort();
-    await sleep(
-      clock,
-      descriptionCheckMs * slowdownOf(clock),
-      anySignal(signal, requested.signal),
-    ).catch(() => {});
-    requested.abort(); // removes the listener from the session's signal
-    signal.throwIfAborted();
-    this.#isCheckRequested = false;
-  }
-
-  #statusSender(
-    address: string,
-    { sessionId, takesStatusStream }: SessionMessage,
-    signal: AbortSignal,
-  ): SendStatuses {
-    const { channels } = this.#deps;
-    if (takesStatusStream) {
-      const exchange = channels.exchange(address, "Dispatcher", "StreamTaskStatus", signal);
-      return async (updates) => void (await exchange.ask({ sessionId, updates }, busyTimeoutMs));
-    }
-    return async (updates) => {
-      await channels.unary(
-        address,
-        "Dispatcher",
-        "UpdateTaskStatus",
-        { sessionId, updates },
-        { timeoutMs: busyTimeoutMs, signal: this.#stop.signal },
-      );
-    };
-  }
-
-  async #attach(
-    address: string,
-    request: AttachNetworkRequestInput,
-  ): Promise<AttachNetworkResponse> {
-    return await this.#deps.channels.unary(
-      address,
-      "Dispatcher",
-      "AttachNetwork",
-      { ...request, sessionId: this.#sessionId },
-      { timeoutMs: attachTimeoutMs, signal: this.#stop.signal },
-    );
   }
 }
 

@@ -4,9 +4,9 @@ import { isClusterError } from "../../base/errors.ts";
 import type { HeartbeatRequestInput } from "../../gen/skep/HeartbeatRequest.ts";
 import type { HostReport } from "../../gen/skep/HostReport.ts";
 import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
+import type { TaskUsage } from "../../gen/skep/TaskUsage.ts";
 import { durationMs, toDuration } from "../../model/time.ts";
 import { usageIntervalMs, usagesPerHeartbeatMax } from "../../model/usage.ts";
-import type { UsageMeter } from "../../platform/worker/measures/usage-meter.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 
 const rollCallTimeoutMs = 5_000;
@@ -29,9 +29,14 @@ export interface HeartbeatSession {
 
 export interface HeartbeatDeps {
   readonly channels: Pick<ChannelPool, "unary" | "upload">;
-  /** Its measurements travel with the heartbeats. Older managers ignore them. */
-  readonly meter?: Pick<UsageMeter, "measure"> & { takeHost?(): HostReport | undefined };
+  readonly meter?: HeartbeatMeter | undefined;
   readonly clock: Clock;
+}
+
+/** Its measurements travel with the heartbeats. */
+export interface HeartbeatMeter {
+  measure(): Promise<TaskUsage[]>;
+  takeHost?(): HostReport | undefined;
 }
 
 /** Sends heartbeats until the session ends or the leader refuses one, and rejects with the reason. */

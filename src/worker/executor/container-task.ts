@@ -1,72 +1,36 @@
-import { hasNoNetwork } from "../../api/syntax/compose-labels.ts";
-import type { TaskReasonFacts } from "../../api/syntax/reasons/kinds.ts";
-import { must } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
-import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { PortStatus } from "../../gen/skep/PortStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import type { ImageStore } from "../../image/image-store.ts";
+import type { LogOwner } from "../../model/log-selector.ts";
 import { logOwnerOf } from "../../model/log-selector.ts";
-import { usesHostNetwork } from "../../model/networks/host-network.ts";
-import { taskHostname } from "../../model/networks/task-hostname.ts";
-import { usesProjectFiles } from "../../model/project-files.ts";
 import { routedPorts } from "../../model/routes/service-routes.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import { durationMs } from "../../model/time.ts";
-import type { TaskImages } from "../../platform/worker/images/task-images.ts";
-import type { KeptFolders } from "../../platform/worker/kept/kept-folders.ts";
-import type { TaskFiles } from "../../platform/worker/mounts/task-files.ts";
-import {
-  blameReplacedFile,
-  pastReplacedFiles,
-} from "../../platform/worker/older-versions/replaced-files.ts";
-import type { TaskVolumes } from "../../platform/worker/volumes/task-volumes.ts";
-import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import type { AssignmentSet } from "../agent/assignment-set.ts";
-import type { KeptLogs } from "../logs/kept-logs.ts";
-import type { PrepareMounts } from "../volumes/mount-preparer.ts";
 import { awaitListening } from "./await-listening.ts";
 import { ContainerEvents, type OnContainer } from "./container-events.ts";
-import { imageOfContainer } from "./container-image.ts";
+import type { CreationDeps } from "./create-task-container.ts";
+import { createTaskContainer } from "./create-task-container.ts";
 import { withTimeForSetup } from "./first-setup.ts";
-import {
-  type HealthCheck,
-  type HealthStatus,
-  planHealthCheck,
-  withStartPeriod,
-} from "./health-check.ts";
-import { type HealthProbe, type HealthView, HealthWatch } from "./health-watch.ts";
-import { readHostNames } from "./name-files.ts";
-import { planContainer, taskMounts } from "./plan-container.ts";
+import { withStartPeriod } from "./health-check.ts";
+import { pastReplacedFiles } from "./older-versions/replaced-files.ts";
+import { taskMounts } from "./plan-container.ts";
 import type { RestartableContainers } from "./restarter.ts";
 import { runHooks } from "./run-hooks.ts";
 import { watchStart } from "./slow-start.ts";
 import type { TaskController, TaskExit } from "./task-controller.ts";
 import { failureOf, throwIfLost } from "./task-exit.ts";
-import type { TaskNetworking } from "./task-networking.ts";
+import { TaskHealth } from "./task-health.ts";
 
 const defaultGraceMs = 10_000;
-const preparationsMax = 3;
 
-export interface ContainerTaskDeps {
-  readonly nodeId: string;
-  readonly describe: () => NodeDescription;
-  readonly images: ImageStore;
-  readonly taskImages: Pick<TaskImages, "obtain">;
-  readonly runtime: ContainerRuntime;
-  readonly networking: TaskNetworking;
-  readonly volumes: TaskVolumes;
-  readonly keptLogs?: Pick<KeptLogs, "keep">;
-  readonly files: TaskFiles;
-  readonly kept: KeptFolders;
-  readonly assignments: () => AssignmentSet;
+export interface ContainerTaskDeps extends CreationDeps {
+  /** Is given the log of a container that is about to be removed. */
+  readonly keepLog?: (owner: LogOwner, path: string) => Promise<void>;
   readonly onContainer: OnContainer;
-  /** Is told what a task waits for, and "" when that is over. */
-  readonly onWait?: (taskId: string, note: string, reason?: TaskReasonFacts) => void;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -75,19 +39,20 @@ export interface ContainerTaskDeps {
 export class ContainerTasks implements TaskController, RestartableContainers {
   readonly #deps: ContainerTaskDeps;
   readonly #events: ContainerEvents;
-  readonly #failedChecks = new Map<string, HealthProbe>();
-  readonly #health = new Map<string, HealthWatch>();
+  readonly health: TaskHealth;
 
   constructor(deps: ContainerTaskDeps) {
     this.#deps = deps;
     this.#events = new ContainerEvents(deps);
+    this.health = new TaskHealth(deps, this.#events);
   }
 
   async prepare(task: Task, signal: AbortSignal): Promise<void> {
     const id = containerIdOf(task.id);
     await this.#clear(id); // removes what an interrupted attempt has left
     const created = new AbortController();
-    const create = () => this.#create(id, task, signal, created.signal);
+    const attempt = { signal, ended: created.signal, undo: () => this.#clear(id) };
+    const create = () => createTaskContainer(task, attempt, this.#deps);
     await pastReplacedFiles(create).finally(() => created.abort());
     this.#events.emit("create", id);
   }
@@ -96,7 +61,7 @@ export class ContainerTasks implements TaskController, RestartableContainers {
     const { runtime } = this.#deps;
     const id = containerIdOf(task.id);
     throwIfLost(task, runtime);
-    const own = this.#healthCheck(task);
+    const own = this.health.checkOf(task);
     let check = own && withStartPeriod(own, task.startPeriodMs);
     if (runtime.find(id)?.state === "created") {
       await this.#untilVolumesAreFree(id, task, signal);
@@ -111,7 +76,7 @@ export class ContainerTasks implements TaskController, RestartableContainers {
     const endStart = own && check && watchStart({ task, own, check }, this.#deps);
     const decided = new AbortController();
     const health = check
-      ? this.#watchHealth(id, check, 0).settled
+      ? this.health.watch(id, check, 0).settled
       : Promise.resolve("healthy" as const);
     const ready = health.then((status) => {
       endStart?.(status);
@@ -143,13 +108,13 @@ export class ContainerTasks implements TaskController, RestartableContainers {
     const id = containerIdOf(task.id);
     throwIfLost(task, this.#deps.runtime);
     this.#events.watchOom(id);
-    const check = this.#healthCheck(task);
-    void this.#deps.files.keepSaving(task, signal);
+    const check = this.health.checkOf(task);
+    this.#deps.storage.whileRunning?.(task, signal);
     // Only a task from before a restart of the daemon has no watch yet. It is serving, so its first probe can wait.
     const unhealthy =
       check === undefined
         ? new Promise<never>(() => {})
-        : this.#watchHealth(id, check, check.intervalMs).unhealthy;
+        : this.health.watch(id, check, check.intervalMs).unhealthy;
     const ended = await Promise.race([
       this.#deps.runtime.wait(id, signal),
       unhealthy.then(() => "unhealthy" as const),
@@ -163,29 +128,28 @@ export class ContainerTasks implements TaskController, RestartableContainers {
       };
     }
     this.#events.emitExit(id, ended);
-    this.#stopHealth(id);
+    this.health.stop(id);
     return { exitCode: ended.exitCode, error: failureOf(ended) };
   }
 
   canRunAgain(task: Task): boolean {
-    const { runtime, volumes } = this.#deps;
+    const { runtime, storage } = this.#deps;
     const id = containerIdOf(task.id);
-    return runtime.reusable.canRerun(id) && volumes.mayRestart(task, runtime.spec(id).mounts);
+    return runtime.reusable.canRerun(id) && storage.mayRestart(task, runtime.spec(id).mounts);
   }
 
   async runAgain(task: Task): Promise<void> {
     const id = containerIdOf(task.id);
-    this.#deps.volumes.markStarted(id);
-    await this.#deps.files.save(task);
+    await this.#deps.storage.beforeRestart?.(task);
     await this.#deps.runtime.reusable.rerun(id);
-    this.#failedChecks.delete(id);
+    this.health.forgetFailure(id);
     this.#events.emit("start", id);
   }
 
   async drain(task: Task, signal: AbortSignal): Promise<void> {
     if (task.spec?.oneOff) return; // It was never in rotation.
     const id = containerIdOf(task.id);
-    this.#stopHealth(id); // Its probes would count as new connections.
+    this.health.stop(id); // Its probes would count as new connections.
     try {
       await this.#deps.networking.drain(task, id, signal);
     } catch (err) {
@@ -210,7 +174,7 @@ export class ContainerTasks implements TaskController, RestartableContainers {
   async halt(task: Task): Promise<number> {
     const { runtime } = this.#deps;
     const id = containerIdOf(task.id);
-    this.#stopHealth(id);
+    this.health.stop(id);
     const info = runtime.find(id);
     let exitCode = info?.exit?.exitCode ?? 0;
     if (info !== undefined && info.state !== "exited") {
@@ -223,17 +187,17 @@ export class ContainerTasks implements TaskController, RestartableContainers {
   }
 
   async remove(task: Task): Promise<void> {
-    const { runtime, keptLogs } = this.#deps;
+    const { runtime, keepLog } = this.#deps;
     const id = containerIdOf(task.id);
-    if (keptLogs && runtime.find(id) && runtime.spec(id).log?.driver !== "none")
-      await keptLogs.keep(logOwnerOf(task), runtime.logPath(id));
+    if (keepLog && runtime.find(id) && runtime.spec(id).log?.driver !== "none")
+      await keepLog(logOwnerOf(task), runtime.logPath(id));
     await this.#clear(id);
   }
 
   containerStatus(task: Task): ContainerStatus | null {
     const info = this.#deps.runtime.find(containerIdOf(task.id));
     if (info === undefined) return null;
-    const conflicts = defined({ conflicts: this.#deps.files.conflictsOf(info.id) });
+    const conflicts = defined({ conflicts: this.#deps.storage.conflictsOf?.(info.id) });
     return {
       containerId: info.id,
       pid: info.pid,
@@ -246,78 +210,6 @@ export class ContainerTasks implements TaskController, RestartableContainers {
     return this.#deps.networking.portStatus(task);
   }
 
-  /** The health of a running task's container. Undefined without a health check. */
-  healthOf(containerId: string): HealthView | undefined {
-    return this.#health.get(containerId)?.view;
-  }
-
-  hasHealthCheck(task: Task): boolean {
-    return this.#healthCheck(task) !== undefined;
-  }
-
-  /** The last health check of a container if it has failed, also after the container's end. */
-  failedCheckOf(containerId: string): HealthProbe | undefined {
-    const last = this.healthOf(containerId)?.log.at(-1) ?? this.#failedChecks.get(containerId);
-    return last?.exitCode === 0 ? undefined : last;
-  }
-
-  async #create(id: string, task: Task, signal: AbortSignal, ended: AbortSignal): Promise<void> {
-    const { images, runtime, networking, volumes, files } = this.#deps;
-    const container = must(task.spec?.container, "container of a task");
-    // The image is held until the runtime knows the container. A lease for so long would stop all removals.
-    const image = await images.lease(async () => {
-      const obtained = await this.#deps.taskImages.obtain(
-        container.image,
-        container.registryAuth,
-        signal,
-      );
-      images.hold(obtained.id, ended);
-      return obtained;
-    });
-    const node = this.#deps.describe();
-    const hostname = taskHostname(task, { id: this.#deps.nodeId, description: node });
-    const networkNamespacePath =
-      usesHostNetwork(task.spec) || hasNoNetwork(container.labels)
-        ? undefined
-        : await networking.attach(task, id, hostname, signal);
-    const assignments = this.#deps.assignments();
-    const layerPaths = images.layerPaths(image);
-    const request = {
-      containerId: id,
-      layerPaths,
-      mounts: taskMounts(task, this.#deps.nodeId, node),
-      imageVolumes: image.config.volumes,
-      waiter: { signal, onWait: (reason: string) => this.#deps.onWait?.(task.id, reason) },
-    };
-    const prepare = async (wanted: PrepareMounts) =>
-      await volumes.prepare(await this.#deps.kept.prepare(task, wanted), task, signal);
-    try {
-      const mounts = usesProjectFiles(task.spec)
-        ? await files.prepare(task, container.user || image.config.user, request, signal, prepare)
-        : await prepare(request);
-      const spec = planContainer({
-        task,
-        nodeId: this.#deps.nodeId,
-        node,
-        image: image.config,
-        layerPaths,
-        networkNamespacePath,
-        mounts,
-        secrets: assignments.secret,
-        configs: assignments.config,
-        isComplete: assignments.isComplete,
-        host: readHostNames(task, () => networking.gateway, networking.gatewayIps),
-      });
-      signal.throwIfAborted();
-      await runtime
-        .create({ ...spec, imageId: image.id })
-        .catch((error: unknown) => blameReplacedFile(error, task, mounts));
-    } catch (error) {
-      await this.#clear(id);
-      throw error;
-    }
-  }
-
   async #untilListening(task: Task, ports: number[], signal: AbortSignal): Promise<"healthy"> {
     const { runtime, clock, onWait } = this.#deps;
     const pid = runtime.find(containerIdOf(task.id))?.pid ?? 0;
@@ -326,78 +218,38 @@ export class ContainerTasks implements TaskController, RestartableContainers {
   }
 
   async #untilVolumesAreFree(id: string, task: Task, signal: AbortSignal): Promise<void> {
-    const { runtime, volumes, kept, nodeId, describe, onWait } = this.#deps;
+    const { runtime, storage, nodeId, describe, onWait } = this.#deps;
     const { layerPaths, mounts: prepared } = runtime.spec(id);
     if (prepared.length === 0) return;
     const mounts = taskMounts(task, nodeId, describe());
     const waiter = { signal, onWait: (reason: string) => onWait?.(task.id, reason) };
     const request = { containerId: id, layerPaths, mounts, imageVolumes: [], waiter };
-    if (await kept.beforeStart(task, request, signal)) await this.prepare(task, signal);
-    for (let round = 1; ; round += 1) {
-      await volumes.beforeStart({ ...request, mounts: kept.mountsOf(task, request) }, task, signal);
-      // Only now has the predecessor stopped writing, so another file may be the right one.
-      if (!(await this.#deps.files.beforeStart(task, signal)) || round === preparationsMax) break;
-      await this.prepare(task, signal);
-    }
+    await storage.beforeStart?.(request, task, signal, () => this.prepare(task, signal));
     signal.throwIfAborted();
   }
 
   // Removes the container, its network and its volumes, as far as they exist.
   async #clear(id: string): Promise<void> {
-    this.#stopHealth(id);
-    this.#failedChecks.delete(id);
-    const { runtime, networking, volumes } = this.#deps;
-    await volumes.abandon(id);
+    this.health.stop(id);
+    this.health.forgetFailure(id);
+    const { runtime, networking, storage } = this.#deps;
+    await storage.abandon(id);
     if (runtime.find(id) !== undefined) {
       const attributes = this.#events.attributes(id);
       await runtime.remove(id, { force: true });
       this.#deps.onContainer("destroy", id, attributes);
     }
-    await volumes.release(id);
-    this.#deps.files.sweep();
+    await storage.release(id);
     await networking.detach(id);
   }
 
   // Releases the addresses, names and mounts of an exited container. Its logs are kept.
   async #release(task: Task): Promise<void> {
     const id = containerIdOf(task.id);
-    this.#stopHealth(id);
+    this.health.stop(id);
     await this.#deps.runtime.reusable.finish(id);
-    await this.#deps.files.save(task);
-    await this.#deps.volumes.release(id);
-    this.#deps.files.sweep();
+    await this.#deps.storage.release(id, task);
     await this.#deps.networking.detach(id);
-    await this.#deps.files.handBack(task);
-  }
-
-  #healthCheck(task: Task): HealthCheck | undefined {
-    const container = task.spec?.container;
-    const [{ runtime, images }, id] = [this.#deps, containerIdOf(task.id)];
-    const own = runtime.find(id) && imageOfContainer(runtime.spec(id), images);
-    const image = own ?? images.find(container?.image ?? "");
-    return planHealthCheck(container?.healthcheck ?? null, image?.config.healthcheck);
-  }
-
-  #watchHealth(id: string, check: HealthCheck, firstProbeMs: number): HealthWatch {
-    const existing = this.#health.get(id);
-    if (existing !== undefined) return existing;
-    const { runtime, clock } = this.#deps;
-    const onChange = (status: HealthStatus) => this.#events.emit(`health_status: ${status}`, id);
-    const watch = new HealthWatch(id, check, firstProbeMs, {
-      runtime,
-      clock,
-      onChange,
-      isEager: true,
-    });
-    this.#health.set(id, watch);
-    return watch;
-  }
-
-  #stopHealth(id: string): void {
-    // A container that has ended by itself fails its checks for that reason alone.
-    const failed = this.#deps.runtime.find(id)?.state !== "exited" && this.failedCheckOf(id);
-    if (failed) this.#failedChecks.set(id, failed);
-    this.#health.get(id)?.stop();
-    this.#health.delete(id);
+    await this.#deps.storage.afterEnd?.(task);
   }
 }

@@ -73,10 +73,6 @@ export class Executor {
     return [...this.#runners.values()];
   }
 
-  statuses(): readonly (readonly [string, TaskStatus])[] {
-    return [...this.#runners].map(([id, { status }]) => [id, status] as const);
-  }
-
   /** The statuses without those that still say RUNNING of a container that has ended. A leader would adopt such a task. */
   confirmedStatuses(): readonly (readonly [string, TaskStatus])[] {
     const isAlive = (task: Task) =>

@@ -11,7 +11,6 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { type LogOwner, logOwnerOf, selects } from "../../model/log-selector.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import { timestampMs } from "../../model/time.ts";
-import type { AccessLogFiles } from "../../platform/worker/traffic/access-log-files.ts";
 import type { ChannelPool, UploadCall } from "../../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { LogEntry } from "../../runtime/logs/log-parser.ts";
@@ -35,11 +34,15 @@ type Read = (options: LineOptions) => AsyncIterable<LogEntry> | Iterable<LogEntr
 /** Sends one log, and resolves with the number of its lines. */
 type Send = (source: Source, read: Read) => Promise<number>;
 
+export interface AccessLogs {
+  read(serviceId: string, options: LineOptions): AsyncIterable<LogEntry>;
+}
+
 export interface LogPublisherDeps {
   readonly nodeId: string;
   readonly channels: ChannelPool;
   readonly runtime: ContainerRuntime;
-  readonly accessLogs: Pick<AccessLogFiles, "read">;
+  readonly accessLogs: AccessLogs | undefined;
   readonly keptLogs: KeptLogs;
   readonly failedCheckOf?: (containerId: string) => HealthProbe | undefined;
   readonly tasks: () => readonly Task[];
@@ -56,10 +59,6 @@ export class LogPublisher {
     this.#deps = deps;
   }
 
-  start(): void {
-    this.#deps.keptLogs.start();
-  }
-
   /** Starts to listen for log subscriptions of a new leader. */
   connected(address: string): void {
     this.disconnected();
@@ -71,11 +70,6 @@ export class LogPublisher {
   disconnected(): void {
     this.#session?.abort();
     this.#session = undefined;
-  }
-
-  async stop(): Promise<void> {
-    this.disconnected();
-    await this.#deps.keptLogs.stop();
   }
 
   async #listen(address: string, signal: AbortSignal): Promise<void> {
@@ -184,8 +178,9 @@ export class LogPublisher {
     if (selector === null) return;
     const serviceId = selector.accessLogOf;
     if (serviceId) {
-      await send({ serviceId, taskId: "", taskName: "" }, (range) =>
-        accessLogs.read(serviceId, range),
+      await send(
+        { serviceId, taskId: "", taskName: "" },
+        (range) => accessLogs?.read(serviceId, range) ?? [],
       );
       return;
     }

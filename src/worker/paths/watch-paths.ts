@@ -7,10 +7,14 @@ export interface WatchPathsDeps
   extends Pick<PathWatchDeps, "nodeId" | "onReport" | "clock" | "log"> {
   readonly overlay: Overlay;
   readonly networking: Record<"apply" | "applyStored", (set: UsableSet) => Promise<void>>;
-  readonly proxy: {
-    follow(set: UsableSet, networksReady: Promise<void>): Promise<void>;
-    followStored(set: UsableSet): Promise<void>;
-  };
+  readonly proxy: TaskProxy | undefined;
+}
+
+/** Sends requests to tasks past the kernel's load balancers, and so must follow the same endpoints. */
+export interface TaskProxy {
+  /** Resolves when no new request goes to a task that does not serve. A set from the leader comes with its session. */
+  follow(set: UsableSet, networksReady: Promise<void>, session?: AbortSignal): Promise<void>;
+  followStored(set: UsableSet): Promise<void>;
 }
 
 /** Connects a `PathWatch` with this node's kernel, names and proxy. */
@@ -18,9 +22,10 @@ export function watchPaths(deps: WatchPathsDeps): PathWatch {
   const { overlay, networking, proxy } = deps;
   const log = deps.log.child({ module: "paths" });
   const apply = (set: UsableSet) => {
-    if (!set.isComplete) return Promise.all([networking.applyStored(set), proxy.followStored(set)]);
+    if (!set.isComplete)
+      return Promise.all([networking.applyStored(set), proxy?.followStored(set)]);
     const applied = networking.apply(set);
-    return Promise.all([applied, proxy.follow(set, applied)]);
+    return Promise.all([applied, proxy?.follow(set, applied)]);
   };
   return new PathWatch({
     ...deps,

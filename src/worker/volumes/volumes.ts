@@ -5,7 +5,6 @@ import { defined } from "../../base/defined.ts";
 import { ClusterError, errorMessage, isShortage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import { hasOtherOptions } from "../../model/volumes/other-options.ts";
-import { OrderFollower } from "../../platform/worker/volumes/orders/order-follower.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
 import { DiskHealth } from "../pressure/disk-health.ts";
 import { Copies } from "./copies/copies.ts";
@@ -123,14 +122,6 @@ export class Volumes {
       // A plugin that hangs must not delay the start of the daemon.
       if (plugin === undefined) await cleaned;
     }
-  }
-
-  /** For a node that is in no swarm: lifts the seals, deletes incoming copies, and forgets what services need. */
-  async forgetOrders(): Promise<void> {
-    const follower = new OrderFollower({ ...this.#deps, copies: this.copies, ordersOf: () => [] });
-    follower.check();
-    await follower.idle();
-    await this.homes.follow([]);
   }
 
   /**

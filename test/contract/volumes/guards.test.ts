@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { systemClock } from "../../../src/base/clock.ts";
 import { errorMessage } from "../../../src/base/errors.ts";
+import { silentLogger } from "../../../src/base/log.ts";
+import { forgetOrders } from "../../../src/platform/worker/volumes/orders/order-follower.ts";
 import { until } from "../../support/until.ts";
 import { anOrder, aVolumeTask, VolumeNode } from "../../support/volumes/volume-node.ts";
 
@@ -161,7 +164,7 @@ describe("the guards of a node's volumes", function () {
 
   it("remove a former home after the node has left its swarm", async () => {
     node.agent.follow([home()]);
-    await node.volumes.forgetOrders();
+    await forgetOrders(node.volumes, { clock: systemClock, log: silentLogger });
     await node.start();
     await node.volumes.remove("data");
   });

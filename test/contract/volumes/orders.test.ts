@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { systemClock } from "../../../src/base/clock.ts";
 import { mount, unmount } from "../../../src/base/kernel/linux.ts";
+import { silentLogger } from "../../../src/base/log.ts";
+import { forgetOrders } from "../../../src/platform/worker/volumes/orders/order-follower.ts";
 import { whileUnsealed } from "../../../src/worker/volumes/copies/while-unsealed.ts";
 import { until } from "../../support/until.ts";
 import { anOrder, aVolumeTask, VolumeNode } from "../../support/volumes/volume-node.ts";
@@ -96,7 +99,10 @@ describe("a node that follows orders for volumes", function () {
   });
 
   it("keeps a seal over a restart, until orders lack it or the node leaves", async () => {
-    for (const lift of [() => node.agent.follow([]), () => node.volumes.forgetOrders()]) {
+    for (const lift of [
+      () => node.agent.follow([]),
+      () => forgetOrders(node.volumes, { clock: systemClock, log: silentLogger }),
+    ]) {
       node.agent.follow([sendOld()]);
       await until("the seal", 20_000, () => node.agent.isQuiet(old));
       await node.start();

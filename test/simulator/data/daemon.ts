@@ -91,7 +91,7 @@ export class SimDaemon {
     const tasks = () => this.#executor.states();
     const controller = new ContainerTasks({
       ...deps,
-      ...createTaskStorage({ ...deps, volumes, agent: this.agent, stateDir: folder, tasks }),
+      storage: createTaskStorage({ ...deps, volumes, agent: this.agent, stateDir: folder, tasks }),
       nodeId: description.hostname,
       describe: () => description,
       onContainer() {},

@@ -13,12 +13,10 @@ import {
   applyAssignments,
   emptyAssignmentSet,
 } from "../../../src/worker/agent/assignment-set.ts";
-import {
-  DispatcherClient,
-  type SessionListener,
-} from "../../../src/worker/agent/dispatcher-client.ts";
+import { DispatcherClient } from "../../../src/worker/agent/dispatcher-client.ts";
 import type { Refusal } from "../../../src/worker/agent/refusal.ts";
 import { Reporter, type SendStatuses } from "../../../src/worker/agent/reporter.ts";
+import type { SessionListener } from "../../../src/worker/agent/run-session.ts";
 import { type WatchLeaderDeps, watchLeader } from "../../../src/worker/agent/watch-leader.ts";
 import { PathWatch } from "../../../src/worker/paths/path-watch.ts";
 import { workerNode } from "../cluster/agent.ts";

@@ -10,10 +10,8 @@ import type { SessionMessage } from "../../../src/gen/skep/SessionMessage.ts";
 import type { TaskStatusUpdateInput } from "../../../src/gen/skep/TaskStatusUpdate.ts";
 import type { ChannelPool, StreamOptions } from "../../../src/rpc/channel-pool.ts";
 import { messageCodec } from "../../../src/rpc/load-proto.ts";
-import {
-  DispatcherClient,
-  type SessionListener,
-} from "../../../src/worker/agent/dispatcher-client.ts";
+import { DispatcherClient } from "../../../src/worker/agent/dispatcher-client.ts";
+import type { SessionListener } from "../../../src/worker/agent/run-session.ts";
 import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 

@@ -64,9 +64,7 @@ describe("the creation of a container", () => {
       runtime: { find: () => undefined, create: make },
       taskImages: { obtain: async (name: string) => images.find(name) },
       networking: { attach: async () => "/ns", detach: async () => {} },
-      volumes,
-      files: { sweep: () => {} },
-      kept: { prepare: async (_: unknown, request: unknown) => request },
+      storage: volumes,
       assignments: () => emptyAssignmentSet,
       onContainer: () => {},
       clock: new FakeClock(),
@@ -87,7 +85,7 @@ describe("the creation of a container", () => {
       return [];
     };
     const tasks = tasksWith({
-      volumes: { ...volumes, prepare: prepareVolumes },
+      storage: { ...volumes, prepare: prepareVolumes },
       assignments: () => assignments,
     });
     const secrets = [{ secretId: "s1", secretName: "key", file: { name: "key" } }];

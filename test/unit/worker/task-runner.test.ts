@@ -334,7 +334,7 @@ describe("Executor", () => {
     executor.assign(assigned("RUNNING"));
     await settle();
     assert.deepEqual(
-      executor.statuses().map(([id, { state }]) => [id, state]),
+      executor.states().map(({ task, status }) => [task.id, status.state]),
       [["task1", "RUNNING"]],
     );
   });

@@ -7,6 +7,7 @@ import type { Random } from "../../../base/random.ts";
 import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
 import type { ImageCatalogClient } from "../../../gen/skep/ImageCatalog.ts";
 import type { ImageInventory } from "../../../gen/skep/ImageInventory.ts";
+import type { NodeDescription } from "../../../gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../../../gen/skep/SessionMessage.ts";
 import type { ImageStore } from "../../../image/image-store.ts";
 import type { UnaryApi } from "../../../rpc/api.ts";
@@ -14,6 +15,7 @@ import { ChannelPool } from "../../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../../rpc/credentials.ts";
 import { createLeaderApi } from "../../../rpc/leader-forward.ts";
 import type { PressureWatch } from "../../../worker/pressure/pressure-watch.ts";
+import type { WorkerPart } from "../../../worker/worker-platform.ts";
 import { EarlyFetches } from "./early-fetches.ts";
 import type { ImageSourceDeps } from "./image-source.ts";
 import { heldImage, limitInventory } from "./inventory.ts";
@@ -25,20 +27,21 @@ import { TaskImages } from "./task-images.ts";
 /** How long a question waits for the leader, and a change of the images for the managers to store it. */
 const leaderTimeoutMs = 3_000;
 
-export interface ImageSharingDeps extends Pick<SourceListenerDeps, "volumeSource" | "managers"> {
+export interface ImageSharingDeps extends Pick<SourceListenerDeps, "alsoServe" | "managers"> {
   readonly images: ImageStore;
   readonly executor: Pick<PullNotesDeps, "tasks" | "show">;
   readonly pressure: Pick<PressureWatch, "shortages">;
   readonly identity: IdentitySource;
   readonly addresses: NodeAddresses;
   readonly channels: ChannelPool;
+  readonly describeAgain: () => void;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
 }
 
 /** This node's part in sharing images: it reports those that it has, serves them, and fetches those of its tasks. */
-export class ImageSharing {
+export class ImageSharing implements WorkerPart {
   readonly catalog: UnaryApi<ImageCatalogClient>;
   readonly tasks: TaskImages;
   readonly source: ImageSourceDeps;
@@ -51,7 +54,7 @@ export class ImageSharing {
   #isStopped = false;
   #leader: string | undefined;
   #held: HeldImage[] = [];
-  /** The images of this node as the managers have stored them. An older leader stores none. */
+  /** The images of this node as the managers have stored them, if they do. */
   #confirmed: readonly HeldImage[] | undefined;
   #unsubscribe: (() => void)[] = [];
 
@@ -93,7 +96,7 @@ export class ImageSharing {
       clock,
       log,
       managers: deps.managers,
-      volumeSource: deps.volumeSource,
+      alsoServe: deps.alsoServe,
     });
   }
 
@@ -102,9 +105,8 @@ export class ImageSharing {
     return this.#listener.port;
   }
 
-  /** `describeAgain` is called whenever `inventory` may have changed. */
-  async start(describeAgain: () => void): Promise<void> {
-    const { images, identity } = this.#deps;
+  async start(): Promise<void> {
+    const { images, identity, describeAgain } = this.#deps;
     this.#held = limitInventory(this.heldImages());
     this.#unsubscribe = [
       identity.onChange(() => void this.#listener.followRole().then(describeAgain)),
@@ -140,9 +142,16 @@ export class ImageSharing {
     });
   }
 
-  /** `leader` is the address of the manager that has this node's session; undefined without a session. */
-  useLeader(leader: string | undefined): void {
+  describe(): Pick<NodeDescription, "images"> {
+    return { images: this.inventory() };
+  }
+
+  connected(leader: string): void {
     this.#leader = leader;
+  }
+
+  disconnected(): void {
+    this.#leader = undefined;
   }
 
   message({ node, upcomingImages }: SessionMessage): void {
@@ -157,7 +166,7 @@ export class ImageSharing {
   async #untilConfirmed(): Promise<void> {
     const late = new AbortController();
     const timer = this.#deps.clock.setTimer(leaderTimeoutMs, () => late.abort());
-    // An older leader does not store the volumes, and this one adds records to the tags.
+    // The leader stores more than it was sent, or less, so only the names are compared.
     const names = (all: readonly HeldImage[]) =>
       all.map(({ id, digests, tags }) => [
         ...[id, digests],

@@ -4,11 +4,6 @@ import { formatHostPort, splitHostPort } from "../../../base/ip.ts";
 import { workerImagePort } from "../../../model/defaults.ts";
 import { type RelayDeps, serveRelay } from "../../../rpc/relay/relay-server.ts";
 import { RpcServer, type RpcServerDeps } from "../../../rpc/server/rpc-server.ts";
-import {
-  type VolumeSource,
-  volumeSourceHandlers,
-  volumeSourceRoles,
-} from "../volumes/transfer/volume-source.ts";
 import { type ImageSourceDeps, sourceHandlers, sourceRoles } from "./image-source.ts";
 
 /** The host:port addresses that a node has, or would have, as a manager. */
@@ -18,7 +13,8 @@ export interface NodeAddresses {
 }
 
 export interface SourceListenerDeps extends Omit<RpcServerDeps, "clock">, RelayDeps {
-  readonly volumeSource: () => VolumeSource;
+  /** Adds the services that share this port. */
+  readonly alsoServe: (server: RpcServer) => void;
 }
 
 /** Serves images, volumes and the relay while this node is a worker. A manager serves them on the port that it has anyway. */
@@ -71,11 +67,7 @@ export class SourceListener {
     this.#server = new RpcServer({ ...this.#deps, anonymousConnectionsMax: 0 });
     const handlers = sourceHandlers(() => this.#source);
     this.#server.add("ImageSource", handlers, sourceRoles);
-    this.#server.add(
-      "VolumeSource",
-      volumeSourceHandlers(this.#deps.volumeSource),
-      volumeSourceRoles,
-    );
+    this.#deps.alsoServe(this.#server);
     serveRelay(this.#server, this.#deps);
     for (const port of [workerImagePort, 0]) {
       try {

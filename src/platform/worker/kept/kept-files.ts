@@ -1,4 +1,4 @@
-import { copyFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Owner } from "../../../api/syntax/project-files/archive.ts";
 import { overwrites } from "../../../api/syntax/project-files/marks.ts";
@@ -7,19 +7,18 @@ import type { Clock } from "../../../base/clock.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { keeperOf, keptFilesOf, keptNameOf } from "../../../model/mounts/kept-paths.ts";
-import { containerIdOf } from "../../../model/task-name.ts";
 import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
 import type { MountSpec } from "../../../runtime/container-spec.ts";
 import type { Copy } from "../../../worker/volumes/copies/copy.ts";
 import { giveFiles } from "../../../worker/volumes/copies/untouched.ts";
 import type { PlannedVolume } from "../../../worker/volumes/plan-mounts.ts";
 import type { Volumes } from "../../../worker/volumes/volumes.ts";
-import { createEntry, look, readFlags, statOf, withOpen } from "../project-files/entry-files.ts";
+import { createEntry, readFlags, statOf, withOpen } from "../project-files/entry-files.ts";
 import type { Files } from "../project-files/lay-files.ts";
 import { asideFor } from "../project-files/set-aside.ts";
 import type { FileVersion } from "./file-versions.ts";
 import { chooseVersion, dropOtherVersions, readVersions } from "./file-versions.ts";
-import { keptMount, newLabelsOf } from "./kept-mounts.ts";
+import { keptMount } from "./kept-mounts.ts";
 
 export interface KeptFilesDeps {
   readonly volumes: Volumes;
@@ -50,8 +49,6 @@ export interface KeptFile {
 /** Keeps the writable files of a project. Each is named by the hash of the version that it began as (decision 0096). */
 export class KeptFiles {
   readonly #deps: KeptFilesDeps;
-  /** By the mounts of files in memory: their version, and their time when they were last saved. */
-  readonly #saved = new WeakMap<MountSpec, { version: string; changedMs: number }>();
 
   constructor(deps: KeptFilesDeps) {
     this.#deps = deps;
@@ -112,43 +109,6 @@ export class KeptFiles {
     }
   }
 
-  /** The mounts of writable files that a started container has only in memory, as those of 0.4.0 do. */
-  inMemory(task: Task): MountSpec[] {
-    const paths = keeperOf(task) ? keptFilesOf(task.spec) : [];
-    const id = containerIdOf(task.id);
-    if (paths.length === 0 || !this.#deps.runtime.find(id)?.startedAtMs) return [];
-    return this.#deps.runtime
-      .spec(id)
-      .mounts.filter(({ target, volume }) => !volume && paths.includes(target));
-  }
-
-  /** Copies what the task has written to such files into their volumes. */
-  async save(task: Task, withFiles: WithFiles): Promise<void> {
-    const keeper = keeperOf(task);
-    const { volumes, runtime } = this.#deps;
-    const id = containerIdOf(task.id);
-    for (const mount of this.inMemory(task)) {
-      const { source, target } = mount;
-      const [stats, last] = [await statOf(source), this.#saved.get(mount)];
-      if (!keeper || !stats?.isFile() || stats.ctimeMs === last?.changedMs) continue;
-      const version = last?.version ?? (await withFiles(target, versionOf));
-      const name = keptNameOf(keeper, target);
-      const hasData = volumes.copies.underName(name)?.isUntouched === false;
-      if (hasData || (await look(source))?.content !== version) {
-        const { mountpoint } = await volumes.ensure(name, { labels: newLabelsOf(keeper, target) });
-        await volumes.copies.change(name, async () => {
-          if (volumes.users.runningWith(name).some((other) => other !== id)) return;
-          await put(join(mountpoint, version), (draft) => copyFile(source, draft));
-          if (runtime.find(id)?.state !== "running") return;
-          // So a move waits for the last copy.
-          volumes.users.hold(id, name);
-          volumes.users.markStarted(id);
-        });
-      }
-      this.#saved.set(mount, { version, changedMs: stats.ctimeMs });
-    }
-  }
-
   async #versionsIn({ name, dataPath }: Copy): Promise<FileVersion[]> {
     const { volumes, runtime } = this.#deps;
     const mounts = volumes.users
@@ -162,15 +122,15 @@ export class KeptFiles {
   }
 }
 
-// "" for a folder.
-async function versionOf(files: Files): Promise<string> {
+/** The hash of a file of the project; "" for a folder. */
+export async function versionOf(files: Files): Promise<string> {
   for await (const { entry } of files.read())
     return entry.type === "file" && /^[0-9a-f]{64}$/.test(entry.content) ? entry.content : "";
   return "";
 }
 
-// The draft lies outside the volume, where no container can reach it.
-async function put(place: string, write: (draft: string) => Promise<void>): Promise<void> {
+/** Replaces a file. The draft lies outside the volume, where no container can reach it. */
+export async function put(place: string, write: (draft: string) => Promise<void>): Promise<void> {
   const draft = join(dirname(dirname(place)), "draft");
   await rm(draft, { force: true });
   await write(draft);

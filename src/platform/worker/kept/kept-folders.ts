@@ -1,7 +1,7 @@
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Clock } from "../../../base/clock.ts";
-import { ClusterError, errorMessage } from "../../../base/errors.ts";
+import { ClusterError } from "../../../base/errors.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { mountPointsOf, pathsInside } from "../../../model/kept/mount-points.ts";
@@ -33,22 +33,6 @@ export interface KeptFoldersDeps extends NamingDeps {
   readonly agent: Pick<VolumeAgent, "until">;
   readonly clock: Clock;
   readonly tasks: () => readonly NeighbourTask[];
-}
-
-/** For a daemon that starts: names the anonymous volumes of the tasks that were in service. Never rejects. */
-export async function adoptKeptFolders(tasks: Iterable<Task>, deps: NamingDeps): Promise<void> {
-  for (const task of tasks) {
-    const [keeper, info] = [keeperOf(task), deps.runtime.find(containerIdOf(task.id))];
-    if (!keeper || !info?.startedAtMs) continue;
-    if (info.state !== "running" && task.desiredState !== "RUNNING") continue;
-    try {
-      for (const path of anonymousPathsOf(task, deps))
-        await nameVolume(info.id, keeper, path, deps);
-    } catch (error) {
-      const fields = { taskId: task.id, err: errorMessage(error) };
-      deps.log.warn(fields, "could not name the volume of a task; the next task will retry");
-    }
-  }
 }
 
 /** Gives tasks the folders that their predecessors have written. Requests have the mounts of the task's spec. */
@@ -103,7 +87,7 @@ export class KeptFolders {
     ];
   }
 
-  // The slot's last container may have ended before the upgrade, or have had Swarm's meaning.
+  // The slot's last container may have anonymous volumes, as with Swarm's meaning.
   async #inherit({ serviceId, slot }: Task, keeper: Keeper): Promise<void> {
     const { runtime, tasks, volumes } = this.#deps;
     const ran = tasks()
@@ -183,7 +167,8 @@ export class KeptFolders {
   }
 }
 
-function anonymousPathsOf(task: Task, { runtime }: NamingDeps): string[] {
+/** The kept paths at which a task's container has an anonymous volume. */
+export function anonymousPathsOf(task: Task, { runtime }: NamingDeps): string[] {
   const id = containerIdOf(task.id);
   const paths = runtime
     .spec(id)

@@ -8,8 +8,7 @@ import type { VolumeSize } from "../../../gen/skep/VolumeSize.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import { usageIntervalMs } from "../../../model/usage.ts";
 import { readIfPresent } from "../../../runtime/cgroups/counters.ts";
-import type { Executor } from "../../../worker/executor/executor.ts";
-import type { WorkerDeps, WorkerOptions } from "../../../worker/worker-options.ts";
+import type { WorkerCore, WorkerPart } from "../../../worker/worker-platform.ts";
 import type { VolumeAgent } from "../volumes/orders/volume-agent.ts";
 import { type HostCounters, hostUsageBetween, readHostCounters } from "./host-counters.ts";
 import { type Disk, readDisks } from "./read-disks.ts";
@@ -20,39 +19,36 @@ import { isPlainFolder, tasksByVolume, volumeSizes } from "./volume-sizes.ts";
 /** The first look comes early, so that the first heartbeats have something to tell. */
 const firstLookMs = 1_000;
 
+export interface NodeMeterDeps extends WorkerCore {
+  /** The folders whose disks are measured, beside that of the volumes. */
+  readonly dataFolders: readonly string[];
+  readonly ignoredStrains: readonly string[];
+}
+
 /** Measures this node's tasks, host and volumes. It looks at the host also while there is no leader. */
-export class NodeMeter {
-  readonly #deps: WorkerDeps;
-  readonly #executor: Executor;
+export class NodeMeter implements WorkerPart {
+  readonly #deps: NodeMeterDeps;
   readonly #agent: VolumeAgent;
   readonly #tasks: UsageMeter;
   readonly #watch: StrainWatch;
-  #onStrains = (): void => {};
   #usage: HostUsage | undefined;
   #disks: readonly Disk[] = [];
   #reading: Promise<void> | undefined;
   #timer: Timer | undefined;
 
-  constructor(
-    { stateDir }: WorkerOptions,
-    deps: WorkerDeps,
-    executor: Executor,
-    agent: VolumeAgent,
-  ) {
+  constructor(deps: NodeMeterDeps, agent: VolumeAgent) {
     this.#deps = deps;
-    this.#executor = executor;
     this.#agent = agent;
-    this.#watch = new StrainWatch(join(stateDir, "strains"), deps);
+    this.#watch = new StrainWatch(join(deps.stateDir, "strains"), deps);
     this.#tasks = new UsageMeter({
-      statuses: () => executor.statuses(),
+      statuses: () => deps.tasks().map(({ task, status }) => [task.id, status]),
       readerOf: (taskId) => deps.runtime.usage.counters(containerIdOf(taskId)),
       clock: deps.clock,
     });
   }
 
-  /** `onStrains` is called when `describe` has changed. Never rejects. */
-  async start(onStrains: () => void): Promise<void> {
-    this.#onStrains = onStrains;
+  /** Never rejects. */
+  async start(): Promise<void> {
     await Promise.all([this.#watch.load(), this.#readDisks()]);
     this.#lookAfter(firstLookMs, readHostCounters(readIfPresent));
   }
@@ -87,7 +83,7 @@ export class NodeMeter {
     this.#timer = clock.setTimer(delayMs, () => {
       const counters = readHostCounters(readIfPresent);
       this.#lookAfter(usageIntervalMs, counters);
-      this.#executor.reportKills();
+      this.#deps.reportKills();
       const elapsedMs = clock.monotonic() - sinceMs;
       const look = () => this.#timer && this.#look(before, counters, elapsedMs);
       // A disk that has stalled must not hide the other figures.
@@ -115,12 +111,16 @@ export class NodeMeter {
     const isBusy =
       this.#deps.images.isBusy ||
       this.#agent.copies.all().some(({ state }) => state === "COPY_INCOMING");
-    if (this.#watch.add({ ...counters, elapsedMs, disks, volumes, isBusy })) this.#onStrains();
+    if (this.#watch.add({ ...counters, elapsedMs, disks, volumes, isBusy }))
+      this.#deps.describeAgain();
   }
 
   #volumeSizes(): VolumeSize[] {
     const { copies, sizes } = this.#agent;
-    const tasksOf = tasksByVolume(this.#executor.tasks(), this.#deps.volumes.users.all());
+    const tasksOf = tasksByVolume(
+      this.#deps.tasks().map(({ task }) => task),
+      this.#deps.volumes.users.all(),
+    );
     const anonymous = [...tasksOf]
       .filter(([name]) => /^[0-9a-f]{64}$/.test(name) && !copies.underName(name))
       .flatMap(([name, tasks]) => (tasks.every((task) => isPlainFolder(name, task)) ? name : []));

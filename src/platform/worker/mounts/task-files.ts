@@ -10,7 +10,7 @@ import {
 } from "../../../api/syntax/project-files/marks.ts";
 import { must } from "../../../base/assert.ts";
 import { timeoutSignal } from "../../../base/async/timeout-signal.ts";
-import { type Clock, sleep } from "../../../base/clock.ts";
+import type { Clock } from "../../../base/clock.ts";
 import { defined } from "../../../base/defined.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
@@ -49,7 +49,6 @@ import type { NeighbourTask } from "../volumes/task-volumes.ts";
 const rootUser: Owner = { uid: 0, gid: 0 };
 /** How long the end of a task may wait for the files of the tasks that stay. */
 const handBackTimeoutMs = 60_000;
-const saveEveryMs = 1_000;
 /** A task's status has no more of them. */
 const conflictsMax = 5;
 
@@ -105,7 +104,7 @@ export class TaskFiles {
   ): Promise<MountSpec[]> {
     const user = await this.#ownerFor(task, userName, request.layerPaths);
     const covered = projectPathsOf(task.spec);
-    const withFiles = this.#filesOf(task, signal);
+    const withFiles = this.filesOf(task, signal);
     const kept = (await this.#kept.filesOf(task, withFiles)).map(({ mount }) => mount);
     const keptPaths = kept.map(({ target }) => target);
     const databases = new Map<string, string | undefined>();
@@ -132,28 +131,7 @@ export class TaskFiles {
     return [...mounts, ...(await this.#mounts(task, user, keptPaths, signal))];
   }
 
-  /** Calls `save` for as long as the task runs with writable files in memory. Never rejects. */
-  async keepSaving(task: Task, signal: AbortSignal): Promise<void> {
-    const { runtime, clock } = this.#deps;
-    if (this.#kept.inMemory(task).length === 0) return;
-    while (!signal.aborted && runtime.find(containerIdOf(task.id))?.state === "running") {
-      await this.save(task, "debug");
-      await sleep(clock, saveEveryMs, signal).catch(() => {});
-    }
-  }
-
-  /** See `KeptFiles.save`. Never rejects. */
-  async save(task: Task, level: "debug" | "warn" = "warn"): Promise<void> {
-    if (this.#kept.inMemory(task).length === 0) return;
-    try {
-      await this.#kept.save(task, this.#filesOf(task, timeoutSignal(handBackTimeoutMs)));
-    } catch (error) {
-      const fields = { taskId: task.id, err: errorMessage(error) };
-      this.#deps.log[level](fields, "could not save what a task has written to a file");
-    }
-  }
-
-  #filesOf(task: Task, signal: AbortSignal): WithFiles {
+  filesOf(task: Task, signal: AbortSignal): WithFiles {
     return (path, use) => {
       const reference = referencesOf(task).find((one) => one.path === path);
       return this.#with(must(reference, "the files of a path"), signal, use);
@@ -229,7 +207,7 @@ export class TaskFiles {
       );
     for (const { mount, isConflict } of await this.#kept.filesOf(
       task,
-      this.#filesOf(task, signal),
+      this.filesOf(task, signal),
     )) {
       if (
         !(await this.#kept.settle(

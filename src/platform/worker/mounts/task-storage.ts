@@ -1,17 +1,61 @@
-import type { ContainerTaskDeps } from "../../../worker/executor/container-task.ts";
+import { usesProjectFiles } from "../../../model/project-files.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import type { TaskStorage } from "../../../worker/executor/task-storage.ts";
+import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
+import { hasOutdatedFile } from "../kept/kept-files.ts";
 import { KeptFolders } from "../kept/kept-folders.ts";
 import type { NamingDeps } from "../kept/name-volume.ts";
+import { FilesInMemory } from "../older-versions/files-in-memory.ts";
 import { TaskVolumes, type TaskVolumesDeps } from "../volumes/task-volumes.ts";
 import { TaskFiles, type TaskFilesDeps } from "./task-files.ts";
 
-/** Creates the parts that give tasks their mounts. */
-export function createTaskStorage(
-  deps: TaskVolumesDeps & TaskFilesDeps & NamingDeps,
-): Pick<ContainerTaskDeps, "volumes" | "files" | "kept"> {
+const preparationsMax = 3;
+
+/** Gives tasks the valid copies of their volumes, the folders that their predecessors wrote, and their project's files. */
+export function createTaskStorage(deps: TaskVolumesDeps & TaskFilesDeps & NamingDeps): TaskStorage {
   const volumes = new TaskVolumes(deps);
+  const files = new TaskFiles(deps);
+  const kept = new KeptFolders({ ...deps, taskVolumes: volumes });
+  const inMemory = new FilesInMemory(deps, (task, signal) => files.filesOf(task, signal));
   return {
-    volumes,
-    files: new TaskFiles(deps),
-    kept: new KeptFolders({ ...deps, taskVolumes: volumes }),
+    prepare(request, task, user, signal) {
+      const prepare = async (wanted: PrepareMounts) =>
+        await volumes.prepare(await kept.prepare(task, wanted), task, signal);
+      return usesProjectFiles(task.spec)
+        ? files.prepare(task, user, request, signal, prepare)
+        : prepare(request);
+    },
+    areOutdated: (task, mounts) =>
+      hasOutdatedFile(
+        task,
+        mounts.filter(({ volume }) => volume !== undefined),
+      ),
+    async beforeStart(request, task, signal, prepareAgain) {
+      if (await kept.beforeStart(task, request, signal)) await prepareAgain();
+      for (let round = 1; ; round += 1) {
+        await volumes.beforeStart(
+          { ...request, mounts: kept.mountsOf(task, request) },
+          task,
+          signal,
+        );
+        // Only now has the predecessor stopped writing, so another file may be the right one.
+        if (!(await files.beforeStart(task, signal)) || round === preparationsMax) break;
+        await prepareAgain();
+      }
+    },
+    whileRunning: (task, signal) => void inMemory.keepSaving(task, signal),
+    conflictsOf: (id) => files.conflictsOf(id),
+    mayRestart: (task, mounts) => volumes.mayRestart(task, mounts),
+    async beforeRestart(task) {
+      deps.volumes.users.markStarted(containerIdOf(task.id));
+      await inMemory.save(task);
+    },
+    abandon: (id) => deps.volumes.abandon(id),
+    async release(id, ended) {
+      if (ended) await inMemory.save(ended);
+      await volumes.release(id);
+      files.sweep();
+    },
+    afterEnd: (task) => files.handBack(task),
   };
 }

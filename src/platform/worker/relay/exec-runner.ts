@@ -5,11 +5,13 @@ import type { ExecCommand } from "../../../gen/skep/ExecCommand.ts";
 import type { ExecInput } from "../../../gen/skep/ExecInput.ts";
 import type { ExecOutputInput } from "../../../gen/skep/ExecOutput.ts";
 import type { SentBuild } from "../../../gen/skep/SentBuild.ts";
+import type { SessionMessage } from "../../../gen/skep/SessionMessage.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import type { ChannelPool } from "../../../rpc/channel-pool.ts";
 import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
 import type { ExecSession } from "../../../runtime/exec/exec.ts";
 import type { Volumes } from "../../../worker/volumes/volumes.ts";
+import type { WorkerPart } from "../../../worker/worker-platform.ts";
 import { type DebugDeps, debugSession } from "./debug-session.ts";
 import { forwardPort } from "./forward-port.ts";
 import { type Pipes, pipedSession } from "./piped-session.ts";
@@ -29,7 +31,7 @@ export interface ExecRunnerDeps extends DebugDeps {
 type Send = (output: ExecOutputInput) => Promise<void>;
 
 /** Runs the commands that managers start in this node's tasks. A command is killed when its caller is gone. */
-export class ExecRunner {
+export class ExecRunner implements WorkerPart {
   readonly #deps: ExecRunnerDeps;
   readonly #running = new Map<string, AbortController>();
   #leader = "";
@@ -42,8 +44,12 @@ export class ExecRunner {
     this.#leader = leaderAddress;
   }
 
+  message({ execIds }: SessionMessage): void {
+    for (const id of execIds) this.#take(id);
+  }
+
   /** Fetches and runs a command. The session repeats its id until the leader has handed it out. */
-  take(execId: string): void {
+  #take(execId: string): void {
     if (this.#running.has(execId)) return;
     const ended = new AbortController();
     this.#running.set(execId, ended);
@@ -55,8 +61,9 @@ export class ExecRunner {
       });
   }
 
-  /** Kills all commands. */
-  stop(): void {
+  /** Kills all commands. On a node that leaves, they end with their tasks. */
+  stop(why: "stop" | "leave"): void {
+    if (why === "leave") return;
     for (const ended of this.#running.values()) ended.abort();
   }
 

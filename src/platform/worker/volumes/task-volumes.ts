@@ -90,16 +90,6 @@ export class TaskVolumes {
     });
   }
 
-  /** Counts a container that is restarted as a writer. */
-  markStarted(containerId: string): void {
-    this.#deps.volumes.users.markStarted(containerId);
-  }
-
-  /** See `Volumes.abandon`. */
-  async abandon(containerId: string): Promise<void> {
-    await this.#deps.volumes.abandon(containerId);
-  }
-
   /** See `Volumes.release`. */
   async release(containerId: string): Promise<void> {
     this.#filled.delete(containerId);

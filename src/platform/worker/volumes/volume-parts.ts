@@ -5,6 +5,7 @@ import type { Random } from "../../../base/random.ts";
 import { ChannelPool } from "../../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../../rpc/credentials.ts";
 import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
+import type { WorkerPart } from "../../../worker/worker-platform.ts";
 import type { ImageSharing } from "../images/image-sharing.ts";
 import type { NodeAddresses } from "../images/source-listener.ts";
 import { openBackups } from "./open-backups.ts";
@@ -31,8 +32,21 @@ export interface VolumePartsDeps {
   readonly log: Logger;
 }
 
-/** Creates the parts that carry out the orders for transfers and backups. */
-export function createVolumeParts(deps: VolumePartsDeps): VolumePart[] {
+/** Lets the agent of volumes follow the worker's session. */
+export function volumesPart(deps: VolumePartsDeps): WorkerPart {
+  const { agent } = deps;
+  return {
+    start: () => agent.start(createVolumeParts(deps)),
+    describe: () => ({ volumes: agent.inventory() }),
+    message: ({ pathQuestion }) => agent.hostPaths.follow(pathQuestion),
+    assigned(set, hasChanged) {
+      if (set.isComplete && hasChanged("volume")) agent.follow([...set.volume.values()]);
+    },
+    stop: () => agent.stop(),
+  };
+}
+
+function createVolumeParts(deps: VolumePartsDeps): VolumePart[] {
   const { agent, sharing, identity, clock, random } = deps;
   const log = deps.log.child({ module: "volume-transfer" });
   const { backups, verifications, fillFromSnapshot } = openBackups(deps);

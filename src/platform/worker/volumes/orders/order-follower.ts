@@ -4,6 +4,7 @@ import type { Logger } from "../../../../base/log.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
 import type { Copy } from "../../../../worker/volumes/copies/copy.ts";
+import type { Volumes } from "../../../../worker/volumes/volumes.ts";
 import { type CopyStep, nextCopyStep } from "./next-copy-step.ts";
 
 const retryMs = 5_000;
@@ -81,4 +82,16 @@ export class OrderFollower {
     else await folders.setSealed(copy, kind === "seal");
     log.info({ volume: copy.name, copyId: copy.id, step: kind }, "changed a copy of a volume");
   }
+}
+
+/** For a node that is in no swarm: lifts the seals, deletes incoming copies, and forgets what services need. */
+export async function forgetOrders(
+  { copies, homes }: Volumes,
+  { clock, log }: Pick<OrderFollowerDeps, "clock" | "log">,
+): Promise<void> {
+  const deps = { copies, clock, log: log.child({ module: "volumes" }) };
+  const follower = new OrderFollower({ ...deps, ordersOf: () => [] });
+  follower.check();
+  await follower.idle();
+  await homes.follow([]);
 }

@@ -1,0 +1,81 @@
+import { errorMessage, isClusterError } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import { CertificateRenewer } from "../../ca/node/renewer.ts";
+import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
+import type { Manager } from "../../manager/manager.ts";
+import { IdentityUpdater } from "../keys/identity-updater.ts";
+import type { HostingNode } from "./manager-role.ts";
+import type { NodeRefusal } from "./node-refusal.ts";
+import type { NodeRunnerDeps } from "./node-runner-deps.ts";
+import { hasOtherRole, isRenewalDue } from "./wanted-role.ts";
+
+interface CertifiedNode
+  extends Pick<HostingNode, "identity" | "record" | "channels" | "managers" | "session"> {
+  readonly refusal: NodeRefusal;
+  readonly manager: () => Manager | undefined;
+  /** Starts or stops the manager to match the certificate. */
+  readonly takeRole: () => Promise<void>;
+}
+
+/** Keeps a node's certificate valid, of the role that the cluster wants, and its roots up to date. */
+export class CertificateKeeper {
+  readonly renewer: CertificateRenewer;
+  readonly #node: CertifiedNode;
+  readonly #updater: IdentityUpdater;
+  readonly #log: Logger;
+
+  constructor(node: CertifiedNode, { vault, clock, random, log }: NodeRunnerDeps) {
+    const { identity } = node;
+    this.#node = node;
+    this.#log = log;
+    this.#updater = new IdentityUpdater({
+      ...node,
+      save: (changed) => vault.saveIdentity(changed),
+      saveNextKey: (key) => vault.saveNextKey(key, identity.current().role),
+      loadNextKey: () => vault.loadNextKey(),
+      clock,
+      log: log.child({ module: "identity" }),
+    });
+    this.renewer = new CertificateRenewer({
+      identity,
+      renew: () => this.#renew(),
+      clock,
+      random,
+      log: log.child({ module: "renewer" }),
+    });
+  }
+
+  follow(before: SessionMessage | undefined, message: SessionMessage): void {
+    const { identity, record } = this.#node;
+    const current = { role: identity.current().role, raftId: record.state.raftId };
+    if (isRenewalDue(before, message, current)) this.renewer.renewNow();
+    this.#updater.trust(message.rootCa.toString()).catch((error: unknown) => {
+      this.#log.warn(
+        { err: errorMessage(error) },
+        "could not adopt the cluster's root certificates",
+      );
+    });
+  }
+
+  async #renew(): Promise<void> {
+    const { role } = this.#node.identity.current();
+    const before = this.#node.session();
+    try {
+      await this.#updater.renew();
+    } catch (error) {
+      // Only here does a worker with an expired certificate learn that it was refused. A manager keeps running,
+      // because the clock of the leader may be wrong.
+      const isRefused = isClusterError(error) && error.details["refused"] === "node";
+      if (isRefused && role === "worker")
+        this.#node.refusal.refused({ reason: error.message, kind: "other" });
+      throw error;
+    }
+    if (role === "worker") this.#node.refusal.accepted(role);
+    const now = this.#node.identity.current().role;
+    if (now !== role) this.#log.info({ role: now }, "role changed");
+    // A role that arrived during the renewal was compared with the old certificate.
+    if (this.#node.session() !== before && hasOtherRole(this.#node.session(), now))
+      this.renewer.renewNow();
+    await this.#node.takeRole();
+  }
+}

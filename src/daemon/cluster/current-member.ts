@@ -1,0 +1,125 @@
+import { networkInterfaces } from "node:os";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
+import type { TlsIdentity } from "../../rpc/credentials.ts";
+import { addressWarnings } from "../config/addresses.ts";
+import type { MemberState } from "../state/member-file.ts";
+import type { SwarmView } from "../state/swarm-view.ts";
+import { checkIsNoCopy } from "./copied-manager.ts";
+import type { FirstStart } from "./first-start.ts";
+import { isTemporary } from "./member-starter.ts";
+import { lateMemberText } from "./membership-errors.ts";
+import { NodeRunner } from "./node-runner.ts";
+import type { NodeRunnerDeps } from "./node-runner-deps.ts";
+
+export interface MemberDeps extends NodeRunnerDeps {
+  /** The other parts of the daemon read this node's membership from it. */
+  readonly view: SwarmView;
+}
+
+/** Holds the node that runs in its swarm, or why it does not, and keeps the `SwarmView` and the disk in step with that. */
+export class CurrentMember {
+  node: NodeRunner | undefined;
+  error = "";
+  readonly #deps: MemberDeps;
+
+  constructor(deps: MemberDeps) {
+    this.#deps = deps;
+  }
+
+  async startFromDisk(): Promise<void> {
+    if (this.node !== undefined) return;
+    try {
+      const member = await resumeMember(this.#deps);
+      if (member === undefined) this.left();
+      else this.#started(member);
+    } catch (error) {
+      this.failed(error);
+      throw error;
+    }
+  }
+
+  async stopForTakeover(): Promise<void> {
+    await this.node?.stop();
+    this.node = undefined;
+    this.#deps.view.stopped(true);
+    this.#deps.stateDir.checkOwnSwarm();
+  }
+
+  /** Starts the stopped node as the only manager of its cluster. */
+  async takeOver(state: MemberState, identity: TlsIdentity): Promise<void> {
+    await this.#deps.stateDir.writeMember({ ...state, managers: [state.advertiseAddress] });
+    this.#deps.view.starting(state);
+    this.#started(await NodeRunner.start(state, identity, this.#deps));
+  }
+
+  /** Writes the new membership to disk and starts the node with it. If that fails, it deletes the membership again. */
+  async begin({ state, identity, bootstrap, save }: FirstStart): Promise<NodeRunner> {
+    const { stateDir } = this.#deps;
+    // A join may have waited for long since its first check.
+    this.checkNoLateMember();
+    try {
+      await stateDir.writeMember({ ...state, isBeginning: true });
+      await save();
+      if (!state.isBeginning) await stateDir.writeMember(state);
+      this.#deps.view.starting(state);
+      const member = await NodeRunner.start(state, identity, this.#deps, {
+        bootstrap,
+        isNew: true,
+      });
+      this.#started(member);
+      for (const warning of addressWarnings(member.state, networkInterfaces()))
+        this.#deps.log.warn({}, warning);
+      return member;
+    } catch (error) {
+      this.left();
+      await stateDir.clearMember();
+      this.#deps.vault.close();
+      throw error;
+    }
+  }
+
+  failed(error: unknown): void {
+    this.node = undefined;
+    this.error = errorMessage(error);
+    this.#deps.view.stopped(isTemporary(error));
+  }
+
+  left(): void {
+    this.node = undefined;
+    this.error = "";
+    this.#deps.view.left();
+    this.#deps.users.forget();
+  }
+
+  checkNoLateMember(): void {
+    const { stateDir } = this.#deps;
+    if (stateDir.hasMember())
+      throw new ClusterError("FAILED_PRECONDITION", lateMemberText(stateDir.swarm));
+  }
+
+  #started(member: NodeRunner): void {
+    this.node = member;
+    this.error = "";
+    this.#deps.view.started(member);
+  }
+}
+
+/** Starts the node in the swarm that its state folder names. Resolves with undefined if it is in none. */
+async function resumeMember(deps: MemberDeps): Promise<NodeRunner | undefined> {
+  const { stateDir, vault, log } = deps;
+  const state = await stateDir.readMember();
+  if (state === undefined) return undefined;
+  if (state.isBeginning) {
+    log.warn(
+      {},
+      "the daemon ended before this node was in a swarm; run init, join or restore again",
+    );
+    await stateDir.clearMember();
+    return undefined;
+  }
+  deps.view.starting(state);
+  await vault.open(state);
+  const identity = await vault.loadIdentity();
+  await checkIsNoCopy(state, identity.rootCaPem);
+  return await NodeRunner.start(state, identity, deps);
+}

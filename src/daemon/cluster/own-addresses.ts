@@ -1,0 +1,21 @@
+import { networkInterfaces } from "node:os";
+import type { InitSwarmOptions } from "../../rest/backend.ts";
+import type { StoredAddresses } from "../config/address-origins.ts";
+import { originsOf } from "../config/address-origins.ts";
+import { chooseAddresses } from "../config/addresses.ts";
+import type { DaemonConfig } from "../config/config.ts";
+
+/** Chooses this node's addresses from those that a user has given, and those of the host. */
+export function ownAddresses(
+  given: Pick<InitSwarmOptions, "advertiseAddress" | "listenAddress" | "dataPathAddress">,
+  config: Pick<DaemonConfig, "defaultAdvertiseAddress">,
+): StoredAddresses {
+  const wanted = {
+    advertise: given.advertiseAddress || config.defaultAdvertiseAddress,
+    listen: given.listenAddress,
+    dataPath: given.dataPathAddress,
+  };
+  const interfaces = networkInterfaces();
+  const chosen = chooseAddresses(wanted, interfaces);
+  return { ...chosen, origins: originsOf(wanted, chosen, interfaces) };
+}

@@ -1,0 +1,28 @@
+import { join } from "node:path";
+import type { KeptLogs } from "../../../worker/logs/kept-logs.ts";
+import type { WorkerCore, WorkerPart } from "../../../worker/worker-platform.ts";
+import type { AccessLogFiles } from "../traffic/access-log-files.ts";
+import { LogCollection } from "./log-collection.ts";
+import { NodeLogSources } from "./log-sources.ts";
+
+/** Creates what sends the logs of a worker's tasks and routes to the collector. */
+export function openCollection(core: WorkerCore, accessLogs: AccessLogFiles): LogCollection {
+  const tasks = () => core.tasks().map(({ task }) => task);
+  return new LogCollection(join(core.stateDir, "log-collector.json"), {
+    sources: new NodeLogSources({ ...core, accessLogs, tasks }),
+    hostname: () => core.describe().hostname,
+    onFault: core.describeAgain,
+    clock: core.clock,
+    log: core.log.child({ module: "log-collector" }),
+  });
+}
+
+/** Lets the collection follow the worker's session. */
+export function collectorPart(collection: LogCollection, keptLogs: KeptLogs): WorkerPart {
+  return {
+    // Before the node has taken over its tasks, their logs would look like those of removed ones.
+    start: () => collection.resume(keptLogs.list()),
+    describe: () => (collection.fault === "" ? {} : { logCollectorFault: collection.fault }),
+    message: ({ logCollector }) => collection.follow(logCollector ?? undefined),
+  };
+}

@@ -1,0 +1,51 @@
+import { emptyAssignmentSet } from "../../worker/agent/assignment-set.ts";
+import type { Edge, WorkerCore, WorkerPart } from "../../worker/worker-platform.ts";
+import { NodeAddresses } from "./floating/node-addresses.ts";
+import { NodeProxy } from "./proxy/node-proxy.ts";
+import type { ProxyHost } from "./proxy/proxy-deps.ts";
+
+/** Where visitors reach a node: its proxy and its floating addresses. */
+export interface NodeEdge extends Edge {
+  readonly proxy: NodeProxy;
+  readonly floating: NodeAddresses;
+  readonly part: WorkerPart;
+}
+
+export function openEdge(core: WorkerCore, host: ProxyHost): NodeEdge {
+  const proxy = new NodeProxy({
+    ...core,
+    ...host,
+    networkPath: (networkId) => core.overlay.networkPath(networkId),
+    onStatus: core.describeAgain,
+    log: core.log.child({ module: "proxy" }),
+  });
+  const floating = new NodeAddresses({
+    ...core,
+    hostIp: host.hostIp,
+    onReports: core.describeAgain,
+  });
+  return {
+    proxy,
+    floating,
+    part: {
+      async start() {
+        await proxy.readVersion();
+        floating.start();
+      },
+      describe: () => ({ ...proxy.describe(), ...floating.describe() }),
+      message: (message) => floating.follow(message.floating?.orders ?? []),
+      refused: () => floating.follow([]),
+    },
+    follow: (...given) => proxy.follow(...given),
+    followStored: (set) => proxy.followStored(set),
+    stopServing() {
+      floating.follow([]);
+      // A proxy from before the daemon's start follows only a complete set.
+      return proxy.follow({ ...emptyAssignmentSet, isComplete: true }, Promise.resolve());
+    },
+    handOver: () => floating.handOver(),
+    shutDown: () => proxy.remove(),
+    stop: async () => void (await Promise.all([floating.stop(), proxy.stop()])),
+    leave: async () => void (await Promise.all([floating.remove(), proxy.remove()])),
+  };
+}

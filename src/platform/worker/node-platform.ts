@@ -1,0 +1,120 @@
+import type { Proxies } from "../../base/http/choose-proxy.ts";
+import type { DiskOrder } from "../../gen/skep/DiskOrder.ts";
+import type { DiskReport } from "../../gen/skep/DiskReport.ts";
+import type { HostFindings } from "../../gen/skep/HostFindings.ts";
+import type { Worker } from "../../worker/worker.ts";
+import type { WorkerCore, WorkerPart, WorkerPlatform } from "../../worker/worker-platform.ts";
+import type { DockerPlace } from "./adoption/docker-watch.ts";
+import { NodeAdoption } from "./adoption/node-adoption.ts";
+import { collectorPart, openCollection } from "./collector/collector-part.ts";
+import type { ImageSharingDeps } from "./images/image-sharing.ts";
+import { ImageSharing } from "./images/image-sharing.ts";
+import type { NodeMeterDeps } from "./measures/node-meter.ts";
+import { NodeMeter } from "./measures/node-meter.ts";
+import { createTaskStorage } from "./mounts/task-storage.ts";
+import type { NodeEdge } from "./node-edge.ts";
+import { openEdge } from "./node-edge.ts";
+import { adoptKeptFolders } from "./older-versions/anonymous-volumes.ts";
+import type { ProxyHost } from "./proxy/proxy-deps.ts";
+import type { ExecRunnerDeps } from "./relay/exec-runner.ts";
+import { ExecRunner } from "./relay/exec-runner.ts";
+import { NodeTraffic } from "./traffic/node-traffic.ts";
+import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
+import {
+  VolumeSource,
+  volumeSourceHandlers,
+  volumeSourceRoles,
+} from "./volumes/transfer/volume-source.ts";
+import { volumesPart } from "./volumes/volume-parts.ts";
+
+/** What the platform needs of the daemon, beside what a worker has. */
+export interface NodePlatformDeps
+  extends Pick<ImageSharingDeps, "identity" | "addresses">,
+    Pick<NodeMeterDeps, "dataFolders" | "ignoredStrains">,
+    Pick<ExecRunnerDeps, "serveBuild"> {
+  /** For the repository of backups. */
+  readonly proxies: Proxies | undefined;
+  readonly docker: DockerPlace;
+  readonly proxyHost: ProxyHost;
+  readonly carryOutDiskOrder: (order: DiskOrder) => Promise<DiskReport>;
+  readonly hostFindings: () => Promise<HostFindings>;
+}
+
+export interface NodePlatform extends WorkerPlatform {
+  readonly edge: NodeEdge;
+  readonly sharing: ImageSharing;
+  readonly volumeSource: VolumeSource;
+}
+
+export type NodeWorker = Worker<NodePlatform>;
+
+/** Creates all that the platform runs on a node. */
+export function openNodePlatform(deps: WorkerCore & NodePlatformDeps): NodePlatform {
+  const { describeAgain, log } = deps;
+  const agent = new VolumeAgent({ ...deps, log: log.child({ module: "volumes" }) });
+  const volumeSource = new VolumeSource(agent, deps.clock);
+  const sharing = new ImageSharing({
+    ...deps,
+    executor: { tasks: deps.tasks, show: deps.onWait },
+    alsoServe: (server) =>
+      server.add(
+        "VolumeSource",
+        volumeSourceHandlers(() => volumeSource),
+        volumeSourceRoles,
+      ),
+  });
+  const taskImages = sharing.tasks;
+  const edge = openEdge(deps, deps.proxyHost);
+  const traffic = new NodeTraffic({
+    ...deps,
+    proxy: () => edge.proxy.running,
+    networkPath: (networkId) => deps.overlay.networkPath(networkId),
+    log: log.child({ module: "traffic" }),
+  });
+  const { accessLogs } = traffic;
+  const collection = openCollection(deps, accessLogs);
+  const meter = new NodeMeter(deps, agent);
+  const adoption = new NodeAdoption(deps);
+  return {
+    parts: [
+      trafficPart(traffic),
+      // The first inventory of volumes needs the address of its listener, or the leader undoes this node's moves.
+      sharing,
+      volumesPart({ ...deps, agent, sharing, volumeSource }),
+      { restore: (set) => adoptKeptFolders(set.task.values(), deps) },
+      meter,
+      edge.part,
+      collectorPart(collection, deps.keptLogs),
+      {
+        start: () => adoption.start(describeAgain),
+        describe: () => ({ docker: adoption.facts }),
+        stop: () => adoption.stop(),
+      },
+      new ExecRunner({ ...deps, taskImages }),
+    ],
+    orders: {
+      disk: deps.carryOutDiskOrder,
+      host: deps.hostFindings,
+      adoption: (order) => adoption.carryOut(order),
+      routeTop: (order) => traffic.top(order),
+    },
+    storage: createTaskStorage({ ...deps, agent, taskImages }),
+    logReader: collection,
+    taskImages,
+    edge,
+    accessLogs,
+    meter,
+    sharing,
+    volumeSource,
+  };
+}
+
+function trafficPart(traffic: NodeTraffic): WorkerPart {
+  return {
+    connected: (leader) => traffic.meter.useLeader(leader),
+    assigned: (set) => traffic.follow(set),
+    statusChanged: () => traffic.prober.look(),
+    disconnected: () => traffic.meter.useLeader(undefined),
+    stop: () => traffic.stop(),
+  };
+}

@@ -1,0 +1,91 @@
+import { copyFile } from "node:fs/promises";
+import { join } from "node:path";
+import { timeoutSignal } from "../../../base/async/timeout-signal.ts";
+import { sleep } from "../../../base/clock.ts";
+import { errorMessage } from "../../../base/errors.ts";
+import type { Logger } from "../../../base/log.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { keeperOf, keptFilesOf, keptNameOf } from "../../../model/mounts/kept-paths.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
+import type { MountSpec } from "../../../runtime/container-spec.ts";
+import type { KeptFilesDeps, WithFiles } from "../kept/kept-files.ts";
+import { put, versionOf } from "../kept/kept-files.ts";
+import { newLabelsOf } from "../kept/kept-mounts.ts";
+import { look, statOf } from "../project-files/entry-files.ts";
+
+const saveEveryMs = 1_000;
+const saveTimeoutMs = 60_000;
+
+type Deps = KeptFilesDeps & { readonly log: Logger };
+type FilesOf = (task: Task, signal: AbortSignal) => WithFiles;
+
+/** Saves the writable files of tasks that 0.4.0 has started, which have them only in memory. */
+export class FilesInMemory {
+  readonly #deps: Deps;
+  readonly #filesOf: FilesOf;
+  /** By the mounts of files in memory: their version, and their time when they were last saved. */
+  readonly #saved = new WeakMap<MountSpec, { version: string; changedMs: number }>();
+
+  constructor(deps: Deps, filesOf: FilesOf) {
+    this.#deps = deps;
+    this.#filesOf = filesOf;
+  }
+
+  /** Calls `save` for as long as the task runs with writable files in memory. Never rejects. */
+  async keepSaving(task: Task, signal: AbortSignal): Promise<void> {
+    const { runtime, clock } = this.#deps;
+    if (this.#inMemory(task).length === 0) return;
+    while (!signal.aborted && runtime.find(containerIdOf(task.id))?.state === "running") {
+      await this.save(task, "debug");
+      await sleep(clock, saveEveryMs, signal).catch(() => {});
+    }
+  }
+
+  /** Never rejects. */
+  async save(task: Task, level: "debug" | "warn" = "warn"): Promise<void> {
+    if (this.#inMemory(task).length === 0) return;
+    try {
+      await this.#copy(task, this.#filesOf(task, timeoutSignal(saveTimeoutMs)));
+    } catch (error) {
+      const fields = { taskId: task.id, err: errorMessage(error) };
+      this.#deps.log[level](fields, "could not save what a task has written to a file");
+    }
+  }
+
+  /** The mounts of writable files that a started container has only in memory. */
+  #inMemory(task: Task): MountSpec[] {
+    const paths = keeperOf(task) ? keptFilesOf(task.spec) : [];
+    const id = containerIdOf(task.id);
+    if (paths.length === 0 || !this.#deps.runtime.find(id)?.startedAtMs) return [];
+    return this.#deps.runtime
+      .spec(id)
+      .mounts.filter(({ target, volume }) => !volume && paths.includes(target));
+  }
+
+  /** Copies what the task has written to such files into their volumes. */
+  async #copy(task: Task, withFiles: WithFiles): Promise<void> {
+    const keeper = keeperOf(task);
+    const { volumes, runtime } = this.#deps;
+    const id = containerIdOf(task.id);
+    for (const mount of this.#inMemory(task)) {
+      const { source, target } = mount;
+      const [stats, last] = [await statOf(source), this.#saved.get(mount)];
+      if (!keeper || !stats?.isFile() || stats.ctimeMs === last?.changedMs) continue;
+      const version = last?.version ?? (await withFiles(target, versionOf));
+      const name = keptNameOf(keeper, target);
+      const hasData = volumes.copies.underName(name)?.isUntouched === false;
+      if (hasData || (await look(source))?.content !== version) {
+        const { mountpoint } = await volumes.ensure(name, { labels: newLabelsOf(keeper, target) });
+        await volumes.copies.change(name, async () => {
+          if (volumes.users.runningWith(name).some((other) => other !== id)) return;
+          await put(join(mountpoint, version), (draft) => copyFile(source, draft));
+          if (runtime.find(id)?.state !== "running") return;
+          // So a move waits for the last copy.
+          volumes.users.hold(id, name);
+          volumes.users.markStarted(id);
+        });
+      }
+      this.#saved.set(mount, { version, changedMs: stats.ctimeMs });
+    }
+  }
+}

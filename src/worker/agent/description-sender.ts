@@ -1,0 +1,85 @@
+import { isDeepStrictEqual } from "node:util";
+import { anySignal } from "../../base/async/any-signal.ts";
+import { slowdownOf } from "../../base/async/slowdown.ts";
+import { type Clock, sleep } from "../../base/clock.ts";
+import { isClusterError } from "../../base/errors.ts";
+import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
+import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { HeartbeatSession } from "./send-heartbeats.ts";
+import { busyTimeoutMs } from "./send-heartbeats.ts";
+
+/** How often the node description is checked for changes, as in Swarm. */
+const descriptionCheckMs = 20_000;
+
+export interface DescriptionDeps {
+  readonly channels: Pick<ChannelPool, "unary"> & Partial<Pick<ChannelPool, "detours">>;
+  readonly describe: () => NodeDescription;
+  readonly clock: Clock;
+}
+
+/** Keeps the leader's description of this node up to date. */
+export class DescriptionSender {
+  readonly #deps: DescriptionDeps;
+  #isCheckRequested = false;
+  #requestCheck: () => void = () => {};
+
+  constructor(deps: DescriptionDeps) {
+    this.#deps = deps;
+  }
+
+  checkNow(): void {
+    this.#isCheckRequested = true;
+    this.#requestCheck();
+  }
+
+  describe(): NodeDescription {
+    const managers = this.#deps.channels.detours?.managers() ?? [];
+    return { ...this.#deps.describe(), ...(managers.length > 0 && { detours: { managers } }) };
+  }
+
+  /** Sends the node description whenever it has changed. `sent` is the one that the session began with. */
+  async run(
+    { address, sessionId, signal }: HeartbeatSession,
+    sent: NodeDescription,
+  ): Promise<void> {
+    const { channels, clock } = this.#deps;
+    let last: NodeDescription | undefined = sent;
+    for (;;) {
+      await this.#untilNextCheck(clock, signal);
+      const description = this.describe();
+      if (isDeepStrictEqual(description, last)) continue;
+      try {
+        await channels.unary(
+          address,
+          "Dispatcher",
+          "UpdateNodeDescription",
+          { sessionId, description },
+          { timeoutMs: busyTimeoutMs, signal },
+        );
+        last = description;
+      } catch (error) {
+        // A new session would cost a slow leader far more than another description.
+        if (signal.aborted || !isClusterError(error, "DEADLINE_EXCEEDED")) throw error;
+        last = undefined;
+        this.#isCheckRequested = true;
+      }
+    }
+  }
+
+  async #untilNextCheck(clock: Clock, signal: AbortSignal): Promise<void> {
+    if (this.#isCheckRequested) {
+      this.#isCheckRequested = false;
+      return;
+    }
+    const requested = new AbortController();
+    this.#requestCheck = () => requested.abort();
+    await sleep(
+      clock,
+      descriptionCheckMs * slowdownOf(clock),
+      anySignal(signal, requested.signal),
+    ).catch(() => {});
+    requested.abort(); // removes the listener from the session's signal
+    signal.throwIfAborted();
+    this.#isCheckRequested = false;
+  }
+}

@@ -1,0 +1,148 @@
+import { setPatientTimer } from "../../base/async/patient-timer.ts";
+import type { Timer } from "../../base/clock.ts";
+import { ClusterError } from "../../base/errors.ts";
+import type { Logger } from "../../base/log.ts";
+import type { AssignmentsMessage } from "../../gen/skep/AssignmentsMessage.ts";
+import type { AttachNetworkRequestInput } from "../../gen/skep/AttachNetworkRequest.ts";
+import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
+import type { SessionMessage } from "../../gen/skep/SessionMessage.ts";
+import type { ChannelPool } from "../../rpc/channel-pool.ts";
+import type { DescriptionSender } from "./description-sender.ts";
+import { statusesByCalls } from "./older-versions/status-calls.ts";
+import { receiveAssignments } from "./receive-assignments.ts";
+import type { Refusal } from "./refusal.ts";
+import type { SendStatuses } from "./reporter.ts";
+import {
+  answerRollCall,
+  busyTimeoutMs,
+  type HeartbeatDeps,
+  sendHeartbeats,
+} from "./send-heartbeats.ts";
+
+/** Long enough for the leader to allocate an address. */
+const attachTimeoutMs = 15_000;
+/** Time for the connection, and for the manager to accept the call. */
+const acceptTimeoutMs = 5_000;
+/** The same for a manager that has missed that time, and that another still names as the leader. */
+const slowAcceptTimeoutMs = 30_000;
+/**
+ * Time for the first message after the manager has accepted the call. It is long, because a manager opens sessions one
+ * after the other.
+ */
+const firstMessageTimeoutMs = 60_000;
+
+/** Receives the events and messages of the session. */
+export interface SessionListener {
+  /** A session is open. `send` reports task states, and `attach` requests attachments to networks. */
+  connected(
+    address: string,
+    send: SendStatuses,
+    attach: (request: AttachNetworkRequestInput) => Promise<AttachNetworkResponse>,
+  ): void;
+  disconnected(): void;
+  /** A manager refuses this node, for example because it was removed. Unless it is a copy, the client keeps trying. */
+  refused(refusal: Refusal): void;
+  /** The node object, managers and root certificates: at the start of a session and after each change. */
+  message(message: SessionMessage): void;
+  /**
+   * New assignments, in order. When the promise resolves, they are acknowledged: the node's DNS and load balancers must
+   * be up to date.
+   */
+  assignments(message: AssignmentsMessage): Promise<void>;
+}
+
+export interface SessionDeps extends Pick<HeartbeatDeps, "meter" | "clock"> {
+  readonly channels: Pick<ChannelPool, "unary" | "serverStream" | "upload" | "exchange"> &
+    Partial<Pick<ChannelPool, "detours">>;
+  readonly listener: SessionListener;
+  readonly log: Logger;
+}
+
+/** One attempt to have a session with a manager. */
+export interface SessionAttempt {
+  readonly address: string;
+  /** Whether the manager gets more time to accept the call. */
+  readonly isSlow: boolean;
+  /** The id of the previous session; "" if there was none. */
+  readonly sessionId: string;
+  /** Ends the attempt. */
+  readonly session: AbortController;
+  /** Is aborted when the agent stops. */
+  readonly stopping: AbortSignal;
+  readonly descriptions: DescriptionSender;
+  readonly onOpen: (sessionId: string) => void;
+  readonly onLost: () => void;
+}
+
+/** Opens a session with its heartbeats, assignments and descriptions. Rejects with the reason of its end. */
+export async function runSession(attempt: SessionAttempt, deps: SessionDeps): Promise<never> {
+  const { channels, listener, clock } = deps;
+  const { address, isSlow, session, stopping, descriptions } = attempt;
+  const end = (reason: unknown): void => session.abort(reason);
+  const onStop = (): void => end(stopping.reason);
+  stopping.addEventListener("abort", onStop, { once: true });
+  const signal = session.signal;
+  const waitFor = (timeoutMs: number): Timer =>
+    setPatientTimer(clock, timeoutMs, 2, () =>
+      end(new ClusterError("DEADLINE_EXCEEDED", `manager ${address} does not answer`)),
+    );
+  let firstTimer = waitFor(isSlow ? slowAcceptTimeoutMs : acceptTimeoutMs);
+  const onAccepted = (): void => {
+    if (parallel.length > 0) return;
+    firstTimer.cancel();
+    firstTimer = waitFor(firstMessageTimeoutMs);
+  };
+  const parallel: Promise<void>[] = [];
+  const description = descriptions.describe();
+  const isRelayed = channels.detours?.relayTo(address) !== undefined;
+  try {
+    const messages = channels.serverStream(
+      address,
+      "Dispatcher",
+      "Session",
+      { description, sessionId: attempt.sessionId, ...(isRelayed && { isRelayed }) },
+      { signal, onAccepted },
+    );
+    for await (const message of messages) {
+      if (message.rollCall) answerRollCall(address, message, deps);
+      listener.message(message);
+      if (parallel.length > 0) continue;
+      firstTimer.cancel();
+      const { sessionId } = message;
+      attempt.onOpen(sessionId);
+      const options = { timeoutMs: attachTimeoutMs, signal: stopping };
+      listener.connected(address, statusSender(attempt, message, deps), (request) =>
+        channels.unary(address, "Dispatcher", "AttachNetwork", { ...request, sessionId }, options),
+      );
+      const opened = { address, sessionId, signal };
+      parallel.push(
+        sendHeartbeats(opened, deps).catch(end),
+        receiveAssignments(opened, deps).catch(end),
+        descriptions.run(opened, description).catch(end),
+      );
+    }
+    throw signal.reason ?? new ClusterError("UNAVAILABLE", `manager ${address} ended the session`);
+  } catch (error) {
+    throw signal.aborted ? signal.reason : error;
+  } finally {
+    firstTimer.cancel();
+    stopping.removeEventListener("abort", onStop);
+    end(new ClusterError("CANCELLED", "the session is over"));
+    await Promise.all(parallel);
+    if (parallel.length > 0) {
+      attempt.onLost();
+      listener.disconnected();
+    }
+  }
+}
+
+function statusSender(
+  { address, session, stopping }: SessionAttempt,
+  { sessionId, takesStatusStream }: SessionMessage,
+  { channels }: SessionDeps,
+): SendStatuses {
+  if (!takesStatusStream)
+    return statusesByCalls({ address, sessionId, signal: stopping }, channels);
+  const exchange = channels.exchange(address, "Dispatcher", "StreamTaskStatus", session.signal);
+  return async (updates) => void (await exchange.ask({ sessionId, updates }, busyTimeoutMs));
+}

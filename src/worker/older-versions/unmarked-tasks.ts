@@ -1,0 +1,24 @@
+import { containerIdOf } from "../../model/task-name.ts";
+import type { AssignmentSet } from "../agent/assignment-set.ts";
+import { hasStandIn } from "../volumes/bind-source.ts";
+import type { WorkerDeps } from "../worker-options.ts";
+
+type Deps = Pick<WorkerDeps, "runtime" | "volumes">;
+
+/** Versions before 0.6.0 did not mark the container of a task that has ended. */
+export async function markEnded(containerId: string, { runtime, volumes }: Deps): Promise<void> {
+  if (!runtime.reusable.canRerun(containerId)) return;
+  await runtime.reusable.finish(containerId);
+  await volumes.release(containerId);
+}
+
+/** Nor did they record on which disks their tasks write. */
+export async function recordDisks(set: AssignmentSet, { runtime, volumes }: Deps): Promise<void> {
+  const paths = [...set.task.values()]
+    .filter(({ id }) => runtime.find(containerIdOf(id))?.state === "running")
+    .flatMap(({ spec }) => spec?.container?.mounts ?? [])
+    .filter(({ readOnly }) => !readOnly)
+    .map(({ source, volume }) => volume?.driverOptions["device"] ?? source)
+    .filter((path) => /^\/(?!\/)/.test(path) && !path.includes("{{") && !hasStandIn(path));
+  for (const path of new Set(paths)) await volumes.disks.record(path);
+}
