@@ -1,8 +1,9 @@
 import { must } from "../base/assert.ts";
 import { ClusterError } from "../base/errors.ts";
 import { familiarTag, parseReference } from "../image/reference.ts";
-import { isFormerBuildKey, type KeyedImage } from "../model/images/build-request.ts";
+import type { KeyedImage } from "../model/images/build-request.ts";
 import { imageKey } from "../model/images/image-key.ts";
+import { isFormerBuildKey } from "../model/images/older-versions/build-key.ts";
 import { type Base, BaseImages, platformOf } from "./bases/base-images.ts";
 import { configDocument, treeOfImage } from "./cache/tree.ts";
 import {

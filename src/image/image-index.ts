@@ -28,7 +28,7 @@ export interface TagOrigin {
   readonly isForTask?: boolean;
   /** Whether a deploy made the tag, so that it is needed only as long as its release. */
   readonly isForRelease?: boolean;
-  /** The stack of that deploy. Versions before 0.5.0 do not record it. */
+  /** The stack of that deploy. Older records lack it. */
   readonly stack?: string;
 }
 

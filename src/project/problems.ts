@@ -14,7 +14,7 @@ export interface Problem {
   readonly kind?: "missing-file";
 }
 
-/** A value that Skep 0.5.0 has read differently from Compose. It is undefined where a reading does not set it. */
+/** A value that older clients read differently from Compose. It is undefined where a reading does not set it. */
 export interface Correction {
   readonly location: SourceLocation;
   readonly name: string;
@@ -42,7 +42,7 @@ export class Problems {
   /** Whether the files are read for `skep deploy`. */
   readonly isUp: boolean;
 
-  /** The files that are read as Skep 0.5.0 has read them. */
+  /** The files that are read by `load/older-versions/dotenv.ts`. */
   readonly #formerFiles: readonly string[];
 
   constructor(isUp = false, formerFiles: readonly string[] = []) {

@@ -1,11 +1,12 @@
+import { firstVersion } from "./older-versions/first-versions.ts";
+
 /** A longer value of the parameter `grep` is refused. */
 export const patternLengthMax = 500;
 
 /** A daemon that has applied `grep` answers with this header. Older ones, and dockerd, ignore the parameter. */
 export const searchedHeader = "skep-searched";
 
-export const cannotSearch =
-  "this daemon cannot search logs: upgrade it to Skep 0.5.0 or later, or pipe the log through grep";
+export const cannotSearch = `this daemon cannot search logs: upgrade it to Skep ${firstVersion("log-search")} or later, or pipe the log through grep`;
 
 /** Pure: the value of `grep`, which is a regular expression of RE2. */
 export function logPattern(

@@ -1,7 +1,7 @@
 import { formatBytes } from "../../base/size.ts";
 
 // Docker's clients show only the error text of a task, and 30 characters of it. So that text also says how far the
-// task's image is. Clients before 0.4.0 know such a note by its beginning.
+// task's image is. Older clients know such a note by its beginning.
 
 /** Without new bytes for this long, a transfer has no time left to show. */
 const stalledMs = 15_000;

@@ -1,4 +1,4 @@
-/** The beginning of every note about a volume. Clients before 0.4.0 know such a note by it. */
+/** The beginning of every note about a volume. Older clients know such a note by it. */
 export function noteOn(volumeId: string): string {
   return `volume ${volumeId}`;
 }

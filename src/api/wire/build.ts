@@ -6,7 +6,7 @@ export interface BuildLineJson {
     ID: string;
     BuildKey?: string;
     Architecture?: string;
-    /** In a dry run: the image that runs was built by a version before 0.5.0. */
+    /** In a dry run: the image that runs has an older version's kind of key. */
     HasFormerKey?: boolean;
   };
   error?: string;

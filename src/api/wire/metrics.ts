@@ -95,7 +95,7 @@ export interface NodeMetricsJson extends GroupMetricsJson {
   readonly State: string;
   readonly TotalCPUs: number;
   readonly TotalMemoryBytes: number;
-  /** `Usage` has only the tasks. This is absent while the node is silent, and for versions before 0.5.0. */
+  /** `Usage` has only the tasks. This is absent while the node is silent, and for older versions. */
   readonly Host?: HostJson;
   /** The kinds of its strains, as in api/syntax/strains.ts. Absent for none. */
   readonly Strains?: readonly string[];
@@ -119,7 +119,7 @@ export interface ClusterMetricsJson {
   /** Running tasks. If there are too many for one answer, those that use the most CPU. */
   readonly Tasks: readonly TaskMetricsJson[];
   readonly OmittedTasks: number;
-  /** Absent in the answers of versions before 0.5.0. */
+  /** Absent in the answers of older daemons. */
   readonly Volumes?: readonly VolumeMetricsJson[];
 }
 

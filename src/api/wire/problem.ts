@@ -13,7 +13,7 @@ export interface ProblemJson {
   readonly Stack: string;
   /** One line that names the object. */
   readonly Text: string;
-  /** "critical" if visitors or data are affected now, or the swarm cannot act. Absent before version 0.6.0. */
+  /** "critical" if visitors or data are affected now, or the swarm cannot act. Older daemons omit it. */
   readonly Severity?: "critical" | "warning";
   /** When it began. Absent if that is not known. */
   readonly Since?: string;

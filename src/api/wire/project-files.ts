@@ -14,7 +14,7 @@ export interface FilesQueryJson {
 export interface FilesFoundJson {
   /** For each key the id of its image, or "" if the archive must be sent. */
   readonly Images: readonly string[];
-  /** Those of `Archives` that the stack has with other data. Absent before 0.5.0. */
+  /** Those of `Archives` that the stack has with other data. Older daemons omit it. */
   readonly Different?: readonly PresentArchiveJson[];
 }
 

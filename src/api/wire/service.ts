@@ -230,7 +230,7 @@ export interface ServiceJson extends ObjectJson {
   /** Not part of Docker's API: set while the service has an autoscaling policy. */
   Autoscale?: AutoscaleJson;
   ServiceStatus?: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number };
-  /** Not part of Docker's API, and missing before 0.4.0. */
+  /** Not part of Docker's API, and older daemons omit it. */
   Standing?: StandingJson;
   JobStatus?: { JobIteration: VersionJson; LastExecution?: string };
 }

@@ -34,7 +34,7 @@ export interface RepositoryJson {
   /** Why the snapshots cannot be listed. */
   ListError?: string;
   Check?: RepositoryCheckJson;
-  /** The needed images that no registry has. Daemons before 0.4.0 save none. */
+  /** The needed images that no registry has. Older daemons save none. */
   Images?: { Needed: number; Saved: number; Errors: string[] };
 }
 

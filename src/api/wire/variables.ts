@@ -5,9 +5,9 @@ export type ValuesJson = Readonly<Record<string, string>>;
 
 /** What `skep env` has stored for a stack. */
 export interface StoredJson {
-  /** Single values, which override all files. Version 0.5.0 stored imported values here too. */
+  /** Single values, which override all files. Without "env-files", clients store imported values here too. */
   readonly Stored: ValuesJson;
-  /** Absent while a manager is older than 0.6.0, and in the releases of such a client. */
+  /** Absent while a manager lacks the feature "env-files", and in the releases of such a client. */
   readonly Imports?: ImportsJson | undefined;
 }
 

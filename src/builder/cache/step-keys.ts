@@ -36,7 +36,7 @@ export function stepKey(
   );
   const mode = request.networkMode === "default" ? "" : request.networkMode;
   const network = action.kind === "run" ? [mode, request.extraHosts] : [];
-  // No input says what such mounts hold. Results of 0.4.0 have no scope, so nobody gets those that had any.
+  // No input says what such mounts hold. Older results have no scope, so nobody gets those that had any.
   const isScoped =
     action.kind === "run" && action.mounts.some(({ type }) => type !== "bind" && type !== "tmpfs");
   const scope = isScoped ? [scopeOf(request)] : [];

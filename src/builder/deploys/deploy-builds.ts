@@ -3,21 +3,17 @@ import type { FreshBuild } from "../../image/fresh-builds.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { originOf } from "../../image/peers/tag-origin.ts";
 import { withReleaseTag } from "../../image/spare-images.ts";
-import {
-  type BuildRequest,
-  type DeployBuild,
-  isFormerBuildKey,
-  type KeyedImage,
-} from "../../model/images/build-request.ts";
+import type { BuildRequest, DeployBuild, KeyedImage } from "../../model/images/build-request.ts";
 import { imageKey } from "../../model/images/image-key.ts";
 import { platformText } from "../../model/images/image-platform.ts";
+import { isFormerBuildKey } from "../../model/images/older-versions/build-key.ts";
 import { type Base, type FindInSwarm, platformOf } from "../bases/base-images.ts";
 import type { BuildInputs } from "../context/build-inputs.ts";
 import type { BuildPlan } from "../dockerfile/plan.ts";
 import { contextReads } from "../dockerfile/reads.ts";
 import { digestRead, type FileOperations } from "../files/file-operations.ts";
 import { buildKeyOf, compareBase, isSameButForPulls } from "./build-key.ts";
-import { downloads, formerKeyOf } from "./older-versions/former-key.ts";
+import { basesOfFormerKey, downloads } from "./older-versions/former-key.ts";
 
 type DeployImages = Pick<ImageStore, "storedImages" | "find" | "tag" | "update" | "upkeep">;
 
@@ -83,7 +79,10 @@ export async function findUnchanged(
   const { request } = deps;
   const current = currentImageOf(request);
   if (current === undefined || key === "" || request.noCache) return undefined;
-  if (isFormerBuildKey(current.key)) return await withPresentKey(current, build, deps);
+  if (isFormerBuildKey(current.key)) {
+    const builtOn = await basesOfFormerKey(current, build, deps);
+    return builtOn && { ...current, key: await deployKeyOf(build.plan, builtOn, deps) };
+  }
   return isSameButForPulls(current.key, key, request.pull ? [] : bases) ? current : undefined;
 }
 
@@ -147,7 +146,7 @@ export async function markReleaseTags(
 ): Promise<void> {
   const earlier = known.map(({ reference }) => imageKey(reference));
   if (!earlier.some(({ digest }) => digest === built.id)) images.upkeep.fresh.add(built);
-  // Versions before 0.5.0 have left the latest images of a stack unmarked.
+  // Older versions have left the latest images of a stack unmarked.
   for (const { tag, digest } of [
     ...built.tags.map((one) => ({ tag: one, digest: built.id })),
     ...earlier,
@@ -158,35 +157,6 @@ export async function markReleaseTags(
     if (kind === "made" && !isForRelease)
       await images.update(digest, (one) => withReleaseTag(one, tag, stack));
   }
-}
-
-// Version 0.4.0 built on the node's own tags, and without the platform of the service.
-async function withPresentKey(
-  current: KeyedImage,
-  { plan, bases }: PreparedBuild,
-  { request, inputs, files, images }: DeployDeps,
-): Promise<KeyedImage | undefined> {
-  const { imageIds: found, paths } = plan.keyInputs;
-  const pulled = bases.filter(({ isPulled }) => isPulled && !request.pull);
-  const ofTags = new Map(pulled.map(({ name, image }) => [image.id, images.find(name)?.id]));
-  const tagged = found.map((id) => ofTags.get(id) ?? id);
-  const isForPlatform = current.architecture === platformOf(request.platform).architecture;
-  for (const platform of new Set([request.platform, ...(isForPlatform ? [""] : [])])) {
-    for (const imageIds of String(tagged) === String(found) ? [found] : [found, tagged]) {
-      const former = await formerKeyOf(
-        { ...request, platform },
-        { ...plan, keyInputs: { imageIds, paths } },
-        inputs,
-      );
-      if (former !== current.key) continue;
-      const builtOn = bases.map((base) => ({
-        ...base,
-        image: images.find(imageIds[found.indexOf(base.image.id)] ?? "") ?? base.image,
-      }));
-      return { ...current, key: await deployKeyOf(plan, builtOn, { request, inputs, files }) };
-    }
-  }
-  return undefined;
 }
 
 function hasTag(name: string): (image: KeyedImage) => boolean {

@@ -10,7 +10,7 @@ export interface BuildPlan {
    * and may have wildcards; ["."] is everything. A context that no step reads is left out.
    */
   readonly contextPaths: ReadonlyMap<string, readonly string[]>;
-  /** What the key of a deploy's build was made of up to 0.4.0. Releases store such keys, so this must not change. */
+  /** The inputs of `deploys/older-versions/former-key.ts`. Releases store such keys, so this must not change. */
   readonly keyInputs: {
     /** The id of an image for each instruction that names it, in the order of the file. */
     readonly imageIds: readonly string[];

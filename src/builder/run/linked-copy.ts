@@ -9,7 +9,7 @@ type Entry = Pick<Stats, "mode" | "uid" | "gid">;
 
 /**
  * COPY --link makes a layer that does not depend on those below. That layer would replace a symlink such as Debian's
- * /bin, or reset the mode of /tmp. In such a case the step is a plain COPY, as with dockerd's overlay2 and Skep 0.3.
+ * /bin, or reset the mode of /tmp. In such a case the step is a plain COPY, as with dockerd's overlay2.
  */
 export async function makeLinkedCopy(
   action: CopyAction,

@@ -11,7 +11,7 @@ import type { NodeCertificateInput } from "../../gen/skep/NodeCertificate.ts";
 import type { NodeRole } from "../../gen/skep/NodeRole.ts";
 import type { RootCa } from "../../gen/skep/RootCa.ts";
 import { clusterSettingsOf, defaultVxlanPort } from "../../model/defaults.ts";
-import { describeFeatures, versionHas } from "../../model/features/features.ts";
+import { describeFeatures, mayBeUnreported } from "../../model/features/features.ts";
 import { encryptsAll } from "../../model/networks/network-settings.ts";
 import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { CallContext } from "../../rpc/call.ts";
@@ -103,14 +103,13 @@ async function join(
   return response;
 }
 
-// A node that sends no features has at most those of 0.2.0. If it has fewer, its first session shows that.
 function checkNewManager(
   cluster: Cluster | undefined,
   { managerObstacle, features }: IssueNodeCertificateRequest,
 ): void {
   if (managerObstacle !== "") throw new ClusterError("FAILED_PRECONDITION", managerObstacle);
   const missing = (cluster?.features ?? []).filter(
-    (name) => !features?.names.includes(name) && !versionHas("0.2.0", name),
+    (name) => !features?.names.includes(name) && !mayBeUnreported(name),
   );
   if (missing.length === 0) return;
   throw new ClusterError(

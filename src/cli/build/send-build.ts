@@ -1,5 +1,6 @@
 import { stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { BuildLineJson } from "../../api/wire/build.ts";
 import { folderContext, imageContextPrefix } from "../../api/wire/build-session.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -93,8 +94,7 @@ async function asArchive(
   context: LocalContext,
 ): Promise<Readable> {
   if (contexts.size > 0 || ssh.length > 0) {
-    const message =
-      "named contexts and ssh need skepd 0.4.0 or later, and any proxy before it must pass on upgrades of connections";
+    const message = `named contexts and ssh need skepd ${firstVersion("build-sessions")} or later, and any proxy before it must pass on upgrades of connections`;
     throw new ClusterError("UNIMPLEMENTED", message);
   }
   const { packContext } = await import("./pack-context.ts");

@@ -66,7 +66,7 @@ export async function buildAsClone(
   const needsTag = call.query.get("dryRun") !== "true" && (isBase || !isRunning);
   if (found.ID !== "" && ![...hidden].some((path) => isFreshInstall(files.turn, path)))
     return needsTag ? await send({ ...call, view: clean }) : found;
-  // Before 0.5.0, keys were made of the files as they are.
+  // Former keys were made of the files as they are.
   const mayBeFormer =
     kept.length === 0 &&
     !files.turn.isPreview &&

@@ -71,7 +71,7 @@ export async function packMounts(
   const mounts: PackedMount[] = [];
   for (const one of own) {
     const present = Different?.find(({ Name }) => Name === secretNameOf(stack, one.source));
-    // A manager before 0.5.0 compares only bytes, so it gets the files as they are here.
+    // A manager that omits `Different` compares only bytes, so it gets the files as they are here.
     if (Different === undefined && one.entries)
       mounts.push({ ...one, packed: pack(one.source, one.entries, disk) });
     else mounts.push(present && turn ? await withPresent(one, present, turn, deps) : one);

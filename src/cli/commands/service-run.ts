@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { resolveChoices } from "../../project/plan/resolve-images.ts";
@@ -95,7 +96,7 @@ async function run(
   const { Id } = await client.services.run(service, body).catch(async (error) => {
     if (!hasStatus(error, 404)) throw error;
     await client.services.inspect(service); // It throws if the service is unknown, rather than the route.
-    const text = "this daemon has no one-off tasks: it needs Skep 0.3.0 or later";
+    const text = `this daemon has no one-off tasks: it needs Skep ${firstVersion("one-off-tasks")} or later`;
     throw new ClusterError("UNIMPLEMENTED", text);
   });
   return await attendRun(session, Id, body);

@@ -14,7 +14,7 @@ import {
   printList,
   withListFlags,
 } from "../session.ts";
-import { expiriesIfKnown } from "../stacks/expiries.ts";
+import { expiriesIfKnown } from "../stacks/older-versions/expiries.ts";
 import { type Column, checkFormat, formatHelp } from "../text/list.ts";
 import { timeText } from "../volumes/back-up-volume.ts";
 import { printServices } from "./service.ts";

@@ -38,7 +38,7 @@ export async function readCluster(
       if (problem !== undefined) return { ...before, problem };
       daemon = { host: client.host, name: info.Name, nodeId: info.Swarm.NodeID };
     }
-    // One request after the other needs only one connection, which is cheaper with a daemon before 0.5.0.
+    // One request after the other needs only one connection, which is cheaper with a daemon that has no link.
     const nodes = await client.nodes.list({ signal });
     const services = await client.services.list({ status: true, signal });
     return { daemon, nodes, services, tasks: await client.tasks.list({ signal }) };

@@ -1,4 +1,5 @@
 import { relative } from "node:path";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
 import { normalizeArchitecture } from "../../base/architectures.ts";
 import { inGoUnits } from "../../base/duration.ts";
@@ -98,7 +99,7 @@ async function read({ session, flags, project, named }: Deploy) {
     await requireFeature(
       session.client,
       "renewed-volumes",
-      "-V needs Skep 0.6.0 or later: upgrade the swarm",
+      `-V needs Skep ${firstVersion("renewed-volumes")} or later: upgrade the swarm`,
     );
   readAhead(session, stack); // Not earlier: that check may wait for the stack to be removed.
   const reading = await readUp(session, project, flags, named);
@@ -190,7 +191,9 @@ async function follow(
   built: BuiltStack,
 ): Promise<void> {
   if (flags.ignoreTraffic && !created.Unchanged && !created.Release.IgnoresTraffic)
-    session.warn("--ignore-traffic has no effect until the managers run Skep 0.5.0");
+    session.warn(
+      `--ignore-traffic has no effect until the managers run Skep ${firstVersion("ignore-traffic")}`,
+    );
   if (flags.expires && !flags.dryRun) session.print(expiryText(stack, flags.expires));
   if (plan.toEncrypt && !flags.dryRun) await checkEncrypted(session, plan.toEncrypt);
   if (!created.Unchanged) await warnOfArchitectures(session, built.images);

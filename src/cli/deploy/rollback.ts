@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ReleaseJson, ReleaseRequestJson } from "../../api/wire/release.ts";
 import { isUnderWay, type ReleaseCreatedJson } from "../../api/wire/release.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
@@ -60,7 +61,9 @@ async function rollback(
   if (to === 0 && newest !== undefined && isUnderWay(newest))
     return await undo(session, newest, flags);
   if (flags.keepVariables && !values?.Imports)
-    throw new Error("--keep-variables needs Skep 0.6.0 or later on all managers");
+    throw new Error(
+      `--keep-variables needs Skep ${firstVersion("env-files")} or later on all managers`,
+    );
   const options = { Prune: flags.prune ? "all" : "released", Revision: values?.Revision } as const;
   const earlier =
     values?.Revision && (await createRelease(session, stack, options, { isDryRun: true, to }));

@@ -16,6 +16,7 @@ import type { ReleaseFlags } from "../deploy/submit.ts";
 import { carryOut, changesExitCode, submit } from "../deploy/submit.ts";
 import { changedContent, planValues } from "../plan/plan-values.ts";
 import { doneText, editNotes, planNotes } from "./change-texts.ts";
+import { checkStorable } from "./older-versions/refusals.ts";
 
 export interface ChangeFlags extends ReleaseFlags {
   /** False for `--no-deploy`. */
@@ -125,20 +126,4 @@ function planEdit({ stack, values }: Target, command: EnvCommand) {
   };
   const isNew = !isDeepStrictEqual([Stored, Imports], [next.Stored, change.Imports]);
   return { from, to, next, change, isNew };
-}
-
-// Managers before 0.6.0 can take a variable out of a file only by a release.
-function checkStorable(
-  command: EnvCommand,
-  { Imports, Stored }: StackValuesJson,
-  obstacle = "no release is made",
-): void {
-  const names =
-    command.kind === "unset" && !Imports
-      ? command.names.filter((name) => !Object.hasOwn(Stored, name))
-      : [];
-  if (names.length > 0)
-    throw new Error(
-      `nothing was changed, because ${obstacle}; deploy with env files that lack ${names.join(", ")}`,
-    );
 }

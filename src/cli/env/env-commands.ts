@@ -19,12 +19,12 @@ import {
   printList,
   type Session,
 } from "../session.ts";
-import { lacksReleases } from "../stacks/release-calls.ts";
 import { type Column, checkFormat, formatHelp } from "../text/list.ts";
 import { applyChange, type ChangeFlags, type Target } from "./apply-change.ts";
 import { valuesOfWords } from "./given-values.ts";
 import type { ImportFlags } from "./import-file.ts";
 import { readGivenFile } from "./import-file.ts";
+import { explainOldSwarm } from "./older-versions/refusals.ts";
 
 type Flags = ChangeFlags & ProjectFlags;
 
@@ -187,11 +187,4 @@ async function stackOf(flags: ProjectFlags): Promise<string> {
     "INVALID_ARGUMENT",
     "name a stack with -p, or run the command in the folder of its compose file",
   );
-}
-
-function explainOldSwarm(cause: unknown): never {
-  if (!lacksReleases(cause)) throw cause;
-  throw new Error("this swarm keeps no variables; upgrade its managers to Skep 0.5.0 first", {
-    cause,
-  });
 }

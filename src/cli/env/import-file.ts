@@ -1,4 +1,5 @@
 import { normalize, relative, resolve } from "node:path";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import { noContext } from "../../project/meaning/draft.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
@@ -57,7 +58,7 @@ export async function readGivenFile(
     commandFor({ values: { Imports, Inputs } }) {
       if (Imports === undefined) {
         session.warn(
-          "until all managers run Skep 0.6.0, these values override all env files of the stack",
+          `until all managers run Skep ${firstVersion("env-files")}, these values override all env files of the stack`,
         );
         return { kind: "set", values };
       }

@@ -1,3 +1,4 @@
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { InfoJson } from "../../api/wire/system.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
@@ -67,7 +68,9 @@ export async function readDaemon(client: ApiClient): Promise<DaemonFacts> {
   const { ServerVersion, Swarm, Containers } = await ask(client.system.info);
   const version = versionOf(ServerVersion);
   if (version === undefined)
-    throw new Error(`the daemon at ${client.host} is not Skep 0.2.0 or later`);
+    throw new Error(
+      `the daemon at ${client.host} is not Skep ${firstVersion("host-commands")} or later`,
+    );
   const { LocalNodeState: state, NodeID: nodeId, ControlAvailable: isManager } = Swarm;
   return {
     version,

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { drainLabel, stopsBlocked } from "../../api/syntax/drain-label.ts";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import { taskReason } from "../../api/wire/reasons.ts";
@@ -65,7 +66,7 @@ export function addNodeDrain(
         timeout === undefined ? undefined : parseDuration("--timeout", timeout) / 1e6;
       const session = open();
       if (stopBlocked && !(await daemonHas(session.client, "stopping-drains"))) {
-        throw new Error("--stop-blocked needs skepd 0.4.0 or later");
+        throw new Error(`--stop-blocked needs skepd ${firstVersion("stopping-drains")} or later`);
       }
       await warnOfLocalData(session, (await getNode(session, name)).ID, name, { mayRefuse: true });
       const { ID, Spec, Version } = await getNode(session, name);

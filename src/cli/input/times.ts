@@ -53,7 +53,7 @@ export function timeRange(flags: RangeFlags, nowMs: number): TimeRange {
 }
 
 /**
- * `timeRange` for logs and events, which keep what scripts have relied on since 0.1.0: a date alone, such as
+ * `timeRange` for logs and events, which keep what scripts rely on: a date alone, such as
  * 2026-03-01, begins at midnight in UTC, and a range may be empty.
  */
 export function streamRange({ since, until }: RangeFlags, nowMs: number): TimeRange {

@@ -1,3 +1,4 @@
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { LogLineJson, LogRecordJson } from "../../api/wire/log-line.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
@@ -82,7 +83,10 @@ async function request(
   requireSearched(query.grep, body);
   if (body.headers["content-type"]?.includes("json")) return jsonLines(body);
   body.destroy();
-  throw new ClusterError("UNIMPLEMENTED", "logs as JSON need Skep 0.4.0 or later on this manager");
+  throw new ClusterError(
+    "UNIMPLEMENTED",
+    `logs as JSON need Skep ${firstVersion("json-logs")} or later on this manager`,
+  );
 }
 
 async function* untilProblem(

@@ -1,5 +1,6 @@
 import { Readable } from "node:stream";
 import { json } from "node:stream/consumers";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import { archiveLabel } from "../../api/syntax/project-files/marks.ts";
 import type {
   FilesFoundJson,
@@ -142,7 +143,7 @@ async function findFiles(
     return await patiently(session, ask);
   } catch (cause) {
     if (!(cause instanceof ApiError) || ![400, 404, 409].includes(cause.status)) throw cause;
-    const old = `the manager at ${session.client.host} runs a version of Skep without files and folders of projects: upgrade the nodes to 0.4.0 or later first`;
+    const old = `the manager at ${session.client.host} runs a version of Skep without files and folders of projects: upgrade the nodes to ${firstVersion("project-files")} or later first`;
     const way = `${choiceText(first, "bind")} mounts that path of the nodes instead`;
     throw new Error(`mount ${first.shown}: ${cause.status === 404 ? old : cause.message}; ${way}`, {
       cause,

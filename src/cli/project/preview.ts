@@ -10,7 +10,7 @@ import { parentsOf } from "../../project/checkout/merge-entries.ts";
 import { isBelow, isWithin, shownPath } from "../../project/schema/project-paths.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
-import { expiriesIfKnown } from "../stacks/expiries.ts";
+import { expiriesIfKnown } from "../stacks/older-versions/expiries.ts";
 import type { Project } from "./open-project.ts";
 
 /** Further files are left out without a warning. */
@@ -31,7 +31,7 @@ export interface Preview {
   readonly isWithheld: (path: string) => boolean;
 }
 
-/** Pure: the first deploy decides. Managers before 0.6.0 do not record that, so the flags count each time. */
+/** Pure: the first deploy decides. Managers without "env-files" do not record that, so the flags count each time. */
 export function previewKindOf(
   { envFrom, expires }: PreviewFlags,
   values: StackValuesJson | undefined,

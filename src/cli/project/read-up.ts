@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { firstVersion, predates } from "../../api/syntax/older-versions/first-versions.ts";
 import type { InputsJson } from "../../api/wire/variables.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { noContext, type UpContext } from "../../project/meaning/draft.ts";
@@ -49,7 +50,7 @@ export function withUpFlags(command: Command): Command {
     )
     .option(
       "--as-compose",
-      "give Compose's meaning also to services from `stack deploy` or a version before 0.4.0, which restarts them",
+      `give Compose's meaning also to services from \`stack deploy\` or a version before ${firstVersion("compose-meaning")}, which restarts them`,
     );
 }
 
@@ -74,7 +75,7 @@ export async function readUp(
   const context = { ...chosen, keepsFile, present: services.map(({ Spec }) => Spec), ...nodes };
   if (named.length > 0 && nodes.oldManagers.length > 0) {
     throw new Error(
-      `choosing services needs Skep 0.4.0; upgrade ${nodes.oldManagers.join(", ")} first`,
+      `choosing services needs Skep ${firstVersion("chosen-services")}; upgrade ${nodes.oldManagers.join(", ")} first`,
     );
   }
   const preview = await openPreview(session, project, flags, values);
@@ -138,7 +139,8 @@ export async function nodesOf({
   const oldManagers = nodes
     .filter(
       ({ ManagerStatus, Description }) =>
-        ManagerStatus && /\+skep\.0\.[0-3]\./.test(Description.Engine?.EngineVersion ?? ""),
+        ManagerStatus &&
+        predates(Description.Engine?.EngineVersion?.split("+skep.")[1], "container-options"),
     )
     .map(({ Description }) => Description.Hostname ?? "");
   return {

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { InputsJson, StackValuesJson } from "../../api/wire/variables.ts";
 import { decodeText } from "../../base/decode-text.ts";
 import { checkoutName } from "../../client/connection/client-name.ts";
@@ -33,7 +34,9 @@ export async function deployValues(
   if (from === undefined || own?.Release) return { values: own, lines: [] };
   const other = await readValues(session, from);
   if (other === undefined)
-    throw new Error("--env-from needs Skep 0.5.0; upgrade the managers first");
+    throw new Error(
+      `--env-from needs Skep ${firstVersion("variables")}; upgrade the managers first`,
+    );
   const { Inputs, Compose, Release } = other;
   if (Release === 0 && storedNames(other).length === 0)
     throw new Error(

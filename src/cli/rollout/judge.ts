@@ -37,7 +37,7 @@ export interface Verdict {
   readonly givenUp: TaskJson | undefined;
 }
 
-/** Pure: the leader's judgement of a service. Only for dockerd and leaders before 0.4.0 are tasks counted here. */
+/** Pure: the leader's judgement of a service. Tasks are counted here only if it sends none, as dockerd does. */
 export function judge(
   service: ServiceJson,
   allTasks: readonly TaskJson[] = [],

@@ -1,3 +1,4 @@
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { isJob } from "../rollout/judge.ts";
 import { waitForService } from "../rollout/wait.ts";
@@ -18,7 +19,9 @@ export async function updateFile(
     .catch(async (error: unknown) => {
       if (!hasStatus(error, 404)) throw error;
       await client[`${noun}s`].inspect(name); // It throws if the name is unknown, rather than the route.
-      throw new Error(`this daemon cannot change a ${noun}: it needs Skep 0.3.0 or later`);
+      throw new Error(
+        `this daemon cannot change a ${noun}: it needs Skep ${firstVersion("file-versions")} or later`,
+      );
     });
   session.print(`${noun} ${name} ${Changed ? "has a new version" : "has this content already"}`);
   for (const warning of Warnings) session.warn(warning);

@@ -1,11 +1,10 @@
 import { createdWithoutExpiry, lifetimeForm, readLifetimeMs } from "../../api/syntax/lifetime.ts";
 import type { ExpiryJson } from "../../api/wire/expiry.ts";
-import { hasStatus } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { Interrupted } from "../exit-code.ts";
-import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
 import type { Session } from "../session.ts";
+import { knowingExpiries } from "./older-versions/expiries.ts";
 import { servicesOf } from "./stack-state.ts";
 
 const pollMs = 300;
@@ -37,16 +36,6 @@ export async function endStack(session: Session, stack: string): Promise<void> {
   await settledExpiry(session, stack);
 }
 
-/** None on a daemon or leader that knows no expiries. */
-export async function expiriesIfKnown(session: Session): Promise<ExpiryJson[]> {
-  try {
-    return await session.client.stacks.expiries();
-  } catch (error) {
-    if (lacksExpiries(error)) return [];
-    throw error;
-  }
-}
-
 // The stack's expiry, once it is not being removed.
 async function settledExpiry(session: Session, stack: string): Promise<ExpiryJson | undefined> {
   const untilMs = session.now() + endMsMax;
@@ -58,17 +47,4 @@ async function settledExpiry(session: Session, stack: string): Promise<ExpiryJso
     if (!(await pause(session.interrupted, pollMs))) throw new Interrupted(`interrupted: ${note}`);
   }
   throw new Error(note);
-}
-
-async function knowingExpiries<T>(session: Session, call: () => Promise<T>): Promise<T> {
-  try {
-    return await patiently(session, call);
-  } catch (error) {
-    if (!lacksExpiries(error)) throw error;
-    throw new Error("--expires and `stack rm --volumes` need Skep 0.5.0 or later on all managers");
-  }
-}
-
-function lacksExpiries(error: unknown): boolean {
-  return hasStatus(error, 404) || hasStatus(error, 501);
 }

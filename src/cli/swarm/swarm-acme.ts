@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { AcmeJson, AcmeSetJson } from "../../api/wire/swarm-acme.ts";
 import { cleanPem } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
@@ -118,8 +119,7 @@ async function set(session: Session, options: SetOptions): Promise<void> {
   };
   const answer = await session.client.acme.set(body);
   if ((body.DNS?.Hook && !answer.DNS) || (body.Binding?.KeyID && !answer.Binding)) {
-    const text =
-      "ACME is on, but without --dns-hook and --eab-kid: upgrade all managers to 0.4.0, and run this again";
+    const text = `ACME is on, but without --dns-hook and --eab-kid: upgrade all managers to ${firstVersion("dns-challenges")}, and run this again`;
     throw new ClusterError("FAILED_PRECONDITION", text);
   }
   const { Terms } = await confirmed(session, answer);

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { WebhookSpecJson } from "../../api/wire/problem.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
@@ -78,7 +79,7 @@ async function setWebhook(
   const { Server, Kind, HeartbeatServer } = await session.client.webhook.set(body).catch(explain);
   if (body.HeartbeatURL && !HeartbeatServer)
     throw new Error(
-      "the webhook is set without its heartbeat: upgrade all managers to 0.4.0 first",
+      `the webhook is set without its heartbeat: upgrade all managers to ${firstVersion("heartbeat")} first`,
     );
   if (heartbeat !== undefined || !Server)
     session.print(

@@ -1,4 +1,5 @@
 import type { Measure } from "../../api/syntax/measures.ts";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { CurvesJson, SubjectCurvesJson } from "../../api/wire/history.ts";
 import type {
   ClusterMetricsJson,
@@ -54,7 +55,7 @@ export function pastOf(
 ) {
   const at = zonedTime(seconds * 1_000);
   if (Subjects.length === 0) {
-    const text = `nothing is recorded for ${at}; the record has the last 30 days, except for times without a leader of version 0.5.0 or later`;
+    const text = `nothing is recorded for ${at}; the record has the last 30 days, except for times without a leader of version ${firstVersion("history")} or later`;
     throw new ClusterError("NOT_FOUND", text);
   }
   const named = (kind: "service" | "node"): SubjectCurvesJson[] => {
@@ -107,7 +108,7 @@ async function fetchStep(client: Pick<ApiClient, "swarm">, seconds: number): Pro
     if (!hasReason(cause, "unknown-route")) throw cause;
     throw new ClusterError(
       "UNIMPLEMENTED",
-      "this daemon records no past: --at needs skepd 0.5.0 or later",
+      `this daemon records no past: --at needs skepd ${firstVersion("history")} or later`,
       { cause },
     );
   });

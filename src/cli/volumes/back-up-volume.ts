@@ -3,7 +3,7 @@ import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
 import type { Session, WaitFlags } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
-import { knowingVolumes } from "./volume-calls.ts";
+import { knowingVolumes } from "./older-versions/unknown-routes.ts";
 import { runningText } from "./volume-texts.ts";
 
 const pollMs = 300;

@@ -12,7 +12,7 @@ import { checkFlagFile } from "../input/flag-file.ts";
 import type { Session } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
-import { knowingRestores } from "./volume-calls.ts";
+import { knowingRestores } from "./older-versions/unknown-routes.ts";
 
 export interface FetchRequest {
   readonly volume: string;

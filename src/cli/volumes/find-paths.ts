@@ -1,17 +1,15 @@
-import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
-import { taskReason } from "../../api/wire/reasons.ts";
-import type { TaskJson } from "../../api/wire/task.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import type { FoundPaths } from "../../project/folders/host-paths.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
 import { patiently } from "../patiently.ts";
 import { filterQuery, type Session } from "../session.ts";
+import { hasUnkeptData } from "./older-versions/unkept-data.ts";
 
 /** So many paths go into the address of one request. */
 const pathsPerRequest = 32;
 
-/** Asks which nodes have these paths. The result is empty without `admin`, and with a manager before version 0.4.0. */
+/** Asks which nodes have these paths. The result is empty without `admin`, and with a manager that lacks the route. */
 export async function findPaths(session: Session, given: readonly string[]): Promise<FoundPaths> {
   const paths = [...new Set(given)].filter((path) => path.startsWith("/") && !path.includes("{{"));
   const found = new Map<string, FoundPathJson>();
@@ -67,10 +65,4 @@ export async function warnOfLocalData(
       `${taskLabel(task, services)} writes to ${path} on ${name}, and that data does not follow it to another node`,
     );
   }
-}
-
-// Managers warn of the VOLUME of a task of `skep deploy` only while they or its node are older than 0.5.0.
-function hasUnkeptData(task: TaskJson): boolean {
-  const isOfCompose = task.Spec.ContainerSpec?.Labels?.[composeServiceLabel] !== undefined;
-  return isOfCompose && Boolean(task.Slot) && taskReason(task) === "warning";
 }

@@ -1,5 +1,5 @@
 import type { Session } from "../session.ts";
-import { knowing, knowingVolumes } from "./volume-calls.ts";
+import { knowing, knowingVolumes } from "./older-versions/unknown-routes.ts";
 
 /** Runs `volume forget`. */
 export async function forgetBackups(
@@ -13,7 +13,11 @@ export async function forgetBackups(
     const { length } = await knowingVolumes(backups.list(name));
     throw new Error(`this deletes ${counted(length)} for good; confirm it with --yes`);
   }
-  const { Forgotten, Kept } = await knowing(backups.forget(name), "this request", "0.5.0");
+  const { Forgotten, Kept } = await knowing(
+    backups.forget(name),
+    "this request",
+    "forgetting-backups",
+  );
   if (Forgotten > 0)
     session.print(`Deleted ${counted(Forgotten)}. The space is free within a day.`);
   else if (Kept === 0) session.print(`Volume ${name} has no backups.`);

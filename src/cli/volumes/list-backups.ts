@@ -5,8 +5,8 @@ import { type ListingFlags, printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
 import { timeText } from "./back-up-volume.ts";
+import { knowingVolumes } from "./older-versions/unknown-routes.ts";
 import { verifyNotes } from "./verify-volume.ts";
-import { knowingVolumes } from "./volume-calls.ts";
 import { runningText } from "./volume-texts.ts";
 
 export interface ListBackupsOptions extends ListingFlags {

@@ -3,7 +3,7 @@ import { formatBytes } from "../../base/size.ts";
 import { filterQuery, type ListingFlags, labelsText, printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { checkFormat } from "../text/list.ts";
-import { knowingVolumes } from "./volume-calls.ts";
+import { knowingVolumes } from "./older-versions/unknown-routes.ts";
 import { backupText, staleCopyText, volumeNotes } from "./volume-texts.ts";
 
 const columns = [

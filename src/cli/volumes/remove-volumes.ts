@@ -8,7 +8,7 @@ import { nodeRefOf } from "../input/node-ref.ts";
 import { shortId } from "../output/units.ts";
 import { forEachName, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
-import { knowingVolumes } from "./volume-calls.ts";
+import { knowingVolumes } from "./older-versions/unknown-routes.ts";
 
 /** A command about this node's volumes does not wait longer for the leader. */
 const lookupMsMax = 3_000;

@@ -4,7 +4,7 @@ import { nodeRefOf } from "../input/node-ref.ts";
 import { problemText, type Session, type WaitFlags } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
-import { knowingRestores, knowingVolumes } from "./volume-calls.ts";
+import { knowingRestores, knowingVolumes } from "./older-versions/unknown-routes.ts";
 import { waitForTransfer } from "./wait-for-transfer.ts";
 
 export interface RestoreOptions extends WaitFlags {

@@ -2,8 +2,9 @@ import { type Command, Option } from "commander";
 import { nodeRefOf } from "../input/node-ref.ts";
 import type { OpenSession, Session, WaitFlags } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
+import { knowingVolumes } from "./older-versions/unknown-routes.ts";
 import { parseCopy } from "./remove-volumes.ts";
-import { getVolumes, knowingVolumes } from "./volume-calls.ts";
+import { getVolumes } from "./volume-calls.ts";
 import { progressLine, waitForTransfer } from "./wait-for-transfer.ts";
 
 interface TransferOptions extends WaitFlags {

@@ -4,7 +4,7 @@ import { pacedPause } from "../pause.ts";
 import type { Session, WaitFlags } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
-import { knowingRestores } from "./volume-calls.ts";
+import { knowingRestores } from "./older-versions/unknown-routes.ts";
 
 export interface VerifyOptions extends WaitFlags {
   readonly at?: string;

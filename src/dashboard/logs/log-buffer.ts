@@ -1,3 +1,4 @@
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { LogLineJson, LogRecordJson } from "../../api/wire/log-line.ts";
 import { SeenLines } from "../../cli/logs/seen-lines.ts";
 import { plainText } from "./plain-text.ts";
@@ -65,5 +66,5 @@ export class LogBuffer {
 
 function parse(text: string): LogRecordJson {
   if (text.startsWith('{"') && text.endsWith("}\r")) return JSON.parse(text) as LogRecordJson;
-  return { error: "The log needs Skep 0.4.0 or later on this manager." };
+  return { error: `The log needs Skep ${firstVersion("json-logs")} or later on this manager.` };
 }

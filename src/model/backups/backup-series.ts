@@ -35,7 +35,7 @@ export interface BackupFacts {
   readonly diskBytes: number;
   /** The ids of the other volumes that were saved at the same instant. */
   readonly companions: readonly string[];
-  /** The stack that owned the volume; "" if none did, or the backup is from before 0.4.0. */
+  /** The stack that owned the volume; "" if none did, or the backup does not say. */
   readonly stack?: string;
 }
 

@@ -42,7 +42,7 @@ export function holdsAmong(own: readonly Snapshot[]): Map<string, number> {
   for (const { receipt } of pairsOf(own)) {
     const last = lastOf.get(tagOf(receipt, "volume"));
     lastOf.set(tagOf(receipt, "volume"), receipt);
-    // A node before 0.4.0 writes no holds.
+    // A receipt without this tag is from an older node, which writes no holds.
     if (last && tagOf(receipt, "bytes") === "") {
       const [before = 0, after = 0] = [last, receipt].map((one) => Number(tagOf(one, "disk")));
       if (hasCollapsed(before, after)) holds.set(tagOf(last, "pair"), receipt.timeMs + heldMs);

@@ -20,7 +20,7 @@ export function pairsOf(snapshots: readonly Snapshot[]): SnapshotPair[] {
     .sort((a, b) => orderOf(a.data) - orderOf(b.data));
 }
 
-/** A snapshot's place among those of its volume. Those from before 0.4.0 have only their time. */
+/** A snapshot's place among those of its volume. Those of older nodes have only their time. */
 export function orderOf(snapshot: Snapshot): number {
   return Number(tagOf(snapshot, "order")) || snapshot.timeMs;
 }

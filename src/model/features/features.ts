@@ -25,8 +25,8 @@ import { encryptsAll } from "../networks/network-settings.ts";
 import { hasBoundPorts } from "../networks/service-ports.ts";
 import { usedPrivilegeKeys } from "../privileges/task-privileges.ts";
 import { usesProjectFiles } from "../project-files.ts";
+import { hasNewerOptions, limitOptionsOf } from "../routes/older-versions/masks.ts";
 import { hasNewerSettings } from "../routes/proxy-nodes.ts";
-import { hasNewerOptions, limitOptionsOf } from "../routes/route-options.ts";
 import { routesOf } from "../routes/service-routes.ts";
 import { hasOptions, optionOf } from "../task-options.ts";
 
@@ -258,6 +258,11 @@ export function hasFeature(description: NodeDescription | null, name: string): b
   if (description === null) return false;
   if (description.features.length > 0) return description.features.includes(name);
   return versionHas(versionOf(description), name);
+}
+
+/** A node that joins without a list of features has at most those of 0.2.0. If it has fewer, its first session shows that. */
+export function mayBeUnreported(name: string): boolean {
+  return versionHas("0.2.0", name);
 }
 
 /** Whether a released version, such as "0.2.0", has the feature. */

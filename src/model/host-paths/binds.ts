@@ -35,7 +35,7 @@ export function bindsOf(spec: TaskSpec | null | undefined): Bind[] {
 /** Whether bind mounts choose the nodes of the service. In Docker's meaning they do not. */
 export function followsPaths(view: VolumeView, service: Service): boolean {
   if (isGlobal(service) || isGlobalJob(service)) return false;
-  // The releases of version 0.3.0 did not mark their services.
+  // A service that an older leader has released has no mark.
   return service.isReleased ?? releasesOf(view, stackOfSpec(service.spec)).length > 0;
 }
 
@@ -71,7 +71,7 @@ export function hasFilesAt(node: Node | undefined, path: string): boolean {
   return hasPath(node, path) && !answer?.isEmpty;
 }
 
-/** Whether an answer can be expected of the node. Versions before 0.4.0 give none. */
+/** Whether an answer can be expected of the node. Older nodes give none. */
 export function answersPaths(node: Node): boolean {
   return node.status?.state !== "DOWN" && Boolean(inventoryOf(node)?.hostPaths);
 }

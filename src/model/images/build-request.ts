@@ -49,11 +49,6 @@ export interface KeyedImage {
   readonly architecture: string;
 }
 
-/** Pure: whether a key was made by a version up to 0.4.0. That of a deployer has a mark in front. */
-export function isFormerBuildKey(key: string): boolean {
-  return /[0-9a-f]{64}$/.test(key);
-}
-
 /** A build for a stack, which is skipped if one of its releases has an image of the same inputs (decision 0083). */
 export interface DeployBuild {
   readonly stack: string;

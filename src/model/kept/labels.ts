@@ -3,12 +3,11 @@ import type { Labels } from "../../api/syntax/service-labels.ts";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { backupLabels, policyLabel, volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { hasBackupSchedule, refusesBackups } from "../backups/backup-labels.ts";
 import { mountAround } from "../mounts/kept-paths.ts";
 import { policyOf } from "../mounts/volume-policy.ts";
 import { stackOfSpec } from "../releases.ts";
-import { namedVolumesOf, taskOfSlot } from "../volumes/task-volumes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
+import { backupsOfStack } from "./older-versions/stack-backups.ts";
 
 /** Pure: the labels of a kept volume. Who has labelled the mount of a parent folder has meant this data too. */
 export function keptLabelsOf(view: VolumeView, spec: ServiceSpec | null, path: string): Labels {
@@ -30,17 +29,4 @@ export function keptLabelsOf(view: VolumeView, spec: ServiceSpec | null, path: s
 /** The labels for backups that the service gives its kept volumes. */
 export function keptBackupsOf(spec: ServiceSpec | null): Labels {
   return Object.fromEntries(new URLSearchParams(spec?.annotations?.labels[keptBackupLabel] ?? ""));
-}
-
-// In a stack that 0.4.0 has deployed, only the mounts tell of `x-skep-backup`.
-function backupsOfStack(view: VolumeView, stack: string): Labels {
-  const all = [...view.all("service")]
-    .filter(({ spec }) => stackOfSpec(spec) === stack)
-    .flatMap(({ id, spec }) => namedVolumesOf(taskOfSlot({ id, spec }, 1)))
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
-    .map(({ labels }) => labels)
-    .filter(
-      (one) => one[stackLabel] === stack && policyOf(one) !== "cache" && !refusesBackups(one),
-    );
-  return all.every(hasBackupSchedule) ? (all[0] ?? {}) : {};
 }

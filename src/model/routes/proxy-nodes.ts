@@ -47,7 +47,7 @@ export function proxySettingsOf(spec: ClusterSpec | null | undefined): ProxySett
   }
 }
 
-/** Whether the swarm has settings that the proxy of 0.3.0 ignores. */
+/** Whether the swarm has settings that a node without the feature "proxy-settings" ignores. */
 export function hasNewerSettings(spec: ClusterSpec | null | undefined): boolean {
   const { trustedProxies, headerBytesMax } = proxySettingsOf(spec);
   return trustedProxies.length > 0 || headerBytesMax > 0;

@@ -6,42 +6,6 @@ export interface RouteFile {
   readonly name: string;
 }
 
-/** No connection comes from this address. */
-const nobody = "255.255.255.255/32";
-
-/** Whether the route needs the feature "route-options". */
-export function hasNewerOptions(route: Route): boolean {
-  return needsMask(route) || Boolean(route.hsts || route.errorPage || route.refusesHttp2);
-}
-
-/** The options of these routes that need the feature "route-limits". */
-export function limitOptionsOf(routes: readonly Route[]): string[] {
-  return (["denied", "rate", "compresses"] as const).filter((field) =>
-    routes.some((route) => route[field]),
-  );
-}
-
-/** Whether a proxy that ignores the route's options would let the wrong requests through. */
-export function needsMask({ login, redirectTo, stripsPrefix, denied }: Route): boolean {
-  return Boolean(login || redirectTo || stripsPrefix || denied);
-}
-
-/**
- * The route as nodes get it if version 0.3.0 must not serve it. That version reads it as allowing no client, whatever
- * the leader believes the node's version to be. So does 0.4.0 if the route denies somebody.
- */
-export function masked(route: Route): Route {
-  const { allowed, denied } = route;
-  const mask = denied ? { allowed: [nobody], inner: { subnets: allowed } } : { allowed };
-  return { ...route, allowed: [nobody], mask };
-}
-
-export function unmasked(route: Route): Route {
-  return route.mask
-    ? { ...route, allowed: route.mask.inner?.subnets ?? route.mask.allowed }
-    : route;
-}
-
 /** The secrets and configs that the routes name, each once. */
 export function filesOfRoutes(routes: readonly Route[]): RouteFile[] {
   const of = (kind: RouteFileKind, field: "login" | "errorPage") =>

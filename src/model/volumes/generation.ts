@@ -1,4 +1,4 @@
-/** A copy, or what the cluster has recorded of it. Versions before 0.4.0 have no generations. */
+/** A copy, or what the cluster has recorded of it. Older nodes count no generations. */
 interface Counted {
   readonly generation?: number;
 }

@@ -2,7 +2,7 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { Problem } from "../../gen/skep/Problem.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 
-/** The owner if it has declared the volume, or "". Lists, nodes and versions before 0.5.0 have it only as a label. */
+/** The owner if it has declared the volume, or "". Lists, nodes and older records have it only as a label. */
 export function declaredOwnerOf({ owner, labels }: Pick<Volume, "owner" | "labels">): string {
   if (!owner) return labels[stackLabel] ?? "";
   return owner.claim === "CLAIM_LABEL" ? owner.stack : "";

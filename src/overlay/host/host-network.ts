@@ -37,7 +37,7 @@ export class HostNetwork {
   readonly #hairpins: HairpinPorts;
   readonly #flows = new PortFlows();
   #adopted = false;
-  /** Whether the daemon started with the link of version 0.1.0 into the ingress network, and has not replaced it yet. */
+  /** Whether the daemon started with the former link into the ingress network, and has not replaced it yet. */
   #hasFormerLink = false;
 
   constructor(options: HostNetworkOptions) {

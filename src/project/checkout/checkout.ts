@@ -19,7 +19,7 @@ export interface Checkout {
   isDropped(path: string): boolean;
 }
 
-/** Pure: the name of a release's checkout. Versions before 0.5.0 recorded only the folder. */
+/** Pure: the name of a release's checkout. Older clients record only the folder. */
 export function senderAt(place: ProjectPlaceJson | undefined): string {
   return place?.Checkout?.Name ?? place?.Folder ?? "another client";
 }

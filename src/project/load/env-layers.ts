@@ -70,7 +70,7 @@ export function layeredValues(
   return Object.fromEntries([...values].map(([name, { value }]) => [name, value]));
 }
 
-/** The values that count, and those that Skep 0.5.0 has read. */
+/** The values that count, and those that `older-versions/dotenv.ts` reads. */
 function readings(
   layers: readonly EnvLayer[],
   asCompose: Parse,

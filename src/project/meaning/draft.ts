@@ -4,6 +4,7 @@ import {
   optionLabels,
 } from "../../api/syntax/compose-labels.ts";
 import { fittedKey } from "../../api/syntax/fitted-key.ts";
+import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { scopedName } from "../names.ts";
 import type { Problems } from "../problems.ts";
@@ -28,7 +29,7 @@ export interface UpContext {
     readonly allowsDevices?: boolean;
     readonly version?: string;
   }[];
-  /** Managers before 0.4.0, which would ignore options in labels, and remove the services that a release leaves out. */
+  /** Managers that would ignore options in labels, and remove the services that a release leaves out. */
   readonly oldManagers: readonly string[];
   /** Whether the cluster's secret or config of this name stands in for a missing file. */
   readonly keepsFile?: (noun: "secret" | "config", name: string, path: string) => boolean;
@@ -96,7 +97,10 @@ export class Draft {
 
   setOption(key: OptionKey, value: string | number): void {
     if (this.#oldManagers.length > 0)
-      this.error(key, `it needs Skep 0.4.0; upgrade ${this.#oldManagers.join(", ")} first`);
+      this.error(
+        key,
+        `it needs Skep ${firstVersion("container-options")}; upgrade ${this.#oldManagers.join(", ")} first`,
+      );
     this.fields.labels = { ...this.fields.labels, [optionLabels[key]]: String(value) };
   }
 

@@ -1,4 +1,5 @@
 import { isIP } from "node:net";
+import { firstVersion, predates } from "../../api/syntax/older-versions/first-versions.ts";
 import { child, textOf } from "../load/tree.ts";
 import type { Draft, UpContext } from "./draft.ts";
 import { networksOf } from "./networks.ts";
@@ -30,10 +31,13 @@ export function rewriteNameServers(
         `it cannot reach ${name}; give both a common network, and no network_mode`,
       );
   }
-  const old = nodes.filter(({ version = "" }) => /^0\.[0-4]\./.test(version));
+  const old = nodes.filter(({ version }) => predates(version, "named-dns"));
   if (old.length > 0) {
     const hostnames = old.map(({ hostname }) => hostname).join(", ");
-    draft.error("dns", `a service as name server needs Skep 0.5.0; upgrade ${hostnames} first`);
+    draft.error(
+      "dns",
+      `a service as name server needs Skep ${firstVersion("named-dns")}; upgrade ${hostnames} first`,
+    );
   }
   delete draft.fields.dns;
   draft.setOption("dns", servers.join());

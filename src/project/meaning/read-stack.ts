@@ -17,7 +17,7 @@ import type { StackFile, StackModel } from "../schema/stack-model.ts";
 import { seccompFileOf, seccompOption } from "../values/security-options.ts";
 import type { Surroundings } from "./container.ts";
 import { noContext, type UpContext } from "./draft.ts";
-import { reportCorrections } from "./older-versions/changed-values.ts";
+import { reportCorrections, warnOfKeptValues } from "./older-versions/changed-values.ts";
 import { decodeUpProject, finishUpModel } from "./up-project.ts";
 
 /** Access to files. */
@@ -58,11 +58,7 @@ export function readStack(
   if (first.harmful.length === 0 || context.present.length === 0) return first;
   // A stack that runs must go on deploying, and its database keeps its password whatever Compose would read.
   const second = read(first.harmful.map(({ location }) => location.file));
-  for (const { location, name, doubt } of first.harmful)
-    second.problems.warn(
-      location,
-      `${name} keeps its value, since this file is still read as up to Skep 0.5.0. For Compose, ${doubt}`,
-    );
+  warnOfKeptValues(first.harmful, second.problems);
   return second;
 }
 

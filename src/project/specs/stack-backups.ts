@@ -27,7 +27,7 @@ export function withBackupLabels(
 
 /**
  * Pure: the label that gives `x-skep-backup` to the volumes that a service keeps without naming them. It is left out if
- * the stack's own volumes show the same, so that the specs of such a stack stay as 0.4.0 has made them.
+ * the stack's own volumes show the same, so that the specs of such a stack stay as older clients have made them.
  */
 export function keptBackupLabels({ isUp, backup, services, volumes }: StackModel): Labels {
   const labels = withBackupLabels({}, {}, backup);

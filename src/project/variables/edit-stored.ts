@@ -209,7 +209,7 @@ function imported(
   { Path, Values }: ImportedFileJson,
   isNewLine: boolean,
 ): NameEdit {
-  // Version 0.5.0 has given a variable that the project does not name to all services with env files, and they keep it.
+  // Older clients gave a variable that the project does not name to all services with env files, and they keep it.
   if (value !== undefined && mark !== "set" && files.size === 0 && Path !== "")
     return { value: Values[name] };
   // An override stays against the line that it has overridden, and if its end would uncover the value of another file.

@@ -14,7 +14,7 @@ import { type ClientCalls, malformed } from "./client-calls.ts";
 const wholeBytesMax = 256 * 1024;
 const stampLengthMax = 100;
 
-/** A folder that `skep` offers. Up to 0.4.0 it lists all files that are not ignored, whatever is wanted. */
+/** A folder that `skep` offers. An older client lists all files that are not ignored, whatever is wanted. */
 export class SessionFolder implements OfferedFolder {
   readonly key: string;
   readonly selection: string;

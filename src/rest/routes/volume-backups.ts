@@ -147,7 +147,7 @@ async function chosenSet(
   const [ref, choice] = [volumeOf(request), choiceOf(request.query)];
   const listed = (id: string) => backend.node.repository.volumeBackups(id, request.signal);
   const all = [...(await listed(ref))];
-  // Version 0.3.0 saved the volumes of guests together with those of the owners.
+  // Older backups have the volumes of guests together with those of the owners.
   const ofOthers = new Set<string>();
   for (const id of new Set(all.flatMap(({ companions }) => companions))) {
     try {

@@ -55,7 +55,7 @@ export async function probePath(
     await greet(socket.setNoDelay(true), "");
     return true;
   } catch (error) {
-    // A version before 0.6.0 refuses the protocol. It gets no relayed session, whose address it would take for the node's.
+    // An older manager refuses the protocol. It gets no relayed session, whose address it would take for the node's.
     const isOlder = errnoCode(error) === "ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL";
     return isOlder && path.relay === undefined;
   } finally {

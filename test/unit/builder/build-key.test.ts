@@ -4,7 +4,7 @@ import {
   compareBase,
   isSameButForPulls,
 } from "../../../src/builder/deploys/build-key.ts";
-import { isFormerBuildKey } from "../../../src/model/images/build-request.ts";
+import { isFormerBuildKey } from "../../../src/model/images/older-versions/build-key.ts";
 
 const platform = { os: "linux", architecture: "amd64" };
 const base = (year: number, isPulled = true, name = "debian") => ({

@@ -1,6 +1,9 @@
 import { goArchitecture } from "../../../base/architectures.ts";
-import type { BuildRequest } from "../../../model/images/build-request.ts";
+import type { ImageStore } from "../../../image/image-store.ts";
+import type { BuildRequest, KeyedImage } from "../../../model/images/build-request.ts";
 import { parsePlatformText, platformText } from "../../../model/images/image-platform.ts";
+import type { Base } from "../../bases/base-images.ts";
+import { platformOf } from "../../bases/base-images.ts";
 import { BuildContext } from "../../context/build-context.ts";
 import type { BuildInputs } from "../../context/build-inputs.ts";
 import type { BuildPlan, Step } from "../../dockerfile/plan.ts";
@@ -46,4 +49,39 @@ function platforms(target: string): Record<string, string> {
     };
   };
   return { ...factsOf("BUILD", ""), ...factsOf("TARGET", target) };
+}
+
+/**
+ * The bases of an image whose former key still fits. Version 0.4.0 built on the node's own tags, and without the
+ * platform of the service.
+ */
+export async function basesOfFormerKey(
+  current: KeyedImage,
+  { plan, bases }: { plan: BuildPlan; bases: readonly Base[] },
+  {
+    request,
+    inputs,
+    images,
+  }: { request: BuildRequest; inputs: BuildInputs; images: Pick<ImageStore, "find"> },
+): Promise<Base[] | undefined> {
+  const { imageIds: found, paths } = plan.keyInputs;
+  const pulled = bases.filter(({ isPulled }) => isPulled && !request.pull);
+  const ofTags = new Map(pulled.map(({ name, image }) => [image.id, images.find(name)?.id]));
+  const tagged = found.map((id) => ofTags.get(id) ?? id);
+  const isForPlatform = current.architecture === platformOf(request.platform).architecture;
+  for (const platform of new Set([request.platform, ...(isForPlatform ? [""] : [])])) {
+    for (const imageIds of String(tagged) === String(found) ? [found] : [found, tagged]) {
+      const former = await formerKeyOf(
+        { ...request, platform },
+        { ...plan, keyInputs: { imageIds, paths } },
+        inputs,
+      );
+      if (former !== current.key) continue;
+      return bases.map((base) => ({
+        ...base,
+        image: images.find(imageIds[found.indexOf(base.image.id)] ?? "") ?? base.image,
+      }));
+    }
+  }
+  return undefined;
 }

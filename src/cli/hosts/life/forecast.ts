@@ -1,3 +1,4 @@
+import { firstVersion } from "../../../api/syntax/older-versions/first-versions.ts";
 import type { NodeJson } from "../../../api/wire/node.ts";
 import type {
   LossJson,
@@ -22,7 +23,7 @@ export async function checkNodes(
   } catch (cause) {
     if (!hasReason(cause, "unknown-route") && !hasStatus(cause, 501)) throw cause;
     throw new Error(
-      'This needs Skep 0.5.0 or later on the managers.\nRun "skep node upgrade" first.',
+      `This needs Skep ${firstVersion("node-checks")} or later on the managers.\nRun "skep node upgrade" first.`,
       { cause },
     );
   }

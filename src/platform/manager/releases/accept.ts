@@ -7,7 +7,7 @@ import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import { type FileTable, filesOf, fileTables } from "../../../manager/common/file-references.ts";
 import { recordFeature } from "../../../manager/features/record-features.ts";
 import { isFeatureAvailable, requireFeature } from "../../../model/features/availability.ts";
-import { isFormerBuildKey } from "../../../model/images/build-request.ts";
+import { isFormerBuildKey } from "../../../model/images/older-versions/build-key.ts";
 import { hasSucceeded, isUnderWay, releaseId, releasesOf } from "../../../model/releases.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
 import { objectCodecs } from "../../../store/object-codecs.ts";

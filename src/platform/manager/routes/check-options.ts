@@ -4,12 +4,9 @@ import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { invalid } from "../../../model/common-checks.ts";
 import { requireOfNodes } from "../../../model/features/availability.ts";
 import type { Feature } from "../../../model/features/features.ts";
+import { hasNewerOptions, limitOptionsOf } from "../../../model/routes/older-versions/masks.ts";
 import { describeLoop, redirectLoops } from "../../../model/routes/redirect-loops.ts";
-import {
-  filesOfRoutes,
-  hasNewerOptions,
-  limitOptionsOf,
-} from "../../../model/routes/route-options.ts";
+import { filesOfRoutes } from "../../../model/routes/route-options.ts";
 import type { OwnedRoute } from "../../../model/routes/routes-in-force.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import type { StoreView } from "../../../store/store-view.ts";

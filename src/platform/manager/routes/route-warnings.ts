@@ -4,12 +4,12 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { type Feature, hasFeature } from "../../../model/features/features.ts";
 import { stopsAllAtOnce } from "../../../model/proxy-gap.ts";
+import { hasNewerOptions, limitOptionsOf } from "../../../model/routes/older-versions/masks.ts";
 import {
   hasNewerSettings,
   isProxyNode,
   proxySettingsOf,
 } from "../../../model/routes/proxy-nodes.ts";
-import { hasNewerOptions, limitOptionsOf } from "../../../model/routes/route-options.ts";
 import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
 import { sameTaskSpec } from "../../../model/specs/same-specs.ts";
 import type { StoreView } from "../../../store/store-view.ts";

@@ -82,3 +82,12 @@ function textsIn(value: unknown): string[] {
   if (value instanceof Object) return Object.values(value).flatMap(textsIn);
   return [String(value).replaceAll('{{"{{"}}', "{{")];
 }
+
+/** Says why these values are not corrected. */
+export function warnOfKeptValues(harmful: readonly Correction[], problems: Problems): void {
+  for (const { location, name, doubt } of harmful)
+    problems.warn(
+      location,
+      `${name} keeps its value, since this file is still read as up to Skep 0.5.0. For Compose, ${doubt}`,
+    );
+}

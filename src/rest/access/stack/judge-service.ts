@@ -22,7 +22,7 @@ export async function readStackNames(cluster: ClusterApi, deployer: Deployer): P
   const { services } = await cluster.listServices({ filters: noFilters });
   const { volumes } = await cluster.listVolumes({ ref: "" }).catch((error: unknown) => {
     if (!isClusterError(error, "UNIMPLEMENTED")) throw error;
-    return { volumes: [] }; // A leader before 0.3.0 knows none.
+    return { volumes: [] }; // A leader without the feature "volumes" knows none.
   });
   return new StackNames(
     deployer,

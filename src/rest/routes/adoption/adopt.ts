@@ -10,7 +10,8 @@ import { type Reply, stream } from "../../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../../http/request.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { createObjects } from "./cluster-objects.ts";
-import { type AdoptionPlan, itemOf, judged, planAdoption } from "./plan-adoption.ts";
+import { judged } from "./older-versions/left-data.ts";
+import { type AdoptionPlan, itemOf, planAdoption } from "./plan-adoption.ts";
 
 /** The service is down during the last run, so its end must be noticed soon. */
 const pollMs = 100;

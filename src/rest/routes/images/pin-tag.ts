@@ -67,7 +67,7 @@ export async function pinTag(
   }
 }
 
-// Skep's clients also force an update for `service restart`. Those before 0.5.0 send none of these headers.
+// Skep's clients also force an update for `service restart`. Older ones send none of these headers.
 function wantsResolved(
   { headers }: RestRequest,
   { isPinned }: DueTag,

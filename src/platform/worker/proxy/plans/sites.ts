@@ -1,7 +1,7 @@
 import { addressOf } from "../../../../base/ip.ts";
 import type { EndpointAssignment } from "../../../../gen/skep/EndpointAssignment.ts";
 import type { RouteAssignment } from "../../../../gen/skep/RouteAssignment.ts";
-import { unmasked } from "../../../../model/routes/route-options.ts";
+import { unmasked } from "../../../../model/routes/older-versions/masks.ts";
 import { rankRoutes } from "../../../../model/routes/routes-in-force.ts";
 import { defaultWeight, portOnTask } from "../../../../model/routes/service-routes.ts";
 import type { UsableSet } from "../../../../worker/paths/usable-set.ts";

@@ -1,0 +1,48 @@
+import { must } from "../../../base/assert.ts";
+
+/** What clients may find missing in a daemon, by the version that has brought it. A test compares it with `model/features`. */
+export const additions = {
+  "0.2.0": ["host-commands"],
+  "0.3.0": ["file-versions", "one-off-tasks", "volumes"],
+  "0.4.0": [
+    "build-sessions",
+    "chosen-services",
+    "compose-meaning",
+    "container-options",
+    "dns-challenges",
+    "heartbeat",
+    "json-logs",
+    "project-files",
+    "restores",
+    "stopping-drains",
+  ],
+  "0.5.0": [
+    "expiries",
+    "forgetting-backups",
+    "history",
+    "ignore-traffic",
+    "log-search",
+    "named-dns",
+    "node-checks",
+    "variables",
+  ],
+  "0.6.0": ["env-files", "renewed-volumes"],
+} as const;
+
+export type Addition = (typeof additions)[keyof typeof additions][number];
+
+/** The version of a node that reports none. */
+export const unreportedVersion = "0.1.0";
+
+/** The version to which a message tells the user to upgrade. */
+export function firstVersion(addition: Addition): string {
+  const row = Object.entries<readonly Addition[]>(additions).find(([, all]) =>
+    all.includes(addition),
+  );
+  return must(row, "the version of an addition")[0];
+}
+
+/** Whether a version such as "0.3.0" is known to lack it. Docker has no such version. */
+export function predates(version: string | undefined, addition: Addition): boolean {
+  return !!version && version.localeCompare(firstVersion(addition), "en", { numeric: true }) < 0;
+}

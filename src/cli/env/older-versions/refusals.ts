@@ -1,0 +1,30 @@
+import { firstVersion } from "../../../api/syntax/older-versions/first-versions.ts";
+import type { StackValuesJson } from "../../../api/wire/variables.ts";
+import type { EnvCommand } from "../../../project/variables/edit-stored.ts";
+import { lacksReleases } from "../../stacks/release-calls.ts";
+
+// Managers before 0.6.0 can take a variable out of a file only by a release.
+export function checkStorable(
+  command: EnvCommand,
+  { Imports, Stored }: StackValuesJson,
+  obstacle = "no release is made",
+): void {
+  const names =
+    command.kind === "unset" && !Imports
+      ? command.names.filter((name) => !Object.hasOwn(Stored, name))
+      : [];
+  if (names.length > 0)
+    throw new Error(
+      `nothing was changed, because ${obstacle}; deploy with env files that lack ${names.join(", ")}`,
+    );
+}
+
+export function explainOldSwarm(cause: unknown): never {
+  if (!lacksReleases(cause)) throw cause;
+  throw new Error(
+    `this swarm keeps no variables; upgrade its managers to Skep ${firstVersion("variables")} first`,
+    {
+      cause,
+    },
+  );
+}
