@@ -12,12 +12,14 @@ const argumentErrors = new Set([
 /** What shells report for a program that SIGPIPE has ended. */
 export const closedPipeExitCode = 141;
 
+export const interruptedExitCode = 130;
+
 /** Ctrl-C has ended a command before its outcome was known. */
 export class Interrupted extends Error {}
 
 /** Docker's exit codes: 125 for an unknown flag or an invalid value, 1 for all other errors, 0 after help. */
 export function exitCodeOf(error: unknown): number {
-  if (error instanceof Interrupted) return 130;
+  if (error instanceof Interrupted) return interruptedExitCode;
   if (!(error instanceof CommanderError))
     return isClusterError(error, "INVALID_ARGUMENT") ? 125 : 1;
   // A group without a subcommand, such as `skep service`, prints its help like docker.

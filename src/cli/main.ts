@@ -1,9 +1,10 @@
 import { CommanderError } from "commander";
 import { ApiClient } from "../client/connection/client.ts";
 import type { Endpoint } from "../client/connection/endpoint.ts";
-import { closedPipeExitCode, exitCodeOf } from "./exit-code.ts";
+import { closedPipeExitCode, exitCodeOf, interruptedExitCode } from "./exit-code.ts";
 import { HiddenValues } from "./hidden-values.ts";
-import { endpointOf, makeProgram, withHelpLast } from "./program.ts";
+import { makeProgram, withHelpLast } from "./program.ts";
+import { endpointOf, spelledOut } from "./root-command.ts";
 import { problemText, type Session } from "./session.ts";
 import { escapeControl, escapeControlInLines, escapeOutput } from "./text/escape-control.ts";
 
@@ -21,7 +22,11 @@ async function main(argv: readonly string[]): Promise<void> {
   const interrupted = new AbortController();
   process.once("SIGINT", () => {
     interrupted.abort();
-    process.once("SIGINT", () => process.exit(130));
+    process.once("SIGINT", () => process.exit(interruptedExitCode));
+    // Many commands merely stop waiting, and a script must not take that for success.
+    process.once("exit", (code) => {
+      process.exitCode = code || interruptedExitCode;
+    });
   });
   // The reader of a pipe may close it early (`skep events | head -1`).
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
@@ -48,7 +53,7 @@ async function printCandidates(words: readonly string[], interrupted: AbortSigna
   const open = (endpoint: Endpoint): Session => openSession(endpoint, interrupted);
   const program = await makeProgram(words, open);
   program.parseOptions(words.slice(0, -1));
-  const candidates = await complete(program, words, () => open(endpointOf(program)));
+  const candidates = await complete(program, spelledOut(words), () => open(endpointOf(program)));
   process.stdout.write(
     candidates.map(({ word, help }) => `${escapeControl(word)}\t${escapeControl(help)}\n`).join(""),
   );

@@ -1,12 +1,11 @@
 import type { Command } from "commander";
 import { skepVersion } from "../base/version.ts";
-import { chooseEndpoint, contextsPath, readContexts } from "../client/connection/contexts.ts";
 import type { Endpoint } from "../client/connection/endpoint.ts";
 import { invalid } from "../project/values/values.ts";
-import { CliCommand } from "./command.ts";
 import { scopeOf } from "./command-scope.ts";
-import { dockerOnlyCommand, hintForDockerCommand } from "./help/docker-commands.ts";
+import { shortForms } from "./help/compose-commands.ts";
 import { addExamples } from "./help/examples.ts";
+import { endpointOf, RootCommand, spelledOut, splitAtCommand } from "./root-command.ts";
 import type { OpenSession } from "./session.ts";
 
 type AddCommands = (program: Command, open: OpenSession) => void;
@@ -16,8 +15,6 @@ interface Group {
   readonly words: Readonly<Record<string, string>>;
   load(): Promise<AddCommands>;
 }
-
-const flagsWithValue = ["-H", "--host", "-c", "--context", "--tlscacert", "--tlscert", "--tlskey"];
 
 // Only the group that the command line names is loaded, which keeps `skep --help` fast.
 const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
@@ -29,6 +26,10 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
     {
       words: { rollback: "Return the project's stack to an earlier release" },
       load: async () => (await import("./deploy/rollback.ts")).addRollback,
+    },
+    {
+      words: { restart: "Restart services, or all running services of the project" },
+      load: async () => (await import("./service/restart.ts")).addProjectRestart,
     },
     {
       words: { env: "Manage the variables that the cluster keeps for a stack" },
@@ -112,8 +113,8 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
       words: {
         ps: "List the containers of this node",
         exec: "Run a command in a service, or in a container of this node",
-        logs: "Show the logs of the project, of a service, or of a container of this node",
-        inspect: "Show details of containers on this node",
+        logs: "Show the logs of the project, of services, or of a container of this node",
+        inspect: "Show details of services, or of containers on this node",
       },
       load: async () => (await import("./commands/container.ts")).addContainerCommands,
     },
@@ -175,7 +176,7 @@ export async function makeProgram(
   open: (endpoint: Endpoint) => ReturnType<OpenSession>,
 ): Promise<Command> {
   let scope: Endpoint["scope"];
-  const program = new CliCommand("skep")
+  const program = new RootCommand("skep")
     .description("Manage a Skep cluster")
     .option(
       "-H, --host <socket>",
@@ -198,7 +199,7 @@ export async function makeProgram(
       scope = scopeOf(command);
     })
     .exitOverride();
-  const chosen = firstWord(argv);
+  const chosen = splitAtCommand(spelledOut(argv))[1][0];
   const openSession = (): ReturnType<OpenSession> => open({ ...endpointOf(program), scope });
   for (const [purpose, groups] of Object.entries(groupsByPurpose)) {
     program.commandsGroup(purpose);
@@ -213,10 +214,8 @@ export async function makeProgram(
     }
   }
   program.helpCommand(true);
-  if (chosen !== undefined && hintForDockerCommand(chosen, "") !== undefined) {
-    const hint = (): string => hintForDockerCommand(chosen, endpointOf(program).host) ?? "";
-    program.addCommand(dockerOnlyCommand(chosen, hint), { hidden: true });
-  }
+  const short = [...shortForms].map(([word, group]) => `  ${word.padEnd(9)}skep ${group} ${word}`);
+  program.addHelpText("after", `\nShort forms, as in Compose:\n${short.join("\n")}`);
   addExamples(program, "");
   return program;
 }
@@ -235,25 +234,6 @@ function checkArguments(command: Command): void {
 
 /** Pure: turns "help service create" into "service create --help", because commander's `help` takes only one word. */
 export function withHelpLast(argv: readonly string[]): readonly string[] {
-  const [first, ...rest] = argv;
+  const [first, ...rest] = spelledOut(argv);
   return first === "help" && rest.length > 1 ? [...rest, "--help"] : argv;
-}
-
-// The first word that is not a flag or its value: "service" for "-H unix:///x service ls" and "help service".
-function firstWord(argv: readonly string[]): string | undefined {
-  for (let index = 0; index < argv.length; index += 1) {
-    const word = argv[index] ?? "";
-    if (flagsWithValue.includes(word)) index += 1;
-    else if (!word.startsWith("-") && word !== "help") return word;
-  }
-  return undefined;
-}
-
-/**
- * The daemon that the parsed options select. Throws INVALID_ARGUMENT when both --host and --context are
- * given, and NOT_FOUND for an unknown context.
- */
-export function endpointOf(program: Command): Endpoint {
-  const { env } = process;
-  return chooseEndpoint(program.opts(), env, () => readContexts(contextsPath(env)));
 }

@@ -1,18 +1,10 @@
 import type { Command } from "commander";
-import { ClusterError } from "../../base/errors.ts";
-import { scopedName } from "../../project/names.ts";
-import { invalid } from "../../project/values/values.ts";
-import { printLines } from "../logs/print-lines.ts";
-import { stackLogRoute } from "../logs/stack-logs.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { addInspect } from "../output/inspect.ts";
-import { logChoice, withChoiceFlags } from "../output/log-choice.ts";
-import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { formatAge, shortId } from "../output/units.ts";
-import { projectStack } from "../project/open-project.ts";
-import { serviceInsteadOfContainer } from "../project/short-names.ts";
+import { serviceInsteadOfContainer, withScopeFlags } from "../project/short-names.ts";
 import { addExec } from "../relay/exec.ts";
 import { taskIdOf } from "../relay/service-exec.ts";
-import { showLogs } from "../service/logs.ts";
 import {
   collect,
   filterQuery,
@@ -23,6 +15,7 @@ import {
   type Session,
 } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
+import { addLogsCommand } from "./logs.ts";
 
 interface ListOptions extends ListingFlags {
   all?: boolean;
@@ -54,57 +47,30 @@ export function addContainerCommands(program: Command, open: OpenSession): void 
     .option("--format <format>", formatHelp)
     .option("-q, --quiet", "print only IDs")
     .action(async (options: ListOptions) => list(open(), options));
-  addExec(program, open, {
+  const exec = addExec(program, open, {
     description: "Run a command in a service, or in a container of this node",
     argument: "<container>",
-    async find(session, name) {
-      const service = await serviceInsteadOfContainer(session, name);
+    async find(session, name, flags) {
+      const service = await serviceInsteadOfContainer(session, name, flags);
       if (service === undefined) return { kind: "containers", id: name };
       return { kind: "tasks", id: await taskIdOf(session, service) };
     },
   });
-  withChoiceFlags(program.command("logs"))
-    .description("Show the logs of the project, of a service, or of a container of this node")
-    .argument("[container]", "a service or container (default: all of the project in this folder)")
-    .option("-t, --timestamps", "show timestamps")
-    .option("--details", "show the attributes that the logging driver adds")
-    .action(async (name: string | undefined, options: LogFlags) => {
-      if (name === "") throw invalid("<container>", "", "given and not empty");
-      const session = open();
-      logChoice(options, session.now());
-      if (name === undefined) return await showProjectLogs(session, options);
-      const service = await serviceInsteadOfContainer(session, name);
-      if (service !== undefined) {
-        const source = service.includes(".") ? await taskIdOf(session, service) : service;
-        return await showLogs(session, source, {
-          ...options,
-          resolve: true,
-          taskIds: true,
-          trunc: true,
-        });
-      }
-      const { Config } = await session.client.containers.inspect(name);
-      await copyLogs(session, { kind: "containers", id: name }, { ...options, tty: Config.Tty });
-    });
-  addInspect(program, open, {
-    description: "Show details of containers on this node",
+  withScopeFlags(exec);
+  addLogsCommand(program, open);
+  addInspect<object>(program, open, {
+    description: "Show details of services, or of containers on this node",
     argument: "<container...>",
-    get: (session, name) => session.client.containers.inspect(name),
+    get: (session, name) =>
+      session.client.containers.inspect(name).catch(async (error: unknown) => {
+        const service =
+          hasStatus(error, 404) && (await serviceInsteadOfContainer(session, name, {}));
+        if (!service) throw error;
+        if (service.includes("."))
+          return await session.client.tasks.inspect(await taskIdOf(session, service));
+        return await session.client.services.inspect(service);
+      }),
   });
-}
-
-async function showProjectLogs(session: Session, flags: LogFlags): Promise<void> {
-  if (flags.details)
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      "--details needs the name of a service or container",
-    );
-  const stack = await projectStack({});
-  if (stack === undefined) {
-    const text = "name a service or container, or run the command in the folder of a compose file";
-    throw new ClusterError("FAILED_PRECONDITION", text);
-  }
-  await printLines(session, await stackLogRoute(session, stack, []), flags, scopedName(stack, ""));
 }
 
 async function list(session: Session, options: ListOptions): Promise<void> {

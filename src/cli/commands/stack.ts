@@ -221,6 +221,7 @@ async function deploy(session: Session, name: string, flags: DeployFlags): Promi
     return;
   }
   await checkNoRelease(session, name);
+  session.setUnfinished?.("run the command again to deploy the rest");
   await deployStack(session, plan, {
     prune: flags.prune ?? false,
     withRegistryAuth: flags.withRegistryAuth ?? false,

@@ -1,16 +1,18 @@
 import type { Command } from "commander";
+import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid, parseChoice, splitPair } from "../../project/values/values.ts";
 import { timeExamples } from "../input/times.ts";
-import { fullServiceNames } from "../project/short-names.ts";
+import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
+import { choosesProject, fullServiceNames } from "../project/short-names.ts";
 import { collect, type OpenSession, printList } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 import { fetchMetrics } from "../top/fetch-metrics.ts";
 import { showLive } from "../top/live.ts";
 import { fetchPast, momentOf, pastColumns } from "../top/past.ts";
-import { type Selection, sortKeys, views } from "../top/selection.ts";
+import { type Selection, sortKeys, type View, views } from "../top/selection.ts";
 import { columnsOf, omittedNote, rowsOf, showsTraffic } from "../top/table.ts";
 
-interface TopOptions {
+interface TopOptions extends ProjectFlags {
   readonly at?: string;
   readonly sort: string;
   readonly filter?: readonly string[];
@@ -18,12 +20,19 @@ interface TopOptions {
   readonly stream: boolean;
 }
 
+const wantedWords =
+  "services, nodes, tasks or the name of a service; docker top shows the processes of a container";
+
 /** Adds `skep top`. */
 export function addTopCommand(program: Command, open: OpenSession): void {
-  program
+  const command = program
     .command("top")
     .description("Show the resource usage and traffic of services, nodes and tasks")
-    .argument("[services|nodes|tasks]", "what to list", "services")
+    .argument(
+      "[services|nodes|tasks|service]",
+      "what to list; a service's name lists its tasks",
+      "services",
+    )
     .option("--at <time>", `print the services or nodes of a past moment, such as ${timeExamples}`)
     .option("--sort <column>", sortKeys.join(", "), "cpu")
     .option("-f, --filter <filter>", "service=NAME, node=NAME, or name=PART of a name", collect)
@@ -33,9 +42,18 @@ export function addTopCommand(program: Command, open: OpenSession): void {
       const typed = selectionOf(view, options);
       checkFormat(options.format);
       const at = options.at === undefined ? undefined : momentOf(options.at, typed, Date.now());
-      const [service = ""] = typed.service ? await fullServiceNames(open, [typed.service], {}) : [];
-      const selection = { ...typed, service };
+      const [service = ""] = typed.service
+        ? await fullServiceNames(open, [typed.service], options)
+        : [];
+      const stack = choosesProject(options) ? await projectStack(options) : undefined;
+      const selection = { ...typed, service, stack };
       const session = open();
+      if (
+        !viewOf(view) &&
+        at === undefined &&
+        !(await session.client.services.inspect(service).catch(ignoring(404)))
+      )
+        throw invalid("top", view, wantedWords);
       const past = at === undefined ? undefined : await fetchPast(session.client, selection, at);
       const metrics =
         past?.metrics ?? (await fetchMetrics(session.client, selection, session.interrupted));
@@ -59,15 +77,18 @@ export function addTopCommand(program: Command, open: OpenSession): void {
       );
       if (metrics.OmittedTasks > 0) session.warn(omittedNote(metrics));
     });
+  withProjectFlags(command);
+}
+
+function viewOf(word: string): View | undefined {
+  return views.find((name) => name === word || name === `${word}s`);
 }
 
 function selectionOf(word: string, options: TopOptions): Selection {
-  const view = views.find((name) => name === word || name === `${word}s`);
-  if (view === undefined) {
-    const wanted = "services, nodes or tasks; docker top shows the processes of a container";
-    throw invalid("top", word, wanted);
-  }
-  const filters = { service: "", node: "", name: "" };
+  if (word === "") throw invalid("top", word, wantedWords);
+  // The past of single tasks is not recorded.
+  const view = viewOf(word) ?? (options.at === undefined ? "tasks" : "services");
+  const filters = { service: viewOf(word) ? "" : word, node: "", name: "" };
   for (const text of options.filter ?? []) {
     const [key, value] = splitPair(text);
     if ((key !== "service" && key !== "node" && key !== "name") || value === "") {

@@ -1,17 +1,15 @@
-import { isUnderWay, type ReleaseJson, type ReleaseProgressJson } from "../../api/wire/release.ts";
+import { isUnderWay, type ReleaseJson } from "../../api/wire/release.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { Interrupted } from "../exit-code.ts";
-import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
 import type { Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
+import { releaseProgress } from "./release-progress.ts";
 import { readLapses } from "./serving.ts";
 
 const pollMs = 150;
-/** Of more services, those that wait or are done are not listed, so that the lines fit on a terminal. */
-const linesMax = 20;
 
 /**
  * Shows the progress of a release until it has ended, and after a failure until its services are back. Throws
@@ -22,7 +20,7 @@ export async function awaitRelease(
   { Stack, Number: number }: ReleaseJson,
   isQuiet: boolean,
 ): Promise<ReleaseJson> {
-  const progress = new Progress(session);
+  const show = releaseProgress(session);
   const pause = pacedPause(session.interrupted, pollMs);
   const elsewhere = `\`skep stack history ${Stack} ${number} --wait\` waits for its outcome`;
   const goesOn = `the cluster goes on with release ${number}\n${elsewhere}, and \`skep stack rollback ${Stack}\` undoes it`;
@@ -37,7 +35,7 @@ export async function awaitRelease(
       },
     );
     if (release === undefined) break;
-    if (!isQuiet) progress.show(linesOf(release));
+    if (!isQuiet) show(release);
     if (!isUnderWay(release) && !release.Progress?.some(({ State }) => State === "working"))
       return release;
   } while (await pause());
@@ -100,18 +98,4 @@ export function hasMigration({ Services }: ReleaseJson): boolean {
     .filter(({ Condition }) => Condition === "service_completed_successfully")
     .map(({ Service }) => Service);
   return Services.some(({ Name, Action }) => awaited.includes(Name) && Action !== "keep");
-}
-
-function linesOf({ Progress: steps = [], Failure }: ReleaseJson): string[] {
-  const shown = steps.length <= linesMax ? steps : steps.filter(({ State }) => State === "working");
-  const lines = shown.slice(0, linesMax).map((step) => stepLine(step, Failure !== undefined));
-  return Failure === undefined ? lines : [`Going back: ${Failure.Message}`, ...lines];
-}
-
-function stepLine(step: ReleaseProgressJson, isWayBack: boolean): string {
-  const { Name, State, ReadyTasks, WantedTasks, Note } = step;
-  if (State === "waiting") return `${Name}: waiting ${Note}`.trimEnd();
-  if (State === "done") return `${Name}: ${isWayBack ? "back" : "done"}`;
-  if (State === "failed" || State === "stays") return `${Name}: ${State}`;
-  return `${Name}: ${ReadyTasks}/${WantedTasks} ${isWayBack ? "back" : "ready"}${Note && `; ${Note}`}`;
 }

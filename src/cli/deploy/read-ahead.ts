@@ -4,8 +4,7 @@ import { RecentAnswers } from "../../client/connection/recent-answers.ts";
 import { isJob } from "../rollout/judge.ts";
 import { observe } from "../rollout/observe.ts";
 import type { Session } from "../session.ts";
-import { servicesOf } from "../stacks/stack-state.ts";
-import { listStanding } from "./serving.ts";
+import { listStanding, servicesOf } from "../stacks/stack-state.ts";
 
 /**
  * Asks a distant daemon at once for all that the steps of a deploy will read, which then costs them no round trips.

@@ -1,12 +1,12 @@
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { stackLabel } from "../../project/names.ts";
 import { Interrupted } from "../exit-code.ts";
 import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
 import { type Lapse, lapsesOf } from "../rollout/lapses.ts";
-import { filterQuery, type Session } from "../session.ts";
+import type { Session } from "../session.ts";
+import { listStanding } from "../stacks/stack-state.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
 import { warnOfConflicts } from "./file-conflicts.ts";
 
@@ -139,10 +139,4 @@ function lapseText({ name, service }: Lapse): string {
 
 function readServices(session: Session, { Stack }: ReleaseJson): Promise<ServiceJson[]> {
   return patiently(session, () => listStanding(session, Stack));
-}
-
-/** The services of a stack, with how they stand. */
-export function listStanding({ client }: Session, stack: string): Promise<ServiceJson[]> {
-  const filters = filterQuery([], { label: [`${stackLabel}=${stack}`] });
-  return client.services.list({ filters, status: true });
 }

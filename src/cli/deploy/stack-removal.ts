@@ -45,6 +45,7 @@ export function addStackRemoval(stack: Command, open: OpenSession): void {
       const session = open();
       const names = await chosenStacks(given, flags);
       if (flags.volumes) await checkDeletion(session, names, flags);
+      session.setUnfinished?.("run the command again to remove the rest");
       const problems: string[] = [];
       for (const name of names) {
         if (flags.volumes) await removeWithVolumes(session, name);

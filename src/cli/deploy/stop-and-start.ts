@@ -69,6 +69,7 @@ async function run(session: Session, verb: Verb, words: string[], flags: Flags):
   const chosen = namesInStack(stack, names.length > 0 ? names : all, all);
   const groups = startOrder([...new Set(chosen)], await dependenciesIn(session, stack));
   const late: string[] = [];
+  session.setUnfinished?.(`run the command again to ${verb} the rest`);
   // After Ctrl-C or the timeout the rest follows at once, so that no stack stays half stopped.
   for (const group of verb === "start" ? groups : groups.reverse()) {
     for (const name of group) {

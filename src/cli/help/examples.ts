@@ -78,8 +78,10 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep timeline web --since 3d",
     "skep timeline --node host2 --since yesterday",
   ],
+  restart: ["skep restart web", "skep restart -p shop"],
   top: [
     "skep top",
+    "skep top web",
     "skep top tasks --filter service=web --sort memory",
     "skep top nodes --format json",
     "skep top nodes --at 03:15",
@@ -285,7 +287,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   ps: ["skep ps", "skep ps -a --filter label=com.docker.swarm.service.name=web"],
   exec: ["skep exec -it web sh", "skep exec -it web.1.4xmq1v2dgexlmpuj0e0hk1shr sh"],
   logs: [
-    "skep logs -f web",
+    "skep logs -f web worker",
     "skep logs --since 02:00 -i --grep timeout",
     "skep logs --tail 20 web.1.4xmq1v2dgexlmpuj0e0hk1shr",
   ],

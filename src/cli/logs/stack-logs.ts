@@ -21,10 +21,19 @@ export function addStackLogs(parent: Command, open: OpenSession): void {
   withProjectFlags(command).action(async (words: string[], flags: LineFlags & ProjectFlags) => {
     const session = open();
     logChoice(flags, session.now());
-    const { stack, names } = await stackAndServices(session, words, flags);
-    const route = await stackLogRoute(session, stack, names);
-    await printLines(session, route, flags, scopedName(stack, ""));
+    await showStackLogs(session, words, flags);
   });
+}
+
+/** `words` are `[STACK] [SERVICE…]`. */
+export async function showStackLogs(
+  session: Session,
+  words: readonly string[],
+  flags: LineFlags & ProjectFlags,
+): Promise<void> {
+  const { stack, names } = await stackAndServices(session, words, flags);
+  const route = await stackLogRoute(session, stack, names);
+  await printLines(session, route, flags, scopedName(stack, ""));
 }
 
 /** Throws NOT_FOUND for a stack or service that does not exist, is in no release, and has left no log. */

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { scopedName, serviceNameOf, stackLabel } from "../../project/names.ts";
 import { type OpenSession, problemText, type Session } from "../session.ts";
 import { volumesIfKnown } from "../volumes/volume-calls.ts";
@@ -11,13 +12,14 @@ export interface Scope {
   readonly isChosen: boolean;
 }
 
-/** Pure: the object that `name` means. `existing` has the names of all such objects, each with its stack or "". */
+/** Pure: the object that `name` means, in every command. `existing` has the names of all such objects, each with its stack or "". */
 export function fullName(
   name: string,
   { stack, isChosen }: Scope,
   existing: ReadonlyMap<string, string>,
 ): string {
-  const scoped = scopedName(stack, name);
+  const fitted = serviceNameOf(stack, name);
+  const scoped = existing.get(fitted) === stack ? fitted : scopedName(stack, name);
   if (existing.has(name)) return isChosen && existing.get(name) !== stack ? scoped : name;
   // The daemon would also take "db" for the start of an ID in any stack.
   const isShort =
@@ -54,31 +56,45 @@ export async function fullServiceNames(
   const scope = await scopeOf(open, flags);
   if (scope === undefined) return words;
   const session = open();
-  const services = await session.client.services.list();
-  const existing = new Map(services.map(({ Spec }) => [Spec.Name, Spec.Labels[stackLabel] ?? ""]));
-  return words.map((word) => {
-    const key = word.replace(/\.\d+$|=.*/, "");
-    const fitted = serviceNameOf(scope.stack, key);
-    if (!existing.has(key) && existing.get(fitted) === scope.stack)
-      return fitted + word.slice(key.length);
-    return word.replace(/^[^.=]+/, (name) => meant(session, name, scope, existing));
-  });
+  const existing = await serviceStacks(session);
+  return words.map((word) => meantService(session, word, scope, existing));
+}
+
+/** The names of all services, each with its stack or "". */
+export async function serviceStacks({ client }: Session): Promise<Map<string, string>> {
+  const services = await client.services.list();
+  return new Map(services.map(({ Spec }) => [Spec.Name, Spec.Labels[stackLabel] ?? ""]));
 }
 
 /** The service or slot that `name` means in a command for containers, unless a container has exactly that name. */
 export async function serviceInsteadOfContainer(
   session: Session,
   name: string,
+  flags: ProjectFlags,
 ): Promise<string | undefined> {
-  const { containers, services } = session.client;
+  if (choosesProject(flags)) return (await fullServiceNames(() => session, [name], flags))[0];
   // The daemon also finds a container whose ID merely starts with "db".
-  const container = await containers.inspect(name).catch(() => undefined);
+  const container = await session.client.containers.inspect(name).catch(() => undefined);
   if (container?.Name === `/${name}`) return undefined;
-  // A worker knows no services. The caller's own request then reports what is wrong.
-  const all = await services.list().catch(() => []);
-  if (all.length === 0) return undefined;
-  const [full = name] = await fullServiceNames(() => session, [name], {});
-  return all.some(({ Spec }) => Spec.Name === full.replace(/\.\d+$/, "")) ? full : undefined;
+  const existing = await serviceStacks(session).catch((error: unknown) => {
+    // A worker knows no services, but a manager without a quorum must not deny that there is one.
+    const isManager = !/not a swarm manager/i.test(problemText(error));
+    if (!container && isManager && hasStatus(error, 500, 503, 504)) throw error;
+  });
+  if (!existing?.size) return undefined;
+  const scope = await scopeOf(() => session, flags);
+  const full = scope ? meantService(session, name, scope, existing) : name;
+  return existing.has(full.replace(/\.\d+$/, "")) ? full : undefined;
+}
+
+/** Whether a flag names the project, rather than the current folder. */
+export function choosesProject({
+  projectName,
+  file,
+  envFile,
+  projectDirectory,
+}: ProjectFlags): boolean {
+  return (projectName ?? file ?? envFile ?? projectDirectory) !== undefined;
 }
 
 export async function fullVolumeNames(
@@ -99,6 +115,18 @@ export async function fullVolumeNames(
   return names.map((name) => meant(session, name, scope, existing));
 }
 
+function meantService(
+  session: Session,
+  word: string,
+  scope: Scope,
+  existing: ReadonlyMap<string, string>,
+): string {
+  // The key in the compose file may have dots itself.
+  const key = word.replace(/\.\d+$|=.*/, "");
+  const isKey = existing.get(serviceNameOf(scope.stack, key)) === scope.stack;
+  return word.replace(isKey ? key : /^[^.=]+/, (name) => meant(session, name, scope, existing));
+}
+
 function meant(
   session: Session,
   name: string,
@@ -112,8 +140,7 @@ function meant(
 }
 
 async function scopeOf(open: OpenSession, flags: ProjectFlags): Promise<Scope | undefined> {
-  const { projectName, file, envFile, projectDirectory } = flags;
-  const isChosen = (projectName ?? file ?? envFile ?? projectDirectory) !== undefined;
+  const isChosen = choosesProject(flags);
   const stack = await projectStack(flags).catch((error: unknown) => {
     if (isChosen) throw error;
     // Full names must work whatever lies in the folder.
@@ -122,8 +149,8 @@ async function scopeOf(open: OpenSession, flags: ProjectFlags): Promise<Scope | 
   return stack ? { stack, isChosen } : undefined;
 }
 
-// Users would take -f for "force", and --env-file beside --env for variables of the container.
-function withScopeFlags(command: Command): Command {
+/** Adds the flags of a project. Users would take -f for "force", and --env-file beside --env for variables of the container. */
+export function withScopeFlags(command: Command): Command {
   const setsVariables = command.options.some(
     ({ long }) => long === "--env" || long === "--env-add",
   );

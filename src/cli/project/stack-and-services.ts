@@ -1,8 +1,9 @@
 import { ClusterError } from "../../base/errors.ts";
-import { byText, scopedName, serviceNameOf, stackLabel } from "../../project/names.ts";
+import { byText, scopedName, serviceNameOf } from "../../project/names.ts";
 import type { Session } from "../session.ts";
 import { listReleases } from "../stacks/release-calls.ts";
 import { chosenStack, type ProjectFlags, projectStack } from "./open-project.ts";
+import { fullName, serviceStacks } from "./short-names.ts";
 
 /** The help of an optional argument that names a stack. */
 export const ofProject = "(default: that of the compose file in this folder)";
@@ -24,7 +25,7 @@ export async function stackAndReleases(
 
 /**
  * Reads `[STACK] [SERVICE…]`. In a project, the first word names a stack only if there is such a stack, and the project
- * has no such service. Throws INVALID_ARGUMENT.
+ * has no such service. Elsewhere it may also be the full name of a service. Throws INVALID_ARGUMENT.
  */
 export async function stackAndServices(
   session: Session,
@@ -32,12 +33,18 @@ export async function stackAndServices(
   flags: ProjectFlags,
 ): Promise<{ readonly stack: string; readonly names: readonly string[] }> {
   const [first, ...rest] = words;
-  const own = first === undefined ? undefined : await projectStack(flags);
-  if (first === undefined || own === undefined)
-    return { stack: await chosenStack(first, flags), names: rest };
-  const specs = (await session.client.services.list()).map(({ Spec }) => Spec);
-  const isService = specs.some(({ Name }) => Name === serviceNameOf(own, first));
-  const isOther = !flags.projectName && specs.some(({ Labels }) => Labels[stackLabel] === first);
+  if (first === undefined) return { stack: await chosenStack(first, flags), names: [] };
+  const own = await projectStack(flags);
+  const existing = await serviceStacks(session);
+  const isStack = first !== "" && [...existing.values()].includes(first);
+  if (own === undefined) {
+    const stack = !isStack && existing.get(first);
+    return stack
+      ? { stack, names: words }
+      : { stack: await chosenStack(first, flags), names: rest };
+  }
+  const isService = existing.has(serviceNameOf(own, first));
+  const isOther = !flags.projectName && isStack;
   return !isService && (first === own || isOther)
     ? { stack: first, names: rest }
     : { stack: own, names: words };
@@ -50,9 +57,10 @@ export function namesInStack(
   known: readonly string[],
 ): string[] {
   if (known.length === 0) throw new ClusterError("NOT_FOUND", `nothing found in stack: ${stack}`);
+  const existing = new Map(known.map((name) => [name, stack]));
   return names.map((name) => {
-    const found = [name, serviceNameOf(stack, name)].find((one) => known.includes(one));
-    if (found !== undefined) return found;
+    const found = fullName(name, { stack, isChosen: true }, existing);
+    if (existing.has(found)) return found;
     const list = known.map((one) => one.replace(scopedName(stack, ""), "")).sort(byText);
     const message = `stack ${stack} has no service ${name}; it has ${list.join(", ")}`;
     throw new ClusterError("NOT_FOUND", message);

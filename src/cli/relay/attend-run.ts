@@ -1,9 +1,9 @@
+import { interruptedExitCode } from "../exit-code.ts";
 import { withClientValue } from "../service/items.ts";
 import { problemText, type Session } from "../session.ts";
 import { consoleSizeOf, copyStreams, type ExecOptions } from "./exec.ts";
 
 const refusedExitCode = 125;
-const interruptedExitCode = 130;
 const lostExitCode = 255;
 
 /** The fields of a request for a command that has this program's input, and its terminal if there is one. */

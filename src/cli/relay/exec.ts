@@ -1,10 +1,11 @@
 import { once } from "node:events";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { ApiClient, CommandStreams } from "../../client/connection/client.ts";
 import type { Ref } from "../../client/routes/api.ts";
 import { invalid } from "../../project/values/values.ts";
 import { hasUnreadInput } from "../input/unread-input.ts";
 import { frames } from "../output/logs.ts";
+import type { ProjectFlags } from "../project/open-project.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
 
 const notFoundExitCode = 127;
@@ -14,7 +15,7 @@ export interface ExecTarget {
   readonly description: string;
   readonly argument: string;
   /** The object that the user has named. */
-  find(session: Session, name: string): Promise<Ref<"containers" | "tasks">>;
+  find(session: Session, name: string, flags: ProjectFlags): Promise<Ref<"containers" | "tasks">>;
 }
 
 export interface ExecOptions {
@@ -26,8 +27,8 @@ export interface ExecOptions {
 }
 
 /** Adds an `exec` command to `parent`. */
-export function addExec(parent: Command, open: OpenSession, target: ExecTarget): void {
-  parent
+export function addExec(parent: Command, open: OpenSession, target: ExecTarget): Command {
+  return parent
     .command("exec")
     .description(target.description)
     .argument(target.argument)
@@ -35,15 +36,26 @@ export function addExec(parent: Command, open: OpenSession, target: ExecTarget):
     .option("-e, --env <variable>", "set an environment variable, NAME=value", collect)
     .option("-i, --interactive", "connect standard input")
     .option("-t, --tty", "allocate a terminal")
+    .addOption(
+      new Option("-T, --pipe", "connect standard input without a terminal, as in Compose")
+        .implies({ interactive: true })
+        .conflicts("tty"),
+    )
     .option("-u, --user <user>", "run as user[:group]")
     .option("-w, --workdir <path>", "working directory")
     .passThroughOptions()
-    .action(async (name: string, command: string[], options: ExecOptions) => {
+    .action(async (name: string, command: string[], options: ExecOptions & ProjectFlags) => {
       checkExecOptions(options);
       const session = open();
       if (!options.interactive && hasUnreadInput())
         session.warn("standard input is not read; add -i to pass it to the command");
-      const found = await target.find(session, name);
+      if (
+        !options.interactive &&
+        process.stdin.isTTY &&
+        /^(\S*\/)?(ba|a|z)?sh$/.test(command.join(" "))
+      )
+        session.warn("the shell gets no input; add -it before the name to type into it");
+      const found = await target.find(session, name, options);
       const { ExitCode, Pid } = await exec(session, found, command, options);
       if (found.kind === "tasks" && ExitCode === notFoundExitCode && Pid === 0)
         session.warn(

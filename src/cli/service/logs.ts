@@ -64,8 +64,8 @@ export async function showLogs(
   await copyLogs(session, source, { ...flags, tty, merged: true, kept: true, ...framed });
 }
 
-// A failed first deploy removes its services again, and then their logs are needed most.
-async function routeOfRemoved(
+/** The log of a removed service. A failed first deploy removes its services, and then their logs are needed most. */
+export async function routeOfRemoved(
   session: Session,
   name: string,
   flags: ProjectFlags,

@@ -1,27 +1,71 @@
 import type { Command } from "commander";
-import { stackLabel } from "../../project/names.ts";
-import type { OpenSession } from "../session.ts";
+import { ClusterError } from "../../base/errors.ts";
+import { byText, stackLabel } from "../../project/names.ts";
+import { invalid } from "../../project/values/values.ts";
+import { type ProjectFlags, projectStack } from "../project/open-project.ts";
+import { takeShortNames } from "../project/short-names.ts";
+import { isJob } from "../rollout/judge.ts";
+import type { OpenSession, Session, WaitFlags } from "../session.ts";
 import { checkNoneUnderWay, listReleases } from "../stacks/release-calls.ts";
+import { listStanding } from "../stacks/stack-state.ts";
 import { changeService } from "./write.ts";
 
 /** Adds `skep service restart`. */
 export function addServiceRestart(service: Command, open: OpenSession): void {
-  service
-    .command("restart")
+  restartCommand(service)
     .description("Replace the tasks of services as an update would, or run a job again")
     .argument("<service...>")
-    .option("-d, --detach", "do not wait until the services have converged")
-    .option("-q, --quiet", "do not show progress")
-    .action(async (names: string[], { detach = false, quiet = false }) => {
+    .action((names: string[], flags: WaitFlags) => restart(open(), names, flags));
+}
+
+/** Adds `skep restart`, which needs no name in a project. */
+export function addProjectRestart(program: Command, open: OpenSession): void {
+  const command = restartCommand(program)
+    .description("Restart services, or all running services of the project")
+    .argument("[service...]", "(default: all but jobs, and those that are stopped or completed)")
+    .action(async (names: string[], flags: WaitFlags & ProjectFlags) => {
+      if (names.includes("")) throw invalid("<service>", "", "given and not empty");
       const session = open();
-      for (const name of names) {
-        const stack = (await session.client.services.inspect(name)).Spec.Labels[stackLabel];
-        // The release would take the restart for somebody else's change, and fail.
-        if (stack) checkNoneUnderWay(await listReleases(session, stack).catch(() => []));
-      }
-      for (const name of new Set(names)) {
-        if (session.interrupted.aborted) throw new Error(`interrupted: ${name} was not restarted`);
-        await changeService(session, name, { force: true, isRestart: true, detach, quiet });
-      }
+      await restart(session, names.length > 0 ? names : await running(session, flags), flags);
     });
+  takeShortNames([command], "service", open);
+}
+
+function restartCommand(parent: Command): Command {
+  return parent
+    .command("restart")
+    .option("-d, --detach", "do not wait until the services have converged")
+    .option("-q, --quiet", "do not show progress");
+}
+
+async function running(session: Session, flags: ProjectFlags): Promise<string[]> {
+  const stack = await projectStack(flags);
+  if (stack === undefined) {
+    const text = "name a service, or run the command in the folder of a compose file";
+    throw new ClusterError("INVALID_ARGUMENT", text);
+  }
+  const names = (await listStanding(session, stack))
+    .filter(
+      ({ Spec, Stopped, Standing }) => !isJob(Spec) && !Stopped && Standing?.State !== "completed",
+    )
+    .map(({ Spec }) => Spec.Name);
+  if (names.length > 0) return names.sort(byText);
+  throw new Error(`stack ${stack} has no running service; \`skep deploy\` starts it`);
+}
+
+async function restart(
+  session: Session,
+  names: readonly string[],
+  { detach = false, quiet = false }: WaitFlags,
+): Promise<void> {
+  for (const name of names) {
+    const stack = (await session.client.services.inspect(name)).Spec.Labels[stackLabel];
+    // The release would take the restart for somebody else's change, and fail.
+    if (stack) checkNoneUnderWay(await listReleases(session, stack).catch(() => []));
+  }
+  for (const name of new Set(names)) {
+    if (session.interrupted.aborted) throw new Error(`interrupted: ${name} was not restarted`);
+    session.setUnfinished?.(`no service after ${name} was restarted`);
+    await changeService(session, name, { force: true, isRestart: true, detach, quiet });
+  }
 }

@@ -20,3 +20,9 @@ export async function servicesOf(session: Session, stack: string): Promise<Servi
   const services = await session.client.services.list({ filters });
   return services.sort((a, b) => (a.Spec.Name < b.Spec.Name ? -1 : 1));
 }
+
+/** The services of a stack, with how they stand. */
+export function listStanding({ client }: Session, stack: string): Promise<ServiceJson[]> {
+  const filters = filterQuery([], { label: [`${stackLabel}=${stack}`] });
+  return client.services.list({ filters, status: true });
+}

@@ -161,6 +161,10 @@ export function showsTraffic(rows: readonly Row[], sort: SortKey): boolean {
 export function rowsOf(metrics: ClusterMetricsJson, selection: Selection): Row[] {
   const rank = (row: Row): number => values[selection.sort](row) ?? -1;
   const rows = allRows(metrics, selection.view)
+    .filter(
+      ({ Name }) =>
+        !selection.stack || selection.view === "nodes" || Name.startsWith(`${selection.stack}_`),
+    )
     .filter(({ Name }) => Name.toLowerCase().includes(selection.name.toLowerCase()))
     .sort((a, b) => rank(b) - rank(a) || names.compare(a.Name, b.Name));
   return selection.isReversed ? rows.reverse() : rows;

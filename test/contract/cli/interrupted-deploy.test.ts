@@ -23,7 +23,8 @@ describe("a command that waits for a release", function () {
     child.stdin.on("error", () => {}).end("services: {web: {image: i}}");
     if (code === 141) child.stdout.destroy();
     child.stdout.on("data", (data) => {
-      if (!child.killed && /web: waiting|Undoing/.test(String(data))) child.kill("SIGINT");
+      if (!child.killed && /Deploying release|Undoing|overall progress/.test(String(data)))
+        child.kill("SIGINT");
     });
     const [chunks, [got]] = await Promise.all([child.stderr.toArray(), once(child, "exit")]);
     assert.match(chunks.join(""), message);
@@ -35,6 +36,9 @@ describe("a command that waits for a release", function () {
     await assertEnd("stack history shop 1 --wait", 141, goesOn);
     await assertEnd("rollback shop", 130, goesOn);
   });
+
+  it("exits with 130 also if Ctrl-C merely ends its waiting", () =>
+    assertEnd("service create --no-resolve-image busybox", 130, /^$/));
 
   it("fails if its pipe is closed before the release", () =>
     assertEnd(deploy, 141, /nothing was deployed/));

@@ -114,7 +114,7 @@ describe("access to the console", function () {
       await far.keyboard.press("Enter");
       await far.getByRole("row", { name: `way ${way}` }).waitFor();
       await far.close();
-      assert.equal(await remote.stop(), 0);
+      assert.equal(await remote.stop(), 130);
     });
   }
 

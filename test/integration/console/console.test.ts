@@ -150,7 +150,7 @@ describe("the console", function () {
   });
 
   it("ends at Ctrl-C, and the page says so", async () => {
-    assert.equal(await server.stop(), 0);
+    assert.equal(await server.stop(), 130);
     await shows("The console has lost its connection");
   });
 

@@ -290,7 +290,7 @@ describe("versions that run, but may not work", function () {
       (child) =>
         child.stdout?.on(
           "data",
-          (data) => !child.killed && /waiting/.test(String(data)) && child.kill("SIGINT"),
+          (data) => !child.killed && /Deploying release/.test(String(data)) && child.kill("SIGINT"),
         ),
     );
     assert.match(atCtrlC, /^130 .*skep.bakup has no effect.*goes on with release 3.*--wait/s);

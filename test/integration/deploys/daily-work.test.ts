@@ -167,7 +167,7 @@ describe("the day's work in a project's folder", function () {
       () => followed.text.includes("the end") && count(followed.text, "is up") >= 7,
     );
     assert.equal(count(followed.text, "is up"), 7, followed.text);
-    assert.equal(await followed.interrupt(), 0);
+    assert.equal(await followed.interrupt(), 130);
   });
 
   it("keeps the logs of a failed release, but not for the deployer of another stack", async () => {
@@ -234,7 +234,7 @@ describe("the day's work in a project's folder", function () {
     );
     assert.match(await sh(`skep service forward db ${open}:5432`, 1), /in use; choose another/);
     await sh(`skep service restart -q db; ${get}`);
-    assert.equal(await db.interrupt(), 0);
+    assert.equal(await db.interrupt(), 130);
   });
 
   it("stops and starts in order, and copies meanwhile, but not into a volume that moves away", async () => {

@@ -28,6 +28,8 @@ export interface CommandOutcome {
   readonly output: string;
   /** API calls that may have changed something. */
   readonly writes: readonly string[];
+  /** The paths of all API calls, with their queries. */
+  readonly requests: readonly string[];
 }
 
 /**
@@ -100,22 +102,23 @@ export class ControlDaemon {
   async skep(...argv: readonly string[]): Promise<CommandOutcome> {
     const printed: string[] = [];
     const print = (text: string): void => void printed.push(text);
-    const writes: string[] = [];
+    const client = new ListeningClient(this.address);
+    const { writes, requests } = client;
     const hidden = new HiddenValues();
-    const program = await makeProgram(argv, () => hidden.guard(this.#session(print, writes)));
+    const program = await makeProgram(argv, () => hidden.guard(this.#session(print, client)));
     silence(program, print);
     try {
       await program.parseAsync([...argv], { from: "user" });
-      return { exitCode: 0, output: printed.join("\n"), writes };
+      return { exitCode: 0, output: printed.join("\n"), writes, requests };
     } catch (error) {
       print(hidden.shown(problemText(error)));
-      return { exitCode: exitCodeOf(error), output: printed.join("\n"), writes };
+      return { exitCode: exitCodeOf(error), output: printed.join("\n"), writes, requests };
     }
   }
 
-  #session(print: (text: string) => void, writes: string[]): Session {
+  #session(print: (text: string) => void, client: ApiClient): Session {
     return aSession({
-      client: new ListeningClient(this.address, writes),
+      client,
       print,
       warn: (text) => print(`WARNING: ${text}`),
       now: () => this.memory.clock.now(),
@@ -124,15 +127,16 @@ export class ControlDaemon {
 }
 
 class ListeningClient extends ApiClient {
-  readonly #writes: string[];
+  readonly writes: string[] = [];
+  readonly requests: string[] = [];
 
-  constructor(host: string, writes: string[]) {
-    super(host);
-    this.#writes = writes;
+  override stream(...args: Parameters<ApiClient["stream"]>): ReturnType<ApiClient["stream"]> {
+    this.requests.push(`${args[1]} ${JSON.stringify(args[2]?.query)}`);
+    return super.stream(...args);
   }
 
   override async post<T>(...args: Parameters<ApiClient["post"]>): Promise<T> {
-    this.#writes.push(args[0]);
+    this.writes.push(args[0]);
     return await super.post<T>(...args);
   }
 }

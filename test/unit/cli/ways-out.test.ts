@@ -29,14 +29,14 @@ describe("error messages of skep", () => {
 
   const words: { word: string; want: RegExp | undefined }[] = [
     { word: "run", want: /docker -H unix:\/\/\/s run …; .*skep service create/ },
-    { word: "stop", want: /docker -H unix:\/\/\/s stop …$/ },
+    { word: "rename", want: /docker -H unix:\/\/\/s rename …$/ },
     { word: "compose", want: /skep stack deploy/ },
     { word: "search", want: /web sites/ },
     { word: "servise", want: undefined },
   ];
   for (const { word, want } of words) {
     it(`suggest an alternative for "skep ${word}"`, () => {
-      const hint = hintForDockerCommand(word, "unix:///s");
+      const hint = hintForDockerCommand([word], () => "unix:///s");
       if (want === undefined) assert.equal(hint, undefined);
       else assert.match(hint ?? "", want);
     });

@@ -1,0 +1,57 @@
+import type { Command } from "commander";
+import { ClusterError } from "../../base/errors.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
+import { invalid } from "../../project/values/values.ts";
+import { printLines } from "../logs/print-lines.ts";
+import { showStackLogs } from "../logs/stack-logs.ts";
+import { logChoice, withChoiceFlags } from "../output/log-choice.ts";
+import { copyLogs, type LogFlags } from "../output/logs.ts";
+import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
+import { serviceInsteadOfContainer } from "../project/short-names.ts";
+import { taskIdOf } from "../relay/service-exec.ts";
+import { routeOfRemoved, showLogs } from "../service/logs.ts";
+import type { OpenSession, Session } from "../session.ts";
+
+type Flags = LogFlags & ProjectFlags;
+
+/** Adds `skep logs`. */
+export function addLogsCommand(program: Command, open: OpenSession): void {
+  withProjectFlags(withChoiceFlags(program.command("logs")))
+    .description("Show the logs of the project, of services, or of a container of this node")
+    .argument("[service|container...]", "services, or one container (default: the whole project)")
+    .option("-t, --timestamps", "show timestamps")
+    .option("--details", "show the attributes that the logging driver adds")
+    .action(async (names: string[], flags: Flags) => {
+      if (names.includes("")) throw invalid("<container>", "", "given and not empty");
+      const session = open();
+      logChoice(flags, session.now());
+      const [name, ...more] = names;
+      if (name !== undefined && more.length === 0) return await showOne(session, name, flags);
+      if (flags.details) {
+        const text = "--details needs the name of a service or container, and takes only one";
+        throw new ClusterError("INVALID_ARGUMENT", text);
+      }
+      if (name === undefined && (await projectStack(flags)) === undefined) {
+        const text =
+          "name a service or container, or run the command in the folder of a compose file";
+        throw new ClusterError("FAILED_PRECONDITION", text);
+      }
+      await showStackLogs(session, names, flags);
+    });
+}
+
+async function showOne(session: Session, name: string, flags: Flags): Promise<void> {
+  const service = await serviceInsteadOfContainer(session, name, flags);
+  if (service !== undefined) {
+    const source = service.includes(".") ? await taskIdOf(session, service) : service;
+    return await showLogs(session, source, { ...flags, resolve: true, taskIds: true, trunc: true });
+  }
+  try {
+    const { Config } = await session.client.containers.inspect(name);
+    await copyLogs(session, { kind: "containers", id: name }, { ...flags, tty: Config.Tty });
+  } catch (error) {
+    const route = hasStatus(error, 404) && (await routeOfRemoved(session, name, flags));
+    if (!route) throw error;
+    await printLines(session, route, flags);
+  }
+}

@@ -1,0 +1,51 @@
+/** The commands of Compose that work without the name of their group. */
+export const shortForms: ReadonlyMap<string, string> = new Map([
+  ["scale", "service"],
+  ["stop", "stack"],
+  ["start", "stack"],
+]);
+
+/** What takes the place of a command of Compose that skep lacks, or has with another meaning. */
+export const equivalents: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    up: "`skep deploy` builds and starts the project, and waits until it serves",
+    create: "`skep deploy` creates and starts the project's services",
+    watch: "`skep deploy` brings your changes to the project's services",
+    down: "`skep stack rm STACK` removes a project; add --volumes to delete its data",
+    run: "`skep service run SERVICE COMMAND` runs a one-off task",
+    rm: "`skep service rm SERVICE` removes a service",
+    kill: "`skep stop SERVICE` stops a service",
+    pause: "`skep stop SERVICE` stops a service",
+    unpause: "`skep start SERVICE` starts a stopped service",
+    cp: "`skep volume cp FILE VOLUME:PATH` copies files into a volume, or out of it",
+    attach: "`skep logs -f SERVICE` follows the output of a service",
+    stats: "`skep top` shows the CPU and memory of services",
+    port: "`skep stack services` lists the project's ports, and `skep route ls` the host names",
+    ls: "`skep stack ls` lists the projects",
+    ps: "`skep stack ps` lists the project's tasks on all nodes",
+    images: "`skep stack services` lists the project's images",
+    volumes: "`skep volume ls --cluster` lists the volumes of all nodes",
+    config: "`skep stack config` prints the project's compose file",
+    build: "`skep deploy` builds the project's images, and deploys them",
+    pull: "`skep deploy --pull` deploys the project with its newest images",
+    push: "`skep deploy` brings the project's images to the nodes without a registry",
+  }),
+);
+
+/** Command lines that have Docker's meaning, although somebody in a project may expect that of Compose. */
+const ambiguous: Readonly<Record<string, RegExp>> = {
+  ps: /^ps( |$)/,
+  images: /^images( |$)/,
+  volumes: /^volume (ls|list)(?!.* --cluster)/,
+  config: /^config( -|$)/,
+  build: /^build(?!\S|.* (-t|--tag))/,
+  pull: /^pull( [^/:]*)?$/,
+  push: /^push( [^/:]*)?$/,
+};
+
+/** Pure: the project's command that these words may have meant. */
+export function projectEquivalent(words: readonly string[]): string | undefined {
+  const line = words.join(" ");
+  const [name = ""] = Object.entries(ambiguous).find(([, pattern]) => pattern.test(line)) ?? [];
+  return equivalents.get(name);
+}

@@ -1,0 +1,138 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { ReleaseProgressJson } from "../../../src/api/wire/release.ts";
+import { releaseProgress } from "../../../src/cli/deploy/release-progress.ts";
+import { equivalents, projectEquivalent } from "../../../src/cli/help/compose-commands.ts";
+import { ApiClient } from "../../../src/client/connection/client.ts";
+import { stackLabel } from "../../../src/project/names.ts";
+import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
+import { aSession } from "../../support/fakes/session.ts";
+import { tempFolder } from "../../support/folders.ts";
+import { assertAccepted } from "../../support/manual/advised-commands.ts";
+
+/** A command line, its exit code, and what its output or its requests must have. */
+type Row = readonly [string, number, RegExp];
+
+const inProject: readonly Row[] = [
+  ["up -d --build", 1, /`skep deploy`/],
+  ["down -v", 1, /`skep stack rm STACK`/],
+  ["ps", 0, /^CONTAINER ID.*Note: .*`skep stack ps`/s],
+  ["logs", 0, /\/stacks\/shop\/logs/],
+  ["logs web worker", 0, /\/stacks\/shop\/logs.*shop_web.*shop_worker/],
+  ["logs web cache", 1, /stack shop has no service cache; it has web, worker/],
+  ["exec -T web sh", 1, /shop_web has no running task/],
+  ["run --rm web sh", 1, /`skep service run SERVICE COMMAND`/],
+  ["build", 1, /`skep deploy` builds/],
+  ["pull", 1, /`skep deploy --pull`/],
+  ["push", 1, /`skep deploy` brings/],
+  ["restart -d web", 0, /^shop_web\n\//],
+  ["restart -d", 0, /^shop_web\nshop_worker\n\//],
+  ["service restart", 1, /missing required argument/],
+  ["stop -d web", 0, /^Stopping service shop_web\n\//],
+  ["start -d web", 0, /^Starting service shop_web\n\//],
+  ["scale -d web=3", 0, /shop_web scaled to 3/],
+  ["config", 0, /`skep stack config`/],
+  ["top web", 0, /^NAME +NODE.*\/swarm\/metrics.*shop_web/s],
+  ["stats", 1, /`skep top`/],
+  ["images", 0, /^REPOSITORY.*`skep stack services`/s],
+  ["ls", 1, /`skep stack ls`/],
+  ["rm -f web", 1, /`skep service rm SERVICE`/],
+  ["kill web", 1, /`skep stop SERVICE`/],
+  ["cp web:/a .", 1, /`skep volume cp /],
+  ["port web 80", 1, /`skep stack services`/],
+  ["volume ls", 0, /^VOLUME NAME.*`skep volume ls --cluster`/s],
+  ["inspect -f {{.Spec.Name}} web", 0, /^shop_web\n/],
+  ["compose down", 1, /`skep stack rm STACK`/],
+  ["-f other.yaml up", 125, /-f follows the command/],
+  ["scale -d -p blog web=2", 0, /blog_web scaled to 2/],
+];
+
+const elsewhere: readonly Row[] = [
+  ["logs -p shop", 0, /\/stacks\/shop\/logs/],
+  ["logs shop_web shop_worker", 0, /\/stacks\/shop\/logs.*shop_web.*shop_worker/],
+  ["exec -p blog web sh", 1, /blog_web has no running task/],
+  ["top -p blog --format {{.Name}}", 0, /^blog_web\n\//],
+  ["stop -d blog_web", 0, /^Stopping service blog_web\n\//],
+  ["restart -d web", 1, /service web not found/],
+  ["restart", 125, /name a service/],
+  ["ps", 0, /^(?!.*Note)/s],
+];
+
+for (const [place, rows] of [
+  ["in a project's folder", inProject],
+  ["outside of a project", elsewhere],
+] as const) {
+  describe(`the commands of Compose ${place}`, () => {
+    const start = process.cwd();
+    let daemon: ControlDaemon;
+
+    before(async () => {
+      daemon = await ControlDaemon.start();
+      for (const name of ["shop_web", "shop_worker", "blog_web"]) {
+        const label = `--label=${stackLabel}=${name.split("_")[0]}`;
+        await daemon.skep("service", "create", "-d", `--name=${name}`, label, "busybox");
+      }
+      const folder = tempFolder("habits");
+      if (rows === inProject)
+        writeFileSync(join(folder, "compose.yaml"), "{name: shop, services: {web: {image: i}}}");
+      process.chdir(folder);
+    });
+    after(async () => {
+      process.chdir(start);
+      await daemon.stop();
+    });
+
+    for (const [line, wantedCode, want] of rows) {
+      it(`answer "skep ${line}"`, async () => {
+        const { exitCode, output, requests } = await daemon.skep(...line.split(" "));
+        assert.match([output, ...requests].join("\n"), want);
+        assert.equal(exitCode, wantedCode, output);
+      });
+    }
+  });
+}
+
+describe("the equivalents of Compose's commands", () => {
+  it("are commands of skep", () =>
+    assertAccepted([...equivalents.values()].flatMap((text) => text.match(/skep [^`]+/g) ?? [])));
+
+  for (const line of [
+    "build -t a .",
+    "builder prune",
+    "pull redis:7",
+    "config ls",
+    "volume ls --cluster",
+  ])
+    it(`are not named for "${line}"`, () =>
+      assert.equal(projectEquivalent(line.split(" ")), undefined));
+});
+
+describe("a deploy on a pipe", () => {
+  it("prints outcomes and lasting reasons, but no progress", () => {
+    const lines: string[] = [];
+    let nowMs = 0;
+    const show = releaseProgress(
+      aSession({
+        client: new ApiClient("unix:///unused"),
+        print: (line) => lines.push(line),
+        now: () => nowMs,
+      }),
+    );
+    const steps: Partial<ReleaseProgressJson>[] = [
+      { State: "waiting", Note: "for db" },
+      { Note: "pulling 1 of 9 MB" },
+      ...[0, 1, 1, 2].map((ReadyTasks) => ({ ReadyTasks, Note: "no suitable node" })),
+      { State: "done" },
+    ];
+    for (const step of steps) {
+      show({
+        Progress: [
+          { Name: "web", State: "working", ReadyTasks: 0, WantedTasks: 3, Note: "", ...step },
+        ],
+      });
+      nowMs += 10_000;
+    }
+    assert.deepEqual(lines, ["web: no suitable node", "web: done"]);
+  });
+});
