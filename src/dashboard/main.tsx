@@ -4,10 +4,10 @@ import "./styles/components.css";
 import "./styles/table.css";
 import "./shell/shell.css";
 import { render } from "preact";
-import { readAddress } from "./shell/address.ts";
+import { readAddress } from "./navigation/address.ts";
 import { App } from "./shell/app.tsx";
-import { followTheme } from "./shell/theme.ts";
 import { followCluster } from "./state/live.ts";
+import { followTheme } from "./state/theme.ts";
 
 followTheme();
 addEventListener("hashchange", () => void readAddress());

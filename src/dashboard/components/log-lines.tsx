@@ -1,4 +1,4 @@
-import { plainText } from "../logs/plain-text.ts";
+import { plainText } from "./plain-text.ts";
 
 /** The last lines that a failed task has written. */
 export function LogLines({ lines }: { readonly lines: readonly string[] }) {

@@ -1,4 +1,4 @@
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
 
 /** A name, which is a link if such a service exists. */

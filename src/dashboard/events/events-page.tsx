@@ -6,7 +6,7 @@ import { useFirstRows } from "../components/show-more.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { timeText } from "../components/values.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { nodeName } from "../state/cluster.ts";
 import { useCluster } from "../state/live.ts";
 import { type KeyedEvent, useEvents } from "./use-events.ts";

@@ -6,7 +6,7 @@ import { useFilter } from "../components/filter.tsx";
 import { Empty, Page, Problem } from "../components/page.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { Age, none } from "../components/values.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
 import { sortedByName } from "../state/sort.ts";
 import { usePolled } from "../state/use-polled.ts";

@@ -7,7 +7,7 @@ import { Empty, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { Table } from "../components/table.tsx";
 import { none, percent, Tags } from "../components/values.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { sortedByName } from "../state/sort.ts";

@@ -1,7 +1,7 @@
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { LogLineJson, LogRecordJson } from "../../api/wire/log-line.ts";
 import { SeenLines } from "../../cli/logs/seen-lines.ts";
-import { plainText } from "./plain-text.ts";
+import { plainText } from "../components/plain-text.ts";
 
 /** Older lines are dropped. */
 export const linesMax = 2000;

@@ -1,7 +1,7 @@
 import type { SubjectKind } from "../../api/syntax/measures.ts";
 import type { CurvesJson } from "../../api/wire/history.ts";
 import type { CurveJson, MetricsHistoryJson } from "../../api/wire/metrics.ts";
-import type { Period } from "../time/range.ts";
+import type { Period } from "../navigation/range.ts";
 
 /** Pure: a part of the leader's last hour, which is all that is known of single tasks, and all that older leaders know. */
 export function lastHourCurves(

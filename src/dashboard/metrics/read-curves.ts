@@ -3,7 +3,7 @@ import type { CurvesJson } from "../../api/wire/history.ts";
 import type { Ref } from "../../client/routes/api.ts";
 import { lacksRoute } from "../api/client.ts";
 import { api } from "../api/daemon.ts";
-import type { Period } from "../time/range.ts";
+import type { Period } from "../navigation/range.ts";
 import { lastHourCurves } from "./last-hour.ts";
 
 /** Whose curves a card shows. */

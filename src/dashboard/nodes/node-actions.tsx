@@ -1,7 +1,7 @@
 import type { NodeJson, NodeSpecJson } from "../../api/wire/node.ts";
 import { api } from "../api/daemon.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
-import { navigate } from "../shell/location.ts";
+import { navigate } from "../navigation/location.ts";
 import { nodeName } from "../state/cluster.ts";
 import { useCluster } from "../state/live.ts";
 import { updateNode } from "./update-node.ts";

@@ -1,14 +1,14 @@
 import { formatMemory } from "../../base/size.ts";
 import { Card, Empty, Facts, Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { Age, labelTexts } from "../components/values.tsx";
-import { type Cell, currentCells } from "../overview/placement.ts";
-import { Problems } from "../overview/problems.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { nodeName, nodeRole } from "../state/cluster.ts";
 import { nodeHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
+import { type Cell, currentCells } from "../state/placement.ts";
 import { useUsage } from "../state/use-usage.ts";
 import { VolumesCard } from "../volumes/volumes-page.tsx";
 import { NodeActions } from "./node-actions.tsx";

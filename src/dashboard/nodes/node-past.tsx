@@ -1,5 +1,5 @@
 import { useMemo } from "preact/hooks";
-import { Curves, useMarks } from "../metrics/curves.tsx";
+import { Curves, useMarks } from "../metrics/charts.tsx";
 import { panels } from "../metrics/panels.ts";
 import { useCluster } from "../state/live.ts";
 import { RangeBar } from "../time/range-bar.tsx";

@@ -2,15 +2,15 @@ import "./overview.css";
 import { useMemo } from "preact/hooks";
 import { useFilter } from "../components/filter.tsx";
 import { Card, Empty, Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
 import { NoServices, ServiceTable } from "../lists/services-page.tsx";
 import { nodeName } from "../state/cluster.ts";
 import { useCluster } from "../state/live.ts";
+import { currentCells, groupBy } from "../state/placement.ts";
 import { sortedByName } from "../state/sort.ts";
 import { useUsage } from "../state/use-usage.ts";
 import { NodeTile } from "./node-tile.tsx";
-import { currentCells, groupBy } from "./placement.ts";
-import { Problems } from "./problems.tsx";
 import { Totals } from "./summary.tsx";
 
 /** With more nodes or tasks, the grid becomes dense. With more services, their list is left to its own page. */

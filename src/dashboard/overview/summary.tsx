@@ -2,8 +2,8 @@ import { formatMemory } from "../../base/size.ts";
 import { none } from "../components/values.tsx";
 import type { Cluster } from "../state/cluster.ts";
 import { serviceHealth } from "../state/health.ts";
+import type { Cell } from "../state/placement.ts";
 import type { UsageById } from "../state/use-usage.ts";
-import type { Cell } from "./placement.ts";
 
 interface Props {
   readonly cluster: Cluster;

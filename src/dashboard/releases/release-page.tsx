@@ -13,7 +13,7 @@ import { ServiceLink } from "../components/service-link.tsx";
 import { Status } from "../components/status.tsx";
 import { Table } from "../components/table.tsx";
 import { none, timeText } from "../components/values.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
 import { useLoaded, usePolled } from "../state/use-polled.ts";
 import { ReleaseChanges } from "./release-changes.tsx";

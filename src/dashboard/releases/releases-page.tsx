@@ -7,7 +7,7 @@ import { useFirstRows } from "../components/show-more.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { Age, none, Tags } from "../components/values.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
 import { usePolled } from "../state/use-polled.ts";
 import { changedNames, releaseHealth } from "./release-state.ts";

@@ -5,7 +5,7 @@ import { callConsole } from "../api/client.ts";
 import { ConfirmButton, Dialog } from "../components/dialog.tsx";
 import { Diff } from "../components/diff.tsx";
 import { Problem } from "../components/page.tsx";
-import { navigate } from "../shell/location.ts";
+import { navigate } from "../navigation/location.ts";
 import { useConsoleCall } from "../state/use-console-call.ts";
 import { lastGood } from "./release-state.ts";
 

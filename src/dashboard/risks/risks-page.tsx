@@ -4,7 +4,7 @@ import { byRemedy, lossLines, type RiskLine } from "../../cli/output/risk-lines.
 import { api } from "../api/daemon.ts";
 import { Card, Empty, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { useLoaded } from "../state/use-polled.ts";
 import "./risks.css";
 

@@ -1,9 +1,9 @@
 import { api } from "../api/daemon.ts";
 import { Empty, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
-import { Curves, useMarks } from "../metrics/curves.tsx";
+import { Curves, useMarks } from "../metrics/charts.tsx";
 import { panels } from "../metrics/panels.ts";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { usePolled } from "../state/use-polled.ts";
 import { RangeBar } from "../time/range-bar.tsx";
 import { RouteTable } from "./route-table.tsx";

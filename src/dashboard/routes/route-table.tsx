@@ -3,7 +3,7 @@ import { useFirstRows } from "../components/show-more.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { none, Tags, timeText } from "../components/values.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
 import { certificateHealth, routeHealth } from "./route-health.ts";
 

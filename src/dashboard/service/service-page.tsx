@@ -7,7 +7,7 @@ import type { ServiceJson } from "../../api/wire/service.ts";
 import { Empty, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { Logs } from "../logs/logs.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { stackOf } from "../stacks/stack-list.tsx";
 import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";

@@ -1,6 +1,6 @@
 import type { ResourcesJson } from "../../api/wire/service.ts";
 import type { Ref } from "../../client/routes/api.ts";
-import { Curves, useMarks } from "../metrics/curves.tsx";
+import { Curves, useMarks } from "../metrics/charts.tsx";
 import { panels } from "../metrics/panels.ts";
 import { RangeBar } from "../time/range-bar.tsx";
 import { TimelineCard } from "../timeline/timeline.tsx";

@@ -13,7 +13,7 @@ import { useFirstRows } from "../components/show-more.tsx";
 import { useShowValues } from "../components/show-values.tsx";
 import { Table } from "../components/table.tsx";
 import { none } from "../components/values.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { sortedByName } from "../state/sort.ts";
 
 interface Props {

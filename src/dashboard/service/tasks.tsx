@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { Card, Empty } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { taskHealth } from "../state/health.ts";
 import { ago, type TaskRow } from "./task-rows.ts";
 

@@ -2,14 +2,14 @@ import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 import { errorMessage } from "../../base/errors.ts";
 import { Empty, Page, Problem } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
+import { keyProblem, path } from "../navigation/address.ts";
+import { href } from "../navigation/location.ts";
 import { refused, useCluster } from "../state/live.ts";
 import { useStore } from "../state/store.ts";
-import { keyProblem, path } from "./address.ts";
-import { href } from "./location.ts";
+import { switchTheme, theme } from "../state/theme.ts";
 import { Route } from "./routes.tsx";
 import { sections } from "./sections.ts";
 import { Shortcuts } from "./shortcuts.tsx";
-import { switchTheme, theme } from "./theme.ts";
 
 export function App() {
   const parts = useStore(path);

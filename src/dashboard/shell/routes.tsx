@@ -2,6 +2,7 @@ import { Empty, Page } from "../components/page.tsx";
 import { NetworksPage } from "../lists/networks-page.tsx";
 import { ConfigsPage, SecretsPage } from "../lists/secrets-and-configs.tsx";
 import { ServicesPage } from "../lists/services-page.tsx";
+import { href } from "../navigation/location.ts";
 import { NodePage } from "../nodes/node-page.tsx";
 import { NodesPage } from "../nodes/nodes-page.tsx";
 import { OverviewPage } from "../overview/overview-page.tsx";
@@ -17,7 +18,6 @@ import { newStack, StackList } from "../stacks/stack-list.tsx";
 import { TimelinePage } from "../timeline/timeline-page.tsx";
 import { VolumePage } from "../volumes/volume-page.tsx";
 import { VolumesPage } from "../volumes/volumes-page.tsx";
-import { href } from "./location.ts";
 
 /** The page for the parts of an address. */
 export function Route({ path }: { readonly path: readonly string[] }) {

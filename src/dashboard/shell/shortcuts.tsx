@@ -1,7 +1,7 @@
 import { useLayoutEffect, useState } from "preact/hooks";
 import { Dialog } from "../components/dialog.tsx";
 import { Facts } from "../components/page.tsx";
-import { navigate } from "./location.ts";
+import { navigate } from "../navigation/location.ts";
 import { sections } from "./sections.ts";
 
 /** Handles the keyboard shortcuts, and renders the button that lists them. */

@@ -5,13 +5,13 @@ import { Card } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { none } from "../components/values.tsx";
+import { href } from "../navigation/location.ts";
+import { keptSeconds } from "../navigation/range.ts";
 import { Restart } from "../service/replace-tasks.tsx";
-import { href } from "../shell/location.ts";
 import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { useLoaded } from "../state/use-polled.ts";
 import { clockText } from "../time/clock.ts";
-import { keptSeconds } from "../time/range.ts";
 import { nextRunMs } from "./stack-state.ts";
 
 const resultsMax = 7;

@@ -3,10 +3,10 @@ import { Card } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { Status } from "../components/status.tsx";
 import { Age } from "../components/values.tsx";
+import { href } from "../navigation/location.ts";
 import { releaseHealth } from "../releases/release-state.ts";
 import { Changes, Commit } from "../releases/releases-page.tsx";
 import { GoBack } from "../releases/roll-back.tsx";
-import { href } from "../shell/location.ts";
 import { useCluster } from "../state/live.ts";
 import type { Polled } from "../state/use-polled.ts";
 

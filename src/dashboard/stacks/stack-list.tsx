@@ -4,7 +4,7 @@ import { api } from "../api/daemon.ts";
 import { Empty, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { Table } from "../components/table.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { usePolled } from "../state/use-polled.ts";

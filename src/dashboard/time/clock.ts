@@ -1,4 +1,4 @@
-import { daySeconds } from "./range.ts";
+import { daySeconds } from "../navigation/range.ts";
 
 const format = (options: Intl.DateTimeFormatOptions) =>
   new Intl.DateTimeFormat(undefined, { hourCycle: "h23", ...options });

@@ -1,9 +1,15 @@
 import "./range-bar.css";
 import { useState } from "preact/hooks";
 import { Dialog } from "../components/dialog.tsx";
-import { chooseRange } from "../shell/location.ts";
+import { chooseRange } from "../navigation/location.ts";
+import {
+  type Preset,
+  parsePeriod,
+  periodOf,
+  presets,
+  type TimeRange,
+} from "../navigation/range.ts";
 import { clockText, inputText, zoneName } from "./clock.ts";
-import { type Preset, parsePeriod, periodOf, presets, type TimeRange } from "./range.ts";
 import { useRange } from "./use-range.ts";
 
 const titles: Readonly<Record<Preset, string>> = {

@@ -1,9 +1,15 @@
 import { useMemo, useRef } from "preact/hooks";
-import { path } from "../shell/address.ts";
-import { currentRange } from "../shell/location.ts";
+import { path } from "../navigation/address.ts";
+import { currentRange } from "../navigation/location.ts";
+import {
+  type Period,
+  periodOf,
+  rangeQuery,
+  refreshMs,
+  type TimeRange,
+} from "../navigation/range.ts";
 import { useStore } from "../state/store.ts";
 import { type Polled, useLoaded } from "../state/use-polled.ts";
-import { type Period, periodOf, rangeQuery, refreshMs, type TimeRange } from "./range.ts";
 
 /** The range of time in the address. It keeps its identity until it changes. */
 export function useRange(): TimeRange {

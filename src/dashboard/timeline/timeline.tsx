@@ -8,9 +8,9 @@ import { api } from "../api/daemon.ts";
 import { Card } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { useFirstRows } from "../components/show-more.tsx";
-import { rangeHref } from "../shell/location.ts";
+import { rangeHref } from "../navigation/location.ts";
+import { type Period, zoomedTo } from "../navigation/range.ts";
 import { clockText } from "../time/clock.ts";
-import { type Period, zoomedTo } from "../time/range.ts";
 import { useInRange } from "../time/use-range.ts";
 
 type Scope = Partial<Record<"stack" | "service" | "node", string>>;

@@ -11,7 +11,7 @@ import { ServiceLink } from "../components/service-link.tsx";
 import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { none } from "../components/values.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { volumeHealth } from "../state/health.ts";
 import { sortedByName } from "../state/sort.ts";
 import { MoveVolume } from "./move-volume.tsx";

@@ -10,7 +10,7 @@ import {
   refreshMs,
   type TimeRange,
   zoomedTo,
-} from "../../../src/dashboard/time/range.ts";
+} from "../../../src/dashboard/navigation/range.ts";
 
 describe("the console's range of time", () => {
   const rows: readonly (readonly [string, TimeRange])[] = [

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { currentCells } from "../../../src/dashboard/overview/placement.ts";
+import { currentCells } from "../../../src/dashboard/state/placement.ts";
 import { wireTask as task, wireNode, wireService } from "../../support/console/wire-objects.ts";
 
 describe("the console's grid", () => {

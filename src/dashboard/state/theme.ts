@@ -1,4 +1,4 @@
-import { Store } from "../state/store.ts";
+import { Store } from "./store.ts";
 
 type Theme = "light" | "dark";
 

@@ -1,8 +1,8 @@
 import type { ProblemJson } from "../../api/wire/problem.ts";
 import { api } from "../api/daemon.ts";
-import { Card } from "../components/page.tsx";
-import { href } from "../shell/location.ts";
+import { href } from "../navigation/location.ts";
 import { usePolled } from "../state/use-polled.ts";
+import { Card } from "./page.tsx";
 
 /** Further problems are folded away. */
 const shownMax = 6;

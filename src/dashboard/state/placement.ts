@@ -1,8 +1,8 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
-import type { Cluster } from "../state/cluster.ts";
-import { type Health, taskHealth } from "../state/health.ts";
-import { sortedByName } from "../state/sort.ts";
+import type { Cluster } from "./cluster.ts";
+import { type Health, taskHealth } from "./health.ts";
+import { sortedByName } from "./sort.ts";
 
 /** A task as the grid shows it. */
 export interface Cell extends Health {

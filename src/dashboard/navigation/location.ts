@@ -1,4 +1,4 @@
-import { parseRange, rangeQuery, type TimeRange } from "../time/range.ts";
+import { parseRange, rangeQuery, type TimeRange } from "./range.ts";
 
 /** The address of a page, as in `href("services", id)`. It keeps the range of time. */
 export function href(...parts: readonly string[]): string {
