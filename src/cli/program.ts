@@ -32,7 +32,7 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
       load: async () => (await import("./service/restart.ts")).addProjectRestart,
     },
     {
-      words: { env: "Manage the variables that the cluster keeps for a stack" },
+      words: { env: "Manage the variables that the cluster stores for a stack" },
       load: async () => (await import("./env/env-commands.ts")).addEnvCommands,
     },
     {
@@ -102,7 +102,7 @@ const groupsByPurpose: Readonly<Record<string, readonly Group[]>> = {
       load: async () => (await import("./commands/top.ts")).addTopCommand,
     },
     {
-      words: { timeline: "Show what happened, who did it, and which figures were unusual" },
+      words: { timeline: "Show what happened, who did it, and which metrics were unusual" },
       load: async () => (await import("./commands/timeline.ts")).addTimelineCommand,
     },
     {

@@ -25,7 +25,7 @@ export function withGuardFlags(command: Command): Command {
 export function withDropFlag(command: Command): Command {
   return command.option(
     "--drop-file <path>",
-    "remove an ignored file or folder that the cluster keeps and this checkout lacks",
+    "remove an ignored file or folder that the cluster stores and this checkout lacks",
     collect,
   );
 }

@@ -39,7 +39,7 @@ const columns = [
   ["ENGINE VERSION", "EngineVersion"],
   ["TLS STATUS", "TLSStatus", "hidden"],
   ["PRESSURE", "Pressure", "hidden"],
-  ["STRAINS", "Strains", "hidden"],
+  ["WARNINGS", "Strains", "hidden"],
   ["SELF", "Self", "flag"],
 ] as const;
 

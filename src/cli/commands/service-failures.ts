@@ -33,9 +33,7 @@ function failureText(failure: FailureJson, nowMs: number): string {
     ...(Count > 1 ? [`(${more})`, ""] : []),
     `${Time.slice(0, 19)}Z (${age}): ${Cause}`,
     `  task ${TaskName} (${shortId(TaskID)}), node ${Node || "none"}, image ${Image.split("@")[0]}`,
-    ...(failure.MemoryKills
-      ? [`  kills for memory in this task until then: ${failure.MemoryKills}`]
-      : []),
+    ...(failure.MemoryKills ? [`  OOM kills in this task until then: ${failure.MemoryKills}`] : []),
     ...Log.map((line) => `  | ${line.replaceAll("\t", "    ")}`),
     ...(LogError === "" ? [] : [`  ${LogError}`]),
   ]

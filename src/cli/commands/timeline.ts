@@ -29,13 +29,16 @@ const daySeconds = 86_400;
 export function addTimelineCommand(program: Command, open: OpenSession): void {
   program
     .command("timeline")
-    .description("Show what happened, who did it, and which figures were unusual")
-    .argument("[service]", "only this service or stack, its nodes, and what its neighbours took")
+    .description("Show what happened, who did it, and which metrics were unusual")
+    .argument(
+      "[service]",
+      "only this service or stack, its nodes, and the usage of other services there",
+    )
     .option("--since <time>", `the start, such as ${timeExamples} (default: a day before the end)`)
     .option("--until <time>", "the end (default: now)")
     .option(
       "-p, --project-name <stack>",
-      "only this stack, its nodes, and what its neighbours took",
+      "only this stack, its nodes, and the usage of other services there",
     )
     .option("--node <node>", "only this node, and what ran on it")
     .addOption(jsonOption())

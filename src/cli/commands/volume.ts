@@ -176,9 +176,7 @@ function addRemovals(volume: Command, open: OpenSession): void {
     });
   volume
     .command("prune")
-    .description(
-      "Remove unused anonymous volumes, or with --cluster the copies that were set aside",
-    )
+    .description("Remove unused anonymous volumes, or with --cluster stale copies of volumes")
     .option("-a, --all", "remove unused named volumes too")
     .addOption(
       new Option(

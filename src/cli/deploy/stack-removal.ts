@@ -33,7 +33,7 @@ export function addStackRemoval(stack: Command, open: OpenSession): void {
     .alias("remove")
     .alias("down")
     .description(
-      "Remove stacks with their services, secrets, configs, networks and releases; volumes are kept unless you add --volumes",
+      "Remove stacks with their services, secrets, configs, networks and releases; volumes are deleted only with --volumes",
     )
     .argument("[stack...]")
     .option("--force", "without a name, remove the stack of the compose file in this folder")

@@ -45,7 +45,7 @@ const columns: readonly Column[] = [
 export function addEnvCommands(program: Command, open: OpenSession): void {
   const env = program
     .command("env")
-    .description("Manage the variables that the cluster keeps for a stack");
+    .description("Manage the variables that the cluster stores for a stack");
   withChangeFlags(env.command("set"))
     .description("Store variables, and give them to the running services")
     .argument("<variable...>", "KEY=VALUE, or a single KEY whose value comes from standard input")

@@ -78,7 +78,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     "skep timeline web --since 3d",
     "skep timeline --node host2 --since yesterday",
   ],
-  restart: ["skep restart web", "skep restart -p shop"],
+  restart: ["skep restart web", "skep restart"],
   top: [
     "skep top",
     "skep top web",

@@ -24,13 +24,13 @@ export function timelineText(timeline: TimelineJson, since: number, until: numbe
   const lines = [
     `From ${zonedTime(sinceMs)} to ${zonedTime(untilMs)}`,
     rows.length === 0
-      ? "Nothing happened, and all figures were in their usual range."
+      ? "Nothing happened, and all metrics were in their usual range."
       : formatTable(["TIME", "KIND", "WHO", "WHAT"], rows),
   ];
   if (Unusual.length > 0 && StepSeconds > 60)
-    lines.push(`The times of figures are rounded down to ${StepSeconds / 60} minutes.`);
+    lines.push(`The times of metrics are rounded down to ${StepSeconds / 60} minutes.`);
   if (HasEarlier) lines.push("Earlier entries did not fit. Choose an earlier --until to see them.");
   if (OmittedUnusual > 0)
-    lines.push(`${OmittedUnusual} more figures did not fit. Name a service, or a shorter range.`);
+    lines.push(`${OmittedUnusual} more metrics did not fit. Name a service, or a shorter range.`);
   return lines.join("\n");
 }

@@ -48,10 +48,7 @@ export function addRepositoryCommands(swarm: Command, open: OpenSession): void {
       "--swarm-interval <duration>",
       "longest time between two backups of the swarm (default: 1h; 6h on S3)",
     )
-    .option(
-      "--swarm-keep-days <count>",
-      "number of days of which a backup of the swarm is kept (default: 30)",
-    )
+    .option("--swarm-keep-days <count>", "retention of the swarm's backups, in days (default: 30)")
     .action((location: string | undefined, options: SetOptions) =>
       setRepository(open(), location, options),
     );
@@ -68,7 +65,7 @@ export function addRepositoryCommands(swarm: Command, open: OpenSession): void {
   addCheckCommands(repository, open);
   repository
     .command("unset")
-    .description("Stop all backups; the repository keeps those that it has")
+    .description("Stop all backups; existing ones are not deleted")
     .action(async () => {
       const session = open();
       await session.client.repository.unset();

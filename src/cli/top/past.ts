@@ -71,7 +71,7 @@ export function pastOf(
   };
   const { service, node, view } = selection;
   if ((view === "nodes" || node !== "") && !Subjects.some(({ Kind }) => Kind === "node")) {
-    const text = `no node can be shown for ${at}; the figures of nodes need the right "read"`;
+    const text = `no node can be shown for ${at}; the metrics of nodes need the right "read"`;
     throw new ClusterError("NOT_FOUND", text);
   }
   const nodes = named("node");

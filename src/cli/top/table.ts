@@ -115,7 +115,7 @@ const host: readonly TopColumn[] = [
   ),
 ];
 const strains = optional(
-  "STRAINS",
+  "WARNINGS",
   "Strains",
   (row) => row.Strains,
   (kinds) => kinds.map(strainTitle).join(", "),

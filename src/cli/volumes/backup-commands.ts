@@ -33,7 +33,9 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
     );
   volume
     .command("restore")
-    .description("Return a volume to a backup and restart its tasks; the present data is kept")
+    .description(
+      "Return a volume to a backup and restart its tasks; the present data stays as a stale copy",
+    )
     .argument("[volume]")
     .option("--all", "restore every volume whose node or data is gone")
     .option("--alone", "leave the other volumes that its task writes as they are")

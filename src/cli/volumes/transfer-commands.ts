@@ -26,7 +26,10 @@ export function addTransferCommands(volume: Command, open: OpenSession): void {
         transfer(open(), verb, name, node, options),
       );
   add("move", "Move a service's volume and its tasks to another node; its own node cancels a move");
-  add("use", "Choose which copy of a service's volume is the valid one; the present one is kept")
+  add(
+    "use",
+    "Choose which copy of a service's volume is the valid one; the present one is not deleted",
+  )
     .option("--copy <id>", "the copy, if the node has several")
     .addOption(new Option("--empty", "start again with a new, empty copy").conflicts("copy"));
 }

@@ -5,7 +5,7 @@ import { figureText } from "./figures.ts";
 export interface TimelineRow {
   /** In seconds since 1970. */
   readonly time: number;
-  /** A kind of the journal, "figure" or "gap". */
+  /** A kind of the journal, "metric" or "gap". */
   readonly kind: string;
   readonly text: string;
   readonly user: string;
@@ -31,7 +31,7 @@ export function timelineRows(timeline: TimelineJson, clock: ShowTime): TimelineR
   const figures = timeline.Unusual.filter(({ Measure }) => Measure in measures).map((unusual) => ({
     ...unowned,
     time: unusual.From,
-    kind: "figure",
+    kind: "metric",
     text: unusualText(unusual, clock),
   }));
   const gaps = timeline.Gaps.map(({ Node, From, To }) => ({

@@ -11,6 +11,7 @@ export function NetworksPage() {
       kind="network"
       title="Networks"
       subtitle="Tasks in the same network reach each other by the names of their services."
+      problemKinds={["subnet", "data-path", "encryption", "clear-traffic", "nat"]}
       list={list}
       identify={({ Id, Name, Created }) => ({ id: Id, name: Name, created: Created })}
       columns={{

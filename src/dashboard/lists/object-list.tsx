@@ -4,6 +4,7 @@ import { api } from "../api/daemon.ts";
 import { ConfirmButton } from "../components/dialog.tsx";
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page, Problem } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { Age, none } from "../components/values.tsx";
 import { href } from "../navigation/location.ts";
@@ -15,6 +16,7 @@ interface Props<T> {
   readonly kind: "network" | "secret" | "config";
   readonly title: string;
   readonly subtitle: string;
+  readonly problemKinds?: readonly string[];
   readonly list: () => Promise<T[]>;
   readonly identify: (object: T) => { id: string; name: string; created: string };
   readonly columns: Columns<T>;
@@ -76,6 +78,7 @@ export function ObjectList<T>(props: Props<T>) {
   );
   return (
     <Page title={title} subtitle={props.subtitle} actions={actions}>
+      <Problems matches={({ Kind }) => props.problemKinds?.includes(Kind) ?? false} />
       {problem === undefined && <Problem error={error} />}
       {rows.length > 0 && (
         <div class="card">

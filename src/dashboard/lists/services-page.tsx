@@ -4,30 +4,35 @@ import type { PortJson, ServiceJson } from "../../api/wire/service.ts";
 import { formatMemory } from "../../base/size.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
 import { Table } from "../components/table.tsx";
 import { none, percent, Tags } from "../components/values.tsx";
 import { href } from "../navigation/location.ts";
-import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { sortedByName } from "../state/sort.ts";
-import { type TrafficById, type UsageById, useUsage } from "../state/use-usage.ts";
+import { useProblems, useServiceHealth } from "../state/use-problems.ts";
+import type { Measured } from "../state/use-usage.ts";
+import { useUsage } from "../state/use-usage.ts";
+import { type Alarms, alarmsOf } from "./alarms.ts";
 
 export function ServicesPage() {
   const cluster = useCluster();
   const all = [...cluster.services.values()];
-  const { usage, traffic } = useUsage();
+  const healthOf = useServiceHealth();
+  const measured = useUsage();
   const { field, matches } = useFilter("Filter services");
   const services = all.filter((each) =>
-    matches(each.Spec.Name, imageOf(each), serviceHealth(each, cluster.tasks).text),
+    matches(each.Spec.Name, imageOf(each), healthOf(each).text),
   );
   return (
     <Page title="Services" actions={field}>
+      <Problems matches={(one) => one.Object === "service" && matches(one.Text)} />
       {all.length === 0 && <NoServices />}
       {all.length > 0 && services.length === 0 && <Empty>No service matches the filter.</Empty>}
       {services.length > 0 && (
         <div class="card">
-          <ServiceTable services={services} usage={usage} traffic={traffic} />
+          <ServiceTable services={services} measured={measured} />
         </div>
       )}
     </Page>
@@ -45,19 +50,42 @@ export function NoServices() {
 
 interface TableProps {
   readonly services: readonly ServiceJson[];
-  readonly usage: UsageById;
-  readonly traffic: TrafficById;
+  readonly measured: Measured;
 }
 
-export function ServiceTable({ services, usage, traffic }: TableProps) {
-  const { tasks } = useCluster();
-  const measured = (format: (used: UsageJson) => string) => (service: ServiceJson) => {
-    const used = usage.get(service.ID);
-    return used ? format(used) : none;
+export function ServiceTable({ services, measured }: TableProps) {
+  const healthOf = useServiceHealth();
+  const problems = useProblems();
+  const metricsOf = ({ ID }: ServiceJson) => measured.services.get(ID);
+  const alarms = (service: ServiceJson) => alarmsOf(metricsOf(service), problems);
+  const used = (format: (usage: UsageJson) => string) => (service: ServiceJson) => {
+    const usage = metricsOf(service)?.Usage;
+    return usage ? format(usage) : none;
   };
   const routed = (format: (seen: TrafficJson) => string) => (service: ServiceJson) => {
-    const seen = traffic.get(service.ID);
+    const seen = metricsOf(service)?.Traffic;
     return seen ? format(seen) : none;
+  };
+  const judged =
+    (kind: keyof Alarms, text: (service: ServiceJson) => string) => (service: ServiceJson) => {
+      const why = alarms(service)[kind];
+      return why ? (
+        <span class="alarming" title={why}>
+          {text(service)}
+        </span>
+      ) : (
+        text(service)
+      );
+    };
+  const state = (service: ServiceJson) => {
+    const health = healthOf(service);
+    // The errors show here before they have lasted long enough to be a problem.
+    const isFailing = health.tone === "good" && alarms(service).errors;
+    return isFailing ? (
+      <Status tone="busy" text={`${health.text}, with errors`} />
+    ) : (
+      <Status {...health} />
+    );
   };
   return (
     <Table
@@ -66,25 +94,30 @@ export function ServiceTable({ services, usage, traffic }: TableProps) {
       keyOf={({ ID }) => ID}
       columns={{
         Name: ({ ID, Spec }) => <a href={href("services", ID)}>{Spec.Name}</a>,
-        State: (service) => <Status {...serviceHealth(service, tasks)} />,
+        State: state,
         Tasks: tasksText,
         Image: (service) => <code>{imageOf(service)}</code>,
         Ports: ({ Endpoint }) =>
           Endpoint.Ports ? <Tags texts={Endpoint.Ports.map(portText)} /> : none,
-        ...(usage.size > 0 && {
-          CPU: measured(({ CPUs }) => percent(CPUs)),
-          Memory: measured(({ MemoryBytes }) => formatMemory(MemoryBytes)),
-          "Conn./s": measured(
-            ({ ConnectionsPerSecond }) => ConnectionsPerSecond?.toFixed(1) ?? none,
+        ...(measured.usage.size > 0 && {
+          CPU: used(({ CPUs }) => percent(CPUs)),
+          Memory: judged(
+            "memory",
+            used(({ MemoryBytes }) => formatMemory(MemoryBytes)),
           ),
+          "Conn./s": used(({ ConnectionsPerSecond }) => ConnectionsPerSecond?.toFixed(1) ?? none),
         }),
-        ...(services.some(({ ID }) => traffic.has(ID)) && {
+        ...(services.some((service) => metricsOf(service)?.Traffic) && {
           "Req./s": routed(({ RequestsPerSecond }) => RequestsPerSecond.toFixed(1)),
-          "5xx": routed(({ RequestsPerSecond, ErrorsPerSecond }) =>
-            RequestsPerSecond > 0 ? percent(ErrorsPerSecond / RequestsPerSecond) : none,
+          "5xx": judged(
+            "errors",
+            routed(({ RequestsPerSecond, ErrorsPerSecond }) =>
+              RequestsPerSecond > 0 ? percent(ErrorsPerSecond / RequestsPerSecond) : none,
+            ),
           ),
-          Latency: routed(({ LatencyMs }) =>
-            LatencyMs === null ? none : `${Math.round(LatencyMs)} ms`,
+          Latency: judged(
+            "latency",
+            routed(({ LatencyMs }) => (LatencyMs === null ? none : `${Math.round(LatencyMs)} ms`)),
           ),
         }),
       }}

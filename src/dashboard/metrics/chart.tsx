@@ -18,7 +18,7 @@ interface Props {
   readonly marks: ComponentChildren;
 }
 
-/** Curves over time. Dragging over them chooses the page's range of time. */
+/** Charts over time. Dragging over them chooses the page's range of time. */
 export function Chart({ content, times, marks }: Props) {
   const { title, unit, lines } = content;
   const box = useRef<HTMLDivElement>(null);

@@ -26,13 +26,13 @@ interface Props {
 /** The card says so if a range has more entries. */
 const marksMax = 2000;
 
-/** The journal's entries for the marks of curves. Curves are useful without them, so errors are not shown. */
+/** The journal's entries for the marks of curves. Charts are useful without them, so errors are not shown. */
 export function useMarks(scope: Partial<Record<"stack" | "service" | "volume", string>>) {
   return useInRange(api.swarm.journal, { ...scope, limit: marksMax }).value;
 }
 
 /** A card with charts for the page's range of time. */
-export function Curves({ title = "Curves", source, panels, marks, limits = {}, note }: Props) {
+export function Charts({ title = "Metrics", source, panels, marks, limits = {}, note }: Props) {
   const measures = new Set(panels.flatMap(({ lines }) => lines.map(([measure]) => measure)));
   const read = useInRange(readCurves, { ...source, measures: [...measures].join() });
   const { value } = read;
@@ -57,7 +57,7 @@ export function Curves({ title = "Curves", source, panels, marks, limits = {}, n
   const notes = [
     charts.length > 0 && note,
     value?.note,
-    value?.OmittedSubjects && `The curves of ${value.OmittedSubjects} more did not fit.`,
+    value?.OmittedSubjects && `The metrics of ${value.OmittedSubjects} more did not fit.`,
     marks?.HasEarlier && "Some earlier marks did not fit; choose a shorter range.",
   ].filter(Boolean);
   const help = value && charts.length > 0 && (
@@ -75,7 +75,9 @@ export function Curves({ title = "Curves", source, panels, marks, limits = {}, n
         </div>
       )}
       {charts.length === 0 && read.error === undefined && (
-        <Empty>{read.isStale ? "Reading the curves…" : "Nothing was measured in this time."}</Empty>
+        <Empty>
+          {read.isStale ? "Reading the metrics…" : "Nothing was measured in this time."}
+        </Empty>
       )}
       {notes.length > 0 && <p class="hint">{notes.join(" ")}</p>}
     </Card>

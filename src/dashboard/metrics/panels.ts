@@ -27,8 +27,8 @@ export const panels = {
     service("Latency, 95th percentile", ["p95", ""]),
     service("CPU", ["cpu", ""]),
     service("Memory", ["memory", ""]),
-    rare(service("Answers with 5xx", ["errors", ""])),
-    rare(service("Kills for memory", ["memoryKills", ""])),
+    rare(service("5xx errors", ["errors", ""])),
+    rare(service("OOM kills", ["memoryKills", ""])),
     volume("Size of volumes", ["size", ""]),
     service("Running tasks", ["tasks", ""]),
   ],
@@ -37,7 +37,7 @@ export const panels = {
     service("CPU", ["cpu", "of a core"]),
     service("Memory", ["memory", "used"]),
     service("Task nearest its memory limit", ["nearestLimit", "of its limit"]),
-    rare(service("Kills for memory", ["memoryKills", "killed"])),
+    rare(service("OOM kills", ["memoryKills", "killed"])),
     rare(service("Throttling", ["throttled", "throttled"])),
     service("Network", ["received", "in"], ["sent", "out"]),
     service("Connections", ["connections", "new"]),
@@ -65,6 +65,6 @@ export const panels = {
   routes: [
     route("Requests", ["requests", ""]),
     route("Latency, 95th percentile", ["p95", ""]),
-    route("Answers with 5xx", ["errors", ""]),
+    route("5xx errors", ["errors", ""]),
   ],
 } as const satisfies Record<string, readonly Panel[]>;

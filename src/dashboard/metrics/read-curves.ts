@@ -30,11 +30,11 @@ export async function readCurves({
     ...lastHourCurves(await api[kind].metrics(id), query.kind ?? "service", query),
     note,
   });
-  if (live?.kind === "tasks") return lastHour(live, "A single task's curves reach back one hour.");
+  if (live?.kind === "tasks") return lastHour(live, "A single task's metrics reach back one hour.");
   try {
     return await api.swarm.curves({ ...query, points });
   } catch (error) {
     if (live === undefined || !lacksRoute(error)) throw error;
-    return lastHour(live, "Curves of more than an hour need a newer version of Skep.");
+    return lastHour(live, "Metrics of more than an hour need a newer version of Skep.");
   }
 }

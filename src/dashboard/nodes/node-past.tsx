@@ -1,28 +1,28 @@
 import { useMemo } from "preact/hooks";
-import { Curves, useMarks } from "../metrics/charts.tsx";
+import { Charts, useMarks } from "../metrics/charts.tsx";
 import { panels } from "../metrics/panels.ts";
 import { useCluster } from "../state/live.ts";
 import { RangeBar } from "../time/range-bar.tsx";
 import { TimelineCard } from "../timeline/timeline.tsx";
 
-/** The curves and the timeline of a host. They outlive its node, which then has no `id`. */
+/** The metrics and the timeline of a host. They outlive its node, which then has no `id`. */
 export function NodePast({ name, id }: { readonly name: string; readonly id?: string }) {
   const marks = useNodeMarks(name, id);
   return (
     <>
       <RangeBar />
-      <Curves
+      <Charts
         title="The host"
         source={{ kind: "node", name, ...(id && { live: { kind: "nodes", id } }) }}
         panels={panels.host}
         marks={marks}
       />
-      <Curves
+      <Charts
         title="What used it"
         source={{ node: name }}
         panels={panels.hostUsers}
         marks={marks}
-        note={`These were on ${name} in this time. A service's figures include its tasks on other nodes.`}
+        note={`These were on ${name} in this time. A service's metrics include its tasks on other nodes.`}
       />
       <TimelineCard node={name} />
     </>

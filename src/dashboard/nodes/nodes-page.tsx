@@ -1,5 +1,6 @@
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
 import { Table } from "../components/table.tsx";
 import { labelTexts, Tags } from "../components/values.tsx";
@@ -29,6 +30,7 @@ export function NodesPage() {
   );
   return (
     <Page title="Nodes" actions={field}>
+      <Problems matches={(one) => ["node", "swarm"].includes(one.Object) && matches(one.Text)} />
       {nodes.length === 0 ? (
         <Empty>No node matches the filter.</Empty>
       ) : (

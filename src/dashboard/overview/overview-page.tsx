@@ -19,7 +19,8 @@ const roomFor = { nodes: 15, tasks: 120, services: 12 };
 /** Placement and health of all tasks. */
 export function OverviewPage() {
   const cluster = useCluster();
-  const { usage, traffic, hosts } = useUsage();
+  const measured = useUsage();
+  const { usage, hosts } = measured;
   const filter = useFilter("Filter tasks");
   const cells = useMemo(() => currentCells(cluster), [cluster]);
   const matching = cells.filter(({ name, text, task }) =>
@@ -62,7 +63,7 @@ export function OverviewPage() {
       {services.length === 0 && <NoServices />}
       {services.length > 0 && services.length <= roomFor.services && (
         <Card title="Services">
-          <ServiceTable services={services} usage={usage} traffic={traffic} />
+          <ServiceTable services={services} measured={measured} />
         </Card>
       )}
     </Page>

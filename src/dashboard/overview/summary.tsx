@@ -1,8 +1,8 @@
 import { formatMemory } from "../../base/size.ts";
 import { none } from "../components/values.tsx";
 import type { Cluster } from "../state/cluster.ts";
-import { serviceHealth } from "../state/health.ts";
 import type { Cell } from "../state/placement.ts";
+import { useServiceHealth } from "../state/use-problems.ts";
 import type { UsageById } from "../state/use-usage.ts";
 
 interface Props {
@@ -14,12 +14,12 @@ interface Props {
 /** The totals of the cluster. */
 export function Totals({ cluster, cells, usage }: Props) {
   const ready = [...cluster.nodes.values()].filter(({ Status }) => Status.State === "ready");
-  const services = [...cluster.services.values()].map((each) => serviceHealth(each, cluster.tasks));
+  const services = [...cluster.services.values()].map(useServiceHealth());
   const measured = ready.flatMap(({ ID }) => usage.get(ID) ?? []);
   const capacity = ready.map(({ Description }) => Description.Resources);
   const totals = {
     "Nodes ready": [ready.length, cluster.nodes.size],
-    "Services settled": [
+    "Services healthy": [
       services.filter(({ tone }) => tone === "good" || tone === "idle").length,
       services.length,
     ],
@@ -36,10 +36,15 @@ export function Totals({ cluster, cells, usage }: Props) {
       formatMemory(sum(capacity, ({ MemoryBytes }) => MemoryBytes)),
     ],
   };
+  const isBad: Readonly<Record<string, boolean>> = {
+    "Nodes ready": ready.length < cluster.nodes.size,
+    "Services healthy": services.some(({ tone }) => tone === "bad"),
+    "Tasks running": cells.some(({ tone }) => tone === "bad"),
+  };
   return (
     <dl class="totals muted">
       {Object.entries(totals).map(([name, [part, whole]]) => (
-        <div key={name}>
+        <div key={name} class={isBad[name] ? "bad" : undefined}>
           <dt>{name}</dt>
           <dd>
             <strong>{part}</strong> of {whole}

@@ -8,6 +8,7 @@ import {
 import { api } from "../api/daemon.ts";
 import { LogLines } from "../components/log-lines.tsx";
 import { Card, Empty, Facts, Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { ServiceLink } from "../components/service-link.tsx";
 import { Status } from "../components/status.tsx";
@@ -61,9 +62,10 @@ export function ReleasePage({
       subtitle={subtitle}
       actions={release && <GoBack release={release} releases={releases} onChange={polled.reload} />}
     >
+      <Problems matches={({ Stack }) => Stack === stack} />
       <ReadProblem of={polled} />
       {polled.value && !release && (
-        <Empty>There is no such release, or it is no longer kept.</Empty>
+        <Empty>There is no such release, or it has been pruned from the history.</Empty>
       )}
       {release && <Release release={release} releases={releases} />}
     </Page>

@@ -2,6 +2,7 @@ import type { ReleaseJson } from "../../api/wire/release.ts";
 import { api } from "../api/daemon.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { useFirstRows } from "../components/show-more.tsx";
 import { Status } from "../components/status.tsx";
@@ -54,6 +55,7 @@ export function ReleasesPage({ stack }: { readonly stack: string | undefined }) 
       }
       actions={filter.field}
     >
+      <Problems matches={({ Kind, Stack }) => (stack ? Stack === stack : Kind === "release")} />
       <ReadProblem of={polled} />
       {rows.length > 0 && (
         <div class="card">

@@ -1,13 +1,16 @@
+import type { ProblemJson } from "../../api/wire/problem.ts";
 import type { ProxyJson, RouteCertificateJson, RouteJson } from "../../api/wire/route.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { judge } from "../../cli/rollout/judge.ts";
 import type { Health } from "../state/health.ts";
+import { withProblems } from "../state/problems.ts";
 
 /** Pure: whether visitors of the route are served. A running task is not enough, because it may fail all requests. */
 export function routeHealth(
   route: RouteJson,
   proxies: readonly ProxyJson[],
   service?: ServiceJson,
+  problems: readonly ProblemJson[] = [],
 ): Health {
   if (route.Problem !== "") return { tone: "bad", text: "not in force" };
   if (!proxies.some(({ Ports }) => Ports.length > 0)) return { tone: "bad", text: "no proxy" };
@@ -15,7 +18,16 @@ export function routeHealth(
   if (route.Port === 0) return { tone: "good", text: "redirecting" };
   if (route.ServingTasks === 0) return { tone: "bad", text: "no tasks" };
   if (service && !judge(service).serves) return { tone: "bad", text: "not serving" };
-  return { tone: "good", text: "serving" };
+  return withProblems(
+    { tone: "good", text: "serving" },
+    problems.filter((one) => isOfRoute(one, route)),
+  );
+}
+
+/** Pure: whether a problem concerns one of the routes, their services, or the proxies. */
+export function concernsRoutes(problem: ProblemJson, routes: readonly RouteJson[]): boolean {
+  if (problem.Object === "swarm") return ["route", "certificate", "address"].includes(problem.Kind);
+  return routes.some((route) => problem.ObjectID === route.ServiceID || isOfRoute(problem, route));
 }
 
 /** Pure: who has issued the certificate, in the tone of its state. */
@@ -24,4 +36,9 @@ export function certificateHealth(certificate: RouteCertificateJson | null): Hea
   const { Issuer, IssuerName, Note, IsProblem } = certificate;
   const text = { cluster: "swarm's CA", acme: IssuerName, secret: `secret ${IssuerName}` }[Issuer];
   return { tone: IsProblem ? "bad" : Note === "" ? "good" : "busy", text };
+}
+
+// A problem with a route's traffic belongs to its service, and its ID ends with the route.
+function isOfRoute({ Object: object, ID, Name }: ProblemJson, { Host, Path }: RouteJson): boolean {
+  return object === "site" ? Name === Host : ID.endsWith(`:${Host}${Path}`);
 }

@@ -1,14 +1,16 @@
 import { api } from "../api/daemon.ts";
 import { Empty, Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
-import { Curves, useMarks } from "../metrics/charts.tsx";
+import { Charts, useMarks } from "../metrics/charts.tsx";
 import { panels } from "../metrics/panels.ts";
 import { href } from "../navigation/location.ts";
 import { usePolled } from "../state/use-polled.ts";
 import { RangeBar } from "../time/range-bar.tsx";
+import { concernsRoutes } from "./route-health.ts";
 import { RouteTable } from "./route-table.tsx";
 
-/** The route with this host and path. Its curves outlive it. */
+/** The route with this host and path. Its metrics outlive it. */
 export function RoutePage({ name }: { readonly name: string }) {
   const polled = usePolled(api.routes.list, []);
   const { Routes = [], Proxies = [] } = polled.value ?? {};
@@ -17,11 +19,12 @@ export function RoutePage({ name }: { readonly name: string }) {
   const marks = useMarks(service === undefined ? {} : { service });
   return (
     <Page title={name} subtitle={<a href={href("routes")}>All routes</a>}>
+      <Problems matches={(problem) => concernsRoutes(problem, routes)} />
       <ReadProblem of={polled} />
       {polled.value && routes.length === 0 && <Empty>No service has this route now.</Empty>}
       {routes.length > 0 && <RouteTable routes={routes} proxies={Proxies} />}
       <RangeBar />
-      <Curves source={{ kind: "route", name }} panels={panels.route} marks={marks} />
+      <Charts source={{ kind: "route", name }} panels={panels.route} marks={marks} />
     </Page>
   );
 }

@@ -5,6 +5,7 @@ import { type Columns, Table } from "../components/table.tsx";
 import { none, Tags, timeText } from "../components/values.tsx";
 import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
+import { useProblems } from "../state/use-problems.ts";
 import { certificateHealth, routeHealth } from "./route-health.ts";
 
 interface Props {
@@ -14,12 +15,13 @@ interface Props {
 
 export function RouteTable({ routes, proxies }: Props) {
   const { services } = useCluster();
+  const problems = useProblems();
   const { rows, more } = useFirstRows(routes, 100);
   const columns: Columns<RouteJson> = {
     Route: SiteLink,
     State: (route) => (
       <>
-        <Status {...routeHealth(route, proxies, services.get(route.ServiceID))} />
+        <Status {...routeHealth(route, proxies, services.get(route.ServiceID), problems)} />
         {route.Problem && <p class="note">{route.Problem}</p>}
       </>
     ),
@@ -38,7 +40,7 @@ export function RouteTable({ routes, proxies }: Props) {
     ),
     Expires: ({ Certificate }) => (Certificate ? timeText(Certificate.ExpiresAt) : none),
     Options: ({ Options }) => <Tags texts={Options} />,
-    Traffic: CurvesLink,
+    Traffic: MetricsLink,
   };
   return (
     <div class="card">
@@ -63,10 +65,10 @@ export function SiteLink({ Host, Path }: RouteJson) {
   );
 }
 
-export function CurvesLink({ Host, Path }: RouteJson) {
+export function MetricsLink({ Host, Path }: RouteJson) {
   return (
-    <a href={href("routes", Host + Path)} aria-label={`Curves of ${Host}${Path}`}>
-      Curves
+    <a href={href("routes", Host + Path)} aria-label={`Metrics of ${Host}${Path}`}>
+      Metrics
     </a>
   );
 }

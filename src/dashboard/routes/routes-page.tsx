@@ -2,19 +2,21 @@ import type { ProxyJson, RouteJson } from "../../api/wire/route.ts";
 import { api } from "../api/daemon.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Card, Empty, Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { useFirstRows } from "../components/show-more.tsx";
 import { Status } from "../components/status.tsx";
 import { Table } from "../components/table.tsx";
 import { none } from "../components/values.tsx";
-import { Curves, useMarks } from "../metrics/charts.tsx";
+import { Charts, useMarks } from "../metrics/charts.tsx";
 import { panels } from "../metrics/panels.ts";
 import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
 import { sortedByName } from "../state/sort.ts";
 import { usePolled } from "../state/use-polled.ts";
+import { useProblems } from "../state/use-problems.ts";
 import { RangeBar } from "../time/range-bar.tsx";
-import { routeHealth } from "./route-health.ts";
+import { concernsRoutes, routeHealth } from "./route-health.ts";
 import { RouteTable } from "./route-table.tsx";
 
 /** What `skep route ls` shows. */
@@ -22,7 +24,9 @@ export function RoutesPage() {
   const polled = usePolled(api.routes.list, []);
   const { Routes = [], Proxies = [], Warnings = [] } = polled.value ?? {};
   const { services } = useCluster();
-  const healthOf = (route: RouteJson) => routeHealth(route, Proxies, services.get(route.ServiceID));
+  const problems = useProblems();
+  const healthOf = (route: RouteJson) =>
+    routeHealth(route, Proxies, services.get(route.ServiceID), problems);
   const filter = useFilter("Filter routes");
   const matching = Routes.filter((route) =>
     filter.matches(route.Host + route.Path, route.ServiceName, healthOf(route).text),
@@ -33,6 +37,7 @@ export function RoutesPage() {
       subtitle="A route leads the visitors of a host name to a service, by HTTPS."
       actions={filter.field}
     >
+      <Problems matches={(problem) => concernsRoutes(problem, matching)} />
       <ReadProblem of={polled} />
       {Routes.length > 0 &&
         Warnings.map((warning) => (
@@ -44,7 +49,7 @@ export function RoutesPage() {
       {Routes.length > 0 && matching.length === 0 && <Empty>No route matches the filter.</Empty>}
       {polled.value && Routes.length === 0 && (
         <Empty>
-          There are no routes yet. A service gets one by <code>routes:</code> in its compose file,
+          There are no routes yet. A service gets one by <code>x-routes:</code> in its compose file,
           or by <code>--route shop.example.com:80</code>.
         </Empty>
       )}
@@ -58,7 +63,7 @@ function Traffic() {
   return (
     <>
       <RangeBar />
-      <Curves source={{ kind: "route" }} panels={panels.routes} marks={useMarks({})} />
+      <Charts source={{ kind: "route" }} panels={panels.routes} marks={useMarks({})} />
     </>
   );
 }

@@ -37,7 +37,7 @@ function Failure({ failure }: { readonly failure: FailureJson }) {
             <Age time={Time} />, {TaskName}
             {Node && ` on ${Node}`}, {Image.replace(/@.*/, "")}
           </span>{" "}
-          {MemoryKills && <span class="tag unbroken">{MemoryKills} killed for memory</span>}
+          {MemoryKills && <span class="tag unbroken">OOM kills: {MemoryKills}</span>}
         </summary>
         <LogLines lines={Log} />
         {(LogError || Log.length === 0) && (

@@ -1,5 +1,7 @@
 import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
 import { routesIn, scheduleIn } from "../../api/syntax/service-labels.ts";
+import { Problems } from "../components/problems.tsx";
+import { useServiceHealth } from "../state/use-problems.ts";
 import { usePeriod } from "../time/use-range.ts";
 import "./service.css";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -9,7 +11,6 @@ import { Status } from "../components/status.tsx";
 import { Logs } from "../logs/logs.tsx";
 import { href } from "../navigation/location.ts";
 import { stackOf } from "../stacks/stack-list.tsx";
-import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { TaskTerminal } from "../terminal/task-terminal.tsx";
 import { VolumesCard } from "../volumes/volumes-page.tsx";
@@ -82,6 +83,8 @@ function Service({ service, taskId, hasTerminal }: Props) {
   const of = selected ? ` of ${selected.name} (${selected.task.ID.slice(0, 12)})` : "";
   const names = new Map((selected ? [selected] : rows).map(({ task, name }) => [task.ID, name]));
   const task = selected?.task.Spec ?? Spec.TaskTemplate;
+  const volumes = Spec.TaskTemplate.ContainerSpec?.Mounts?.map(({ Source }) => Source) ?? [];
+  const related = new Set([ID, ...volumes, ...rows.map((row) => row.task.NodeID)].filter(Boolean));
   const actions = (
     <>
       <ChangeImage service={service} onWarnings={setWarnings} />
@@ -92,6 +95,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
   );
   return (
     <Page title={Spec.Name} subtitle={<Summary service={service} />} actions={actions}>
+      <Problems matches={({ ObjectID }) => related.has(ObjectID)} />
       {taskId !== "" && !selected && <p class="notice">The task {taskId} no longer exists.</p>}
       {warnings.length > 0 && <p class="notice busy">{warnings.join("\n")}</p>}
       {hasTerminal && (
@@ -104,7 +108,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
       {Spec.TaskTemplate.ContainerSpec?.Mounts && <VolumesCard of="service" name={Spec.Name} />}
       <ServicePast
         name={Spec.Name}
-        title={`Curves${of}`}
+        title={`Metrics${of}`}
         live={source}
         limits={task.Resources?.Limits}
       />
@@ -118,7 +122,7 @@ function Summary({ service }: Pick<Props, "service">) {
   const { Spec, ServiceStatus, Endpoint, UpdateStatus, JobStatus } = service;
   const { RunningTasks = 0, DesiredTasks = 0, CompletedTasks = 0 } = ServiceStatus ?? {};
   const image = Spec.TaskTemplate.ContainerSpec?.Image;
-  const { tasks } = useCluster();
+  const healthOf = useServiceHealth();
   const schedule = scheduleIn(Spec.Labels).cron;
   const routes = routesIn(Spec.Labels)?.match(/[^;]+/g);
   const stack = stackOf(service);
@@ -128,7 +132,7 @@ function Summary({ service }: Pick<Props, "service">) {
   );
   return (
     <>
-      <Status {...serviceHealth(service, tasks)} />
+      <Status {...healthOf(service)} />
       <span>
         {JobStatus ? `${CompletedTasks} completed` : `${RunningTasks} of ${DesiredTasks} tasks`}
       </span>

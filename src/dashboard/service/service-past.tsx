@@ -1,6 +1,6 @@
 import type { ResourcesJson } from "../../api/wire/service.ts";
 import type { Ref } from "../../client/routes/api.ts";
-import { Curves, useMarks } from "../metrics/charts.tsx";
+import { Charts, useMarks } from "../metrics/charts.tsx";
 import { panels } from "../metrics/panels.ts";
 import { RangeBar } from "../time/range-bar.tsx";
 import { TimelineCard } from "../timeline/timeline.tsx";
@@ -14,12 +14,12 @@ interface Props {
   readonly limits?: ResourcesJson | undefined;
 }
 
-/** The curves and the timeline of a service, which outlive it. */
-export function ServicePast({ name, title = "Curves", live, limits = {} }: Props) {
+/** The metrics and the timeline of a service, which outlive it. */
+export function ServicePast({ name, title = "Metrics", live, limits = {} }: Props) {
   return (
     <>
       <RangeBar />
-      <Curves
+      <Charts
         title={title}
         source={{ kind: "service", name, ...(live && { live }) }}
         panels={panels.service}

@@ -1,5 +1,7 @@
+import type { ComponentChildren } from "preact";
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 import { errorMessage } from "../../base/errors.ts";
+import { api } from "../api/daemon.ts";
 import { Empty, Page, Problem } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
 import { keyProblem, path } from "../navigation/address.ts";
@@ -7,8 +9,10 @@ import { href } from "../navigation/location.ts";
 import { refused, useCluster } from "../state/live.ts";
 import { useStore } from "../state/store.ts";
 import { switchTheme, theme } from "../state/theme.ts";
+import { usePolled } from "../state/use-polled.ts";
+import { KnownProblems } from "../state/use-problems.ts";
 import { Route } from "./routes.tsx";
-import { sections } from "./sections.ts";
+import { sectionGroups } from "./sections.ts";
 import { Shortcuts } from "./shortcuts.tsx";
 
 export function App() {
@@ -25,10 +29,24 @@ export function App() {
     <>
       <TopBar section={parts[0] ?? ""} />
       <main ref={main} tabIndex={-1}>
-        <Content key={page} parts={parts} />
+        <WithProblems>
+          <Content key={page} parts={parts} />
+        </WithProblems>
       </main>
     </>
   );
+}
+
+function WithProblems({ children }: { readonly children: ComponentChildren }) {
+  const isConnected = useCluster().daemon !== undefined;
+  const { value, error } = usePolled(readProblems, [isConnected]);
+  return (
+    <KnownProblems.Provider value={(!error && value) || []}>{children}</KnownProblems.Provider>
+  );
+}
+
+async function readProblems(isConnected: boolean) {
+  return isConnected ? (await api.swarm.problems()).Problems : [];
 }
 
 function TopBar({ section }: { readonly section: string }) {
@@ -41,10 +59,19 @@ function TopBar({ section }: { readonly section: string }) {
         Skep
       </a>
       <nav aria-label="Sections">
-        {sections.map((each) => (
-          <a key={each.path} href={href(each.path)} aria-current={each.path === section && "page"}>
-            {each.title}
-          </a>
+        {Object.entries(sectionGroups).map(([group, sections]) => (
+          <div key={group}>
+            <span>{group}</span>
+            {sections.map((each) => (
+              <a
+                key={each.path}
+                href={href(each.path)}
+                aria-current={each.path === section && "page"}
+              >
+                {each.title}
+              </a>
+            ))}
+          </div>
         ))}
       </nav>
       <div class="row muted">

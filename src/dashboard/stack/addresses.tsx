@@ -4,9 +4,10 @@ import { api } from "../api/daemon.ts";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { Status } from "../components/status.tsx";
 import { routeHealth } from "../routes/route-health.ts";
-import { CurvesLink, SiteLink } from "../routes/route-table.tsx";
+import { MetricsLink, SiteLink } from "../routes/route-table.tsx";
 import { useCluster } from "../state/live.ts";
 import { usePolled } from "../state/use-polled.ts";
+import { useProblems } from "../state/use-problems.ts";
 
 interface Props {
   readonly stack: string;
@@ -16,6 +17,7 @@ interface Props {
 /** Where a stack can be reached: its routes and its published ports. */
 export function Addresses({ stack, services }: Props) {
   const cluster = useCluster();
+  const problems = useProblems();
   const polled = usePolled(api.routes.list, [], 5000);
   const { Routes = [], Proxies = [] } = polled.value ?? {};
   const routes = Routes.filter(({ Stack }) => Stack === stack).map((route) => (
@@ -24,11 +26,11 @@ export function Addresses({ stack, services }: Props) {
         <strong>
           <SiteLink {...route} />
         </strong>
-        <Status {...routeHealth(route, Proxies, cluster.services.get(route.ServiceID))} />
+        <Status {...routeHealth(route, Proxies, cluster.services.get(route.ServiceID), problems)} />
       </div>
       <p class="heading hint">
         {route.Port > 0 ? `HTTPS to ${route.ServiceName}:${route.Port}` : "A redirect"}
-        <CurvesLink {...route} />
+        <MetricsLink {...route} />
       </p>
       <p class="note">{route.Problem || route.Certificate?.Note}</p>
     </li>

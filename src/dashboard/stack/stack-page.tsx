@@ -1,3 +1,4 @@
+import { useServiceHealth } from "../state/use-problems.ts";
 import "./stack.css";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import { callConsole } from "../api/client.ts";
@@ -10,14 +11,13 @@ import { Status } from "../components/status.tsx";
 import { timeText } from "../components/values.tsx";
 import { ServiceTable } from "../lists/services-page.tsx";
 import { Logs } from "../logs/logs.tsx";
-import { Curves, useMarks } from "../metrics/charts.tsx";
+import { Charts, useMarks } from "../metrics/charts.tsx";
 import { panels } from "../metrics/panels.ts";
 import { href, navigate } from "../navigation/location.ts";
 import { lastGood } from "../releases/release-state.ts";
 import { ComposeFile } from "../stacks/compose-file.tsx";
 import { keepDraft } from "../stacks/drafts.ts";
 import { useStackServices } from "../stacks/stack-list.tsx";
-import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { useLoaded, usePolled } from "../state/use-polled.ts";
 import { useUsage } from "../state/use-usage.ts";
@@ -54,7 +54,7 @@ export function StackPage({ name }: Props) {
     <Page
       title={name}
       subtitle={<Summary name={name} releases={all} />}
-      actions={services.length + all.length > 0 && <Remove name={name} />}
+      actions={services.length > 0 && <Actions name={name} />}
     >
       <Problems matches={concernsStack(name, services, [...tasks.values()])} />
       {services.length === 0 && (
@@ -66,7 +66,7 @@ export function StackPage({ name }: Props) {
       <Addresses stack={name} services={services} />
       <Services name={name} />
       <RangeBar />
-      <StackCurves name={name} />
+      <StackCharts name={name} />
       <div class="pair">
         <TimelineCard stack={name} />
         <LastReleases stack={name} releases={releases} />
@@ -80,13 +80,13 @@ export function StackPage({ name }: Props) {
         <Logs title="Logs" source={{ kind: "stacks", id: name }} range={period} />
       )}
       <ComposeFile name={name} />
+      {services.length + all.length > 0 && <Remove name={name} />}
     </Page>
   );
 }
 
 function Summary({ name, releases }: Props & { readonly releases: readonly ReleaseJson[] }) {
-  const { tasks } = useCluster();
-  const healths = useStackServices(name).map((service) => serviceHealth(service, tasks));
+  const healths = useStackServices(name).map(useServiceHealth());
   const present = lastGood(releases, name)?.Number;
   const expiries = useLoaded(api.stacks.expiries, [], present ?? 0).value;
   const expiry = expiries?.find(({ Stack }) => Stack === name);
@@ -101,17 +101,31 @@ function Summary({ name, releases }: Props & { readonly releases: readonly Relea
 
 function Services({ name }: Props) {
   const services = useStackServices(name).filter(({ JobStatus }) => JobStatus === undefined);
-  const { usage, traffic } = useUsage();
+  const measured = useUsage();
   if (services.length === 0) return null;
   return (
     <Card title="Services">
-      <ServiceTable services={services} usage={usage} traffic={traffic} />
+      <ServiceTable services={services} measured={measured} />
     </Card>
   );
 }
 
-function StackCurves({ name: stack }: Props) {
-  return <Curves source={{ stack }} panels={panels.stack} marks={useMarks({ stack })} />;
+function StackCharts({ name: stack }: Props) {
+  return <Charts source={{ stack }} panels={panels.stack} marks={useMarks({ stack })} />;
+}
+
+function Actions({ name }: Props) {
+  const showLogs = () => document.querySelector("section[aria-label=Logs]")?.scrollIntoView();
+  return (
+    <>
+      <a class="button" href={href("releases", name)}>
+        History and rollback
+      </a>
+      <button type="button" class="primary" onClick={showLogs}>
+        Show logs
+      </button>
+    </>
+  );
 }
 
 function Remove({ name }: Props) {
@@ -120,11 +134,19 @@ function Remove({ name }: Props) {
     keepDraft(name, undefined);
     navigate("stacks");
   };
-  return (
+  const effect = (
+    <p class="muted">
+      This removes the services, networks, secrets and configs of the stack. Its volumes stay.
+    </p>
+  );
+  const button = (
     <ConfirmButton label="Remove" title={`Remove ${name}`} action={remove} danger>
-      <p>
-        This removes the services, networks, secrets and configs of the stack. Its volumes stay.
-      </p>
+      {effect}
     </ConfirmButton>
+  );
+  return (
+    <Card title="Remove the stack" actions={button}>
+      {effect}
+    </Card>
   );
 }

@@ -11,7 +11,7 @@ export function stackHealth(all: readonly Health[]): Health {
   const troubled = all.filter(({ tone }) => tone === "bad" || tone === "busy");
   if (troubled.length > 0) {
     const tone = troubled.some((one) => one.tone === "bad") ? "bad" : "busy";
-    return { tone, text: `${all.length - troubled.length} of ${all.length} settled` };
+    return { tone, text: `${all.length - troubled.length} of ${all.length} healthy` };
   }
   if (all.some(({ tone }) => tone === "good")) return { tone: "good", text: "running" };
   return { tone: "idle", text: all.some(({ text }) => text === "stopped") ? "stopped" : "idle" };

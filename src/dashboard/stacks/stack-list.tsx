@@ -2,12 +2,13 @@ import type { Labels } from "../../api/syntax/service-labels.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { api } from "../api/daemon.ts";
 import { Empty, Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
 import { Table } from "../components/table.tsx";
 import { href } from "../navigation/location.ts";
-import { serviceHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
 import { usePolled } from "../state/use-polled.ts";
+import { useServiceHealth } from "../state/use-problems.ts";
 
 /** Stands for a new stack in addresses. No stack can have this name. */
 export const newStack = "_new";
@@ -43,6 +44,7 @@ export function StackList() {
         </a>
       }
     >
+      <Problems matches={({ Stack }) => Stack !== ""} />
       {names.size === 0 ? (
         <Empty>
           There are no stacks yet. A stack is a group of services from one compose file.
@@ -66,7 +68,7 @@ export function StackList() {
 
 /** Links to the services of a stack, with their health. */
 export function StackServices({ name }: { readonly name: string }) {
-  const { tasks } = useCluster();
+  const healthOf = useServiceHealth();
   const services = useStackServices(name);
   return (
     <div class="row">
@@ -74,7 +76,7 @@ export function StackServices({ name }: { readonly name: string }) {
       {services.map((service) => (
         <span key={service.ID} class="tag row">
           <a href={href("services", service.ID)}>{service.Spec.Name}</a>
-          <Status {...serviceHealth(service, tasks)} />
+          <Status {...healthOf(service)} />
         </span>
       ))}
     </div>

@@ -12,7 +12,7 @@ export function TimelinePage() {
   return (
     <Page
       title="Timeline"
-      subtitle="What happened and who did it, with the figures that left their usual range."
+      subtitle="What happened and who did it, and then the metrics that left their usual range."
       actions={filter.field}
     >
       <RangeBar />

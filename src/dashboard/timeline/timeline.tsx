@@ -1,5 +1,7 @@
+import { Fragment } from "preact";
+import { isMeasured, shownRows } from "./shown-rows.ts";
 import "./timeline.css";
-import { useMemo } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import type { TimelineJson } from "../../api/wire/history.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { type TimelineRow, timelineRows } from "../../client/timeline/rows.ts";
@@ -20,7 +22,7 @@ const aroundSeconds = 600;
 const tones: Readonly<Record<string, string>> = {
   release: "good",
   job: "good",
-  figure: "busy",
+  metric: "busy",
   gap: "idle",
 };
 
@@ -42,19 +44,41 @@ interface Props {
   readonly matches?: (...texts: string[]) => boolean;
 }
 
-/** The journal with the unusual figures and the gaps, newest first. */
+/** The changes and failures, and then the unusual metrics and the gaps. */
 export function Timeline({ read, matches = () => true }: Props) {
   const { value } = read;
-  const all = useMemo(() => (value ? timelineRows(value, clockText).reverse() : []), [value]);
-  const matching = all.filter(({ kind, text, user }) => matches(kind, text, user));
+  const all = useMemo(() => (value ? timelineRows(value, clockText) : []), [value]);
+  const [chosen, choose] = useState("");
+  const kinds = [...new Set(["", chosen, ...all.map(({ kind }) => kind)])].sort();
+  const matching = shownRows(all, chosen).filter(({ kind, text, user }) =>
+    matches(kind, text, user),
+  );
   const { rows, more } = useFirstRows(matching, 200);
+  const firstMeasured = rows.find(isMeasured);
   return (
     <>
       <ReadProblem of={read} />
+      {(kinds.length > 2 || chosen !== "") && (
+        <fieldset class="kinds" aria-label="Kind of entries">
+          {kinds.map((kind) => (
+            <button
+              key={kind}
+              type="button"
+              aria-pressed={kind === chosen}
+              onClick={() => choose(kind)}
+            >
+              {kind || "all"}
+            </button>
+          ))}
+        </fieldset>
+      )}
       {rows.length > 0 && (
         <ol class="timeline" aria-busy={read.isStale}>
           {rows.map((row) => (
-            <Row key={`${row.time} ${row.text}`} {...row} />
+            <Fragment key={`${row.time} ${row.text}`}>
+              {row === firstMeasured && <li class="caption">Unusual metrics and gaps</li>}
+              <Row {...row} />
+            </Fragment>
           ))}
         </ol>
       )}
@@ -68,7 +92,7 @@ export function Timeline({ read, matches = () => true }: Props) {
         <p class="hint">Some earlier entries did not fit; choose a shorter range.</p>
       )}
       {value && value.OmittedUnusual > 0 && (
-        <p class="hint">Unusual figures that did not fit: {value.OmittedUnusual}.</p>
+        <p class="hint">Unusual metrics that did not fit: {value.OmittedUnusual}.</p>
       )}
     </>
   );

@@ -39,7 +39,7 @@ export function Backups(props: Props) {
         facts={{
           Schedule: <code>{schedule}</code>,
           "Time zone": timezone,
-          Keeps: keep,
+          Retention: keep,
           "Next backup": !Running && Next && timeText(Next),
           "Last pause": Last && `${(Last.Pause / 1e9).toFixed(1)} s`,
         }}

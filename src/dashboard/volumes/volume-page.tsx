@@ -1,8 +1,9 @@
 import { isTracked } from "../../api/wire/cluster-volume.ts";
 import { api } from "../api/daemon.ts";
 import { Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
-import { Curves, useMarks } from "../metrics/charts.tsx";
+import { Charts, useMarks } from "../metrics/charts.tsx";
 import { panels } from "../metrics/panels.ts";
 import { href } from "../navigation/location.ts";
 import { stackOf } from "../stacks/stack-list.tsx";
@@ -17,6 +18,11 @@ export function VolumePage({ id }: { readonly id: string }) {
   const volume = polled.value?.find(isTracked);
   return (
     <Page title={id} subtitle={<a href={href("volumes")}>All volumes</a>}>
+      <Problems
+        matches={({ ObjectID }) =>
+          ObjectID === id || (ObjectID !== "" && ObjectID === volume?.NodeID)
+        }
+      />
       <ReadProblem of={polled} />
       {polled.value && (
         <div class="card">
@@ -33,7 +39,7 @@ function Growth({ name, stack }: { readonly name: string; readonly stack: string
   return (
     <>
       <RangeBar />
-      <Curves
+      <Charts
         source={{ kind: "volume", name }}
         panels={panels.volume}
         marks={useMarks(stack ? { stack } : { volume: name })}

@@ -1,6 +1,7 @@
 import { api } from "../api/daemon.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Card, Empty, Page } from "../components/page.tsx";
+import { Problems } from "../components/problems.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { usePolled } from "../state/use-polled.ts";
 import { VolumeTable } from "./volume-table.tsx";
@@ -21,6 +22,12 @@ export function VolumesPage() {
       subtitle="A task runs where its volume is, and the volume follows when the task must move."
       actions={filter.field}
     >
+      <Problems
+        matches={(one) =>
+          (one.Object === "volume" || ["volume", "backup"].includes(one.Kind)) &&
+          filter.matches(one.Text)
+        }
+      />
       <ReadProblem of={polled} />
       {volumes.length > 0 && (
         <div class="card">

@@ -132,7 +132,7 @@ describe("the console", function () {
     await manager.start();
     await shows("Live from h1");
     await skep(manager, "service", "rm", "picky");
-    await page.getByText("picky").waitFor({ state: "detached" });
+    await page.getByText("picky").first().waitFor({ state: "detached" });
   });
 
   it("promotes a node, and names it when its own node has become a worker", async () => {

@@ -42,10 +42,7 @@ interface Incident {
 const incidents: Readonly<Record<string, Incident>> = {
   "a memory leak": {
     service: "shop_worker",
-    rows: [
-      /Service shop_worker on h3: memory rose from/,
-      /shop_worker on h3: kills for memory, 1 /,
-    ],
+    rows: [/Service shop_worker on h3: memory rose from/, /shop_worker on h3: OOM kills, 1 /],
   },
   "a slow release": {
     service: "shop_web",
@@ -56,7 +53,7 @@ const incidents: Readonly<Record<string, Incident>> = {
   },
   "a neighbour that takes the processor": {
     service: "shop_web",
-    rows: [/Service reports_sums on h3: processor rose from/],
+    rows: [/Service reports_sums on h3: CPU rose from/],
   },
   "a volume that fills the disk": {
     service: "shop_db",

@@ -28,8 +28,8 @@ export interface CommandOutcome {
   readonly output: string;
   /** API calls that may have changed something. */
   readonly writes: readonly string[];
-  /** The paths of all API calls, with their queries. */
-  readonly requests: readonly string[];
+  /** The paths of the streams that it has read, such as logs, with their queries. */
+  readonly streams: readonly string[];
 }
 
 /**
@@ -103,16 +103,16 @@ export class ControlDaemon {
     const printed: string[] = [];
     const print = (text: string): void => void printed.push(text);
     const client = new ListeningClient(this.address);
-    const { writes, requests } = client;
+    const { writes, streams } = client;
     const hidden = new HiddenValues();
     const program = await makeProgram(argv, () => hidden.guard(this.#session(print, client)));
     silence(program, print);
     try {
       await program.parseAsync([...argv], { from: "user" });
-      return { exitCode: 0, output: printed.join("\n"), writes, requests };
+      return { exitCode: 0, output: printed.join("\n"), writes, streams };
     } catch (error) {
       print(hidden.shown(problemText(error)));
-      return { exitCode: exitCodeOf(error), output: printed.join("\n"), writes, requests };
+      return { exitCode: exitCodeOf(error), output: printed.join("\n"), writes, streams };
     }
   }
 
@@ -128,10 +128,10 @@ export class ControlDaemon {
 
 class ListeningClient extends ApiClient {
   readonly writes: string[] = [];
-  readonly requests: string[] = [];
+  readonly streams: string[] = [];
 
   override stream(...args: Parameters<ApiClient["stream"]>): ReturnType<ApiClient["stream"]> {
-    this.requests.push(`${args[1]} ${JSON.stringify(args[2]?.query)}`);
+    this.streams.push(`${args[1]} ${JSON.stringify(args[2]?.query)}`);
     return super.stream(...args);
   }
 

@@ -11,7 +11,7 @@ import { aSession } from "../../support/fakes/session.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { assertAccepted } from "../../support/manual/advised-commands.ts";
 
-/** A command line, its exit code, and what its output or its requests must have. */
+/** A command line, its exit code, and what its output or the streams that it reads must have. */
 type Row = readonly [string, number, RegExp];
 
 const inProject: readonly Row[] = [
@@ -26,14 +26,15 @@ const inProject: readonly Row[] = [
   ["build", 1, /`skep deploy` builds/],
   ["pull", 1, /`skep deploy --pull`/],
   ["push", 1, /`skep deploy` brings/],
-  ["restart -d web", 0, /^shop_web\n\//],
-  ["restart -d", 0, /^shop_web\nshop_worker\n\//],
+  ["restart -d web", 0, /^shop_web$/],
+  ["restart -d", 0, /^shop_web\nshop_worker$/],
   ["service restart", 1, /missing required argument/],
-  ["stop -d web", 0, /^Stopping service shop_web\n\//],
-  ["start -d web", 0, /^Starting service shop_web\n\//],
+  ["stop -d web", 0, /^Stopping service shop_web$/],
+  ["start -d web", 0, /^Starting service shop_web$/],
   ["scale -d web=3", 0, /shop_web scaled to 3/],
   ["config", 0, /`skep stack config`/],
-  ["top web", 0, /^NAME +NODE.*\/swarm\/metrics.*shop_web/s],
+  ["top web", 0, /^NAME +NODE/],
+  ["top cache", 125, /or the name of a service/],
   ["stats", 1, /`skep top`/],
   ["images", 0, /^REPOSITORY.*`skep stack services`/s],
   ["ls", 1, /`skep stack ls`/],
@@ -42,7 +43,7 @@ const inProject: readonly Row[] = [
   ["cp web:/a .", 1, /`skep volume cp /],
   ["port web 80", 1, /`skep stack services`/],
   ["volume ls", 0, /^VOLUME NAME.*`skep volume ls --cluster`/s],
-  ["inspect -f {{.Spec.Name}} web", 0, /^shop_web\n/],
+  ["inspect -f {{.Spec.Name}} web", 0, /^shop_web$/],
   ["compose down", 1, /`skep stack rm STACK`/],
   ["-f other.yaml up", 125, /-f follows the command/],
   ["scale -d -p blog web=2", 0, /blog_web scaled to 2/],
@@ -52,8 +53,8 @@ const elsewhere: readonly Row[] = [
   ["logs -p shop", 0, /\/stacks\/shop\/logs/],
   ["logs shop_web shop_worker", 0, /\/stacks\/shop\/logs.*shop_web.*shop_worker/],
   ["exec -p blog web sh", 1, /blog_web has no running task/],
-  ["top -p blog --format {{.Name}}", 0, /^blog_web\n\//],
-  ["stop -d blog_web", 0, /^Stopping service blog_web\n\//],
+  ["top -p blog --format {{.Name}}", 0, /^blog_web$/],
+  ["stop -d blog_web", 0, /^Stopping service blog_web$/],
   ["restart -d web", 1, /service web not found/],
   ["restart", 125, /name a service/],
   ["ps", 0, /^(?!.*Note)/s],
@@ -85,8 +86,8 @@ for (const [place, rows] of [
 
     for (const [line, wantedCode, want] of rows) {
       it(`answer "skep ${line}"`, async () => {
-        const { exitCode, output, requests } = await daemon.skep(...line.split(" "));
-        assert.match([output, ...requests].join("\n"), want);
+        const { exitCode, output, streams } = await daemon.skep(...line.split(" "));
+        assert.match([output, ...streams].join("\n"), want);
         assert.equal(exitCode, wantedCode, output);
       });
     }

@@ -6,8 +6,8 @@ describe("a stack in the console", () => {
   for (const [tones, tone, text] of [
     [[], "idle", "no services"],
     [["good", "idle"], "good", "running"],
-    [["good", "busy"], "busy", "1 of 2 settled"],
-    [["busy", "bad"], "bad", "0 of 2 settled"],
+    [["good", "busy"], "busy", "1 of 2 healthy"],
+    [["busy", "bad"], "bad", "0 of 2 healthy"],
   ] as const) {
     it(`is "${text}"`, () => {
       assert.deepEqual(stackHealth(tones.map((one) => ({ tone: one, text: "" }))), { tone, text });

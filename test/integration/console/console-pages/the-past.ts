@@ -31,18 +31,18 @@ export function thePast(current: () => Visit): void {
     await see("Jobs", /Feb 29|Mar 1/);
     await card("Jobs").locator("summary .bad").first().waitFor();
     await see("Timeline", /by .*(root|uid=0)/);
-    await see("Curves", /peak [\d.]+[KM]iB/);
+    await see("Metrics", /peak [\d.]+[KM]iB/);
     await see("Logs", "migrated");
     assert.doesNotMatch(await page.content(), /swordfish|hunter2|sale/);
     await look("stack");
   });
 
   it("opens the marks of curves by the keyboard", async () => {
-    await card("Curves")
+    await card("Metrics")
       .getByRole("button", { name: /release \d/i })
       .first()
       .focus();
-    const text = await card("Curves")
+    const text = await card("Metrics")
       .locator(".mark-text:visible")
       .first()
       .getAttribute("data-text");
@@ -52,14 +52,14 @@ export function thePast(current: () => Visit): void {
   it("zooms by dragging, and keeps the range for the logs and the next page", async () => {
     const { page } = current();
     await page.getByRole("button", { name: "30d" }).click();
-    await see("Curves", /Means of \d+ h/);
+    await see("Metrics", /Means of \d+ h/);
     await chart("Memory").hover({ position: { x: 20, y: 90 } });
     const { x, y, width } = must(await chart("Memory").boundingBox(), "the chart");
     await page.mouse.down();
     await page.mouse.move(x + width / 2, y + 90, { steps: 3 });
     await page.mouse.up();
     await page.waitForURL(/stacks\/store\?since=.*Z&until=.*Z$/);
-    await see("Curves", "Nothing was measured in this time.");
+    await see("Metrics", "Nothing was measured in this time.");
     await see("Logs", /^There is no output/);
     const query = page.url().split("?")[1];
     await card("Services").getByRole("link", { name: "store_web" }).click();
@@ -105,16 +105,28 @@ export function thePast(current: () => Visit): void {
     const greedy = "service exec store_web dd if=/dev/zero of=/dev/null bs=200M count=1";
     await assert.rejects(skep(cluster.first, ...greedy.split(" ")));
     await visit(page, "services/store_web?last=5m");
-    await see("Failures", /\d killed for memory/);
-    await chart("Kills for memory").waitFor();
+    await see("Failures", /OOM kills: \d/);
+    await chart("OOM kills").waitFor();
   });
 
   it("begins the page of a broken stack with its problems", async () => {
     const { page, look } = current();
     await visit(page, "stacks/mail");
     await see("Needs attention", "service mailer");
-    await page.getByText("0 of 1 settled").waitFor();
+    await page.getByText("0 of 1 healthy").waitFor();
     await look("stack-broken");
+    await visit(page, "services/mailer");
+    await card("Tasks").waitFor();
+    await see("Needs attention", "service mailer");
+  });
+
+  it("filters the timeline by kind", async () => {
+    const { page } = current();
+    await visit(page, "timeline");
+    await page.getByRole("button", { name: "release", exact: true }).click();
+    await page.getByRole("button", { name: "release", pressed: true }).waitFor();
+    const kinds = await page.locator(".timeline .status").allTextContents();
+    assert.deepEqual([...new Set(kinds)], ["release"]);
   });
 
   it("falls back to the last hour and the events with an older daemon", async () => {
@@ -123,10 +135,10 @@ export function thePast(current: () => Visit): void {
       route.fulfill({ status: 404, json: { message: "page not found" } }),
     );
     await visit(page, "stacks/store");
-    await see("Curves", "This needs a newer version of Skep");
+    await see("Metrics", "This needs a newer version of Skep");
     await see("Last releases", "Release 5");
     await visit(page, "services/store_web");
-    await see("Curves", "more than an hour need a newer version");
+    await see("Metrics", "more than an hour need a newer version");
     await chart("Memory").waitFor();
     await visit(page, "timeline");
     await page

@@ -72,9 +72,9 @@ describe("the figures of a timeline", () => {
     assert.deepEqual(text.replace(/ +/g, " ").split("\n"), [
       "From 2026-03-10 03:00:00 UTC+01:00 to 2026-03-10 05:00:00 UTC+01:00",
       "TIME KIND WHO WHAT",
-      "03:30:00 figure - Service web on h1: 95th percentile of latency rose from 10 ms to 2 s at 03:30:00; over at 04:00:00",
-      "03:30:00 figure - Service near\\x1b[2J on h1: processor rose from 0.00 cores to 2.00 cores at 03:30:00; over at 04:00:00",
-      "03:30:00 figure - Node h1: host's processor rose from 10 % to 100 % at 03:30:00; over at 04:00:00",
+      "03:30:00 metric - Service web on h1: 95th percentile of latency rose from 10 ms to 2 s at 03:30:00; over at 04:00:00",
+      "03:30:00 metric - Service near\\x1b[2J on h1: CPU rose from 0.00 cores to 2.00 cores at 03:30:00; over at 04:00:00",
+      "03:30:00 metric - Node h1: host's CPU rose from 10 % to 100 % at 03:30:00; over at 04:00:00",
       "04:30:00 gap - Nothing was measured until 04:45:00",
     ]);
   });
