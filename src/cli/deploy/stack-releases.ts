@@ -79,7 +79,9 @@ async function history(
   const awaited = number ?? releases[0]?.Number;
   if (options.wait && awaited !== undefined) {
     const isQuiet = options.format !== undefined;
-    await followRelease(session, await getRelease(session, stack, awaited, true), isQuiet);
+    const release = await getRelease(session, stack, awaited, true);
+    if (!isQuiet && isUnderWay(release)) session.print(`Waiting for release ${awaited} of stack ${stack}`);
+    await followRelease(session, release, isQuiet);
     if (!isQuiet) return session.print(`Release ${awaited} of stack ${stack} has succeeded.`);
     releases = await listReleases(session, stack);
   }
