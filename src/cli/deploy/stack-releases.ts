@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { isUnderWay } from "../../api/wire/release.ts";
 import { changesBetween } from "../../project/plan/object-changes.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
@@ -80,7 +81,8 @@ async function history(
   if (options.wait && awaited !== undefined) {
     const isQuiet = options.format !== undefined;
     const release = await getRelease(session, stack, awaited, true);
-    if (!isQuiet && isUnderWay(release)) session.print(`Waiting for release ${awaited} of stack ${stack}`);
+    if (!isQuiet && isUnderWay(release))
+      session.print(`Waiting for release ${awaited} of stack ${stack}`);
     await followRelease(session, release, isQuiet);
     if (!isQuiet) return session.print(`Release ${awaited} of stack ${stack} has succeeded.`);
     releases = await listReleases(session, stack);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { ServiceMetricsJson } from "../../../src/api/wire/metrics.ts";
 import type { ProblemJson } from "../../../src/api/wire/problem.ts";
+import type { ProxyJson, RouteJson } from "../../../src/api/wire/route.ts";
 import { alarmsOf } from "../../../src/dashboard/lists/alarms.ts";
 import { routeHealth } from "../../../src/dashboard/routes/route-health.ts";
 import { byUrgency, withProblems } from "../../../src/dashboard/state/problems.ts";
