@@ -3,9 +3,9 @@ import { type Answer, type Query, recordTypes, responseCodes } from "./wire.ts";
 import type { Zone } from "./zone.ts";
 
 /** TTL of a service's virtual IP, which does not change during the service's life. This is Docker's value. */
-export const stableTtlSeconds = 600;
+const stableTtlSeconds = 600;
 /** TTL of the addresses of tasks, which change often. */
-export const volatileTtlSeconds = 3;
+const volatileTtlSeconds = 3;
 
 const reverseSuffix = ".in-addr.arpa";
 const reverseSuffix6 = ".ip6.arpa";

@@ -1,29 +1,8 @@
-import type { ImageConfig } from "../model/images/image-config.ts";
+import type { ImageData } from "../model/images/image-config.ts";
 import type { StoredImage } from "./image-index.ts";
 import { parseConfigJson, parseImageConfig } from "./parse-image-config.ts";
 
-/** An image that is stored on this node. */
-export interface Image {
-  /** The digest of the image's configuration, "sha256:…". */
-  readonly id: string;
-  /** "busybox:latest" */
-  readonly repoTags: readonly string[];
-  /** "busybox@sha256:…" */
-  readonly repoDigests: readonly string[];
-  /** RFC 3339; "" when the image does not have it. */
-  readonly created: string;
-  /** The sum of `layerBytes`. */
-  readonly sizeBytes: number;
-  readonly architecture: string;
-  readonly os: string;
-  readonly variant?: string;
-  readonly author?: string;
-  readonly comment?: string;
-  readonly config: ImageConfig;
-  /** The digests of the uncompressed layers, lowest first. */
-  readonly layers: readonly string[];
-  /** The size of the files in each layer, or that of its blob where the index does not have it. */
-  readonly layerBytes: readonly number[];
+export interface Image extends ImageData {
   /** The image's configuration document (OCI image specification). */
   readonly rawConfig: unknown;
 }

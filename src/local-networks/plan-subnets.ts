@@ -8,7 +8,7 @@ import {
   ipToBigInt,
   parseCidr,
 } from "../base/cidr.ts";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, invalidArgument } from "../base/errors.ts";
 import { formatSubnet, parseSubnet, type Subnet } from "../base/ip.ts";
 import { hasSpecialAddresses } from "../model/networks/subnets.ts";
 import { type LocalNetwork, type LocalSubnet, subnetsOf } from "./local-state.ts";
@@ -42,7 +42,7 @@ export function planAddresses(
   const networks = inUse.networks.filter(({ configOnly }) => configOnly !== true);
   if (request.subnet === "") {
     if (request.gateway !== "" || request.ipRange !== "") {
-      throw invalid("invalid network config: a gateway or an IP range needs a --subnet");
+      throw invalidArgument("invalid network config: a gateway or an IP range needs a --subnet");
     }
     const taken = inUse.networks
       .flatMap((network) => subnetsOf(network, 4))
@@ -75,29 +75,29 @@ export function completeSubnet(request: LocalSubnet): LocalSubnet {
   const subnet = parseCidr(request.subnet);
   const { family, prefix } = subnet;
   if (prefix < 8 || prefix > prefixMax[family]) {
-    throw invalid(
+    throw invalidArgument(
       `invalid subnet ${request.subnet}: a network has a prefix length from /8 to /${prefixMax[family]}`,
     );
   }
   // Linux can use 240.0.0.0/4, and some hosts take it for their bridges.
   if (hasSpecialAddresses(subnet) && !cidrsOverlap(subnet, parseCidr("240.0.0.0/4"))) {
-    throw invalid(
+    throw invalidArgument(
       `invalid subnet ${request.subnet}: no host can have these addresses; use a private range`,
     );
   }
   const range = request.ipRange === "" ? subnet : parseCidr(request.ipRange);
   if (range.prefix < prefix || !cidrsOverlap(range, subnet)) {
-    throw invalid(
+    throw invalidArgument(
       `invalid ip-range ${request.ipRange}: it is not within the subnet ${request.subnet}`,
     );
   }
   for (const address of [request.gateway, ...Object.values(request.reserved)]) {
     if (address !== "" && !cidrContains(subnet, address)) {
-      throw invalid(`invalid address ${address}: no configured subnet contains it`);
+      throw invalidArgument(`invalid address ${address}: no configured subnet contains it`);
     }
   }
   if (request.gateway !== "" && !cidrContains(hostAddresses(subnet), request.gateway)) {
-    throw invalid(
+    throw invalidArgument(
       `invalid gateway ${request.gateway}: it is the network or broadcast address of ${request.subnet}`,
     );
   }
@@ -110,8 +110,4 @@ export function completeSubnet(request: LocalSubnet): LocalSubnet {
     ipRange: request.ipRange === "" ? "" : formatCidr(range),
     reserved: request.reserved,
   };
-}
-
-function invalid(message: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", message);
 }

@@ -32,7 +32,7 @@ export function reservationsOf(task: Pick<Task, "spec">): ResourceAmounts {
 }
 
 /** Counts generic resources by their kind. */
-export function countGeneric(list: readonly GenericResource[]): ReadonlyMap<string, number> {
+function countGeneric(list: readonly GenericResource[]): ReadonlyMap<string, number> {
   if (list.length === 0) return noGeneric;
   const counts = new Map<string, number>();
   for (const { named, discrete } of list) {

@@ -1,6 +1,6 @@
 import { BoundedQueue } from "../base/async/bounded-queue.ts";
 import { ClusterError } from "../base/errors.ts";
-import { type StoreEvent, type TableName, tableNames } from "./objects.ts";
+import type { StoreEvent, TableName } from "./objects.ts";
 import type { Store } from "./store.ts";
 
 const queuedMax = 10_000;
@@ -8,8 +8,6 @@ const queuedMax = 10_000;
 export interface WatchOptions {
   /** The tables to watch; all by default. */
   readonly tables?: readonly TableName[];
-  /** Begins with all existing objects, as created. */
-  readonly withCurrent?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -23,7 +21,6 @@ export function watchStore(
 ): AsyncGenerator<StoreEvent, void, void> {
   const queue = new BoundedQueue<StoreEvent>({ itemsMax: queuedMax, onFull: "refuse" });
   const isWanted = (table: TableName) => options.tables?.includes(table) ?? true;
-  const current = options.withCurrent ? currentObjects(store, isWanted) : [];
   const unsubscribe = store.subscribe((events) => {
     for (const event of events) {
       if (isWanted(event.table) && !queue.push(event)) queue.close();
@@ -35,20 +32,18 @@ export function watchStore(
   };
   options.signal.addEventListener("abort", end, { once: true });
   if (options.signal.aborted) end();
-  return read(current, queue, options.signal, () => {
+  return read(queue, options.signal, () => {
     end();
     options.signal.removeEventListener("abort", end);
   });
 }
 
 async function* read(
-  current: readonly StoreEvent[],
   queue: BoundedQueue<StoreEvent>,
   signal: AbortSignal,
   end: () => void,
 ): AsyncGenerator<StoreEvent, void, void> {
   try {
-    yield* current;
     yield* queue;
     if (!signal.aborted) {
       throw new ClusterError(
@@ -59,15 +54,4 @@ async function* read(
   } finally {
     end();
   }
-}
-
-function currentObjects(store: Store, isWanted: (table: TableName) => boolean): StoreEvent[] {
-  const view = store.view();
-  const events: StoreEvent[] = [];
-  for (const table of tableNames.filter(isWanted)) {
-    for (const object of view.all(table)) {
-      events.push({ kind: "create", table, object } as StoreEvent);
-    }
-  }
-  return events;
 }

@@ -1,3 +1,4 @@
+import { isObject } from "../../base/json-field.ts";
 import { isRow, type Row, type Table } from "./field.ts";
 
 /** A field to which a request gives a value. */
@@ -42,8 +43,4 @@ function itemsOf({ holder }: Table, value: unknown): [place: string, item: unkno
 function isEmpty(value: unknown, depth = 0): boolean {
   if (typeof value !== "object" || value === null) return !value;
   return depth < depthMax && Object.values(value).every((part) => isEmpty(part, depth + 1));
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,3 +1,4 @@
+import { byText } from "../../base/lists.ts";
 import { withAddress } from "../syntax/port-addresses/address-text.ts";
 import type { ServiceSpecJson } from "../wire/service.ts";
 
@@ -131,8 +132,4 @@ function isEmpty(value: unknown): boolean {
 
 function fieldsOf(value: unknown): Fields {
   return typeof value === "object" && value !== null ? (value as Fields) : {};
-}
-
-function byText(a: string, b: string): number {
-  return a < b ? -1 : Number(a > b);
 }

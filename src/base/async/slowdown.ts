@@ -6,7 +6,7 @@ const starvedShareMin = 0.8;
 const slowdownMax = 10;
 
 /** Pure: the slowdown after a window, for this share of which the process was starved. It wears off step by step. */
-export function nextSlowdown(before: number, starvedShare: number): number {
+function nextSlowdown(before: number, starvedShare: number): number {
   const measured = starvedShare < starvedShareMin ? 1 : 1 / Math.max(0, 1 - starvedShare);
   return Math.min(slowdownMax, Math.max(Math.round(measured), before - 1));
 }

@@ -124,7 +124,7 @@ function check(result: number, operation: string): void {
 }
 
 /** An INTERNAL error that names the operation and the errno. */
-export function systemError(operation: string, errno: number): ClusterError {
+export function systemError(operation: string, errno = koffi.errno()): ClusterError {
   const name =
     Object.entries(koffi.os.errno).find(([, value]) => value === errno)?.[0] ?? `errno ${errno}`;
   return new ClusterError("INTERNAL", `cannot ${operation}: ${name}`, { details: { errno: name } });

@@ -1,9 +1,8 @@
 import { closeSync } from "node:fs";
 import koffi from "koffi";
 import { familyOf, ipToBigInt } from "../cidr.ts";
-import { ClusterError } from "../errors.ts";
 import { ipToNumber } from "../ip.ts";
-import { inNetworkNamespace } from "./linux.ts";
+import { inNetworkNamespace, systemError } from "./linux.ts";
 import { readSocketOption, setSocketOption } from "./socket-options.ts";
 
 // A socket belongs to the namespace in which it was created, so that one process can serve several namespaces.
@@ -41,7 +40,7 @@ export function bindInNamespace(
   // Allows a new server to bind while connections of the previous one are still closing.
   if (kind === "tcp") setSocketOption(fd, "SO_REUSEADDR", 1);
   if (sysBind(fd, socketAddress(ip, port), 16) !== 0) {
-    const error = socketError(`bind ${kind} ${ip}:${port} in ${path}`);
+    const error = systemError(`bind ${kind} ${ip}:${port} in ${path}`);
     closeSync(fd);
     throw error;
   }
@@ -107,7 +106,7 @@ function openSocket(
 ): number {
   return inNetworkNamespace(path, () => {
     const fd: number = sysSocket(domain, type | flags, protocol);
-    if (fd < 0) throw socketError(`make a socket in ${path}`);
+    if (fd < 0) throw systemError(`make a socket in ${path}`);
     return fd;
   });
 }
@@ -129,11 +128,4 @@ function socketAddress6(ip: string, port: number): Buffer {
   bytes.writeUInt16BE(port, 2);
   bytes.write(ipToBigInt(ip).toString(16).padStart(32, "0"), 8, "hex");
   return bytes;
-}
-
-function socketError(operation: string): ClusterError {
-  const errno = koffi.errno();
-  const name =
-    Object.entries(koffi.os.errno).find(([, value]) => value === errno)?.[0] ?? `errno ${errno}`;
-  return new ClusterError("INTERNAL", `cannot ${operation}: ${name}`, { details: { errno: name } });
 }

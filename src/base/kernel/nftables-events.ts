@@ -1,6 +1,6 @@
 import { closeSync } from "node:fs";
 import koffi from "koffi";
-import { ClusterError } from "../errors.ts";
+import { systemError } from "./linux.ts";
 
 // linux/netlink.h, linux/netfilter/nfnetlink.h and nf_tables.h
 const afNetlink = 16;
@@ -44,12 +44,12 @@ export class NftablesEvents {
   /** Subscribes to events in the current network namespace. Throws INTERNAL with the name of the errno. */
   constructor() {
     this.#fd = sysSocket(afNetlink, sockRaw | sockNonblock | sockCloexec, netlinkNetfilter);
-    if (this.#fd < 0) throw failure("open a netlink socket");
+    if (this.#fd < 0) throw systemError("open a netlink socket");
     const address = Buffer.alloc(12);
     address.writeUInt16LE(afNetlink, 0);
     address.writeUInt32LE(nftablesGroup, 8);
     if (sysBind(this.#fd, address, address.length) === 0) return;
-    const error = failure("follow changes of nftables");
+    const error = systemError("follow changes of nftables");
     this.close();
     throw error;
   }
@@ -96,11 +96,4 @@ export function readEvents(bytes: Buffer): { table: string; isDeleted: boolean }
     offset += (length + 3) & ~3;
   }
   return events;
-}
-
-function failure(operation: string): ClusterError {
-  const errno = koffi.errno();
-  const name =
-    Object.entries(koffi.os.errno).find(([, value]) => value === errno)?.[0] ?? `errno ${errno}`;
-  return new ClusterError("INTERNAL", `cannot ${operation}: ${name}`, { details: { errno: name } });
 }

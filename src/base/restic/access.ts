@@ -1,5 +1,5 @@
 import { cleanPem, decodeText } from "../decode-text.ts";
-import { ClusterError } from "../errors.ts";
+import { invalidArgument } from "../errors.ts";
 
 /** What restic needs to use a repository. The message RepositoryAccess has these fields, and describes them. */
 export interface ResticAccess {
@@ -38,17 +38,21 @@ const hostKeyForm = /(?:^|\s)((?:ssh|ecdsa)-[\w@.-]+)\s+(AAAA[A-Za-z\d+/]+=*)(?:
 export function parseLocation(text: string): Location {
   // A location with "user:password@" is not repeated in the error.
   if (/\/\/[^/]*:[^/]*@/.test(text)) {
-    throw invalid("the repository's location must not contain a password: put keys into secrets");
+    throw invalidArgument(
+      "the repository's location must not contain a password: put keys into secrets",
+    );
   }
   if (text.length > lengthMax || /\p{Cc}/u.test(text)) {
-    throw invalid(`the repository's location must be one line of at most ${lengthMax} characters`);
+    throw invalidArgument(
+      `the repository's location must be one line of at most ${lengthMax} characters`,
+    );
   }
   if (/^\/+[^/]/.test(text)) return { kind: "folder" };
   const isS3 = text.startsWith("s3:");
   const found = (isS3 ? [s3Form] : sftpForms).map((form) => form.exec(text)).find(Boolean)?.groups;
   const port = Number(found?.["port"] ?? 22);
   if (found === undefined || port < 1 || port > 65535) {
-    throw invalid(
+    throw invalidArgument(
       `"${text}" is not the location of a repository: write s3:https://HOST/BUCKET[/PREFIX], sftp:USER@HOST:PATH, sftp://USER@HOST:PORT//PATH or the absolute path of a folder`,
     );
   }
@@ -71,7 +75,7 @@ export function parseHostKeys(text: string): string[] {
       // Lines with "@revoked" and "@cert-authority" mean something else than a host's key.
       const [, type, key] = (line.startsWith("@") ? null : hostKeyForm.exec(line)) ?? [];
       if (key !== undefined) return `${type} ${key}`;
-      throw invalid(
+      throw invalidArgument(
         'the SFTP host key must be a public key such as "ssh-ed25519 AAAA…": take it from /etc/ssh/ssh_host_ed25519_key.pub on the server',
       );
     });
@@ -80,8 +84,4 @@ export function parseHostKeys(text: string): string[] {
 /** Pure: the text of a key as people save it, without the space around it. Throws INVALID_ARGUMENT. */
 export function keyText(bytes: Uint8Array, what: string): string {
   return cleanPem(decodeText(bytes, what)).trim();
-}
-
-function invalid(message: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", message);
 }

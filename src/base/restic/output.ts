@@ -19,7 +19,6 @@ export interface Message {
   readonly total_bytes?: number;
   readonly snapshot_id?: string;
   readonly total_bytes_processed?: number;
-  readonly data_added?: number;
   readonly path?: string;
   readonly type?: string;
   readonly mode?: number;

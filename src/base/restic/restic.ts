@@ -35,7 +35,6 @@ export interface BackupResult {
   /** Older versions give only the first 8 digits. */
   readonly snapshotId: string;
   readonly totalBytes: number;
-  readonly addedBytes: number;
 }
 
 export interface RestoreRequest {
@@ -121,11 +120,10 @@ export class Restic {
     });
     const command = { ...backupCommand(access, request), onOutput };
     const { code, errors } = await this.#runner.locking(access, command, call);
-    const { snapshot_id: snapshotId, total_bytes_processed = 0, data_added = 0 } = summary;
+    const { snapshot_id: snapshotId, total_bytes_processed = 0 } = summary;
     if (snapshotId === undefined)
       throw resticError("unknown", access.location, "it made no snapshot");
-    if (code === 0)
-      return { snapshotId, totalBytes: total_bytes_processed, addedBytes: data_added };
+    if (code === 0) return { snapshotId, totalBytes: total_bytes_processed };
     const error = resticError("incomplete", access.location, errors.split("\n")[0]);
     await this.forget(access, [snapshotId], { ...call, lockWaitMs: 60_000 }).catch((cause) => {
       const details = { ...error.details, snapshotId };

@@ -8,10 +8,11 @@ import type { Logger } from "../../base/log.ts";
 import { removeFolder } from "../../image/folders.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import type { BuildCacheUsage, PruneFilter } from "../../model/images/build-request.ts";
+import type { CacheEntry } from "../context/cache-entry.ts";
 import { KeptContexts } from "../context/kept-contexts.ts";
 import { CacheMounts } from "./cache-mounts.ts";
 import { Claims } from "./claims.ts";
-import { type CacheEntry, staleEntries } from "./stale-entries.ts";
+import { staleEntries } from "./stale-entries.ts";
 
 export interface BuildCacheDeps {
   readonly images: ImageStore;

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../base/clock.ts";
 import { diskBytes, removeFolder } from "../../image/folders.ts";
+import type { CacheEntry } from "../context/cache-entry.ts";
 import type { CacheMount } from "../dockerfile/plan.ts";
 import { type Claim, Claims } from "./claims.ts";
-import type { CacheEntry } from "./stale-entries.ts";
 import { digestOf } from "./tree.ts";
 import { markUnsynced, mayBeTorn } from "./unsynced-marks.ts";
 

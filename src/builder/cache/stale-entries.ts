@@ -1,14 +1,5 @@
 import type { PruneFilter } from "../../model/images/build-request.ts";
-
-/** A part of the build cache that can be removed alone: the result of a step, a cache mount or a context. */
-export interface CacheEntry {
-  readonly bytes: number;
-  readonly createdMs: number;
-  readonly usedMs: number;
-  readonly isInUse: boolean;
-  /** Does nothing if a build has begun to use it meanwhile. */
-  remove(): Promise<void>;
-}
+import type { CacheEntry } from "../context/cache-entry.ts";
 
 /**
  * Pure: the entries that a prune removes, beginning with those that were used least recently. Of the steps of one

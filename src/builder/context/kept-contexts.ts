@@ -6,6 +6,7 @@ import type { Clock } from "../../base/clock.ts";
 import { readBootId } from "../../base/kernel/boot-id.ts";
 import type { LayerThread } from "../../image/layers/layer-thread.ts";
 import type { OfferedEntry, OfferedFolder } from "../../model/images/offered-folder.ts";
+import type { CacheEntry } from "./cache-entry.ts";
 import { describeList, type Marks } from "./folder-changes.ts";
 import { KeptFolder } from "./kept-folder.ts";
 
@@ -16,14 +17,6 @@ export interface KeptContextsDeps {
   readonly folder: string;
   readonly thread: LayerThread;
   readonly clock: Pick<Clock, "now">;
-}
-
-export interface KeptEntry {
-  readonly bytes: number;
-  readonly createdMs: number;
-  readonly usedMs: number;
-  readonly isInUse: boolean;
-  remove(): Promise<void>;
 }
 
 /** A context that stays as it is until it is released. */
@@ -79,7 +72,7 @@ export class KeptContexts {
   }
 
   /** For the collection of the build cache. A context that is in use by then is not removed. */
-  async entries(): Promise<KeptEntry[]> {
+  async entries(): Promise<CacheEntry[]> {
     await this.#load();
     return [...this.#kept].map((kept) => ({
       bytes: kept.state?.bytes ?? 0,

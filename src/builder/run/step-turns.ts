@@ -11,7 +11,7 @@ export interface Turn {
 }
 
 /** Pure: whether a step may begin beside those that run. One step always may. */
-export function mayBegin(
+function mayBegin(
   step: Pick<Turn, "isAlone">,
   running: readonly Pick<Turn, "isAlone">[],
   freeBytes: number,

@@ -16,7 +16,7 @@ import {
 import { backdateMs, parseRootCa } from "./root-ca.ts";
 
 /** Swarm's minimum. Nodes might not renew certificates with a shorter validity in time. */
-export const nodeCertLifeMinMs = 3_600_000;
+const nodeCertLifeMinMs = 3_600_000;
 
 export interface IssueRequest {
   /** The root and its key, as PEM. */

@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { isClientSetting, variableProblem } from "../../api/syntax/variables/limits.ts";
 import type { ValuesJson } from "../../api/wire/variables.ts";
 import { decodeText, utf16Text } from "../../base/decode-text.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { parseDotenv } from "../../project/load/dotenv.ts";
 import { readBounded } from "../input/flag-file.ts";
 import { readHiddenLine, type SecretInput } from "../input/read-secret.ts";
@@ -19,7 +19,7 @@ export async function valuesOfWords(
       value === undefined && words.length > 1
         ? "write KEY=VALUE, in quotes if it has blanks; only a single KEY reads standard input"
         : variableProblem(name, value ?? "");
-    if (problem !== undefined) throw refusal(`argument ${at + 1}: ${problem}`);
+    if (problem !== undefined) throw invalidArgument(`argument ${at + 1}: ${problem}`);
     values.set(name, value ?? (await readValue(name, input ?? process.stdin)));
   }
   return Object.fromEntries(values);
@@ -55,8 +55,8 @@ export function valuesOfFile(
     all
       .toSorted((a, b) => a.line - b.line)
       .map(({ line, message }) => `${file}:${line}: ${message}`);
-  if (problems.length > 0) throw refusal(texts(problems).slice(0, 20).join("\n"));
-  if (values.size === 0) throw refusal(`${file} has no variables to store`);
+  if (problems.length > 0) throw invalidArgument(texts(problems).slice(0, 20).join("\n"));
+  if (values.size === 0) throw invalidArgument(`${file} has no variables to store`);
   return { values: Object.fromEntries(values), warnings: texts(warnings), text };
 }
 
@@ -65,13 +65,10 @@ async function readValue(name: string, input: SecretInput): Promise<string> {
     ? Buffer.from(await readHiddenLine(`Value of ${name}: `, input))
     : await readBounded(input, "standard input");
   const text = utf16Text(bytes) ?? (isUtf8(bytes) ? new TextDecoder().decode(bytes) : undefined);
-  if (text === undefined) throw refusal("standard input is not text in UTF-8");
+  if (text === undefined) throw invalidArgument("standard input is not text in UTF-8");
   const value = text.replace(/\r?\n$/, "");
   // A command that fails before the pipe must not wipe a password.
-  if (value === "") throw refusal(`standard input is empty; for an empty value, write ${name}=`);
+  if (value === "")
+    throw invalidArgument(`standard input is empty; for an empty value, write ${name}=`);
   return value;
-}
-
-function refusal(message: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", message);
 }

@@ -15,10 +15,9 @@ export interface SecretInput extends Readable {
 export async function readSecret(
   prompt: string,
   input: SecretInput = process.stdin,
-  output: NodeJS.WritableStream = process.stderr,
 ): Promise<string> {
   if (input.isTTY !== true) return ((await text(input)).split("\n")[0] ?? "").trim();
-  return (await readHiddenLine(prompt, input, output)).trim();
+  return (await readHiddenLine(prompt, input)).trim();
 }
 
 /** Reads a line from the terminal `input` without echoing it. Throws CANCELLED after Ctrl-C or Ctrl-D. */

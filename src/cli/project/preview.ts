@@ -32,7 +32,7 @@ export interface Preview {
 }
 
 /** Pure: the first deploy decides. Managers without "env-files" do not record that, so the flags count each time. */
-export function previewKindOf(
+function previewKindOf(
   { envFrom, expires }: PreviewFlags,
   values: StackValuesJson | undefined,
 ): string | undefined {

@@ -3,10 +3,10 @@ import type { Image } from "../../image/image.ts";
 import { mustFind } from "../../image/image-lookup.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import type { RegistryDeps } from "../../image/registry/registry-settings.ts";
+import type { ImageData } from "../../model/images/image-config.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
 import type {
   DistributionData,
-  ImageData,
   ImageHistoryEntry,
   ImageProgress,
   LoadedImageData,

@@ -5,6 +5,7 @@ import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import tar from "tar-stream";
 import { ClusterError } from "../../base/errors.ts";
+import { blobPath } from "../../image/archive/archive-writer.ts";
 import { readTar } from "../../image/layers/read-tar.ts";
 import type { ImageOffer } from "../../image/peers/image-offer.ts";
 import { isDigest } from "../../image/reference.ts";
@@ -40,24 +41,24 @@ export async function* packImage(
       documents: [config = Buffer.alloc(0)],
     } = offer;
     if (filesKey !== undefined && isConvertible(layers)) {
-      await add(pathOf(id), config.length, checked(id, config.length, [config]));
+      await add(blobPath(id), config.length, checked(id, config.length, [config]));
       await addJson(layersFile, layers);
       await add(keyFile, filesKey.length, [Buffer.from(filesKey)]);
       for (const { blob, size } of layers)
         await add(
-          pathOf(blob),
+          blobPath(blob),
           size + gapBytes,
           convertFiles("plain", filesKey, checked(blob, size, read(blob, 0))),
         );
       return pack.finalize();
     }
     for (const [blob, size] of new Map(layers.map((layer) => [layer.blob, layer.size]))) {
-      await add(pathOf(blob), size, checked(blob, size, read(blob, 0)));
+      await add(blobPath(blob), size, checked(blob, size, read(blob, 0)));
     }
-    await add(pathOf(id), config.length, checked(id, config.length, [config]));
+    await add(blobPath(id), config.length, checked(id, config.length, [config]));
     await addJson(layersFile, layers);
     await addJson("manifest.json", [
-      { Config: pathOf(id), RepoTags: [], Layers: layers.map(({ blob }) => pathOf(blob)) },
+      { Config: blobPath(id), RepoTags: [], Layers: layers.map(({ blob }) => blobPath(blob)) },
     ]);
     pack.finalize();
   };
@@ -126,8 +127,4 @@ async function* checked(
   }
   if (bytes === size && `sha256:${hash.digest("hex")}` === digest) return;
   throw new ClusterError("DATA_LOSS", `its content ${digest} is damaged`);
-}
-
-function pathOf(digest: string): string {
-  return `blobs/${digest.replace(":", "/")}`;
 }

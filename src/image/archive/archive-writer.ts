@@ -90,6 +90,6 @@ function writeEntry(pack: tar.Pack, name: string, bytes: Buffer): Promise<void> 
   });
 }
 
-function blobPath(digest: string): string {
+export function blobPath(digest: string): string {
   return `blobs/${digest.replace(":", "/")}`;
 }

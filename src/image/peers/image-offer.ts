@@ -1,9 +1,8 @@
-import { createHash } from "node:crypto";
 import { ClusterError } from "../../base/errors.ts";
 import type { Platform } from "../../model/images/image-platform.ts";
 import type { ContentStore } from "../content-store.ts";
 import type { StoredImage, StoredLayer } from "../image-index.ts";
-import { choosePlatform, parseManifest } from "../manifest.ts";
+import { choosePlatform, digestOf, parseManifest } from "../manifest.ts";
 import { checkPlatform, parseConfigJson, parseImageConfig } from "../parse-image-config.ts";
 import { isDigest } from "../reference.ts";
 
@@ -80,10 +79,6 @@ function findManifest(top: string, read: (digest: string) => Buffer, platform: P
   const manifest = parseManifest(read(digest));
   if (manifest.kind === "index") throw wrongOffer(top, "its index refers to another index");
   return { ...manifest, digest };
-}
-
-function digestOf(bytes: Buffer): string {
-  return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 }
 
 function wrongOffer(digest: string, reason: string): ClusterError {

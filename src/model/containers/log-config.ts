@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { readPositiveBytes } from "../../base/size.ts";
 import { Budget } from "../../base/template/budget.ts";
 import { Template } from "../../base/template/template.ts";
@@ -52,19 +52,20 @@ export function checkLogConfig(config: LogConfig): void {
   const { driver, options } = config;
   const known = logDrivers.get(driver);
   if (known === undefined) {
-    throw invalid(
+    throw invalidArgument(
       `log driver ${driver} is not supported; use one of ${[...logDrivers.keys()].join(", ")}`,
     );
   }
   if (driver === "none") return;
   for (const [name, value] of Object.entries(options)) {
-    if (!known.includes(name)) throw invalid(`unknown log opt '${name}' for ${driver} log driver`);
+    if (!known.includes(name))
+      throw invalidArgument(`unknown log opt '${name}' for ${driver} log driver`);
     // Docker's manual gives -1 as the default of max-size.
     if (name.endsWith("-size") && value !== "-1" && readPositiveBytes(value) === undefined) {
-      throw invalid(`log opt ${name}: "${value}" is not a size such as 20k or 10m`);
+      throw invalidArgument(`log opt ${name}: "${value}" is not a size such as 20k or 10m`);
     }
     if (name.endsWith("max-file") && parseCount(value) === undefined) {
-      throw invalid(`log opt ${name}: "${value}" is not a number from 1 to ${filesMax}`);
+      throw invalidArgument(`log opt ${name}: "${value}" is not a number from 1 to ${filesMax}`);
     }
   }
   if (driver === "syslog") syslogSettings(options);
@@ -98,8 +99,4 @@ export function logTag(
 
 function parseCount(text: string): number | undefined {
   return /^[1-9]\d*$/.test(text) && Number(text) <= filesMax ? Number(text) : undefined;
-}
-
-function invalid(message: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", message);
 }

@@ -27,3 +27,27 @@ export interface ImageConfig {
   readonly shell?: readonly string[];
   readonly healthcheck?: HealthcheckConfig | undefined;
 }
+
+/** An image that is stored on this node. */
+export interface ImageData {
+  /** The digest of the image's configuration, "sha256:…". */
+  readonly id: string;
+  /** "busybox:latest" */
+  readonly repoTags: readonly string[];
+  /** "busybox@sha256:…" */
+  readonly repoDigests: readonly string[];
+  /** RFC 3339; "" when the image does not have it. */
+  readonly created: string;
+  /** The sum of `layerBytes`. */
+  readonly sizeBytes: number;
+  readonly architecture: string;
+  readonly os: string;
+  readonly variant?: string;
+  readonly author?: string;
+  readonly comment?: string;
+  readonly config: ImageConfig;
+  /** The digests of the uncompressed layers, lowest first. */
+  readonly layers: readonly string[];
+  /** The size of the files in each layer, or that of its blob where the index does not have it. */
+  readonly layerBytes: readonly number[];
+}

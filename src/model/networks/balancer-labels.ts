@@ -10,7 +10,7 @@ import { invalid } from "../common-checks.ts";
 const drainLabel = serviceLabels.stopDrainPeriod;
 const delayLabel = serviceLabels.stopDelay;
 
-export const defaultDrainMs = 5_000;
+const defaultDrainMs = 5_000;
 /** Traefik polls every 15 s, and may hold a change back for 2 s. On a busy manager, a poll itself takes seconds. */
 const traefikDelayMs = 25_000;
 const periodMaxMs = 3_600_000;

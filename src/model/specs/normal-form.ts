@@ -1,5 +1,6 @@
 import { shortReference } from "../../api/syntax/image-reference.ts";
 import { capabilityName } from "../../base/kernel/capability-names.ts";
+import { byText } from "../../base/lists.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
 import type { EndpointSpec } from "../../gen/skep/EndpointSpec.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
@@ -128,8 +129,4 @@ function withoutEmpty(value: unknown, name = ""): unknown {
         .map(([key, field]) => [key, withoutEmpty(field, key)])
         .filter(([, field]) => field !== undefined);
   return entries.length > 0 ? entries : undefined;
-}
-
-function byText(a: string, b: string): number {
-  return a < b ? -1 : Number(a > b);
 }

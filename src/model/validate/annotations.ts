@@ -2,39 +2,28 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { Annotations } from "../../gen/skep/Annotations.ts";
 import { checkSize, invalid } from "../common-checks.ts";
 
-const dnsNameMax = 63;
-const fileNameMax = 64;
+const dnsName = { max: 63, pattern: /^[a-z\d]([\w-]*[a-z\d])?$/i, signs: "'-' and '_'" };
+const fileName = { max: 64, pattern: /^[a-z\d]([\w.-]*[a-z\d])?$/i, signs: "'-', '_' and '.'" };
 
 /** Validates the name of a service or network, which is used in DNS, and its labels. */
 export function checkDnsName(kind: string, annotations: Annotations | null): void {
-  const name = annotations?.name ?? "";
-  checkStackName(name, annotations, dnsNameMax);
-  if (name === "") throw invalid(`${kind} name`, "it must be given");
-  if (name.length > dnsNameMax) {
-    throw invalid(`${kind} name "${name}"`, `it is longer than ${dnsNameMax} characters`);
-  }
-  if (!/^[a-zA-Z0-9]([a-zA-Z0-9_-]*[a-zA-Z0-9])?$/.test(name)) {
-    throw invalid(
-      `${kind} name "${name}"`,
-      "use letters, digits, '-' and '_', beginning and ending with a letter or digit",
-    );
-  }
-  checkLabels(kind, annotations);
+  checkName(kind, annotations, dnsName);
 }
 
 /** Validates the name of a secret or config, which is used as a file name, and its labels. */
 export function checkFileName(kind: string, annotations: Annotations | null): void {
+  checkName(kind, annotations, fileName);
+}
+
+function checkName(kind: string, annotations: Annotations | null, form: typeof dnsName): void {
   const name = annotations?.name ?? "";
-  checkStackName(name, annotations, fileNameMax);
+  const field = `${kind} name "${name}"`;
+  checkStackName(name, annotations, form.max);
   if (name === "") throw invalid(`${kind} name`, "it must be given");
-  if (name.length > fileNameMax) {
-    throw invalid(`${kind} name "${name}"`, `it is longer than ${fileNameMax} characters`);
-  }
-  if (!/^[a-zA-Z0-9]([a-zA-Z0-9_.-]*[a-zA-Z0-9])?$/.test(name)) {
-    throw invalid(
-      `${kind} name "${name}"`,
-      "use letters, digits, '-', '_' and '.', beginning and ending with a letter or digit",
-    );
+  if (name.length > form.max) throw invalid(field, `it is longer than ${form.max} characters`);
+  if (!form.pattern.test(name)) {
+    const remedy = `use letters, digits, ${form.signs}, beginning and ending with a letter or digit`;
+    throw invalid(field, remedy);
   }
   checkLabels(kind, annotations);
 }

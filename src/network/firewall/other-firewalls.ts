@@ -1,5 +1,5 @@
-import { readFileSync } from "node:fs";
 import { errorMessage } from "../../base/errors.ts";
+import { readText } from "../../base/read-text.ts";
 import { nftApply, runIn } from "../kernel/commands.ts";
 import type { TableFamily } from "../kernel/plan-table.ts";
 import type { Exception } from "./exceptions.ts";
@@ -11,11 +11,7 @@ import { listForwardChains, listRules } from "./nft-listing.ts";
  * Whether this network namespace has rules of iptables-legacy. The kernel sends no notifications about their changes.
  */
 export function usesLegacyRules(family: TableFamily = "ip"): boolean {
-  try {
-    return hasLegacyFilter(readFileSync(`/proc/net/${family}_tables_names`, "utf8"));
-  } catch {
-    return false; // The kernel does not support iptables-legacy.
-  }
+  return hasLegacyFilter(readText(`/proc/net/${family}_tables_names`));
 }
 
 /** Adds the exceptions to each firewall of this host that refuses by default. `ownChain` is our chain there. */

@@ -1,6 +1,6 @@
 import { closeSync, read, write } from "node:fs";
 import { promisify } from "node:util";
-import { familyOf, ipToBigInt } from "../../base/cidr.ts";
+import { bytesOf, familyOf } from "../../base/cidr.ts";
 import { linkIndex } from "../../base/kernel/bpf.ts";
 import { inNetworkNamespace, systemError } from "../../base/kernel/linux.ts";
 import { routingSocketIn } from "../../base/kernel/namespace-socket.ts";
@@ -112,9 +112,4 @@ function messageOf(
   message.writeUInt16LE(bitsOf[kind].state, 24);
   message.writeUInt8(bitsOf[kind].flags, 26);
   return message;
-}
-
-function bytesOf(ip: string): Buffer {
-  const digits = familyOf(ip) === 4 ? 8 : 32;
-  return Buffer.from(ipToBigInt(ip).toString(16).padStart(digits, "0"), "hex");
 }

@@ -34,7 +34,7 @@ export async function addLinkExtras(path: string, extras: LinkExtras): Promise<v
 }
 
 /** Pure: the lines for `ip -batch` that add the link's further addresses, and routes to the other subnets. */
-export function planLinkExtras(extras: LinkExtras): readonly string[] {
+function planLinkExtras(extras: LinkExtras): readonly string[] {
   const { link, address, address6, subnets } = extras;
   const routes = subnets.flatMap((subnet) => {
     const own = familyOf(subnet) === 4 ? address : address6;

@@ -59,7 +59,7 @@ export class HairpinPorts {
 }
 
 /** Pure: only frames that a container has sent to the host itself may be bridged from or to these links, and those of peers. */
-export function planHairpinRules(ports: readonly HairpinPort[]): Chain[] {
+function planHairpinRules(ports: readonly HairpinPort[]): Chain[] {
   const between = (a: string, b: string) => `iifname "${a}" oifname "${b}" accept`;
   const ofPeers = ports.flatMap(({ link, peers = [] }) =>
     peers.flatMap((peer) => [between(link, peer), between(peer, link)]),

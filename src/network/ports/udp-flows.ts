@@ -38,7 +38,7 @@ export async function forgetUdpFlows(
 }
 
 /** Pure: reads the kernel's listing or that of `conntrack -L`, in which the original direction comes before that of replies. */
-export function parseUdpFlows(listing: string): UdpFlow[] {
+function parseUdpFlows(listing: string): UdpFlow[] {
   return Array.from(
     listing.matchAll(/ dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) /g),
     ([, address = "", port, receiver = ""]) => ({

@@ -64,7 +64,7 @@ export async function endConnections(
 }
 
 /** Pure: the connections in a listing of conntrack(8) on which a client may be waiting. */
-export function waitingConnections(listing: string): Connection[] {
+function waitingConnections(listing: string): Connection[] {
   const pattern =
     / (?:SYN_SENT|ESTABLISHED|FIN_WAIT|CLOSE_WAIT) src=(\S+) dst=(\S+) sport=(\d+) dport=(\d+) .*?src=(\S+)/g;
   return [...listing.matchAll(pattern)].map(

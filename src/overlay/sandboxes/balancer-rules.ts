@@ -6,7 +6,7 @@ import { rotate, servingBackends } from "../state/backends.ts";
 import type { Attachment, NetworkState } from "../state/network-state.ts";
 
 /** A virtual IP and the sorted addresses of its backends. */
-export class VirtualIpBackends {
+class VirtualIpBackends {
   readonly address: string;
   readonly backends: readonly string[];
   readonly family: IpFamily;

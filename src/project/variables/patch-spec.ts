@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { field } from "../../base/json-field.ts";
+import { field, isObject } from "../../base/json-field.ts";
 import { byText } from "../names.ts";
 import { imageOf } from "../plan/resolve-images.ts";
 import { isSameReference } from "../values/image-names.ts";
@@ -38,14 +38,10 @@ function envOf({ TaskTemplate }: ServiceSpecJson): Map<string, string> {
 
 function patched(running: unknown, before: unknown, after: unknown): unknown {
   if (isDeepStrictEqual(before, after)) return running;
-  if (!isMap(running) || !isMap(after)) return after;
+  if (!isObject(running) || !isObject(after)) return after;
   const entries = Object.keys({ ...running, ...after }).map((key) => [
     key,
     patched(field(running, key), field(before, key), field(after, key)),
   ]);
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
-}
-
-function isMap(value: unknown): value is object {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,7 +1,8 @@
 import type { Readable } from "node:stream";
+import type { ImageData } from "../../model/images/image-config.ts";
 import type { Platform } from "../../model/images/image-platform.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
-import type { ImageData, ImageProgress } from "./images.ts";
+import type { ImageProgress } from "./images.ts";
 
 export interface PushOptions {
   readonly auth: RegistryAuth | undefined;

@@ -1,29 +1,6 @@
 import type { Readable } from "node:stream";
-import type { ImageConfig } from "../../model/images/image-config.ts";
+import type { ImageData } from "../../model/images/image-config.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
-
-/** An image on this node. */
-export interface ImageData {
-  /** Digest of the image configuration, "sha256:…" */
-  readonly id: string;
-  /** "name:tag" in short form ("busybox:latest"). */
-  readonly repoTags: readonly string[];
-  /** "name@sha256:…" */
-  readonly repoDigests: readonly string[];
-  /** RFC 3339 */
-  readonly created: string;
-  readonly sizeBytes: number;
-  readonly architecture: string;
-  readonly os: string;
-  readonly variant?: string;
-  readonly author?: string;
-  readonly comment?: string;
-  readonly config: ImageConfig;
-  /** Digests of the uncompressed layers, lowest first. */
-  readonly layers: readonly string[];
-  /** Size of each layer. */
-  readonly layerBytes: readonly number[];
-}
 
 /** One step of an image's history, which starts with the newest. */
 export interface ImageHistoryEntry {

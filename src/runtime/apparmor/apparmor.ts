@@ -1,7 +1,8 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { defaultApparmorProfile } from "../../api/syntax/privileges/privilege-labels.ts";
 import { runCommand } from "../../base/command.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { readText } from "../../base/read-text.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import { findProgram } from "../find-program.ts";
 import type { OciProcess, OciSpec } from "../oci/oci-types.ts";
@@ -115,12 +116,4 @@ export function hostApparmor(): ApparmorKernel | undefined {
       await runCommand(parser, ["--replace", "--skip-cache"], { input });
     },
   };
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }

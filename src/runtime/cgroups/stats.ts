@@ -46,7 +46,7 @@ export function cgroupReader(version: CgroupVersion, cgroupsPath: string): Cgrou
 }
 
 /** Parses lines of the form "NAME NUMBER". */
-export function parseFlatKeyed(text: string): Record<string, number> {
+function parseFlatKeyed(text: string): Record<string, number> {
   const values: Record<string, number> = {};
   for (const line of text.split("\n")) {
     const [name = "", value = ""] = line.trim().split(/\s+/);
@@ -59,7 +59,7 @@ export function parseFlatKeyed(text: string): Record<string, number> {
  * Parses a single number. Returns 0 for "", for "max" and for the huge number with which cgroup v1 expresses "no
  * limit".
  */
-export function parseLimit(text: string): number {
+function parseLimit(text: string): number {
   const value = Number(text.trim());
   return Number.isFinite(value) && value < 2 ** 60 ? value : 0;
 }

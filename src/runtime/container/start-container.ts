@@ -29,7 +29,7 @@ export async function startContainer(
  * Does what `runc start` does, but without starting runc: reads the byte that the container's init process writes to a
  * named pipe before it runs the program. Returns false when there is no such pipe, or nothing arrives.
  */
-export async function releaseInit(
+async function releaseInit(
   runcState: string,
   init: ProcessIdentity,
   clock: Clock,

@@ -1,3 +1,4 @@
+import { lastOfEach } from "../../base/lists.ts";
 import { findDevices, type HostDevice } from "../oci/devices.ts";
 import type { OciHook, OciSpec } from "../oci/oci-types.ts";
 import type { CdiEdits } from "./cdi-file.ts";
@@ -42,8 +43,4 @@ export function applyCdiEdits(config: OciSpec, edits: readonly CdiEdits[]): OciS
     mounts: [...config.mounts, ...mounts],
     hooks,
   };
-}
-
-function lastOfEach<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
-  return [...new Map(items.map((item) => [keyOf(item), item])).values()];
 }

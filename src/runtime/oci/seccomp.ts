@@ -38,7 +38,7 @@ export function seccompOf(
  * The default seccomp filter for a process with these capabilities. It has the rules of Docker's default profile.
  * `architecture` is the name that Node uses, such as "x64".
  */
-export function buildSeccomp(capabilities: readonly string[], architecture: string): OciSeccomp {
+function buildSeccomp(capabilities: readonly string[], architecture: string): OciSeccomp {
   const granted = new Set(capabilities);
   const rules: SeccompRule[] = [
     { names: [...commonSyscalls, ...(architectureSyscalls[architecture] ?? [])], action: allow },

@@ -28,7 +28,7 @@ export interface AssignmentItems {
 
 export type AssignmentKind = keyof AssignmentItems;
 
-export const assignmentKinds: readonly AssignmentKind[] = [
+const assignmentKinds: readonly AssignmentKind[] = [
   "task",
   "secret",
   "config",

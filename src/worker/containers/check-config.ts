@@ -1,5 +1,5 @@
 import { isIPv4 } from "node:net";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { capabilityName, isCapability } from "../../base/kernel/capability-names.ts";
 import type { ContainerConfig, ContainerLimits } from "../../model/containers/container-config.ts";
 import { signalNumber } from "../../model/containers/signal.ts";
@@ -18,23 +18,26 @@ export function checkConfig(requested: ContainerConfig, cpuCount: number): void 
   checkCapabilities("CapDrop", requested.capabilityDrop);
   for (const path of Object.keys(requested.tmpfs)) {
     if (!path.startsWith("/")) {
-      throw invalid(`invalid mount path: '${path}' mount path must be absolute`);
+      throw invalidArgument(`invalid mount path: '${path}' mount path must be absolute`);
     }
   }
   for (const { ip } of requested.endpoints) {
-    if (ip !== "" && !isIPv4(ip)) throw invalid(`invalid IPv4 address: ${ip}`);
+    if (ip !== "" && !isIPv4(ip)) throw invalidArgument(`invalid IPv4 address: ${ip}`);
   }
   if (requested.hostname.length > hostnameMax) {
-    throw invalid(`invalid hostname: it is longer than ${hostnameMax} characters`);
+    throw invalidArgument(`invalid hostname: it is longer than ${hostnameMax} characters`);
   }
   if (requested.autoRemove && requested.restart.name !== "no") {
-    throw invalid("can't create 'AutoRemove' container with restart policy");
+    throw invalidArgument("can't create 'AutoRemove' container with restart policy");
   }
   if (requested.networkMode === "host" && requested.endpoints.some(({ ip }) => ip !== "")) {
-    throw invalid("conflicting options: a fixed address cannot be used with the host's network");
+    throw invalidArgument(
+      "conflicting options: a fixed address cannot be used with the host's network",
+    );
   }
   for (const host of requested.extraHosts) {
-    if (!/^[^:=]+[:=].+$/.test(host)) throw invalid(`invalid IP address in add-host: "${host}"`);
+    if (!/^[^:=]+[:=].+$/.test(host))
+      throw invalidArgument(`invalid IP address in add-host: "${host}"`);
   }
   if (requested.stopSignal !== "") signalNumber(requested.stopSignal); // throws for an unknown signal
   checkHealthTimes(requested.healthcheck);
@@ -44,38 +47,43 @@ export function checkConfig(requested: ContainerConfig, cpuCount: number): void 
 export function checkLimits(limits: ContainerLimits, cpuCount: number): void {
   const { memoryBytes, memoryReservationBytes, memorySwapBytes } = limits;
   if (memoryBytes > 0 && memoryBytes < memoryBytesMin) {
-    throw invalid("Minimum memory limit allowed is 6MB");
+    throw invalidArgument("Minimum memory limit allowed is 6MB");
   }
   if (memoryReservationBytes > 0 && memoryReservationBytes < memoryBytesMin) {
-    throw invalid("Minimum memory reservation allowed is 6MB");
+    throw invalidArgument("Minimum memory reservation allowed is 6MB");
   }
   if (memoryBytes > 0 && memoryReservationBytes > memoryBytes) {
-    throw invalid("Minimum memory limit can not be less than memory reservation limit, see usage");
+    throw invalidArgument(
+      "Minimum memory limit can not be less than memory reservation limit, see usage",
+    );
   }
   if (memorySwapBytes > 0 && memoryBytes === 0) {
-    throw invalid("You should always set the Memory limit when using Memoryswap limit");
+    throw invalidArgument("You should always set the Memory limit when using Memoryswap limit");
   }
   if (memorySwapBytes > 0 && memorySwapBytes < memoryBytes) {
-    throw invalid("Minimum memoryswap limit should be larger than memory limit, see usage");
+    throw invalidArgument("Minimum memoryswap limit should be larger than memory limit, see usage");
   }
   const { nanoCpus, cpuPeriodUs, cpuQuotaUs, cpusetCpus, pids } = limits;
   if (nanoCpus > 0 && (cpuPeriodUs > 0 || cpuQuotaUs > 0)) {
-    throw invalid("Conflicting options: Nano CPUs and CPU Period or Quota cannot both be set");
+    throw invalidArgument(
+      "Conflicting options: Nano CPUs and CPU Period or Quota cannot both be set",
+    );
   }
   if (nanoCpus > cpuCount * 1e9) {
-    throw invalid(
+    throw invalidArgument(
       `range of CPUs is from 0.01 to ${cpuCount}.00, as there are only ${cpuCount} CPUs available`,
     );
   }
   if (cpuPeriodUs > 0 && (cpuPeriodUs < 1_000 || cpuPeriodUs > 1_000_000)) {
-    throw invalid(
+    throw invalidArgument(
       "CPU cfs period can not be less than 1ms (i.e. 1000) or larger than 1s (i.e. 1000000)",
     );
   }
   if (cpuQuotaUs > 0 && cpuQuotaUs < 1_000) {
-    throw invalid("CPU cfs quota can not be less than 1ms (i.e. 1000)");
+    throw invalidArgument("CPU cfs quota can not be less than 1ms (i.e. 1000)");
   }
-  if (pids > pidsMax) throw invalid(`Invalid value ${pids} for pids limit: ${pidsMax} at most`);
+  if (pids > pidsMax)
+    throw invalidArgument(`Invalid value ${pids} for pids limit: ${pidsMax} at most`);
   checkCpuset(cpusetCpus, cpuCount);
 }
 
@@ -108,7 +116,8 @@ export function discardedLimits(
 function checkCapabilities(field: "CapAdd" | "CapDrop", names: readonly string[]): void {
   for (const text of names) {
     const name = capabilityName(text);
-    if (!isCapability(name)) throw invalid(`invalid ${field}: unknown capability: "${name}"`);
+    if (!isCapability(name))
+      throw invalidArgument(`invalid ${field}: unknown capability: "${name}"`);
   }
 }
 
@@ -118,18 +127,20 @@ function checkCapabilities(field: "CapAdd" | "CapDrop", names: readonly string[]
  */
 export function checkRestartPolicy({ name, retriesMax }: ContainerConfig["restart"]): void {
   if (retriesMax === 0 || name === "on-failure") return;
-  throw invalid("invalid restart policy: maximum retry count can only be used with 'on-failure'");
+  throw invalidArgument(
+    "invalid restart policy: maximum retry count can only be used with 'on-failure'",
+  );
 }
 
 function checkCpuset(text: string, cpuCount: number): void {
   for (const range of text === "" ? [] : text.split(",")) {
     const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(range) ?? [];
     if (first === undefined || Number(last) < Number(first)) {
-      throw invalid(`Invalid value ${text} for cpuset cpus: write it as 0-2,4`);
+      throw invalidArgument(`Invalid value ${text} for cpuset cpus: write it as 0-2,4`);
     }
     if (Number(last) >= cpuCount) {
       const available = cpuCount === 1 ? "0" : `0-${cpuCount - 1}`;
-      throw invalid(
+      throw invalidArgument(
         `Requested CPUs are not available - requested ${text}, available: ${available}`,
       );
     }
@@ -146,10 +157,6 @@ function checkHealthTimes(check: ContainerConfig["healthcheck"]): void {
     StartInterval: check.startIntervalMs,
   };
   for (const [name, ms] of Object.entries(times)) {
-    if (ms > 0 && ms < 1) throw invalid(`${name} in Healthcheck cannot be less than 1ms`);
+    if (ms > 0 && ms < 1) throw invalidArgument(`${name} in Healthcheck cannot be less than 1ms`);
   }
-}
-
-function invalid(message: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", message);
 }

@@ -9,7 +9,7 @@ import type { StandaloneRecord } from "./standalone-record.ts";
  * Marks standalone containers in the runtime. Labels of users are not passed to the runtime, so they cannot interfere
  * with it.
  */
-export const standaloneLabel = "io.skep.hand-made";
+const standaloneLabel = "io.skep.hand-made";
 export const isStandalone = (labels: Labels) => labels[standaloneLabel] !== undefined;
 
 /** The network of a container for one run. */

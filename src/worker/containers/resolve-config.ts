@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { ContainerConfig } from "../../model/containers/container-config.ts";
 import type { HealthcheckConfig, ImageConfig } from "../../model/images/image-config.ts";
 
@@ -38,7 +38,7 @@ export function resolveConfig(
       ]),
     ],
   };
-  if (argsOf(resolved).length === 0) throw invalid("no command specified");
+  if (argsOf(resolved).length === 0) throw invalidArgument("no command specified");
   return resolved;
 }
 
@@ -80,8 +80,4 @@ export function mergeHealthcheck(
     startPeriodMs: requested.startPeriodMs || (image?.startPeriodMs ?? 0),
     startIntervalMs: requested.startIntervalMs || (image?.startIntervalMs ?? 0),
   };
-}
-
-function invalid(message: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", message);
 }

@@ -6,7 +6,7 @@ import { restartPolicyOfTask } from "../../model/job-schedule.ts";
 import { joinRestarts, localRestartsOf } from "../../model/local-restarts.ts";
 
 /** Longer than an election, after which the leader replaces a task as usual. */
-export const leaderPatienceMs = 3_000;
+const leaderPatienceMs = 3_000;
 /** Keeps a program that exits at once from taking all of its host's time. */
 const delayMinMs = 1_000;
 

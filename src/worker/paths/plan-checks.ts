@@ -1,4 +1,5 @@
 import { addressOf } from "../../base/ip.ts";
+import { groupBy } from "../../base/lists.ts";
 import type { EndpointAssignment } from "../../gen/skep/EndpointAssignment.ts";
 import { asksForEncryption } from "../../model/networks/encrypted-network.ts";
 import { maxInnerMtu } from "../../overlay/state/underlay.ts";
@@ -134,15 +135,4 @@ function mtuMaxOf({ probeMtu, dataPathAddress }: EndpointAssignment, isEncrypted
   if (!probeMtu) return Number.POSITIVE_INFINITY;
   const underlay = { local: dataPathAddress, source: "", mtu: probeMtu };
   return Math.max(mtuMin, isEncrypted ? encryptedMtu(underlay) : maxInnerMtu(underlay));
-}
-
-function groupBy<T>(values: readonly T[], keyOf: (value: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const value of values) {
-    const key = keyOf(value);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [value]);
-    else group.push(value);
-  }
-  return groups;
 }

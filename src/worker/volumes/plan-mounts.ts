@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { ClusterError } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import { anonymousLabel, anonymousVolumeName } from "./volume.ts";
 
@@ -58,7 +58,7 @@ export function planMounts({ containerId, mounts, imageVolumes }: PlanMountsInpu
   const planned = mounts.map((mount) => planMount(containerId, mount));
   const targets = new Set<string>();
   for (const { target } of planned) {
-    if (targets.has(target)) throw invalid(`Duplicate mount point: ${target}`);
+    if (targets.has(target)) throw invalidArgument(`Duplicate mount point: ${target}`);
     targets.add(target);
   }
   for (const path of imageVolumes) {
@@ -86,7 +86,7 @@ function planMount(containerId: string, mount: Mount): PlannedMount {
     case "TMPFS":
       return { kind: "tmpfs", target, readOnly: mount.readOnly, options: tmpfsOptions(mount) };
     default:
-      throw invalid(
+      throw invalidArgument(
         `mounts of type ${mount.type.toLowerCase()} are not available on Linux nodes of this cluster; use bind, volume or tmpfs`,
       );
   }
@@ -94,7 +94,7 @@ function planMount(containerId: string, mount: Mount): PlannedMount {
 
 function planBind(target: string, { source, readOnly, bind }: Mount): PlannedBind {
   if (!posix.isAbsolute(source)) {
-    throw invalid(
+    throw invalidArgument(
       `invalid mount config for type "bind": invalid mount path: '${source}' mount path must be absolute`,
     );
   }
@@ -135,7 +135,7 @@ function planVolume(
 function checkedSubpath(isAnonymous: boolean, subpath: string): string {
   if (subpath === "") return "";
   const invalidSubpath = (reason: string): ClusterError =>
-    invalid(`invalid mount config for type "volume": ${reason}`);
+    invalidArgument(`invalid mount config for type "volume": ${reason}`);
   if (isAnonymous) throw invalidSubpath("must not set Subpath when using anonymous volumes");
   const path = posix.normalize(subpath);
   if (path.startsWith("/") || path === ".." || path.startsWith("../")) {
@@ -157,13 +157,9 @@ function tmpfsOptions({ tmpfs }: Mount): string[] {
 function checkedTarget(path: string): string {
   // With the added slash, the normalized path always ends in exactly one, which is cut off.
   const target = posix.normalize(`${path}/`).slice(0, -1);
-  if (target === "") throw invalid("invalid mount config: destination can't be '/'");
+  if (target === "") throw invalidArgument("invalid mount config: destination can't be '/'");
   if (!target.startsWith("/")) {
-    throw invalid(`invalid mount path: '${path}' mount path must be absolute`);
+    throw invalidArgument(`invalid mount path: '${path}' mount path must be absolute`);
   }
   return target;
-}
-
-function invalid(message: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", message);
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ImageData } from "../../../src/rest/backend/images.ts";
+import type { ImageData } from "../../../src/model/images/image-config.ts";
 import { parseFilters } from "../../../src/rest/http/filters.ts";
 import {
   type ImageRemoval,

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { ClusterError, errorMessage } from "../../../base/errors.ts";
+import { errorMessage, invalidArgument } from "../../../base/errors.ts";
 
 export interface PublicKey {
   /** The type and the base64 text. */
@@ -39,27 +39,30 @@ export function parseKeyFile(text: string, file: string): PublicKey[] {
         keys.set(key.fingerprint, key);
         block = undefined;
       } catch (error) {
-        throw refusal(`${file}:${index + 1}: ${errorMessage(error)}`);
+        throw invalidArgument(`${file}:${index + 1}: ${errorMessage(error)}`);
       }
     }
   }
-  if (block !== undefined) throw refusal(`${file} ends in the middle of a key; copy it again`);
-  if (keys.size === 0) throw refusal(`${file} has no key; name a file such as id_ed25519.pub`);
+  if (block !== undefined)
+    throw invalidArgument(`${file} ends in the middle of a key; copy it again`);
+  if (keys.size === 0)
+    throw invalidArgument(`${file} has no key; name a file such as id_ed25519.pub`);
   return [...keys.values()];
 }
 
 /** Pure: reads "TYPE BASE64 [COMMENT]". Throws INVALID_ARGUMENT. */
 export function parsePublicKey(line: string): PublicKey {
   if (/PRIVATE KEY ?-|^PuTTY-User-Key-File/.test(line))
-    throw refusal(
+    throw invalidArgument(
       "this is a private key, which must stay with its owner; give the public one, whose file ends in .pub and which `ssh-keygen -y -f FILE` prints",
     );
-  if (line.length > lineLengthMax) throw refusal(`a key has at most ${lineLengthMax} characters`);
+  if (line.length > lineLengthMax)
+    throw invalidArgument(`a key has at most ${lineLengthMax} characters`);
   if (/[\p{Cc}\p{Zl}\p{Zp}]/u.test(line.replaceAll("\t", " ")))
-    throw refusal("a key and its name must not have a line break or a control character");
+    throw invalidArgument("a key and its name must not have a line break or a control character");
   const [type = "", base64 = "", ...words] = line.trim().split(/\s+/);
   const lengths = fieldsByType.get(type);
-  if (lengths === undefined) throw refusal(whyNoKey(type, line));
+  if (lengths === undefined) throw invalidArgument(whyNoKey(type, line));
   const blob = Buffer.from(base64, "base64");
   const [name, ...fields] = fieldsOf(blob);
   const isWhole =
@@ -67,13 +70,14 @@ export function parsePublicKey(line: string): PublicKey {
     name?.toString() === type &&
     fields.length === lengths.length &&
     fields.every(({ length }, at) => length > 0 && [0, length].includes(lengths[at] ?? 0));
-  if (!isWhole) throw refusal("the key is damaged or cut off; copy it again, all on one line");
+  if (!isWhole)
+    throw invalidArgument("the key is damaged or cut off; copy it again, all on one line");
   if (type === "ssh-rsa" && (fields[1]?.length ?? 0) < rsaBytesMin)
-    throw refusal(`an RSA key needs at least 2048 bits; ${makeAnother}`);
+    throw invalidArgument(`an RSA key needs at least 2048 bits; ${makeAnother}`);
   const comment = words.join(" ");
-  if (hasKey(comment)) throw refusal("there are two keys on this line; give each its own");
+  if (hasKey(comment)) throw invalidArgument("there are two keys on this line; give each its own");
   if (comment.length > commentLengthMax)
-    throw refusal(`the name after a key has at most ${commentLengthMax} characters`);
+    throw invalidArgument(`the name after a key has at most ${commentLengthMax} characters`);
   const fingerprint = `SHA256:${unpadded(createHash("sha256").update(blob).digest("base64"))}`;
   return { key: `${type} ${blob.toString("base64")}`, comment, fingerprint };
 }
@@ -120,8 +124,4 @@ function fieldsOf(blob: Buffer): Buffer[] {
 
 function unpadded(base64: string): string {
   return base64.replace(/={1,2}$/, "");
-}
-
-function refusal(text: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", text);
 }

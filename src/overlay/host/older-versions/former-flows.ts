@@ -33,7 +33,7 @@ export async function moveFormerFlows(link: IngressLink): Promise<void> {
 }
 
 /** Pure: the commands of conntrack(8) that create the two new entries for each TCP connection in `listing`. */
-export function planFormerFlows(
+function planFormerFlows(
   listing: string,
   { nodeAddress, entry, gateway }: Link,
 ): { readonly onHost: readonly string[]; readonly inMesh: readonly string[] } {

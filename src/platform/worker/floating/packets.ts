@@ -1,4 +1,4 @@
-import { bigIntToIp, familyOf, ipToBigInt } from "../../../base/cidr.ts";
+import { bigIntToIp, bytesOf, familyOf, ipToBigInt } from "../../../base/cidr.ts";
 
 // The packets of ARP (RFC 826 and 5227) and of neighbour discovery (RFC 4861). All functions are pure.
 
@@ -51,9 +51,4 @@ export function claimIn(packet: Buffer, ip: string): Claim | undefined {
   if (packet[0] !== neighbourAdvertisement || !hasIpAt(8)) return undefined;
   if (packet.length < 32 || packet[24] !== linkOption.target) return undefined;
   return { mac: macAt(26), isAnnouncement: (packet.readUInt8(4) & solicitedFlag) === 0 };
-}
-
-function bytesOf(ip: string): Buffer {
-  const digits = familyOf(ip) === 4 ? 8 : 32;
-  return Buffer.from(ipToBigInt(ip).toString(16).padStart(digits, "0"), "hex");
 }

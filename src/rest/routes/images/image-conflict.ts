@@ -1,5 +1,5 @@
+import type { ImageData } from "../../../model/images/image-config.ts";
 import type { ContainerData } from "../../backend/containers.ts";
-import type { ImageData } from "../../backend/images.ts";
 import { withTag } from "../../translate/images/image-name.ts";
 
 export interface ImageRemoval {

@@ -1,4 +1,4 @@
-import type { ImageData } from "../../backend/images.ts";
+import type { ImageData } from "../../../model/images/image-config.ts";
 import { type Filters, filterFlag, filterList, labelsAllow } from "../../http/filters.ts";
 
 /** The range of creation times that the filters `since`, `before` and `until` select. */

@@ -1,11 +1,11 @@
 import { isClusterError } from "../../../base/errors.ts";
+import type { ImageData } from "../../../model/images/image-config.ts";
 import {
   checkHasPlatforms,
   isSamePlatform,
   platformText,
 } from "../../../model/images/image-platform.ts";
 import { parseRegistryAuth } from "../../../model/images/registry-auth.ts";
-import type { ImageData } from "../../backend/images.ts";
 import { detachedBody } from "../../http/body.ts";
 import { type Filters, filterFlag, filterList, parseFilters } from "../../http/filters.ts";
 import { HttpError, notFound } from "../../http/http-error.ts";

@@ -1,4 +1,4 @@
-import type { ImageData } from "../../backend/images.ts";
+import type { ImageData } from "../../../model/images/image-config.ts";
 
 /** Total size of all layers. Shared layers are counted once. */
 export function layersSize(images: readonly ImageData[]): number {

@@ -1,7 +1,7 @@
 import type { ImageHistoryJson, ImageSummaryJson } from "../../../api/wire/image.ts";
 import type { HealthcheckJson } from "../../../api/wire/service.ts";
-import type { HealthcheckConfig } from "../../../model/images/image-config.ts";
-import type { ImageData, ImageHistoryEntry } from "../../backend/images.ts";
+import type { HealthcheckConfig, ImageData } from "../../../model/images/image-config.ts";
+import type { ImageHistoryEntry } from "../../backend/images.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
 
 /** A row of GET /images/json. */

@@ -1,9 +1,8 @@
-import { createHash } from "node:crypto";
 import type { CertificateAssignment } from "../../../../gen/skep/CertificateAssignment.ts";
 import { compressionLines } from "./compression.ts";
 import { type Content, type LoadedBackend, mapNames, type SiteCertificate } from "./content.ts";
 import { type FrontendSettings, frontendLines } from "./frontends.ts";
-import { pageAnswer } from "./pages.ts";
+import { keyOfText, pageAnswer } from "./pages.ts";
 import { openRequestLine, requestLogGlobal } from "./request-log.ts";
 import { sampleBackendLine } from "./samples.ts";
 import { singleRunGlobals, singleRunServerWords } from "./single-run.ts";
@@ -114,7 +113,7 @@ export function serverText({ isHttp2 }: Backend, { target, weight }: Server): st
 
 /** A host name may be too long for a file's name. */
 export function certificateFile(host: string): string {
-  return `${digestOf(host)}.pem`;
+  return `${keyOfText(host)}.pem`;
 }
 
 export function certificateLine({ id, refusesHttp2 }: SiteCertificate): string {
@@ -135,7 +134,7 @@ function headerLines(bytes: number): string[] {
 
 function backendLines(name: string, backend: LoadedBackend): string[] {
   // The value of the cookie follows from the key and the server's address, so all nodes agree on it.
-  const digest = digestOf(backend.key.replace(/\/.*/, ""));
+  const digest = keyOfText(backend.key.replace(/\/.*/, ""));
   const sticky = [
     `cookie skep_${digest.slice(0, 8)} insert indirect nocache httponly dynamic attr SameSite=Lax`,
     `dynamic-cookie-key ${digest}`,
@@ -149,10 +148,6 @@ function backendLines(name: string, backend: LoadedBackend): string[] {
     ...(backend.compresses ? compressionLines.map(indented) : []),
     ...[...(backend.isSticky ? sticky : []), ...page, ...servers, ...everyBackend].map(indented),
   ];
-}
-
-function digestOf(text: string): string {
-  return createHash("sha256").update(text).digest("hex").slice(0, 32);
 }
 
 function indented(line: string): string {

@@ -6,7 +6,7 @@ const shortMs = 3_000;
 const passesMax = 6;
 
 /** Pure: whether another live pass would shorten the last one, given how long those so far have taken. */
-export function needsAnotherPass(durationsMs: readonly number[]): boolean {
+function needsAnotherPass(durationsMs: readonly number[]): boolean {
   const [before = Infinity, last] = [durationsMs.at(-2), durationsMs.at(-1)];
   if (last === undefined) return true;
   return last > shortMs && last < 0.7 * before && durationsMs.length < passesMax;

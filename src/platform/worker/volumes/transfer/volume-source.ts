@@ -46,7 +46,7 @@ export function volumeSourceHandlers(
 }
 
 /** Pure: the order that lets this node read the volume; undefined if there is none. */
-export function sendOrderFor(
+function sendOrderFor(
   orders: readonly VolumeOrder[],
   nodeId: string,
   { volumeId, transferId }: DescribeCopyRequest,
