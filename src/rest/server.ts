@@ -18,6 +18,7 @@ import type { Logger } from "../base/log.ts";
 import type { Audit } from "./access/audit.ts";
 import { Callers } from "./access/caller.ts";
 import { commonHeaders, type RestApp } from "./app.ts";
+import { readUpgradeBody } from "./http/upgrade-body.ts";
 import { writeReply, writeUpgrade } from "./http/write-reply.ts";
 import { ProxyPolls } from "./proxy-polls.ts";
 import { serveLink } from "./serve-link.ts";
@@ -198,7 +199,8 @@ export class RestServer {
     const signal = anySignal(disconnected.signal, this.#stopping.signal);
     try {
       const wantsLink = request.url === linkPath && request.headers.upgrade === linkProtocol;
-      if (wantsLink && !this.#announcers.has(socket)) return this.#serveLink(request, head, signal);
+      if (wantsLink && !this.#announcers.has(request.socket))
+        return this.#serveLink(request, head, signal);
       const body = await readUpgradeBody(request, socket, head);
       const reply = await this.#deps.app.handle({
         method: request.method ?? "POST",
@@ -257,39 +259,6 @@ function flatHeaders(request: IncomingMessage): Record<string, string | undefine
       Array.isArray(value) ? value.join(", ") : value,
     ]),
   );
-}
-
-const upgradeBodyMax = 1024 * 1024;
-
-// Node passes an upgraded connection on without reading the request's body.
-async function readUpgradeBody(
-  request: IncomingMessage,
-  socket: Duplex,
-  head: Buffer,
-): Promise<Buffer> {
-  const { upgrade, "transfer-encoding": encoding, "content-length": given = 0 } = request.headers;
-  // Dockerode opens a session of BuildKit with an empty body in chunks, whose end is no part of HTTP/2.
-  const length = upgrade === "h2c" && encoding === "chunked" ? "0\r\n\r\n".length : Number(given);
-  if (!Number.isSafeInteger(length) || length < 0 || length > upgradeBodyMax) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `request body is larger than ${upgradeBodyMax} bytes, which is the limit for requests with an upgrade`,
-    );
-  }
-  let got = head;
-  while (got.length < length) {
-    const [chunk] = (await Promise.race([
-      once(socket, "data"),
-      once(socket, "close"),
-    ])) as unknown[];
-    if (!Buffer.isBuffer(chunk)) {
-      throw new ClusterError("CANCELLED", "the client closed the connection before the body ended");
-    }
-    socket.pause();
-    got = Buffer.concat([got, chunk]);
-  }
-  if (got.length > length) socket.unshift(got.subarray(length));
-  return got.subarray(0, length);
 }
 
 // Sends an ordinary response, such as an error, to a client that asked for an upgrade, and closes the connection.

@@ -1,0 +1,58 @@
+import type { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
+import { ClusterError } from "../../base/errors.ts";
+
+const bytesMax = 1024 * 1024;
+/** Earlier versions leave the body on the socket (nodejs/node#60016). */
+const isParsedByNode = Number.parseInt(process.versions.node, 10) >= 26;
+
+/** Reads the body of a request for an upgrade, and leaves what follows on `socket`. Throws INVALID_ARGUMENT if it is too large. */
+export async function readUpgradeBody(
+  request: IncomingMessage,
+  socket: Duplex,
+  head: Buffer,
+): Promise<Buffer> {
+  const { upgrade, "transfer-encoding": encoding, "content-length": given = 0 } = request.headers;
+  checkSize(Number(given));
+  if (isParsedByNode) {
+    if (head.length > 0) socket.unshift(head);
+    return await readParsed(request);
+  }
+  // Dockerode opens a session of BuildKit with an empty body in chunks, whose end is no part of HTTP/2.
+  const length = upgrade === "h2c" && encoding === "chunked" ? "0\r\n\r\n".length : Number(given);
+  return await readRaw(socket, head, length);
+}
+
+async function readParsed(request: IncomingMessage): Promise<Buffer> {
+  let got = Buffer.alloc(0);
+  // Node does not end the request if its client leaves.
+  request.socket.once("close", () => request.destroy());
+  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+    got = Buffer.concat([got, chunk]);
+    checkSize(got.length);
+  }
+  return got;
+}
+
+function readRaw(socket: Duplex, head: Buffer, length: number): Promise<Buffer> {
+  let got = Buffer.alloc(0);
+  return new Promise((resolve, reject) => {
+    const onEnd = () =>
+      reject(new ClusterError("CANCELLED", "the client left before the body ended"));
+    const take = (chunk: Buffer | null = socket.read()): void => {
+      if (chunk !== null) got = Buffer.concat([got, chunk]);
+      if (got.length < length) return;
+      socket.off("readable", take).off("end", onEnd).off("close", onEnd);
+      if (got.length > length) socket.unshift(got.subarray(length));
+      resolve(got.subarray(0, length));
+    };
+    if (head.length < length) socket.on("readable", take).on("end", onEnd).on("close", onEnd);
+    take(head);
+  });
+}
+
+function checkSize(length: number): void {
+  if (length <= bytesMax) return;
+  const message = `request body is larger than ${bytesMax} bytes, which is the limit for requests with an upgrade`;
+  throw new ClusterError("INVALID_ARGUMENT", message);
+}
