@@ -3,6 +3,7 @@ import type { Readable } from "node:stream";
 import { setPatientTimer } from "../../base/async/patient-timer.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, type ErrorCode } from "../../base/errors.ts";
+import { withoutInheritedFiles } from "../../base/without-inherited-files.ts";
 import type { ContainerPaths } from "../container-paths.ts";
 
 const syncBytesMax = 64 * 1024;
@@ -50,7 +51,9 @@ export async function launchConmon(
   options: ConmonOptions,
   deps: { readonly clock: Clock; readonly timeoutMs: number },
 ): Promise<number> {
-  const child = spawn(options.conmonPath, conmonArgs(options), {
+  // Otherwise the space of deleted database files would stay in use for as long as the container runs.
+  const [shell, ...closing] = withoutInheritedFiles(options.keptSocket === undefined ? 4 : 5);
+  const child = spawn(shell, [...closing, options.conmonPath, ...conmonArgs(options)], {
     // conmon writes an "oom" file to its working directory, so each container needs its own.
     cwd: options.folders.bundle,
     detached: true,

@@ -4,7 +4,9 @@ import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as readText } from "node:stream/consumers";
+import { Level } from "level";
 import { systemClock } from "../../../src/base/clock.ts";
+import { tryCommand } from "../../../src/base/command.ts";
 import { type ErrorCode, isClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { systemRandom } from "../../../src/base/random.ts";
@@ -109,6 +111,18 @@ describe("container runtime with runc and conmon", function () {
     assert.match(output, /mount: .*(denied|permitted)/);
     assert.match(output, /Read-only file system/);
     assert.match(output, /\n4\n$/); // The descriptors are 0, 1, 2 and the one of ls itself.
+  });
+
+  it("leaves conmon no file of a database, whose space could then not be freed", async () => {
+    const database = new Level(join(root, "level"));
+    await database.open();
+    await runtime.create(aSpec("heir", "true"));
+    await database.close();
+    const holders = await tryCommand("sh", ["-c", `find /proc/[0-9]*/fd -lname '${root}/level/*'`]);
+    await runtime.start("heir");
+    await runtime.wait("heir");
+    await runtime.remove("heir");
+    assert.equal(holders.stdout, "");
   });
 
   it("reports the out-of-memory killer", async () => {
