@@ -4,7 +4,11 @@ import { skepSocket } from "../../base/default-socket.ts";
 import { errnoCode } from "../../base/errors.ts";
 import { ApiClient } from "../../client/connection/client.ts";
 import type { SshAddress } from "../../client/connection/endpoint.ts";
-import { sshDestination, transportBySsh } from "../../client/connection/ssh-transport.ts";
+import {
+  pipeSettings,
+  sshDestination,
+  transportBySsh,
+} from "../../client/connection/ssh-transport.ts";
 import { readHiddenLine } from "../input/read-secret.ts";
 import { lastLines, sshFailure, sudoFailure, sudoWantsPassword } from "./failures.ts";
 import { hostText } from "./host-flags.ts";
@@ -15,6 +19,8 @@ const outputCharactersMax = 256 * 1024;
 const sshFailed = 255;
 /** With -k, sudo always takes the first line of its input, so the password never reaches the command. */
 const sudoWithPassword = "sudo -S -k -p ''";
+/** Parts a script's output from what the login's own scripts have printed. */
+const outputMark = "skep-output-begins";
 const environment = 'export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"';
 
 /** A host on which scripts run as root, by the user's `ssh` and the host's `sudo`. */
@@ -32,6 +38,7 @@ export class RemoteHost {
   constructor(address: SshAddress, controlPath: string) {
     this.address = address;
     this.#options = [
+      ...pipeSettings,
       ...["ConnectTimeout=30", "ServerAliveInterval=10", "ServerAliveCountMax=6"],
       ...["ControlMaster=auto", `ControlPath=${controlPath}`, "ControlPersist=120"],
     ].flatMap((option) => ["-o", option]);
@@ -57,7 +64,7 @@ export class RemoteHost {
 
   /** Finds out how to become root. Asks for sudo's password if `mayAsk`. */
   async logIn(mayAsk: boolean): Promise<void> {
-    const { stdout, stderr } = await this.try(`echo
+    const { stdout, stderr } = await this.try(`
       echo "login $(id -u) $(id -un) $SSH_CONNECTION"
       [ "$(id -u)" = 0 ] || { sudo -n true && echo sudo works; }`);
     const [, uid, user, , , ip = ""] = /^login .*/m.exec(stdout)?.[0].split(" ") ?? [];
@@ -89,9 +96,9 @@ export class RemoteHost {
    * A script that has `input` of its own must be one line without single quotes.
    */
   try(script: string, input?: Buffer): Promise<CommandResult> {
-    if (input !== undefined) return this.#ssh(`sh -c '${script}'`, input);
+    if (input !== undefined) return this.#ssh(`sh -c 'echo ${outputMark}; ${script}'`, input);
     // Because of the braces, a script that has not arrived whole does not begin.
-    return this.#ssh("sh", `{\n${environment}\n${script}\n} </dev/null\n`);
+    return this.#ssh("sh", `{\necho ${outputMark}\n${environment}\n${script}\n} </dev/null\n`);
   }
 
   /** Ends the shared login. A later command makes a new one. */
@@ -124,6 +131,7 @@ export class RemoteHost {
         reject(isMissing ? new Error("this machine has no ssh.\nInstall OpenSSH.") : error);
       });
       ssh.on("close", (exitCode) => {
+        output.stdout = output.stdout.split(`${outputMark}\n`).at(-1) ?? "";
         if (exitCode !== null && exitCode !== sshFailed) resolve({ exitCode, ...output });
         else reject(new Error(sshFailure(this.address, output.stderr, this.user !== "")));
       });

@@ -12,12 +12,19 @@ const connectionsMax = 8;
 const errorCharactersMax = 4096;
 const lastWordsMs = 1000;
 
+/** Switches off those of the user's settings for a host that are meant for a login by hand. */
+export const pipeSettings = [
+  "RemoteCommand=none",
+  "ClearAllForwardings=yes",
+  "PermitLocalCommand=no",
+];
+
 /** Connects through the user's `ssh`, so that its configuration, agent and known hosts apply. If muted, it fails instead of asking. */
 export function sshTransport(address: SshAddress, isMuted = false): Transport {
   const destination = sshDestination(address);
   const sharing = sharingOptions(destination, process.env);
   const settings = ["ConnectTimeout=30", "ServerAliveInterval=5", "ServerAliveCountMax=4"];
-  if (isMuted) settings.push("BatchMode=yes");
+  settings.push(...pipeSettings, ...(isMuted ? ["BatchMode=yes"] : []));
   const transport = transportBySsh([
     ...["-T", ...settings.flatMap((one) => ["-o", one]), ...sharing, ...destination, "skep"],
     ...(address.path === undefined ? [] : ["--host", `unix://${address.path}`]),
@@ -63,6 +70,8 @@ export function transportBySsh(args: readonly string[], preface = ""): Transport
 /** The standard input and output of an ssh process. If ssh fails, the stream fails with its message. */
 class SshConnection extends Duplex {
   readonly #child: ChildProcessWithoutNullStreams;
+  /** The end of what the login's scripts have printed. Undefined once the daemon has answered. */
+  #greeting: Buffer | undefined = Buffer.alloc(0);
 
   constructor(args: readonly string[], preface: string) {
     // A half-open connection would stay in the pool after ssh has ended, and the next request would hang on it.
@@ -74,7 +83,8 @@ class SshConnection extends Duplex {
       message = `${message}${chunk}`.slice(-errorCharactersMax);
     });
     child.stdout.on("data", (chunk: Buffer) => {
-      if (!this.push(chunk)) child.stdout.pause();
+      const answer = this.#withoutGreeting(chunk);
+      if (answer !== undefined && !this.push(answer)) child.stdout.pause();
     });
     child.stdin.on("error", () => {}); // The exit of ssh tells more than a broken pipe.
     if (preface !== "") child.stdin.write(preface);
@@ -82,8 +92,9 @@ class SshConnection extends Duplex {
     // The jump host's ssh of a shared login keeps the pipe for errors open.
     child.on("exit", () => setTimeout(() => child.stderr.destroy(), lastWordsMs).unref());
     child.on("close", (code, signal) => {
+      const reason = message.trim() || this.#greeting?.toString().trim();
       if (code === 0) this.push(null);
-      else this.destroy(new Error(message.trim() || `ssh ended with ${code ?? signal}`));
+      else this.destroy(new Error(reason || `ssh ended with ${code ?? signal}`));
     });
   }
 
@@ -95,6 +106,14 @@ class SshConnection extends Duplex {
   /** The agent calls this when it reuses the connection. */
   ref(): void {
     for (const handle of this.#handles()) handle.ref();
+  }
+
+  #withoutGreeting(chunk: Buffer): Buffer | undefined {
+    if (this.#greeting === undefined) return chunk;
+    const got = Buffer.concat([this.#greeting, chunk]);
+    const start = got.toString("latin1").search(/HTTP\/1\.[01] \d{3} /);
+    this.#greeting = start < 0 ? got.subarray(-errorCharactersMax) : undefined;
+    return start < 0 ? undefined : got.subarray(start);
   }
 
   #handles() {

@@ -8,8 +8,9 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { sshTransport } from "../../../src/client/connection/ssh-transport.ts";
 import { tempFolder } from "../../support/folders.ts";
 
-/** Stands in for ssh and a daemon: it answers at the empty line that ends each request. */
+/** Stands in for ssh and a daemon: it greets as a .bashrc may, and answers at the empty line that ends each request. */
 const script = String.raw`#!/bin/sh
+printf 'Welcome! This host speaks HTTP/1.1\nand ends no line'
 while read -r line; do
   [ "$line" != "$(printf '\r')" ] || printf 'HTTP/1.1 204 No Content\r\n\r\n'
 done
@@ -28,7 +29,7 @@ describe("the transport by ssh", () => {
     process.env["PATH"] = path;
   });
 
-  it("sends many requests through one login, and gathers no listeners", async function () {
+  it("sends many requests through one login that greets, and gathers no listeners", async function () {
     this.timeout(30_000);
     const { options } = sshTransport({
       kind: "ssh",
