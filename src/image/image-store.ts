@@ -30,6 +30,7 @@ import { ImageUpkeep } from "./image-upkeep.ts";
 import { LayerStore } from "./layer-store.ts";
 import { withOrigin } from "./peers/tag-origin.ts";
 import { familiarTag, parseReference } from "./reference.ts";
+import { KnownManifests } from "./registry/known-manifests.ts";
 import { briefPatienceMs } from "./registry/patience.ts";
 import {
   type PullerDeps,
@@ -92,6 +93,7 @@ export class ImageStore {
     this.#pullerDeps = {
       ...parts,
       arrivals: new Arrivals(this.#content),
+      manifests: new KnownManifests(this.#content),
       random,
       insecureRegistries,
     };

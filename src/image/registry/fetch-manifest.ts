@@ -1,16 +1,15 @@
 import { ClusterError, isClusterError } from "../../base/errors.ts";
-import type { ContentStore } from "../content-store.ts";
 import { digestOf, type ManifestBytes, manifestMediaTypes } from "../manifest.ts";
 import { familiarName, isDigest } from "../reference.ts";
-import { readManifest } from "../stored-list.ts";
+import type { KnownManifests } from "./known-manifests.ts";
 import { checkClaimedDigest, type RegistryClient } from "./registry-client.ts";
 
-// Docker Hub counts each GET of a manifest against a quota, and no HEAD. So a stored manifest is not fetched again.
+// Docker Hub counts each GET of a manifest against a quota, and no HEAD. So a known manifest is not fetched again.
 
 /** The manifest or index that the client's reference currently stands for. Throws the errors of `RegistryClient`. */
 export async function fetchManifest(
   client: RegistryClient,
-  content: ContentStore,
+  known: KnownManifests,
 ): Promise<ManifestBytes> {
   const version = client.reference.digest ?? client.reference.tag ?? "latest";
   let lastMethod: "HEAD" | "GET" = "HEAD";
@@ -18,7 +17,7 @@ export async function fetchManifest(
     lastMethod = "HEAD";
     const digest = await currentDigest(client, version);
     lastMethod = "GET";
-    return (digest && (await stored(digest, content))) || (await get(client, version));
+    return (digest && (await known.find(digest))) || known.add(await get(client, version));
   };
   if (client.isMirror) return await fetch();
   try {
@@ -34,9 +33,9 @@ export async function fetchManifest(
 export async function fetchListedManifest(
   client: RegistryClient,
   digest: string,
-  content: ContentStore,
+  known: KnownManifests,
 ): Promise<ManifestBytes> {
-  return (await stored(digest, content)) ?? (await client.retry(() => get(client, digest)));
+  return (await known.find(digest)) ?? known.add(await client.retry(() => get(client, digest)));
 }
 
 // Undefined when a GET has to tell, because not all servers know HEAD or name the digest.
@@ -64,11 +63,6 @@ async function get(client: RegistryClient, version: string): Promise<ManifestByt
   // The digest of a schema 1 manifest leaves out its signature. The parser refuses those with a better message.
   if (!mediaType.includes("prettyjws")) checkClaimedDigest(response, subject, digest);
   return { bytes, digest, mediaType };
-}
-
-async function stored(digest: string, content: ContentStore): Promise<ManifestBytes | undefined> {
-  const manifest = await readManifest(digest, content).catch(() => undefined);
-  return manifest && digestOf(manifest.bytes) === digest ? manifest : undefined;
 }
 
 function send(client: RegistryClient, method: "HEAD" | "GET", version: string) {

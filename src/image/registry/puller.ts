@@ -18,10 +18,12 @@ import { checkPlatform, parseConfigJson, parseImageConfig } from "../parse-image
 import { familiarDigest, familiarTag, type Reference } from "../reference.ts";
 import { fetchListedManifest, fetchManifest } from "./fetch-manifest.ts";
 import { documentBytesMax } from "./http/response-body.ts";
+import type { KnownManifests } from "./known-manifests.ts";
 import { RegistryClient, type RegistryClientDeps } from "./registry-client.ts";
 import { isLoginRefused } from "./registry-errors.ts";
 
 export interface PullerDeps extends RegistryClientDeps, FetchStores {
+  readonly manifests: KnownManifests;
   readonly log: Logger;
 }
 
@@ -55,9 +57,9 @@ async function pullFrom(
   const { reference } = client;
   const { onProgress } = options;
   const name = familiarTag(reference);
-  const top = await fetchManifest(client, deps.content);
+  const top = await fetchManifest(client, deps.manifests);
   onProgress({ id: reference.tag ?? "", status: `Pulling from ${reference.repository}` });
-  const { manifest, fetched } = await imageManifest(client, top, options.platform, deps.content);
+  const { manifest, fetched } = await imageManifest(client, top, options.platform, deps.manifests);
   const config = await fetchConfig(manifest.config, client, deps.content);
   checkPlatform(name, config, options.platform.architecture);
   if (config.diffIds.length !== manifest.layers.length) {
@@ -110,7 +112,7 @@ export async function resolveReference(
 }
 
 async function resolveAt(client: RegistryClient, deps: PullerDeps): Promise<ResolvedReference> {
-  const top = await fetchManifest(client, deps.content);
+  const top = await fetchManifest(client, deps.manifests);
   const document = parseManifest(top.bytes);
   const common = { digest: top.digest, mediaType: top.mediaType, sizeBytes: top.bytes.length };
   if (document.kind === "index") {
@@ -167,13 +169,13 @@ async function imageManifest(
   client: RegistryClient,
   top: ManifestBytes,
   platform: Platform,
-  content: ContentStore,
+  known: KnownManifests,
 ): Promise<{ manifest: ImageManifest; fetched: ManifestBytes }> {
   const document = parseManifest(top.bytes);
   if (document.kind === "image") return { manifest: document, fetched: top };
   const name = familiarTag(client.reference);
   const chosen = choosePlatform(name, document, platform);
-  const fetched = await fetchListedManifest(client, chosen.digest, content);
+  const fetched = await fetchListedManifest(client, chosen.digest, known);
   checkSize(chosen, fetched.bytes.length);
   const manifest = parseManifest(fetched.bytes);
   if (manifest.kind !== "image") {

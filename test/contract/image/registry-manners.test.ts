@@ -262,6 +262,18 @@ describe("a registry", function () {
       assert.equal((await store.pull(name)).id, registry.image.id);
     });
 
+    it("gets one for each manifest, however often a tag is resolved or its pull fails", async () => {
+      const { name, registry } = await serve(
+        (incoming, answer) => isLayer(incoming) && answer.writeHead(404).end(),
+      );
+      for (let round = 0; round < 3; round += 1) {
+        await store.resolveDigest(name);
+        await assert.rejects(store.pull(name), /not found/);
+        await store.collectGarbage();
+      }
+      assert.equal(registry.requests.filter((one) => one === "GET manifests").length, 2);
+    });
+
     it("still decides who may pull a stored digest", async () => {
       const { name, address } = await serve(
         ({ url }, answer) => url?.includes("private") && answer.writeHead(403).end(),
