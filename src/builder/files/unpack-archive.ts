@@ -10,10 +10,11 @@ import {
 } from "node:fs";
 import { posix } from "node:path";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
-import { type BytePath, textOf, toBytePath } from "../../base/file-selection/match-source.ts";
+import { type BytePath, textOf } from "../../base/file-selection/match-source.ts";
 import { createFile, setMetadata } from "../../image/layers/blocking-files.ts";
 import { decompress, peek } from "../../image/layers/decompress.ts";
 import { linkTarget, makeNodeEntry, timeOf } from "../../image/layers/entry-files.ts";
+import { onDisk } from "../../image/layers/file-names.ts";
 import { readTar } from "../../image/layers/read-tar.ts";
 import { decodeSparse, type FileContent } from "../../image/layers/sparse-file.ts";
 import { blockBytes, isTarHeader, type TarHeader } from "../../image/layers/tar-header.ts";
@@ -111,6 +112,8 @@ async function unpackEntries(
   }
 }
 
+const bytePathOf = (name: string): BytePath => onDisk(name).toString("latin1");
+
 class ArchiveWriter {
   readonly #root: string;
   /** They are set at the end, because each new entry changes them. */
@@ -126,7 +129,7 @@ class ArchiveWriter {
     const path = posix.resolve("/", header.name);
     if (path === "/") return;
     const parent = this.#enter(posix.dirname(path));
-    const at = `/proc/self/fd/${parent.fd}/${posix.basename(path)}`;
+    const at = onDisk(`/proc/self/fd/${parent.fd}/${posix.basename(path)}`);
     // Old programs mark a folder only by a slash.
     const type = header.type === "file" && header.name.endsWith("/") ? "directory" : header.type;
     if (type === "link" && posix.resolve("/", header.linkname) === path) return;
@@ -139,18 +142,18 @@ class ArchiveWriter {
       case "link":
         return withHostPath(
           this.#root,
-          toBytePath(posix.resolve("/", linkTarget(header))),
+          bytePathOf(posix.resolve("/", linkTarget(header))),
           (first) => linkSync(first, at),
         );
       case "directory":
         if (!isMerged) mkdirSync(at, 0o700);
         this.#folderTimes.set(
-          posix.join(parent.real, toBytePath(posix.basename(path))),
+          posix.join(parent.real, bytePathOf(posix.basename(path))),
           timeOf(header),
         );
         break;
       case "symlink":
-        symlinkSync(linkTarget(header), at);
+        symlinkSync(onDisk(linkTarget(header)), at);
         break;
       case "character-device":
       case "block-device":
@@ -178,7 +181,7 @@ class ArchiveWriter {
   #enter(path: string): { readonly real: BytePath; readonly fd: number } {
     if (this.#parent?.path === path) return this.#parent;
     this.close();
-    const real = makeFolders(this.#root, toBytePath(path), undefined);
+    const real = makeFolders(this.#root, bytePathOf(path), undefined);
     this.#parent = { path, real, fd: openFolder(this.#root, real) };
     return this.#parent;
   }

@@ -24,7 +24,7 @@ const writebackStepBytes = 8 * 2 ** 20;
 
 /** Creates a regular file. With `isDurable`, it goes to the disk while the next ones are written. */
 export async function createFile(
-  target: string,
+  target: Buffer,
   header: TarHeader,
   content: FileContent,
   isDurable: boolean,
@@ -62,7 +62,7 @@ export async function createFile(
 }
 
 /** Sets the owner, extended attributes, mode and time of a tar entry. Does not follow symbolic links. */
-export function setMetadata(target: string, header: TarHeader): void {
+export function setMetadata(target: Buffer, header: TarHeader): void {
   lchownSync(target, ownerId(header.uid), ownerId(header.gid));
   applyXattrs(target, header);
   if (header.type !== "symlink") chmodSync(target, header.mode & 0o7777);

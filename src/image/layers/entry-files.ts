@@ -1,6 +1,7 @@
 import { constants } from "node:fs";
 import { chmod, type FileHandle, lchown, lutimes, open } from "node:fs/promises";
 import { ClusterError } from "../../base/errors.ts";
+import { onDisk } from "./file-names.ts";
 import { makeNode, setXattr } from "./linux-files.ts";
 import type { TarHeader } from "./tar-header.ts";
 
@@ -10,7 +11,7 @@ const xattrPrefix = "SCHILY.xattr.";
 
 /** Creates a regular file with the content, owner, mode and time of a tar entry. */
 export async function writeFileEntry(
-  target: string,
+  target: Buffer,
   header: TarHeader,
   content: AsyncIterable<Uint8Array>,
   { isSynced } = { isSynced: false },
@@ -31,7 +32,7 @@ export async function writeFileEntry(
 }
 
 /** Sets the owner, extended attributes, mode and time of a tar entry. Does not follow symbolic links. */
-export async function applyMetadata(target: string, header: TarHeader): Promise<void> {
+export async function applyMetadata(target: Buffer, header: TarHeader): Promise<void> {
   await lchown(target, ownerId(header.uid), ownerId(header.gid));
   applyXattrs(target, header);
   if (header.type !== "symlink") await chmod(target, header.mode & 0o7777);
@@ -39,7 +40,7 @@ export async function applyMetadata(target: string, header: TarHeader): Promise<
 }
 
 /** Leaves out "trusted." attributes, which have a meaning for overlayfs. */
-export function applyXattrs(target: string, header: TarHeader): void {
+export function applyXattrs(target: Buffer, header: TarHeader): void {
   for (const [key, value] of header.pax) {
     if (!key.startsWith(xattrPrefix)) continue;
     const name = key.slice(xattrPrefix.length);
@@ -47,17 +48,22 @@ export function applyXattrs(target: string, header: TarHeader): void {
   }
 }
 
-/** Creates a device node or named pipe. Throws DATA_LOSS for device 0:0, which is a whiteout for overlayfs. */
+/** Whether the entry is the device by which overlayfs marks a file as removed. */
+export function isWhiteoutDevice({ type, devmajor, devminor }: TarHeader): boolean {
+  return type === "character-device" && devmajor === 0 && devminor === 0;
+}
+
+/** Creates a device node or named pipe. Throws DATA_LOSS for a whiteout. */
 export function makeNodeEntry(
-  target: string,
+  target: Buffer,
   type: "character-device" | "block-device" | "fifo",
   header: TarHeader,
 ): void {
   const { devmajor: major, devminor: minor } = header;
-  if (type === "character-device" && major === 0 && minor === 0) {
+  if (isWhiteoutDevice(header)) {
     throw new ClusterError(
       "DATA_LOSS",
-      `the layer is refused: "${header.name}" is a device 0:0, which overlayfs treats as a removed file`,
+      `"${header.name}" is a device 0:0, which overlayfs treats as a removed file`,
     );
   }
   makeNode(target, type, header.mode, type === "fifo" ? 0 : major, type === "fifo" ? 0 : minor);
@@ -77,7 +83,7 @@ export function ownerId(value: number): number {
 /** The target of a link. Throws DATA_LOSS when it is empty or too long. */
 export function linkTarget(header: TarHeader): string {
   const target = header.linkname;
-  if (target === "" || target.includes("\0") || Buffer.byteLength(target) > linkBytesMax) {
+  if (target === "" || target.includes("\0") || onDisk(target).length > linkBytesMax) {
     throw new ClusterError(
       "DATA_LOSS",
       `the layer is refused: the link "${header.name}" has an empty or invalid target`,

@@ -1,4 +1,6 @@
+import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
+import { onDisk } from "./file-names.ts";
 
 const depthMax = 255;
 const pathBytesMax = 4095;
@@ -8,20 +10,20 @@ const whiteoutPrefix = ".wh.";
 /** The path components of an entry below the layer's root; [] is the root itself. */
 export type EntryPath = readonly string[];
 
-/**
- * Splits the name of a tar entry. Throws DATA_LOSS for a name that could lead out of the root ("..", NUL), or is too
- * long.
- */
+/** Splits the name of a tar entry, and resolves "..". Throws DATA_LOSS if it leads out of the root, or is too long. */
 export function parseEntryPath(name: string): EntryPath {
-  const parts = name.split("/").filter((part) => part !== "" && part !== ".");
+  const parts = posix
+    .normalize(name)
+    .split("/")
+    .filter((part) => part !== "" && part !== ".");
   if (parts.includes("..") || name.includes("\0")) {
     throw new ClusterError(
       "DATA_LOSS",
       `the layer is refused: entry "${name}" leads out of its root`,
     );
   }
-  const tooLong = parts.some((part) => Buffer.byteLength(part) > 255);
-  if (parts.length > depthMax || tooLong || Buffer.byteLength(name) > pathBytesMax) {
+  const tooLong = parts.some((part) => onDisk(part).length > 255);
+  if (parts.length > depthMax || tooLong || onDisk(name).length > pathBytesMax) {
     throw new ClusterError("DATA_LOSS", "the layer is refused: an entry's path is too long");
   }
   return parts;

@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import {
   closeSync,
   constants,
@@ -55,9 +56,10 @@ export class OutlineWriter {
   }
 
   /** Notes that the next `size` bytes of the archive become the file at `path`. */
-  refer(path: string, size: number): void {
-    if (this.#isWhole || size === 0) return;
-    this.#record(Buffer.from(path), size);
+  refer(path: Buffer, size: number): void {
+    // An outline names files by text, so it holds the content of others itself.
+    if (this.#isWhole || size === 0 || !isUtf8(path)) return;
+    this.#record(path, size);
     this.#skip = size;
   }
 

@@ -45,7 +45,7 @@ export async function* readTar(
       yield { header, content: input.until(end) };
       while (input.position < end) await input.take(end - input.position);
     }
-    // Docker's CLI does not pad the last file when it adds a Dockerfile to a context.
+    // Docker's CLI does not pad the last file when it adds a Dockerfile to a context, nor did umoci in layers.
     while (input.position % blockBytes > 0 && (await input.hasMore())) {
       await input.take(blockBytes - (input.position % blockBytes));
     }

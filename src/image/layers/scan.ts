@@ -1,4 +1,3 @@
-import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import {
   closeSync,
@@ -138,9 +137,7 @@ class Scanner {
   }
 
   *#addContent(fd: number, name: string, size: number): Generator<void, void, void> {
-    const bytes = notAscii.test(name) ? Buffer.from(name, "latin1") : undefined;
-    // An outline names files by text, so it holds the content of others itself.
-    if (bytes === undefined || isUtf8(bytes)) this.#outline.refer(bytes?.toString() ?? name, size);
+    this.#outline.refer(Buffer.from(name, "latin1"), size);
     for (let rest = size; rest > 0; ) {
       if (this.#isHalfFull) yield this.#flush();
       const room = Math.min(rest, bufferBytes - this.#length);

@@ -1,4 +1,5 @@
 import { ClusterError } from "../../base/errors.ts";
+import { decodePath, onDisk } from "./file-names.ts";
 import type { TarEntry } from "./read-tar.ts";
 import { blockBytes, type TarHeader } from "./tar-header.ts";
 
@@ -15,7 +16,7 @@ export function decodeSparse({
   content,
 }: TarEntry): { header: TarHeader; content: FileContent } | undefined {
   if (header.pax.get("GNU.sparse.major")?.toString() !== "1") return undefined;
-  const name = String(header.pax.get("GNU.sparse.name") ?? header.name);
+  const name = decodePath(header.pax.get("GNU.sparse.name") ?? onDisk(header.name));
   const size = parseNumber(String(header.pax.get("GNU.sparse.realsize")), name);
   return { header: { ...header, name, size }, content: withHoles(content, size, name) };
 }

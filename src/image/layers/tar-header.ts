@@ -1,3 +1,4 @@
+import { decodePath } from "./file-names.ts";
 /** The size of a header, and the unit to which content is padded. */
 export const blockBytes = 512;
 
@@ -20,6 +21,7 @@ const types = {
 /** The header of an entry in a tar archive (POSIX.1-2001, pax; with the long names and numbers of GNU tar). */
 export interface TarHeader {
   readonly type: (typeof types)[keyof typeof types] | "unknown";
+  /** Both names need `onDisk` before a system call. */
   readonly name: string;
   readonly linkname: string;
   readonly size: number;
@@ -70,7 +72,7 @@ export function decodeHeader(block: Buffer): TarHeader | undefined {
 
 /** Applies PAX records, which hold what does not fit into a header. */
 export function withRecords(header: TarHeader, pax: ReadonlyMap<string, Buffer>): TarHeader {
-  const text = (key: string): string => pax.get(key)?.toString() ?? "";
+  const text = (key: string): string => decodePath(pax.get(key) ?? Buffer.alloc(0));
   return {
     ...header,
     name: text("path") || header.name,
@@ -102,7 +104,7 @@ export function decodeRecords(bytes: Buffer): Map<string, Buffer> {
 export function textAt(bytes: Buffer, start: number, length: number): string {
   let end = start;
   while (end < start + length && bytes[end] !== 0) end += 1;
-  return end === start ? "" : bytes.toString("utf8", start, end);
+  return end === start ? "" : decodePath(bytes.subarray(start, end));
 }
 
 // Numbers are octal text, or binary in two's complement if the first bit is set.

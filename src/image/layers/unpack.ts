@@ -10,8 +10,9 @@ import {
 } from "node:fs";
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { createFile, setMetadata } from "./blocking-files.ts";
-import { linkTarget, makeNodeEntry, timeOf } from "./entry-files.ts";
+import { isWhiteoutDevice, linkTarget, makeNodeEntry, timeOf } from "./entry-files.ts";
 import { classifyEntry, type EntryPath, parseEntryPath } from "./entry-path.ts";
+import { decodePath, onDisk } from "./file-names.ts";
 import { makeNode, opaqueXattr, setXattr } from "./linux-files.ts";
 import { OutlineWriter } from "./outline-file.ts";
 import { readTar, type TarEntry } from "./read-tar.ts";
@@ -69,7 +70,7 @@ class LayerWriter {
   /** Paths that are known to be folders, so that each is checked only once. */
   readonly #folders = new Set<string>([""]);
   /** The times of folders, which are set at the end because each new entry changes them. */
-  readonly #folderTimes: [string, Date][] = [];
+  readonly #folderTimes = new Map<string, Date>();
   #entries = 0;
   #bytes = 0;
 
@@ -85,8 +86,7 @@ class LayerWriter {
     const { header, content } = sparse ?? packed;
     this.#entries += 1;
     // On the disk and for Docker, the size of a symbolic link is the length of its target.
-    this.#bytes +=
-      header.size + (header.type === "symlink" ? Buffer.byteLength(header.linkname) : 0);
+    this.#bytes += header.size + (header.type === "symlink" ? onDisk(header.linkname).length : 0);
     if (this.#entries > entriesMax || this.#bytes > bytesMax) {
       throw new ClusterError(
         "RESOURCE_EXHAUSTED",
@@ -115,7 +115,7 @@ class LayerWriter {
   }
 
   finish(): number {
-    for (const [path, time] of this.#folderTimes.reverse()) lutimesSync(path, time, time);
+    for (const [path, time] of this.#folderTimes) lutimesSync(this.#hostPath([path]), time, time);
     return this.#bytes;
   }
 
@@ -140,7 +140,7 @@ class LayerWriter {
     }
     switch (type) {
       case "file":
-        if (!isSparse) this.#outline?.refer(path.join("/"), header.size);
+        if (!isSparse) this.#outline?.refer(onDisk(path.join("/")), header.size);
         await createFile(target, header, content, this.#options.isDurable === true);
         return;
       case "directory":
@@ -148,10 +148,10 @@ class LayerWriter {
         this.#folders.add(path.join("/"));
         if (wasWhiteout) this.#markOpaque(target);
         setMetadata(target, header);
-        this.#folderTimes.push([target, timeOf(header)]);
+        this.#folderTimes.set(path.join("/"), timeOf(header));
         return;
       case "symlink":
-        symlinkSync(linkTarget(header), target);
+        symlinkSync(onDisk(linkTarget(header)), target);
         setMetadata(target, header);
         return;
       case "link":
@@ -160,6 +160,7 @@ class LayerWriter {
       case "character-device":
       case "block-device":
       case "fifo":
+        if (isWhiteoutDevice(header)) return this.#whiteout(path);
         makeNodeEntry(target, type, header);
         setMetadata(target, header);
         return;
@@ -172,7 +173,7 @@ class LayerWriter {
   }
 
   /** The link's target must be a file of this layer. */
-  #hardLink(target: string, name: string): void {
+  #hardLink(target: Buffer, name: string): void {
     const source = this.#resolveParents(parseEntryPath(name));
     const found = statOrAbsent(this.#hostPath(source));
     if (found === undefined || found.isDirectory()) {
@@ -192,7 +193,7 @@ class LayerWriter {
     else if (before === undefined) makeNode(target, "character-device", 0, 0, 0);
   }
 
-  #markOpaque(folder: string): void {
+  #markOpaque(folder: Buffer): void {
     if (!setXattr(folder, opaqueXattr, Buffer.from("y"))) {
       throw new ClusterError(
         "FAILED_PRECONDITION",
@@ -242,7 +243,7 @@ class LayerWriter {
           `the layer is refused: "${path.join("/")}" leads through more than ${linksMax} symbolic links`,
         );
       }
-      const target = readlinkSync(this.#hostPath(next));
+      const target = decodePath(readlinkSync(this.#hostPath(next), "buffer"));
       if (target.startsWith("/")) resolved = [];
       pending.unshift(...target.split("/").filter((name) => name !== "" && name !== "."));
     }
@@ -261,21 +262,18 @@ class LayerWriter {
   #forget(path: EntryPath): void {
     const name = path.join("/");
     for (const folder of this.#folders) {
-      if (folder === name || folder.startsWith(`${name}/`)) this.#folders.delete(folder);
+      if (folder !== name && !folder.startsWith(`${name}/`)) continue;
+      this.#folders.delete(folder);
+      this.#folderTimes.delete(folder);
     }
-    const hostPath = this.#hostPath(path);
-    const others = this.#folderTimes.filter(
-      ([folder]) => folder !== hostPath && !folder.startsWith(`${hostPath}/`),
-    );
-    this.#folderTimes.splice(0, this.#folderTimes.length, ...others);
   }
 
-  #hostPath(path: EntryPath): string {
-    return `${this.#root}/${path.join("/")}`;
+  #hostPath(path: EntryPath): Buffer {
+    return onDisk(`${this.#root}/${path.join("/")}`);
   }
 }
 
-function statOrAbsent(path: string): Stats | undefined {
+function statOrAbsent(path: Buffer): Stats | undefined {
   try {
     return lstatSync(path, { throwIfNoEntry: false });
   } catch (error) {

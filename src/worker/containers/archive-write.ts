@@ -13,6 +13,7 @@ import {
   makeNodeEntry,
   writeFileEntry,
 } from "../../image/layers/entry-files.ts";
+import { onDisk } from "../../image/layers/file-names.ts";
 import { readTar } from "../../image/layers/read-tar.ts";
 import type { TarHeader } from "../../image/layers/tar-header.ts";
 import { hostOwner, type Owner } from "../../runtime/userns/id-map.ts";
@@ -80,11 +81,12 @@ export async function writeArchive(
 async function writeEntry(
   root: string,
   base: string,
-  target: string,
+  place: string,
   header: TarHeader,
   content: AsyncIterable<Uint8Array>,
   { noOverwriteDirNonDir, inheritsOwners, isAtomic }: WriteArchiveOptions,
 ): Promise<void> {
+  const target = onDisk(place);
   const before = await statOrAbsent(target);
   const isFolder = header.type === "directory";
   if (before !== undefined && noOverwriteDirNonDir && before.isDirectory() !== isFolder) {
@@ -96,11 +98,11 @@ async function writeEntry(
   }
   if (inheritsOwners) {
     if (isFolder && before?.isDirectory()) return;
-    const { uid, gid } = before ?? (await stat(posix.dirname(target)));
+    const { uid, gid } = before ?? (await stat(posix.dirname(place)));
     Object.assign(header, { uid, gid });
   }
   if ((isAtomic || before?.isFile()) && header.type === "file") {
-    const next = `${posix.dirname(target)}/.skep-${randomUUID()}`;
+    const next = onDisk(`${posix.dirname(place)}/.skep-${randomUUID()}`);
     try {
       await writeFileEntry(next, header, content, { isSynced: true });
       return await rename(next, target);
@@ -121,13 +123,13 @@ async function writeEntry(
       await applyMetadata(target, header);
       return;
     case "symlink":
-      await symlink(linkTarget(header), target);
+      await symlink(onDisk(linkTarget(header)), target);
       await applyMetadata(target, header);
       return;
     case "link": {
       const name = posix.join(base, posix.resolve("/", linkTarget(header)));
       await withFolder(root, posix.dirname(name), (folder) =>
-        link(`${folder}/${posix.basename(name)}`, target),
+        link(onDisk(`${folder}/${posix.basename(name)}`), target),
       );
       return;
     }
@@ -151,14 +153,14 @@ async function makeFolders(
   if (relative === ".") return;
   const parent = posix.dirname(relative);
   const path = posix.join(base, relative);
-  const fd = openInRoot(root, path, openPathOnly);
+  const fd = openInRoot(root, onDisk(path), openPathOnly);
   if (fd !== undefined) {
     closeSync(fd);
     return;
   }
   await makeFolders(root, base, parent, owner);
   await withFolder(root, posix.join(base, parent), async (folder) => {
-    const made = `${folder}/${posix.basename(relative)}`;
+    const made = onDisk(`${folder}/${posix.basename(relative)}`);
     await mkdir(made, { mode: 0o755 });
     const ids = owner === "parent" ? await stat(folder) : owner;
     if (ids !== undefined) await lchown(made, ids.uid, ids.gid);
@@ -171,7 +173,7 @@ async function withFolder(
   path: string,
   use: (folder: string) => Promise<unknown>,
 ): Promise<void> {
-  const fd = openInRoot(root, path, openPathOnly);
+  const fd = openInRoot(root, onDisk(path), openPathOnly);
   if (fd === undefined) {
     throw new ClusterError("NOT_FOUND", `Could not find the file ${path} in container`, {
       details: { missing: "file" },
@@ -187,7 +189,7 @@ async function withFolder(
   }
 }
 
-async function statOrAbsent(path: string): Promise<Stats | undefined> {
+async function statOrAbsent(path: Buffer): Promise<Stats | undefined> {
   try {
     return await lstat(path);
   } catch (error) {

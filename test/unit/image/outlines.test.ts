@@ -6,6 +6,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { ContentStore } from "../../../src/image/content-store.ts";
 import { LayerStore } from "../../../src/image/layer-store.ts";
+import { encodeHeader } from "../../../src/image/layers/write-header.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { packTar, sha256, type TarEntry } from "../../support/images/test-image.ts";
 
@@ -63,6 +64,22 @@ describe("uncompressed layers", function () {
       assert.deepEqual(await readdir(join(root, "blobs")), []);
     });
   }
+
+  it("keeps names that are not UTF-8", async () => {
+    const names = ["\xe4", "\xf6", "\xfc".repeat(200)];
+    const archive = Buffer.concat([
+      encodeHeader({ type: "symlink", name: "l", linkname: "\xc3\xa4/\xe9" }),
+      ...names.flatMap((name) => [
+        encodeHeader({ type: "file", name: `l/${name}`, size: 512 }),
+        randomBytes(512),
+      ]),
+    ]);
+    const { digest } = await layers.add(Readable.from([archive]));
+    const folder = Buffer.concat([Buffer.from(`${layers.path(digest)}/ä/`), Buffer.of(0xe9)]);
+    assert.deepEqual((await readdir(folder, "latin1")).sort(), names);
+    assert.deepEqual(await buffer(content.stream(digest)), archive);
+    await rm(folder, { recursive: true });
+  });
 
   it("names the layer whose files were changed", async () => {
     const { digest } = await add([{ name: "f", content: "text" }]);

@@ -88,6 +88,18 @@ describe("unpacking layers", () => {
     assert.ok((await lstat(join(root, "opt"))).isDirectory());
   });
 
+  it("takes .. within the root, a whiteout as a device, and a last file without padding", async function () {
+    if (!isRoot) this.skip();
+    const archive = await packTar([
+      { name: "gone", type: "character-device", devmajor: 0, devminor: 0 },
+      { name: "a/../b", content: "text" },
+    ]);
+    await unpackLayer(Readable.from([archive.subarray(0, 1028)]), root);
+    const gone = await lstat(join(root, "gone"));
+    assert.ok(gone.isCharacterDevice() && gone.rdev === 0);
+    assert.equal(await readFile(join(root, "b"), "utf8"), "text");
+  });
+
   it("lets a later entry replace an earlier one", async function () {
     if (!isRoot) this.skip();
     await unpack([
@@ -158,10 +170,6 @@ describe("unpacking layers", () => {
       entries: [{ name: "h", type: "link", linkname: "etc/absent" }],
     },
     { name: "a whiteout of ..", entries: [{ name: "a/.wh..." }] },
-    {
-      name: "a whiteout made as a device",
-      entries: [{ name: "d", type: "character-device", devmajor: 0, devminor: 0 }],
-    },
     { name: "a root that is a file", entries: [{ name: "./", type: "symlink", linkname: ".." }] },
     {
       name: "too many entries",
