@@ -1,5 +1,6 @@
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasClaim } from "../../model/claim.ts";
+import { platformAdvice } from "../../model/platform.ts";
 import { whereIs } from "../../model/volumes/volume-notes.ts";
 import type { VolumeView } from "../../model/volumes/volume-view.ts";
 import type { Pin, PinnedTask } from "../filters/pin.ts";
@@ -33,6 +34,7 @@ export function* placeWithVolumes(
     } else if (anchor.kind === "home") {
       const { volume, pin } = anchor;
       const remedy =
+        platformAdvice(task.spec, view().all("node")) ||
         volume.obstacle ||
         `change that node or the service, or use "skep volume move ${volume.id} NODE"`;
       yield explained(yield* placeAt(task, pin, place), "volume", whereIs(volume), remedy);

@@ -7,6 +7,7 @@ import { byAge, createdAtMs, endedByItself } from "../../../manager/orchestrator
 import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
 import { restartPolicyOf, updateConfigOf } from "../../../model/defaults.ts";
 import { scheduleOf } from "../../../model/job-schedule.ts";
+import { platformAdvice } from "../../../model/platform.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import { isJob } from "../../../model/service-mode.ts";
@@ -152,6 +153,8 @@ function judgeSlots(
   if (fault?.kind === "replicas" && fault.cause.kind === "no-match") {
     return { kind: "failed", message: faultText(service, standing), taskId: "" };
   }
+  const advice = platformAdvice(service.spec?.task, view.all("node"));
+  if (advice) return { kind: "failed", message: `${titleOf(service)}: ${advice}`, taskId: "" };
   if (failed !== undefined) return judgeFailure(service, standing, failed, wait);
   return judgeProgress(view, service, standing, goal, wait);
 }

@@ -40,6 +40,15 @@ describe("releases", () => {
       /no progress for 40 s: 0 of 1 tasks are ready/,
     ],
     [
+      "an image for a platform that no node has",
+      [
+        step("new", "new:1", {
+          task: { placement: { platforms: [{ os: "linux", architecture: "s390x" }] } },
+        }),
+      ],
+      /^service shop_new: its image is only for linux.s390x, which no node has/,
+    ],
+    [
       "a task that no node takes",
       [step("new", "new:1", { task: { placement: { constraints: ["node.labels.a==b"] } } })],
       /no progress for 40 s: no suitable node/,
