@@ -1,4 +1,4 @@
-# main goes to production, and each merge request gets a copy. README.md says how to set it up.
+# main goes to production, and each merge request gets a preview. README.md says how to set it up.
 default:
   image: node:24-bookworm
 

@@ -103,6 +103,11 @@ describe("the shop's workflows", function () {
   });
   after(() => cluster?.destroy());
 
+  it("stop at once without their key", async () => {
+    const variables = { ...stored, SKEP_SSH_KEY: "" };
+    await assert.rejects(shell(at("admin"), "sh ci-setup", variables), /SKEP_SSH_KEY: is empty/);
+  });
+
   it("deploy main, and each pull request at an address of its own, without production's password", async () => {
     const urls = await Promise.all([
       runJob("GitHub", "production").then(() => runJob("GitLab", "production")),

@@ -1,4 +1,4 @@
-# main goes to production, and each pull request gets a copy. README.md says how to set it up.
+# main goes to production, and each pull request gets a preview. README.md says how to set it up.
 name: Deploy
 
 on:
@@ -33,8 +33,11 @@ jobs:
           SKEP_SSH_KEY: ${{ secrets.SKEP_PRODUCTION_KEY }}
       - run: skep deploy -p shop
 
+  # The pull requests of forks and of Dependabot get no secrets.
   preview:
-    if: github.event.pull_request.head.repo.full_name == github.repository && github.event.action != 'closed'
+    if: >-
+      github.event.pull_request.head.repo.full_name == github.repository &&
+      github.event.pull_request.user.login != 'dependabot[bot]' && github.event.action != 'closed'
     runs-on: ubuntu-24.04
     environment:
       name: preview
@@ -47,7 +50,9 @@ jobs:
       - run: skep deploy -p "$COPY" --expires 3d -f compose.yaml -f compose.preview.yaml
 
   end-preview:
-    if: github.event.pull_request.head.repo.full_name == github.repository && github.event.action == 'closed'
+    if: >-
+      github.event.pull_request.head.repo.full_name == github.repository &&
+      github.event.pull_request.user.login != 'dependabot[bot]' && github.event.action == 'closed'
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v5
