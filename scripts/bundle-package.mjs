@@ -9,18 +9,11 @@ import { readCommands } from "../dist/scripts/manual/commands.js";
 import { manPages } from "../dist/scripts/manual/man-pages.js";
 import { billOfMaterials } from "./licences.mjs";
 import { copyLevel, koffiPackage, processors } from "./native-parts.mjs";
+import { nodeIntegrity, nodeVersion } from "./shipped-node.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const folder = join(root, "dist/skep/package");
 const { version, description } = JSON.parse(read("package.json"));
-
-// The source also runs on Node 20, which gets no more security fixes.
-const nodeVersion = "24.24.0";
-/** Of npm's packages with the Node binary. */
-const nodeIntegrity = {
-  x64: "sha512-xYN4A7XAcYxmqIBttSk7fqc+bJzsZoID7vOkRt0Q15P21Sjc9NdoOQWk94YYs8LQNaCUhN7P0Kz0quC7Q6+/TA==",
-  arm64: "sha512-pxQg6NSyNSbDkc/kp1M+AiVWL5piml+GwA7qVlho/cwdJ/7EHbxWGlyM4rnaDtsSN6opRIRQb3mt0tzoslDotQ==",
-};
 
 rmSync(folder, { recursive: true, force: true });
 addDownloads();
@@ -43,7 +36,7 @@ function addScripts() {
   put("control/control", control.replace("@VERSION@", version).replace("@DESCRIPTION@", description));
   for (const name of ["postinst", "prerm", "postrm"]) put(`control/${name}`, read(`packaging/debian/${name}`));
   for (const name of ["skep", "skepd"]) put(`root/usr/bin/${name}`, read(`packaging/debian/${name}`));
-  for (const name of ["docker", "haproxy-is-used"]) put(`root/usr/lib/skep/${name}`, read(`packaging/debian/${name}`));
+  for (const name of ["docker", "haproxy-is-used", "login-shell"]) put(`root/usr/lib/skep/${name}`, read(`packaging/debian/${name}`));
   put("root/usr/lib/systemd/system/skepd.service", read("packaging/skepd.service"));
   put("root/usr/lib/systemd/system/haproxy.service.d/skep.conf", read("packaging/haproxy-unused.conf"));
   const needrestart = "/etc/needrestart/conf.d/skep.conf";

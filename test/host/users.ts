@@ -44,11 +44,11 @@ export function checkUsers(hosts: () => Hosts): void {
     assert.equal(await debian12.run(hostFiles), before);
   });
 
-  it("gives that account no password, no other group and no file", async () => {
+  it("gives that account no password, no shell, no other group and no file", async () => {
     const facts =
-      "getent shadow skep-user | cut -d: -f2; id -Gn skep-user; find /var/lib/skep-user ! -user root";
+      "getent shadow skep-user | cut -d: -f2; getent passwd skep-user | cut -d: -f7; id -Gn skep-user; find /var/lib/skep-user ! -user root";
     for (const machine of Object.values(hosts()))
-      assert.equal(await machine.run(facts), "*\nskep-user\n");
+      assert.equal(await machine.run(facts), "*\n/usr/lib/skep/login-shell\nskep-user\n");
   });
 }
 

@@ -4,6 +4,11 @@ import { type LoginJson, sshAccount } from "../../api/wire/user.ts";
 import { parseAddress } from "../../client/connection/endpoint.ts";
 import { sshDestination } from "../../client/connection/ssh-transport.ts";
 
+/** Tailscale's names, and its addresses in 100.64.0.0/10 and fd7a:115c:a1e0::/48. */
+const tailnetHost = /\.ts\.net$|^100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|^fd7a:115c:a1e0:/;
+const tailnetNote =
+  "If Tailscale SSH answers at these addresses, it ignores the key: use another address or port of the hosts' OpenSSH.";
+
 /** A manager's sshd, as others can reach it. */
 export interface Door {
   readonly host: string;
@@ -42,6 +47,7 @@ export function invitation(user: string, doors: readonly Door[]): string {
       hostKeys.map((key) => `${port === 22 ? host : `[${host}]:${port}`} ${key}`),
     ),
     "\n`skep access whoami` then shows the rights.",
+    ...(doors.some(({ host, port }) => port === 22 && tailnetHost.test(host)) ? [tailnetNote] : []),
   ].join("\n");
 }
 

@@ -1,4 +1,4 @@
-import { chmod, chown, readFile, stat } from "node:fs/promises";
+import { chmod, chown, mkdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { sshAccount } from "../../api/wire/user.ts";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
@@ -51,15 +51,21 @@ export class SshAccount {
   async examine(): Promise<LoginFacts> {
     const run = async (program: string, ...args: string[]) =>
       (await runCommand(program, args, { timeoutMs: commandMaxMs })).stdout.trim();
-    const text = await run(
-      "sshd",
-      "-T",
-      "-C",
-      `user=${sshAccount},host=client,addr=192.0.2.1`,
-    ).catch((cause: unknown) => {
-      const why = `its sshd does not tell its settings; see that openssh-server runs there`;
-      throw new Error(`${why} (${errorMessage(cause)})`, { cause });
-    });
+    const ask = () => run("sshd", "-T", "-C", `user=${sshAccount},host=client,addr=192.0.2.1`);
+    // An sshd that is started by its socket, as on Ubuntu, has this folder only while it runs.
+    const askWithFolder = async (error: unknown) => {
+      const [, folder] =
+        /Missing privilege separation directory: (\/\S+)/.exec(errorMessage(error)) ?? [];
+      if (folder === undefined) throw error;
+      await mkdir(folder, { mode: 0o755, recursive: true });
+      return await ask();
+    };
+    const text = await ask()
+      .catch(askWithFolder)
+      .catch((cause: unknown) => {
+        const why = `its sshd does not tell its settings; see that openssh-server runs there`;
+        throw new Error(`${why} (${errorMessage(cause)})`, { cause });
+      });
     const groups = (await run("id", "-Gn", sshAccount).catch(() => sshAccount)).split(" ");
     const { hostKeyFiles, ...facts } = readSshdSettings(text, this.#home ?? "", groups);
     const hostKeys: string[] = [];
@@ -72,6 +78,7 @@ export class SshAccount {
 }
 
 // No text of a user goes into the file, but the key as it was encoded anew. `restrict` forbids terminals and forwarding.
+// packaging/debian/login-shell accepts only this command.
 function authorizedKeys(users: readonly User[], socket: string): string {
   const command = `exec skep -H unix://${socket} system dial-stdio --key`;
   return users

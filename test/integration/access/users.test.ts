@@ -72,6 +72,33 @@ describe("the users of a swarm, with real sshd", function () {
     assert.match(await sh(`${direct} system dial-stdio --user ci`), /does not accept --user/);
   });
 
+  it("gives neither a shell nor a user's rights to a login without the forced command", async () => {
+    const [file, keys] = [
+      join(first.host.stateDir, "sshd/home/.ssh/authorized_keys"),
+      keysOf(first),
+    ];
+    const [, forced, key] = must(/command="(.*)" (.*)/.exec(keys), keys);
+    writeFileSync(file, `${key}\n`);
+    try {
+      for (const command of ["", "id", forced])
+        assert.match(await sh(`ssh $DOCKER_HOST ${command} </dev/null`), /has no shell.*exit 1$/s);
+      assert.match(await sh("SKEP_SSH_PERSIST=0 skep node ls"), /ignores authorized_keys/);
+    } finally {
+      writeFileSync(file, keys);
+    }
+  });
+
+  it("overrides the settings of ssh that are meant for a login by hand", async () => {
+    const script = readText(at("bin/ssh"));
+    writeFileSync(at("config"), "RemoteCommand tmux\nLocalForward 5432 127.0.0.1:5432\n");
+    writeFileSync(at("bin/ssh"), script.replace("-F none", `-F ${at("config")}`));
+    try {
+      assert.equal(await sh("skep access whoami; ss -Hltn sport :5432"), "ci (ssh): read\nexit 0");
+    } finally {
+      writeFileSync(at("bin/ssh"), script);
+    }
+  });
+
   it("names all rights that the shop needs before it builds, and they are the manual's", async () => {
     cpSync(join(projectRoot, "examples/shop"), at("shop"), { recursive: true });
     writeFileSync(at("shop/stand-ins.yaml"), standIns);
@@ -122,7 +149,7 @@ describe("the users of a swarm, with real sshd", function () {
 
   it("locks a removed user out of every manager, with open streams and an open login", async () => {
     const shared = "ssh -S login $DOCKER_HOST";
-    const ask = `printf 'GET /access/whoami HTTP/1.0\\r\\n\\r\\n' | ${shared}`;
+    const ask = `printf 'GET /access/whoami HTTP/1.0\\r\\n\\r\\n' | ${shared} api`;
     assert.match(await sh(`${shared} -M -N -f >/dev/null 2>&1; ${ask}`), /"User":"ci"/);
     await skep(first, "node", "update", "--label-add", "an=event", "h1");
     const streams = [first, second].map((to, index) =>

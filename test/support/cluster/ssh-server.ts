@@ -108,7 +108,7 @@ export class SshServer {
     this.#shell = await startSshHost(this.host, this.#home);
     if (isNew)
       await this.shell(`${program("/usr/bin/skep", "/run/node/node -- /run/build/bin/skep.cjs")}
-        useradd --system --user-group --home-dir ${usersHome} --shell /bin/sh --password '*' skep-user
+        useradd --system --user-group --home-dir ${usersHome} --shell /run/build/packaging/debian/login-shell --password '*' skep-user
         install -d -m 750 -g skep-user ${usersHome} ${usersHome}/.ssh
         ${program("/usr/bin/skepd", [`env SKEP_SSH_HOME=${usersHome}`, process.execPath, "--", binaries.skepd, docker, ...this.#daemonArgs].join(" "))}`);
     await this.shell(`${showCheckout}; PATH=/usr/bin:$PATH systemctl start skepd`);

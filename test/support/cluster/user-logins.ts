@@ -36,7 +36,7 @@ export async function startUserSshd(
   const script = `cd ${folder}; umask 022
     [ -e key ] || ssh-keygen -q -t ed25519 -N '' -f key
     install -d -m 750 -g 64900 home home/.ssh
-    { grep -E '^(root|sshd):' /etc/passwd; echo 'skep-user:*:64900:64900::${folder}/home:/bin/sh'; } >passwd
+    { grep -E '^(root|sshd):' /etc/passwd; echo 'skep-user:*:64900:64900::${folder}/home:/run/build/packaging/debian/login-shell'; } >passwd
     mount --bind passwd /etc/passwd
     mount -t tmpfs -o mode=755 tmpfs /run
     mkdir /run/sshd; ${showCheckout}
