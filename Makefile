@@ -1,4 +1,4 @@
-# Each target first installs what it uses, so root on a bare Debian 12 with Node 20 is enough: `deps-GROUP` installs a
+# Each target first installs what it uses, so root on a bare Debian 12 with Node is enough: `deps-GROUP` installs a
 # group of scripts/install-deps. `make help` prints the targets that have a comment with "##".
 .PHONY: $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' Makefile)
 .NOTPARALLEL:
@@ -8,27 +8,27 @@ help:
 	@awk '/^## / { text = substr($$0, 4); next } text { sub(/:.*/, ""); printf "%-21s %s\n", $$0, text; text = "" }' Makefile
 
 ## Shows a cluster of five hosts on this machine. `make demo KEEP=1` leaves it up.
-demo: deps-demo compile
+demo: machine deps-demo compile
 	@node dist/demo/demo.js $(if $(KEEP),--keep)
 
 ## Takes the README's picture of the console, with the demo's cluster.
-console-picture: deps-cluster deps-browser compile
+console-picture: machine deps-cluster deps-browser compile
 	@node dist/demo/demo.js --picture=docs/console.png
 
 ## Runs unit and contract tests, the simulation, and real daemons for every main ability.
-test: deps-test compile
+test: machine deps-test compile
 	@node scripts/run-tests.mjs test
 
 ## Runs all other tests: faults, other clients, the browser, the application, stock machines and upgrades.
-test-full: deps-test-full compile
+test-full: machine deps-test-full compile
 	@node scripts/run-tests.mjs test-full
 
 ## Runs `make test` and a third of `make test-full`, which the latest commits choose.
-test-ci: deps-test-full compile
+test-ci: machine deps-test-full compile
 	@node scripts/run-tests.mjs ci
 
 ## Boots the arm64 package in an emulated machine, and runs a build, a container, a route and a volume's move.
-test-arm64: deps-arm64 compile
+test-arm64: machine deps-arm64 compile
 	@node scripts/run-tests.mjs test-arm64
 
 ## Runs the linter.
@@ -40,21 +40,21 @@ lint: deps-npm
 bench: bench-swarm bench-orchestrate bench-scheduler bench-raft bench-large-state bench-failover
 
 ## Compares joins, task starts, failover and memory use with Docker Swarm.
-bench-swarm: deps-cluster deps-docker compile
+bench-swarm: machine deps-cluster deps-docker compile
 	@node dist/bench/peer-swarm.js
 
 ## Compares a rolling update and scaling with Docker Swarm.
-bench-orchestrate: deps-cluster deps-docker compile
+bench-orchestrate: machine deps-cluster deps-docker compile
 	@node dist/bench/orchestrate.js
 
 ## Compares `skep deploy` with docker build, push and stack deploy, and with Compose. Then deploys a large folder.
-bench-deploy: deps-cluster deps-docker deps-registry compile
+bench-deploy: machine deps-cluster deps-docker deps-registry compile
 	@node dist/bench/deploy/main.js
 	@node dist/bench/deploy/layers.js
 	@node dist/bench/deploy/folders.js
 
 ## Counts and times the round trips of `status` and an unchanged deploy by ssh, at 100 ms.
-bench-round-trips: deps-cluster deps-ssh compile
+bench-round-trips: machine deps-cluster deps-ssh compile
 	@node dist/bench/round-trips.js
 
 ## Schedules a million tasks onto 10,000 nodes within one process.
@@ -66,11 +66,11 @@ bench-forecast: deps-npm compile
 	@node dist/bench/forecast.js
 
 ## Searches 1 GB of logs, beside grep.
-bench-log-search: deps-cluster compile
+bench-log-search: machine deps-cluster compile
 	@node dist/bench/log-search.js
 
 ## Compares committed writes per second with Debian's etcd.
-bench-raft: deps-cluster deps-certificates deps-etcd compile
+bench-raft: machine deps-cluster deps-certificates deps-etcd compile
 	@node dist/bench/raft.js
 
 ## Compares the start-up time of `skep --help` with that of Node itself.
@@ -78,31 +78,31 @@ bench-startup: deps-npm compile
 	@node dist/bench/startup.js
 
 ## Measures memory use, and the time that a manager needs to join or restart, with 100,000 tasks.
-bench-large-state: deps-cluster deps-certificates compile
+bench-large-state: machine deps-cluster deps-certificates compile
 	@node dist/bench/large-state.js
 
 ## Measures a manager's memory while global services use 70 configs of 1,000 KiB.
-bench-configs: deps-cluster deps-docker compile
+bench-configs: machine deps-cluster deps-docker compile
 	@node dist/bench/configs.js
 
 ## Measures the live memory of a manager and a worker during ten minutes of constant changes.
-bench-growth: deps-cluster compile
+bench-growth: machine deps-cluster compile
 	@node dist/bench/growth.js
 
 ## Builds and deploys the shop for 30 minutes, beside crash loops, on nodes with disks of 2 GB.
-bench-soak: deps-cluster deps-debian-root deps-disks compile
+bench-soak: machine deps-cluster deps-debian-root deps-disks compile
 	@node dist/bench/soak/main.js
 
 ## Measures one manager with 1,000 and 2,000 agents, which join, idle, run tasks, fail, and reconnect after its restart.
-bench-agents: deps-cluster compile
+bench-agents: machine deps-cluster compile
 	@node dist/bench/agents.js
 
 ## Starts and updates swarms of 5, 20 and 50 real daemons, beside 0.5.0. `make bench-scale NODES=5` chooses the sizes.
-bench-scale: deps-cluster deps-routes deps-encryption compile
+bench-scale: machine deps-cluster deps-routes deps-encryption compile
 	@node dist/bench/scale/main.js $(if $(NODES),--nodes $(NODES))
 
 ## Measures what metrics cost: the CPU time of the leader and of an agent, and the leader's memory.
-bench-metrics: deps-cluster compile
+bench-metrics: machine deps-cluster compile
 	@node --expose-gc dist/bench/metrics/main.js
 
 ## Records six weeks of 200 services on 50 nodes, and measures the disk, the memory and the time of a curve.
@@ -110,42 +110,42 @@ bench-history: deps-npm compile
 	@node dist/bench/history/main.js
 
 ## Compares overlay networks, load balancers and encryption with manually configured links, and DNS with Docker's.
-bench-network: deps-cluster deps-docker deps-encryption deps-traffic compile
+bench-network: machine deps-cluster deps-docker deps-encryption deps-traffic compile
 	@node dist/bench/network/main.js
 
 ## Sends 500 requests per second, and counts those lost during updates, drains, restarts and a network partition.
-bench-lost-requests: deps-cluster deps-docker compile
+bench-lost-requests: machine deps-cluster deps-docker compile
 	@node dist/bench/lost-requests.js
 
 ## Measures how long the shop with Patroni pauses when each of three hosts loses its power or its link.
-bench-any-plug: deps-cluster deps-routes deps-volumes deps-debian-root compile
+bench-any-plug: machine deps-cluster deps-routes deps-volumes deps-debian-root compile
 	@node dist/bench/any-plug.js
 
 ## Counts failed requests and stopped tasks under partial failures, beside 0.5.0 and Docker Swarm. ARGS chooses rows.
-bench-partitions: deps-cluster deps-docker deps-routes deps-encryption compile
+bench-partitions: machine deps-cluster deps-docker deps-routes deps-encryption compile
 	@node dist/bench/partitions/main.js $(ARGS)
 
 ## Compares routes with an HAProxy that is configured by hand, and with Traefik.
-bench-routes: deps-cluster deps-routes deps-web-load compile
+bench-routes: machine deps-cluster deps-routes deps-web-load compile
 	@node dist/bench/routes/main.js
 
 ## Measures the cost per container when one task changes, in a network with 500 services of 20 tasks.
-bench-network-change: deps-cluster compile
+bench-network-change: machine deps-cluster compile
 	@node dist/bench/network-change.js
 
 ## Imports, loads and pulls a Debian image beside dockerd, and sends an image from one node to four.
-bench-images: deps-cluster deps-docker deps-registry deps-debian-root compile
+bench-images: machine deps-cluster deps-docker deps-registry deps-debian-root compile
 	@node dist/bench/images/real-image.js
 	@node dist/bench/images/between-nodes.js
 
 ## Backs up and moves a PostgreSQL of 1 GB under load, and then a million files.
-bench-volumes: deps-cluster deps-volumes deps-debian-root compile
+bench-volumes: machine deps-cluster deps-volumes deps-debian-root compile
 	@node dist/bench/volumes/database.js
 	@node dist/bench/volumes/files.js
 	@node dist/bench/volumes/fetch.js
 
 ## Compares the time and the images of builds with dockerd's, and builds with buildx and from a context of 10 GB.
-bench-builds: deps-cluster deps-docker deps-compose deps-debian-root compile
+bench-builds: machine deps-cluster deps-docker deps-compose deps-debian-root compile
 	@node dist/bench/builds/speed.js
 	@node dist/bench/builds/compare.js
 	@node dist/bench/builds/random.js
@@ -154,23 +154,23 @@ bench-builds: deps-cluster deps-docker deps-compose deps-debian-root compile
 	@node dist/bench/builds/large-context.js
 
 ## Compares the pause of an adoption with that of a restart by Docker.
-bench-adopt: deps-cluster deps-docker deps-volumes deps-debian-root compile
+bench-adopt: machine deps-cluster deps-docker deps-volumes deps-debian-root compile
 	@node dist/bench/adopt/main.js
 
 ## Raises the load of an autoscaled service for ten minutes, and lowers it again. It takes 17 minutes.
-bench-autoscale: deps-cluster compile
+bench-autoscale: machine deps-cluster compile
 	@node dist/bench/autoscale.js
 
 ## Measures first paint, frame rate and memory of the console with 1,000 tasks on 50 nodes, for ten minutes.
-bench-console: deps-cluster deps-browser compile
+bench-console: machine deps-cluster deps-browser compile
 	@node dist/bench/console/main.js
 
 ## Kills the leader of three managers fifty times.
-bench-failover: deps-cluster compile
+bench-failover: machine deps-cluster compile
 	@node dist/bench/failover.js
 
 ## Compares with a real dockerd, command by command, and writes docs/reference/compatibility.md.
-compatibility: deps-cluster deps-docker compile
+compatibility: machine deps-cluster deps-docker compile
 	@node dist/bench/docker-differences.js
 
 ## Prepares this host as a node: installs only the programs that skepd needs, and builds.
@@ -182,6 +182,7 @@ package: compile
 
 ## Writes the npm archive, both Debian packages, the list of parts and their checksums to release/.
 release: deps-release
+	@node scripts/check-shipped-node.mjs
 	@rm -rf release
 	@node scripts/make-release.mjs
 
@@ -195,6 +196,10 @@ compile: deps-npm
 
 deps-%: node
 	@scripts/install-deps $*
+
+# Reports a machine that cannot run a cluster before anything is installed.
+machine:
+	@scripts/check-machine
 
 # Reports a missing or outdated Node before anything is installed.
 node:

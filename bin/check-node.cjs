@@ -11,6 +11,6 @@ function isOlder(version, than) {
 if (isOlder(present, wanted)) {
   console.error("Skep needs Node " + wanted + " or later, this is " + present + ".");
   console.error("Skep's Debian package brings its own Node. To build or run it from source, install a newer one, for example with");
-  console.error("  npm install --global node-linux-" + process.arch + "@20");
+  console.error("  npm install --global node-linux-" + process.arch + "@24");
   process.exit(1);
 }

@@ -2,6 +2,8 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+const { packages } = JSON.parse(readFileSync(new URL("../package-lock.json", import.meta.url), "utf8"));
+
 /** The start of the package URL of each part that does not come from npm. */
 const otherOrigins = { node: "generic", leveldb: "github/google", snappy: "github/google" };
 
@@ -10,6 +12,7 @@ export function writeLicences(metafile, file) {
   const folders = Object.keys(metafile.inputs).flatMap(
     (path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? [],
   );
+  for (const folder of folders) checkDeclared(folder.slice(folder.indexOf("node_modules/")));
   const parts = [...new Set(folders)].sort().flatMap(partsOf);
   writeFileSync(file, parts.map(licenceOf).join("\n"));
 }
@@ -26,6 +29,11 @@ export function billOfMaterials(skepVersion, nodeVersion, licences) {
   }));
   const metadata = { component: { type: "application", name: "skep", version: skepVersion } };
   return JSON.stringify({ bomFormat: "CycloneDX", specVersion: "1.5", version: 1, metadata, components }, null, 2);
+}
+
+// An audit of the production dependencies must see all that is shipped.
+function checkDeclared(path) {
+  if (packages[path]?.dev) throw new Error(`${path} is bundled, so move it to "dependencies" in package.json`);
 }
 
 function partsOf(folder) {

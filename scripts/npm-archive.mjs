@@ -30,7 +30,9 @@ export function buildPrograms(cwd) {
 
 /** Writes the archive of a built checkout into the folder `destination`, and returns its path. */
 export function packArchive(checkout, destination, isWanted = () => true) {
-  const { scripts, devDependencies, overrides, ...manifest } = JSON.parse(readFileSync(join(checkout, "package.json")));
+  const whole = JSON.parse(readFileSync(join(checkout, "package.json")));
+  // The bundles contain the dependencies, so an installation downloads nothing.
+  const { scripts, dependencies, devDependencies, overrides, ...manifest } = whole;
   const folder = mkdtempSync(join(tmpdir(), "skep-pack-"));
   try {
     for (const path of [...manifest.files, "README.md", "LICENSE"])

@@ -1,4 +1,4 @@
-# Tests each change, and attaches the files of `make release` to each tag vVERSION.
+# Tests each change, audits the packages that are shipped, and attaches the files of `make release` to each tag vVERSION.
 # actionlint accepts this workflow, but it has not run on GitHub yet.
 name: CI
 
@@ -15,9 +15,13 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        node: [20, 24, 26]
     # The tests need Debian's packages, namespaces, cgroups, and a /tmp that is no overlay.
     container:
-      image: node:20-bookworm
+      image: node:${{ matrix.node }}-bookworm
       options: --init --privileged --cgroupns=host --volume /tmp --volume /lib/modules:/lib/modules:ro
     steps:
       - uses: actions/checkout@v5
@@ -27,11 +31,22 @@ jobs:
       - run: git config --global --add safe.directory '*'
       - run: make lint test
 
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    container: node:24-bookworm
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: npm ci --ignore-scripts
+      - run: npm audit --omit=dev
+
   build:
     if: github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 20
-    container: node:20-bookworm
+    container: node:24-bookworm
     steps:
       - uses: actions/checkout@v5
         with:
@@ -46,7 +61,7 @@ jobs:
           path: release/
 
   publish:
-    needs: [test, build]
+    needs: [test, audit, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:

@@ -84,7 +84,7 @@ describe("the npm package", function () {
     assert.equal(await ended, 0);
   }
 
-  it("runs from a tarball without further packages", async () => {
+  it("runs from the tarball of npm pack, without further packages", async () => {
     const packed = join(host.stateDir, "packed");
     await mkdir(packed);
     const told = await npm(
@@ -100,7 +100,9 @@ describe("the npm package", function () {
     ];
     const strange = files.filter(({ path }) => !/^(bin|dist\/skep)\/|^[^/]+$/.test(path));
     assert.deepEqual(strange, []);
-    await works(await install("from-tarball", "--offline", join(packed, filename)));
+    const bin = await install("from-tarball", "--prefer-offline", join(packed, filename));
+    await rm(join(bin, "../lib/node_modules/skep/node_modules"), { recursive: true });
+    await works(bin);
   });
 
   it("can be installed as the README says, while npm blocks scripts and git addresses", async function () {
