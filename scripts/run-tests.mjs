@@ -4,7 +4,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
 import { provideNewDocker } from "../dist/test/support/programs/docker-on-path.js";
@@ -12,6 +12,7 @@ import { lackOf } from "../dist/test/support/runner/portable.js";
 import * as plan from "../dist/test/support/runner/test-plan.js";
 import { concludeRuns, hasFailed } from "../dist/test/support/runner/test-runs.js";
 import { ciFiles } from "./ci-files.mjs";
+import { asOrdinaryUser } from "./ordinary-user.mjs";
 
 const built = "dist/test";
 const namedFilesMax = 100;
@@ -47,6 +48,8 @@ const toRepeat = [];
 const repeated = new Map();
 const times = [];
 const warnings = missingPrograms();
+const withoutRoot = process.getuid() === 0 ? asOrdinaryUser() : [];
+if (withoutRoot === undefined) warnings.push('The user "nobody" cannot run tests here, so all of them run as root.');
 
 for (const warning of warnings) console.log(warning);
 if (ci) console.log(`Of test-full, these run in any case: ${namesOf(ci.needed)}\nAnd by chance: ${namesOf(ci.drawn)}`);
@@ -176,11 +179,21 @@ async function runJob({ suite, paths }, options) {
     leftOut.push(...paths);
     return;
   }
-  const own = paths.map((path) => join(built, path));
-  const title = own.length === 1 ? own[0] : `${suite.name}, ${own.length} files`;
-  const run = await runShown(title, own, options);
-  runs.push(run);
-  if (suite.repeated && hasFailed(run)) toRepeat.push(run);
+  const all = paths.map((path) => join(built, path));
+  const ordinary = withoutRoot?.length ? all.filter(isForAnyUser) : [];
+  for (const own of [ordinary, all.filter((file) => !ordinary.includes(file))]) {
+    if (own.length === 0) continue;
+    const title = own.length === 1 ? own[0] : `${suite.name}, ${own.length} files`;
+    const run = await runShown(own === ordinary ? `${title}, without root` : title, own, options);
+    runs.push(run);
+    if (suite.repeated && hasFailed(run)) toRepeat.push(run);
+  }
+}
+
+/** Whether `npm test` runs the file for an ordinary user, and it can skip nothing that root would test. */
+function isForAnyUser(file) {
+  const lack = lackOf(relative(built, file), { isRoot: false, hasProc: true, hasProgram: () => true });
+  return lack === undefined && !readFileSync(file, "utf8").includes("this.skip()");
 }
 
 async function timed(name, work) {
@@ -215,7 +228,8 @@ async function runShown(title, files, { live = false, prefix = [] } = {}) {
 
 function runMocha(title, files, live, prefix) {
   return new Promise((resolve) => {
-    const [program, ...args] = [...prefix, "node_modules/.bin/mocha", ...files];
+    const user = files.every(isForAnyUser) ? (withoutRoot ?? []) : [];
+    const [program, ...args] = [...prefix, ...user, "node_modules/.bin/mocha", ...files];
     const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
     let shown = "";
     let output = "";
