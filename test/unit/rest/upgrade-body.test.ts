@@ -11,7 +11,10 @@ describe("the body of a request for an upgrade", () => {
   let served: Socket;
 
   beforeEach(async () => {
-    server = createServer().listen(0, "127.0.0.1");
+    // Node 26 drops the connection if there is no listener when the body ends.
+    server = createServer()
+      .on("upgrade", () => {})
+      .listen(0, "127.0.0.1");
     await once(server, "listening");
     client = connect((server.address() as AddressInfo).port, "127.0.0.1");
   });
