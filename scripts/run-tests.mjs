@@ -63,7 +63,7 @@ await Promise.all(inBackground);
 if (toRepeat.length > 0) {
   console.log("\n=== failed files again, one at a time ===");
   await timed("failed files again", async () => {
-    for (const run of toRepeat) repeated.set(run, await runShown(run.title, run.files));
+    for (const { run, user } of toRepeat) repeated.set(run, await runShown(run.title, run.files, { prefix: user }));
   });
 }
 
@@ -181,19 +181,22 @@ async function runJob({ suite, paths }, options) {
   }
   const all = paths.map((path) => join(built, path));
   const ordinary = withoutRoot?.length ? all.filter(isForAnyUser) : [];
-  for (const own of [ordinary, all.filter((file) => !ordinary.includes(file))]) {
-    if (own.length === 0) continue;
-    const title = own.length === 1 ? own[0] : `${suite.name}, ${own.length} files`;
-    const run = await runShown(own === ordinary ? `${title}, without root` : title, own, options);
-    runs.push(run);
-    if (suite.repeated && hasFailed(run)) toRepeat.push(run);
-  }
+  // What an ordinary user skips must still be tested.
+  const rest = all.filter((file) => !ordinary.includes(file) || readFileSync(file, "utf8").includes("this.skip()"));
+  if (ordinary.length > 0) await runAs(withoutRoot, suite, ordinary, options);
+  if (rest.length > 0) await runAs([], suite, rest, options);
 }
 
-/** Whether `npm test` runs the file for an ordinary user, and it can skip nothing that root would test. */
+/** `user` are the words that change the user. */
+async function runAs(user, suite, own, { live, prefix = [] }) {
+  const title = own.length === 1 ? own[0] : `${suite.name}, ${own.length} files`;
+  const run = await runShown(user.length > 0 ? `${title}, without root` : title, own, { live, prefix: [...prefix, ...user] });
+  runs.push(run);
+  if (suite.repeated && hasFailed(run)) toRepeat.push({ run, user });
+}
+
 function isForAnyUser(file) {
-  const lack = lackOf(relative(built, file), { isRoot: false, hasProc: true, hasProgram: () => true });
-  return lack === undefined && !readFileSync(file, "utf8").includes("this.skip()");
+  return lackOf(relative(built, file), { isRoot: false, hasProc: true, hasProgram: () => true }) === undefined;
 }
 
 async function timed(name, work) {
@@ -228,8 +231,7 @@ async function runShown(title, files, { live = false, prefix = [] } = {}) {
 
 function runMocha(title, files, live, prefix) {
   return new Promise((resolve) => {
-    const user = files.every(isForAnyUser) ? (withoutRoot ?? []) : [];
-    const [program, ...args] = [...prefix, ...user, "node_modules/.bin/mocha", ...files];
+    const [program, ...args] = [...prefix, "node_modules/.bin/mocha", ...files];
     const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
     let shown = "";
     let output = "";

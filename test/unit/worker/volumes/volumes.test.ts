@@ -170,16 +170,15 @@ describe("Volumes", () => {
   describe("on a device", () => {
     let device: string;
     let bound: MountInput;
-    beforeEach(function () {
+    before(function () {
+      if (process.getuid?.() !== 0) this.skip();
+    });
+    beforeEach(() => {
       device = join(folder, "device");
       mkdirSync(device);
       const driverOptions = { type: "none", o: "bind", device: join(device, "host") };
       bound = { ...data, volume: { driverOptions } };
-      try {
-        mount("tmpfs", device, "tmpfs", 0, "size=64k");
-      } catch {
-        this.skip(); // not as root
-      }
+      mount("tmpfs", device, "tmpfs", 0, "size=64k");
       mkdirSync(join(device, "host"));
     });
     afterEach(async () => {
