@@ -2,7 +2,7 @@ import { chmod, chown, mkdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { sshAccount } from "../../api/wire/user.ts";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
-import { runCommand } from "../../base/command.ts";
+import { runCommand, tryCommand } from "../../base/command.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { LoginReport } from "../../gen/skep/LoginReport.ts";
 import type { User } from "../../gen/skep/User.ts";
@@ -10,7 +10,7 @@ import { readSshdSettings } from "./sshd-settings.ts";
 
 export type LoginFacts = Pick<LoginReport, "hostKeys" | "port" | "obstacle">;
 
-const commandMaxMs = 20_000;
+const limits = { timeoutMs: 20_000 };
 const hostKeysMax = 8;
 
 /** The home of the account with which users log in. It belongs to root, and only the account's group may enter it. */
@@ -49,24 +49,14 @@ export class SshAccount {
 
   /** Asks the host's sshd for its settings, and changes none. */
   async examine(): Promise<LoginFacts> {
-    const run = async (program: string, ...args: string[]) =>
-      (await runCommand(program, args, { timeoutMs: commandMaxMs })).stdout.trim();
-    const ask = () => run("sshd", "-T", "-C", `user=${sshAccount},host=client,addr=192.0.2.1`);
-    // An sshd that is started by its socket, as on Ubuntu, has this folder only while it runs.
-    const askWithFolder = async (error: unknown) => {
-      const [, folder] =
-        /Missing privilege separation directory: (\/\S+)/.exec(errorMessage(error)) ?? [];
-      if (folder === undefined) throw error;
-      await mkdir(folder, { mode: 0o755, recursive: true });
-      return await ask();
-    };
-    const text = await ask()
-      .catch(askWithFolder)
-      .catch((cause: unknown) => {
-        const why = `its sshd does not tell its settings; see that openssh-server runs there`;
-        throw new Error(`${why} (${errorMessage(cause)})`, { cause });
-      });
-    const groups = (await run("id", "-Gn", sshAccount).catch(() => sshAccount)).split(" ");
+    const text = await askSshd().catch((cause: unknown) => {
+      const why = `its sshd does not tell its settings; see that openssh-server runs there`;
+      throw new Error(`${why} (${errorMessage(cause)})`, { cause });
+    });
+    const groups = await runCommand("id", ["-Gn", sshAccount], limits).then(
+      ({ stdout }) => stdout.trim().split(" "),
+      () => [sshAccount],
+    );
     const { hostKeyFiles, ...facts } = readSshdSettings(text, this.#home ?? "", groups);
     const hostKeys: string[] = [];
     for (const path of hostKeyFiles.slice(0, hostKeysMax)) {
@@ -75,6 +65,16 @@ export class SshAccount {
     }
     return { ...facts, hostKeys };
   }
+}
+
+async function askSshd(): Promise<string> {
+  const args = ["-T", "-C", `user=${sshAccount},host=client,addr=192.0.2.1`];
+  const { exitCode, stdout, stderr } = await tryCommand("sshd", args, limits);
+  if (exitCode === 0) return stdout;
+  // An sshd that is started by its socket, as on Ubuntu, has this folder only while it runs.
+  const folder = /Missing privilege separation directory: (\/\S+)/.exec(stderr)?.[1];
+  if (folder !== undefined) await mkdir(folder, { mode: 0o755, recursive: true });
+  return (await runCommand("sshd", args, limits)).stdout;
 }
 
 // No text of a user goes into the file, but the key as it was encoded anew. `restrict` forbids terminals and forwarding.
