@@ -25,7 +25,6 @@ import { spendStartReserve } from "./cluster/start-reserve.ts";
 import type { DaemonConfig } from "./config/config.ts";
 import { socketPathsOf } from "./config/config.ts";
 import { instanceOf } from "./config/instance.ts";
-import { settleIpReach } from "./config/ip-reach.ts";
 import { openStandalone } from "./containers/open-standalone.ts";
 import { daemonClock } from "./daemon-clock.ts";
 import { BadEnds } from "./events/bad-ends.ts";
@@ -36,6 +35,7 @@ import { DaemonMetrics } from "./metrics/daemon-metrics.ts";
 import { serveMetrics } from "./metrics/metrics-server.ts";
 import { serveInTasks } from "./metrics/task-endpoints.ts";
 import { versionData } from "./node-info.ts";
+import { settleIpReach } from "./older-versions/ip-reach.ts";
 import { StateDir } from "./state/state-dir.ts";
 import { SwarmView } from "./state/swarm-view.ts";
 

@@ -27,12 +27,12 @@ import type { VolumeUser } from "../worker/volumes/volume-users.ts";
 import { Volumes } from "../worker/volumes/volumes.ts";
 import type { DaemonConfig } from "./config/config.ts";
 import { socketPathsOf } from "./config/config.ts";
-import type { OtherPortsDefault } from "./config/ip-reach.ts";
 import type { LocalEvents } from "./events/local-events.ts";
 import { clusterTraffic, dataPathOf } from "./networks/cluster-traffic.ts";
 import { NodeNetworks } from "./networks/node-networks.ts";
 import { RouterNamespaces } from "./networks/router-namespaces.ts";
 import { swarmAddresses, swarmSubnets } from "./networks/swarm-networks.ts";
+import type { OtherPortsDefault } from "./older-versions/ip-reach.ts";
 import type { StateDir } from "./state/state-dir.ts";
 import type { SwarmView } from "./state/swarm-view.ts";
 
