@@ -1,4 +1,4 @@
-import { readFileSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { hostname } from "node:os";
 import { writeFileAtomic } from "../base/atomic-file.ts";
@@ -8,6 +8,7 @@ import { newId } from "../base/ids.ts";
 import { holdAlone } from "../base/kernel/linux.ts";
 import type { Logger } from "../base/log.ts";
 import { systemRandom } from "../base/random.ts";
+import { readText } from "../base/read-text.ts";
 import { hostFindings } from "../doctor/host-findings.ts";
 import type { NodePlatformDeps } from "../platform/worker/node-platform.ts";
 import { openNodePlatform } from "../platform/worker/node-platform.ts";
@@ -274,12 +275,4 @@ async function claimPidFile(path: string): Promise<void> {
     const text = `option --pidfile: cannot write ${path}: ${errorMessage(error)}`;
     throw new ClusterError("FAILED_PRECONDITION", text, { cause: error });
   });
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }

@@ -5,6 +5,7 @@ import { makeFolderDurably } from "../base/atomic-file.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
+import { readText } from "../base/read-text.ts";
 import { DnsServer } from "../dns/server.ts";
 import { ImageStore } from "../image/image-store.ts";
 import { splitBip } from "../local-networks/bridge-defaults.ts";
@@ -17,7 +18,6 @@ import { forgetOrders } from "../platform/worker/volumes/orders/order-follower.t
 import { SystemReserve } from "../runtime/cgroups/system-reserve.ts";
 import { copyKeptSocket } from "../runtime/container/kept-socket.ts";
 import { ContainerRuntime } from "../runtime/container-runtime.ts";
-import { readHostFile } from "../worker/executor/name-files.ts";
 import { DiskHealth } from "../worker/pressure/disk-health.ts";
 import { PressureWatch } from "../worker/pressure/pressure-watch.ts";
 import { disksOf } from "../worker/pressure/probe-disk.ts";
@@ -272,6 +272,6 @@ function volumeUsers(runtime: ContainerRuntime): VolumeUser[] {
 }
 
 function hostNameServers(): string[] {
-  const { servers } = readResolvConf(readHostFile("/etc/resolv.conf"));
+  const { servers } = readResolvConf(readText("/etc/resolv.conf"));
   return [...servers.filter(isIPv4), ...servers.filter(isIPv6)];
 }

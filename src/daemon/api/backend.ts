@@ -12,10 +12,8 @@ import type { Collector } from "../../disk/collector.ts";
 import { apparmorProblems, pressureProblem, warningText } from "../../doctor/diagnose.ts";
 import { examineHost } from "../../doctor/examine-host.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
-import type { ServiceSpecInput } from "../../gen/skep/ServiceSpec.ts";
 import { subnetsOf } from "../../local-networks/local-state.ts";
 import { requireFeature } from "../../model/features/availability.ts";
-import { taskName } from "../../model/task-name.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { ClusterApi } from "../../rest/backend/cluster-api.ts";
 import type { NetworkBackend } from "../../rest/backend/networks.ts";
@@ -33,6 +31,8 @@ import type { HostParts } from "../host-parts.ts";
 import { assignedNetwork } from "../networks/assigned-networks.ts";
 import { clearTrafficOf } from "../networks/cluster-traffic.ts";
 import { nodeInfo, versionData } from "../node-info.ts";
+import { requirePortAddresses } from "../older-versions/leader-checks.ts";
+import { withTaskName } from "../older-versions/task-names.ts";
 import { openDisk } from "../open-disk.ts";
 import { NodeRepository } from "../repository/node-repository.ts";
 import { StateDir } from "../state/state-dir.ts";
@@ -88,20 +88,14 @@ function clusterApi(swarm: ClusterMembership): ClusterApi {
     return [key, call];
   });
   const unary = Object.fromEntries(methods) as Omit<ClusterApi, "watch">;
-  // An older leader cannot refuse the addresses of ports: it drops them, and opens the ports to everybody.
-  const admit = (spec: ServiceSpecInput | null | undefined): void => {
-    if (!spec?.endpoint?.ports?.some(({ hostIp }) => hostIp)) return;
-    const subject = `service ${spec.annotations?.name}`;
-    requireFeature(managerOf(swarm).store.view(), "port-addresses", subject);
-  };
   return {
     ...unary,
     async createService(request) {
-      admit(request.spec);
+      requirePortAddresses(managerOf(swarm).store.view(), request.spec);
       return await unary.createService(request);
     },
     async updateService(request) {
-      admit(request.spec);
+      requirePortAddresses(managerOf(swarm).store.view(), request.spec);
       return await unary.updateService(request);
     },
     watch: (signal) => managerOf(swarm).control.watch(signal),
@@ -213,7 +207,6 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     prepareRelay: (request) => (stdin, signal) =>
       platformOf(swarm).exec({ ...request, stdin, signal }),
     async checkLogPattern(pattern, scope) {
-      // An older leader would drop the pattern.
       if (scope === "swarm") requireFeature(managerOf(swarm).store.view(), "log-search", "--grep");
       await host.runtime.containerLogs.searches.check(pattern);
     },
@@ -251,13 +244,8 @@ async function* serviceLogs(
     },
     signal,
   );
-  // Nodes and leaders before 0.4.0 pass on no names.
-  const named = (message: LogMessage): LogMessage => {
-    const { context } = message;
-    const task = context && !context.taskName && manager.store.view().get("task", context.taskId);
-    return task ? { ...message, context: { ...context, taskName: taskName(task) } } : message;
-  };
-  for await (const { messages } of stream) yield* messages.map(named);
+  for await (const { messages } of stream)
+    yield* messages.map((one) => withTaskName(one, manager.store.view()));
 }
 
 function platformOf(swarm: ClusterMembership) {

@@ -5,9 +5,7 @@ import { heldPortNote } from "../../model/held-port-note.ts";
 import { isBound, portUseOf } from "../../model/networks/service-ports.ts";
 import type { Backend } from "../../rest/backend.ts";
 import { findHeldPorts } from "../../worker/agent/held-ports.ts";
-
-/** No network has this name, so a leader of an earlier version refuses the request instead of probing all networks. */
-const noNetwork = "(ports)";
+import { noNetwork } from "../older-versions/leader-checks.ts";
 
 /** Warns of programs on the nodes that will keep ports which a service is about to publish. */
 export async function portWarnings(

@@ -5,12 +5,12 @@ import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { createImage } from "../../image/commit/create-image.ts";
 import type { ImageStore } from "../../image/image-store.ts";
-import { requireFeature, requireOfNodes } from "../../model/features/availability.ts";
 import { archiveImageOf } from "../../model/project-files.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { canServe, Holdings } from "../../platform/manager/images/holdings.ts";
 import type { ProjectArchives } from "../../rest/backend/project-files.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { requireProjectFiles } from "../older-versions/leader-checks.ts";
 
 /** Nothing needs a new archive until its release is made. For so long it is not collected. */
 const holdMs = 30 * 60_000;
@@ -25,7 +25,7 @@ export function projectArchives(
   return {
     async find(stack, keys) {
       const view = viewOf();
-      checkVersions(view, stack);
+      requireProjectFiles(view, stack);
       const served = [...view.all("secret")].filter(
         (secret) =>
           stackOfSpec(secret.spec) === stack &&
@@ -63,16 +63,6 @@ export function projectArchives(
       return id;
     },
   };
-}
-
-// An older leader would accept the specs without understanding them. An older worker that joins later gets no such tasks.
-function checkVersions(view: StoreView, stack: string): void {
-  if (view.cluster()?.features.includes("project-files")) return;
-  requireFeature(view, "project-files", `stack ${stack}`);
-  const usable = [...view.all("node")].filter(
-    ({ spec, status }) => spec?.availability === "ACTIVE" && status?.state !== "DOWN",
-  );
-  requireOfNodes(usable, "project-files", `stack ${stack}`);
 }
 
 async function* exactly(source: AsyncIterable<Buffer>, size: number): AsyncGenerator<Buffer> {

@@ -24,7 +24,7 @@ import {
   notStartedError,
 } from "./membership-errors.ts";
 import type { NodeRunner } from "./node-runner.ts";
-import { ownAddresses } from "./own-addresses.ts";
+import { chooseOwnAddresses } from "./own-addresses.ts";
 import { isTokenOfOwnCluster } from "./own-cluster-token.ts";
 import { checkJoinToken, withSwarmPort } from "./request-membership.ts";
 import { stateOfMember, stateWithoutMember } from "./swarm-state.ts";
@@ -95,7 +95,7 @@ export class ClusterMembership {
         return await this.#forceNewCluster(options);
       }
       this.#checkNoMember();
-      const addresses = ownAddresses(options, this.#deps.config);
+      const addresses = chooseOwnAddresses(options, this.#deps.config);
       const member = await firstManager(options, addresses, this.#deps);
       const { registration } = await this.#current.begin(member);
       // Registering changes the node's version. A client that read the node before could not update it.
@@ -131,7 +131,7 @@ export class ClusterMembership {
   ): Promise<RestoredSwarm> {
     return await this.#changeMembership(async () => {
       this.#checkNoMember();
-      const addresses = ownAddresses(options, this.#deps.config);
+      const addresses = chooseOwnAddresses(options, this.#deps.config);
       const backup = await readBackup(file, options.key);
       const member = await restoredManager(backup, addresses, this.#deps);
       await this.#current.begin(member);
@@ -154,7 +154,7 @@ export class ClusterMembership {
       }
       this.#checkNoMember();
       checkJoinToken(joinToken);
-      const addresses = ownAddresses(options, this.#deps.config);
+      const addresses = chooseOwnAddresses(options, this.#deps.config);
       const attempt = new JoinAttempt(
         (work) => this.#join(options, addresses, work),
         this.#deps,

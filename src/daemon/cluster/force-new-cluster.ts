@@ -7,7 +7,7 @@ import type { TlsIdentity } from "../../rpc/credentials.ts";
 import type { WantedAddresses } from "../config/addresses.ts";
 import type { MemberState } from "../state/member-file.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
-import { ownAddresses } from "./own-addresses.ts";
+import { chooseOwnAddresses } from "./own-addresses.ts";
 
 /** Docker's CLI sends this when the user gives no --listen-addr. */
 const clientDefaultListenAddress = "0.0.0.0:2377";
@@ -62,7 +62,7 @@ export function forcedManager(
     listen === state.listenAddress;
   return {
     ...state,
-    ...ownAddresses(given, config),
+    ...chooseOwnAddresses(given, config),
     ...(namesNone && { origins: state.origins }),
     // With a new id, messages that the other managers still send to the old one are refused.
     raftId: newRaftId(new Set([state.raftId]), random),

@@ -1,6 +1,6 @@
 import { runAll } from "../../base/async/run-all.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Proxies } from "../../base/http/choose-proxy.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Meter } from "../../base/meter.ts";
@@ -25,7 +25,6 @@ import {
   volumeSourceHandlers,
   volumeSourceRoles,
 } from "../../platform/worker/volumes/transfer/volume-source.ts";
-import { replaceManager } from "../../raft/core/replace-manager.ts";
 import { RaftNode } from "../../raft/node/raft-node.ts";
 import { defaultRaftNodeOptions, type RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import { GrpcTransport } from "../../raft/transport/grpc-transport.ts";
@@ -37,6 +36,7 @@ import { serveRelay } from "../../rpc/relay/relay-server.ts";
 import { RpcServer } from "../../rpc/server/rpc-server.ts";
 import type { KeyVault } from "../keys/key-vault.ts";
 import { UnlockKeyFollower } from "../keys/unlock-key-follower.ts";
+import { checkLogIsOwn } from "../older-versions/unencrypted-log.ts";
 import { ImageSaver } from "../saved-images/image-saver.ts";
 import { RestoredImages } from "../saved-images/restored-images.ts";
 import type { MemberState } from "../state/member-file.ts";
@@ -123,7 +123,7 @@ export class ManagerHost {
       isRemoved: ({ nodeId }) => isRemovedNode(manager?.store.view().cluster(), nodeId),
       roleOf: (peer, validFromMs) => manager?.roleOf(peer, validFromMs) ?? peer.role,
     });
-    // Added before the port opens, because nodes take a manager without the catalog for an older version.
+    // Added before the port opens, because nodes take a manager without the catalog for one that shares no images.
     serveImages(server, () => ({ manager, images }), options, deps);
     server.add("VolumeSource", volumeSourceHandlers(deps.volumeSource), volumeSourceRoles);
     serveRelay(server, deps);
@@ -164,7 +164,7 @@ export class ManagerHost {
           }),
       );
       closing.push(closeRevokedStreams(manager, server));
-      checkCluster(manager, options.state);
+      checkLogIsOwn(manager.store.view(), options.state);
       const follower = new UnlockKeyFollower({ ...deps, store: manager.store });
       follower.start();
       closing.push(() => follower.stop());
@@ -188,17 +188,6 @@ export class ManagerHost {
       ...this.#closing.reverse(),
     ]);
   }
-}
-
-// Encrypted logs cannot be opened with the keys of another cluster. This check is for unencrypted logs of old
-// versions.
-function checkCluster(manager: Manager<ManagerPlatform>, { clusterId }: MemberState): void {
-  const found = manager.store.view().cluster()?.id ?? clusterId;
-  if (found === clusterId) return;
-  throw new ClusterError(
-    "DATA_LOSS",
-    `the raft log of this manager is of cluster ${found}, but the node is in cluster ${clusterId}; put back the folder that was here, or ${replaceManager}`,
-  );
 }
 
 async function startRaft(

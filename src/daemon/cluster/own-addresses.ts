@@ -6,7 +6,7 @@ import { chooseAddresses } from "../config/addresses.ts";
 import type { DaemonConfig } from "../config/config.ts";
 
 /** Chooses this node's addresses from those that a user has given, and those of the host. */
-export function ownAddresses(
+export function chooseOwnAddresses(
   given: Pick<InitSwarmOptions, "advertiseAddress" | "listenAddress" | "dataPathAddress">,
   config: Pick<DaemonConfig, "defaultAdvertiseAddress">,
 ): StoredAddresses {

@@ -1,5 +1,6 @@
 import { Backoff } from "../../base/async/backoff.ts";
-import { type Clock, sleep } from "../../base/clock.ts";
+import { retry } from "../../base/async/retry.ts";
+import type { Clock } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
 import type { Random } from "../../base/random.ts";
@@ -34,7 +35,7 @@ export async function requestMembership(
   const backoff = new Backoff({ initialMs: 500, maxMs: 5_000, random: deps.random });
   let isSilent = false;
   let vxlanPort = 0;
-  for (;;) {
+  const askEach = async () => {
     let last: unknown = new ClusterError(
       "INVALID_ARGUMENT",
       "at least 1 RemoteAddr is required to join",
@@ -66,9 +67,10 @@ export async function requestMembership(
         }
       }
     }
-    if (!isSilent || !isTransportError(last)) throw last;
-    await sleep(deps.clock, backoff.nextMs(), signal);
-  }
+    throw last;
+  };
+  const when = (error: unknown) => isSilent && isTransportError(error);
+  return await retry(askEach, { when, signal, clock: deps.clock, pauseMs: () => backoff.nextMs() });
 }
 
 /** Throws UNKNOWN, as Docker does, for a malformed token. */

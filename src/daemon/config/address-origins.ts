@@ -23,7 +23,7 @@ export interface AddressOrigins {
   readonly dataPath?: AddressOrigin | undefined;
 }
 
-/** The addresses of a node. Earlier versions did not store their origins. */
+/** The addresses of a node, with their origins if those are known. */
 export interface StoredAddresses extends ChosenAddresses {
   readonly origins?: AddressOrigins | undefined;
 }

@@ -25,7 +25,7 @@ const ulimitNames =
   );
 
 /**
- * Reads these options. Earlier versions ignored them, so a wrong value must not keep the daemon from starting: it is
+ * Reads these options. A wrong value may have been in the file for long, and must not keep the daemon from starting: it is
  * left out and reported. Only `--validate` throws INVALID_ARGUMENT for it.
  */
 export function readContainerOptions(values: ReadonlyMap<string, RawValue>): {

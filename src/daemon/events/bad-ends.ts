@@ -1,5 +1,6 @@
 import { appendFile, readFile, rename, stat } from "node:fs/promises";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
+import { tryJson } from "../../base/json-field.ts";
 import type { Logger } from "../../base/log.ts";
 import type { LocalEvent } from "../../rest/backend.ts";
 
@@ -52,10 +53,6 @@ export class BadEnds {
 }
 
 function parseLine(line: string): LocalEvent[] {
-  try {
-    const event: LocalEvent = JSON.parse(line);
-    return event.atMs && event.type && event.action && event.id && event.attributes ? [event] : [];
-  } catch {
-    return [];
-  }
+  const event = tryJson(line) as LocalEvent | undefined;
+  return event?.atMs && event.type && event.action && event.id && event.attributes ? [event] : [];
 }

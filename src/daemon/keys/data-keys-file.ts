@@ -1,9 +1,10 @@
-import { crc32 } from "node:zlib";
 import { ClusterError } from "../../base/errors.ts";
+import { tryJson } from "../../base/json-field.ts";
 import type { Random } from "../../base/random.ts";
 import { lockBytes, unlockBytes } from "../../ca/unlock-key.ts";
 import { replaceManager } from "../../raft/core/replace-manager.ts";
 import { type DataKey, nameOf } from "../../raft/storage/data-keys.ts";
+import { checkFormat, checksumOf, withChecksum } from "../state/checked-file.ts";
 
 const formatVersion = 1;
 
@@ -61,7 +62,7 @@ export function encodeDataKeys(
             random,
           ).toString("base64"),
         };
-  return `${JSON.stringify({ ...body, checksum: checksumOf(body) }, null, 2)}\n`;
+  return withChecksum(body);
 }
 
 /**
@@ -69,14 +70,8 @@ export function encodeDataKeys(
  * wrote it.
  */
 export function decodeDataKeys(text: string, path: string): DataKeysFile {
-  const file = parseObject(text, path);
-  if (typeof file["formatVersion"] === "number" && file["formatVersion"] > formatVersion) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `${path} has format ${file["formatVersion"]}, which a newer version of this program wrote; start that version, or a later one`,
-    );
-  }
-  const { checksum, ...body } = file;
+  const { checksum, ...body }: Record<string, unknown> = Object(tryJson(text));
+  checkFormat(body["formatVersion"], formatVersion, path);
   if (checksum !== checksumOf(body) || body["formatVersion"] !== formatVersion) {
     throw damagedKeys(path);
   }
@@ -95,7 +90,7 @@ export function decodeDataKeys(text: string, path: string): DataKeysFile {
     isLocked: true,
     open(unlockKey) {
       const plain = unlockBytes(bytes, contextOf(owner), unlockKey);
-      return plain === undefined ? undefined : secretsOf(parseObject(plain.toString(), path), path);
+      return plain === undefined ? undefined : secretsOf(Object(tryJson(String(plain))), path);
     },
   };
 }
@@ -112,16 +107,6 @@ function secretsOf(record: Readonly<Record<string, unknown>>, path: string): Dat
   };
 }
 
-function parseObject(text: string, path: string): Record<string, unknown> {
-  try {
-    const value: unknown = JSON.parse(text);
-    if (typeof value === "object" && value !== null) return { ...value };
-  } catch {
-    // reported below like any other damage
-  }
-  throw damagedKeys(path);
-}
-
 function damagedKeys(path: string): ClusterError {
   return new ClusterError(
     "DATA_LOSS",
@@ -131,9 +116,4 @@ function damagedKeys(path: string): ClusterError {
 
 function contextOf({ nodeId, clusterId, lockVersion }: DataKeysOwner): Buffer {
   return Buffer.from(`swarm-data-keys\n${formatVersion}\n${clusterId}\n${nodeId}\n${lockVersion}`);
-}
-
-// JSON.parse keeps the order of the fields, so the checksum is the same after reading.
-function checksumOf(body: object): string {
-  return crc32(JSON.stringify(body)).toString(16).padStart(8, "0");
 }

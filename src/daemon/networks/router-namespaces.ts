@@ -31,7 +31,7 @@ export class RouterNamespaces {
     this.#file = file;
   }
 
-  /** Reads the file, and adds the running containers, which an earlier version may have started. */
+  /** Reads the file, and adds the running containers, which it may lack. */
   async adopt(containers: Containers): Promise<void> {
     const stored = await readFile(this.#file, "utf8").catch(() => "");
     for (const path of stored.split("\n")) if (existsSync(path)) this.#paths.add(path);

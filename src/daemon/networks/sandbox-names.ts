@@ -1,4 +1,5 @@
 import { ClusterError } from "../../base/errors.ts";
+import { readText } from "../../base/read-text.ts";
 import { withLinks } from "../../dns/linked-zone.ts";
 import { localNames } from "../../dns/local-names.ts";
 import { NameIndex } from "../../dns/name-index.ts";
@@ -15,7 +16,6 @@ import {
 } from "../../local-networks/resolver-files.ts";
 import type { AssignmentSet } from "../../worker/agent/assignment-set.ts";
 import type { SandboxRequest } from "../../worker/containers/container-networks.ts";
-import { readHostFile } from "../../worker/executor/name-files.ts";
 import type { SwarmEndpoints } from "./swarm-endpoints.ts";
 
 export interface SandboxNamesDeps {
@@ -130,7 +130,7 @@ export class SandboxNames {
 
   #host(): HostResolver {
     const { nameServers } = this.#deps;
-    const host = readResolvConf(readHostFile("/etc/resolv.conf"));
+    const host = readResolvConf(readText("/etc/resolv.conf"));
     return nameServers.length === 0 ? host : { ...host, servers: nameServers };
   }
 }

@@ -98,7 +98,7 @@ export class NodeRepository implements SwarmRepository {
 
   async check(order: CheckOrder): Promise<void> {
     const { store, control } = this.#deps.manager();
-    requireFeature(store.view(), "agreed-time", "the repository"); // An older leader does not know the call.
+    requireFeature(store.view(), "agreed-time", "the repository"); // The call belongs to this feature.
     await control.requestRepositoryCheck(order);
   }
 
@@ -184,7 +184,7 @@ export class NodeRepository implements SwarmRepository {
     const { status } = this.#known();
     if ((status?.answeredRequests ?? 0) < request) return false;
     if (!awaitsImages) return true;
-    // A leader of an older version drops the list of images with its answer.
+    // A leader that saves no images drops their list with its answer.
     const saved = this.#deps.manager().store.view().cluster()?.savedImages;
     return (
       Boolean(status?.backupError) || !saved?.images.length || saved.answeredRequests >= request

@@ -1,8 +1,9 @@
-import { crc32 } from "node:zlib";
 import { ClusterError } from "../../base/errors.ts";
+import { parseJsonRecord } from "../../base/json-record.ts";
 import { replaceNode } from "../../ca/node/replace-node.ts";
 import { formatFor, refusalOfFeatures } from "../../model/features/stored-features.ts";
 import type { AddressOrigins } from "../config/address-origins.ts";
+import { checkFormat, checksumOf, withChecksum } from "./checked-file.ts";
 
 /**
  * Why this manager goes on as the only one of its cluster: an operator forced a new cluster, or restored a
@@ -12,7 +13,7 @@ export type TakingOver = "force-new-cluster" | "restore";
 
 /** What a node must remember of its swarm to start there again after a restart; stored in `swarm/member.json`. */
 export interface MemberState {
-  /** The file has 2 instead if versions before 0.3.0 must refuse it because of its `features`. */
+  /** The file has the number that `formatFor` gives its `features`. */
   readonly formatVersion: 1;
   readonly nodeId: string;
   readonly clusterId: string;
@@ -54,8 +55,7 @@ const rejoin = `put back a good copy, or ${replaceNode}`;
 /** The text of member.json. */
 export function encodeMember(state: MemberState): string {
   const formatVersion = formatFor(state.features ?? []);
-  const body = JSON.parse(JSON.stringify({ ...state, formatVersion })) as object;
-  return `${JSON.stringify({ ...body, checksum: checksumOf(body) }, null, 2)}\n`;
+  return withChecksum({ ...state, formatVersion });
 }
 
 /**
@@ -63,15 +63,12 @@ export function encodeMember(state: MemberState): string {
  * wrote it.
  */
 export function decodeMember(text: string, path: string): MemberState {
-  const { checksum, ...body } = parseObject(text, path);
+  const { checksum, ...body } = parseJsonRecord<Record<string, unknown>>(text, path, {
+    wayOut: rejoin,
+  });
   const version = body["formatVersion"];
-  if (typeof version === "number" && version > formatVersionMax) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `${path} has format ${version}, which a newer version of this program wrote; start that version, or a later one`,
-    );
-  }
-  // The first versions wrote no checksum.
+  checkFormat(version, formatVersionMax, path);
+  // Format 1 does not demand a checksum.
   const isWhole = checksum === undefined || checksum === checksumOf(body);
   const state = version === formatVersionMax ? { ...body, formatVersion: 1 } : body;
   if (!isWhole || !isMemberState(state)) throw damagedMember(path);
@@ -95,17 +92,6 @@ export function damagedMember(path: string, cause?: unknown): ClusterError {
   return new ClusterError("DATA_LOSS", `${path} is damaged; ${rejoin}`, { cause });
 }
 
-function parseObject(text: string, path: string): Record<string, unknown> {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (error) {
-    throw damagedMember(path, error);
-  }
-  if (typeof value === "object" && value !== null) return { ...value };
-  throw damagedMember(path);
-}
-
 function isMemberState(body: object): body is MemberState {
   const state: Partial<MemberState> = body;
   const texts = [
@@ -123,9 +109,4 @@ function isMemberState(body: object): body is MemberState {
     Array.isArray(state.managers) &&
     state.managers.every((address) => typeof address === "string")
   );
-}
-
-// JSON.parse keeps the order of the fields, so the checksum is the same after reading.
-function checksumOf(body: object): string {
-  return crc32(JSON.stringify(body)).toString(16).padStart(8, "0");
 }

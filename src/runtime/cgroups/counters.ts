@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readText } from "../../base/read-text.ts";
 import type { CgroupVersion } from "../host-facts.ts";
 import { cgroupFolder } from "./cgroup-paths.ts";
 import { parseNetDev } from "./stats.ts";
@@ -47,7 +47,7 @@ export function counterReader(
   version: CgroupVersion,
   cgroupsPath: string,
   pid: number,
-  read: (path: string) => string = readIfPresent,
+  read: (path: string) => string = readText,
 ): CounterReader {
   const format = version === "v2" ? formats.v2 : formats.v1;
   const cpuFolder = cgroupFolder(version, "cpuacct", cgroupsPath);
@@ -80,7 +80,7 @@ export function counterReader(
 export function readOomKills(
   version: CgroupVersion,
   cgroupsPath: string,
-  read: (path: string) => string = readIfPresent,
+  read: (path: string) => string = readText,
 ): number {
   const file = version === "v2" ? "memory.events" : "memory.oom_control";
   const text = read(`${cgroupFolder(version, "memory", cgroupsPath)}/${file}`);
@@ -89,13 +89,4 @@ export function readOomKills(
 
 function numberIn(text: string, pattern: RegExp): number {
   return Number(pattern.exec(text)?.[1]);
-}
-
-/** Reads a file of the kernel; "" if that fails. */
-export function readIfPresent(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return ""; // The container has just ended, or the host lacks this controller.
-  }
 }

@@ -3,11 +3,11 @@ import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import { type LogConfig, logLimits, withLogDefaults } from "../../model/containers/log-config.ts";
-import { hasCursor } from "../logs/forward/log-cursor.ts";
 import { LogForwarder } from "../logs/forward/log-forwarder.ts";
 import { logTargetOf } from "../logs/forward/log-target.ts";
 import type { LogSource } from "../logs/log-reader.ts";
 import { LogRotator } from "../logs/log-rotator.ts";
+import { isSentByConmon } from "../logs/older-versions/conmon-journal.ts";
 import { LogSearches } from "../logs/search/log-searches.ts";
 import type { Container } from "./container.ts";
 
@@ -50,11 +50,7 @@ export class ContainerLogs {
     if (config === undefined || container.record.process.pid === 0) return;
     const log = this.#log;
     const target = logTargetOf(container.spec, container.record.process.pid);
-    // Without a cursor, an older daemon has started this run, and conmon writes to the journal itself.
-    if (
-      target !== undefined &&
-      (config.driver !== "journald" || hasCursor(container.folders.log))
-    ) {
+    if (target !== undefined && !isSentByConmon(config.driver, container.folders.log)) {
       this.#forwarders.set(id, new LogForwarder(this.source(container), target, log));
     }
     const limits = logLimits(config);

@@ -1,6 +1,7 @@
-import { readFile, realpath } from "node:fs/promises";
+import { realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import { replaceUntilBoot, syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
+import { readJsonRecord } from "../../base/json-record.ts";
 import type { ContainerPaths } from "../container-paths.ts";
 import type { ContainerSpec, ExitStatus } from "../container-spec.ts";
 import type { IdMaps } from "../userns/id-map.ts";
@@ -55,9 +56,7 @@ export async function readStored(
 }
 
 async function readJson(path: string): Promise<unknown> {
-  return await readFile(path, "utf8")
-    .then(JSON.parse)
-    .catch(() => undefined);
+  return await readJsonRecord(path).catch(() => undefined);
 }
 
 // The image store compares these paths to find the layers in use. They may have been stored with a symbolic link in

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { readIfPresent } from "../cgroups/counters.ts";
+import { readText } from "../../base/read-text.ts";
 
 /** Identifies a process. A pid alone is not enough, because the kernel reuses pids. */
 export interface ProcessIdentity {
@@ -28,7 +28,7 @@ export async function identifyProcess(pid: number): Promise<ProcessIdentity | un
  * read waits while that executes a program, perhaps from a file server that does not answer.
  */
 export function identifyHelper(pid: number): ProcessIdentity | undefined {
-  return identityIn(readIfPresent(`/proc/${pid}/stat`), pid);
+  return identityIn(readText(`/proc/${pid}/stat`), pid);
 }
 
 /** Whether that same process is still running. */

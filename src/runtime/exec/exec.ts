@@ -57,7 +57,7 @@ export async function launchExec(launch: ExecLaunch): Promise<ExecSession> {
     await unlink(specPath);
     throw error;
   });
-  // runc sets the container's score, but a container of an earlier version has none.
+  // runc sets the container's score, but only if its config.json has one.
   dropOomProtection(streams.pid);
   let exited = false;
   let lastPid = 0;

@@ -1,11 +1,10 @@
-import { existsSync } from "node:fs";
 import { ClusterError } from "../../base/errors.ts";
 import { logLimits } from "../../model/containers/log-config.ts";
 import type { ContainerSpec } from "../container-spec.ts";
-import { beginCursor } from "./forward/log-cursor.ts";
 import { logTargetOf } from "./forward/log-target.ts";
 import { socketExists } from "./forward/syslog-connection.ts";
 import { conmonLimit, replaceIfFull } from "./log-rotator.ts";
+import { takeOverJournal } from "./older-versions/conmon-journal.ts";
 
 /**
  * Prepares the log at `path` for a run of its container, and returns the size limit for conmon. Throws INVALID_ARGUMENT
@@ -25,8 +24,7 @@ export async function prepareLog(
       `log driver ${log.driver} needs the socket ${address.path}, which does not exist; start ${log.driver} on this host, or choose another --log-driver`,
     );
   }
-  // In runs that an older daemon has started, conmon has sent the output to the journal.
-  if (log.driver === "journald") beginCursor(path, existsSync(path) ? nowMs : 0);
+  if (log.driver === "journald") takeOverJournal(path, nowMs);
   const limits = logLimits(log);
   // conmon counts only what it writes itself, so the log of a container that keeps restarting would never be full.
   if (limits.files === 1) replaceIfFull(path, limits.fileBytes);

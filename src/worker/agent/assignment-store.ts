@@ -16,9 +16,9 @@ import type {
 } from "../../gen/skep/ServiceAssignment.ts";
 import type { Task, TaskInput } from "../../gen/skep/Task.ts";
 import type { TaskStatus, TaskStatusInput } from "../../gen/skep/TaskStatus.ts";
-import { barrierForOldest } from "../../model/features/stored-features.ts";
 import { type MessageCodec, messageCodec } from "../../rpc/load-proto.ts";
 import { type AssignmentDelta, type AssignmentSet, emptyAssignmentSet } from "./assignment-set.ts";
+import { barrier } from "./older-versions/store-barrier.ts";
 
 type Operation = { type: "put"; key: string; value: Buffer } | { type: "del"; key: string };
 
@@ -31,9 +31,6 @@ const endpointCodec = messageCodec<EndpointAssignmentInput, EndpointAssignment>(
 );
 const serviceCodec = messageCodec<ServiceAssignmentInput, ServiceAssignment>("ServiceAssignment");
 const statusCodec = messageCodec<TaskStatusInput, TaskStatus>("TaskStatus");
-
-/** Version 0.2.0 reads this record as a service without a name or addresses. Field 7 is `ServiceAssignment.stack`. */
-const barrier = { key: "service/barrier", value: barrierForOldest(7) };
 
 /**
  * Stores the node's assignments and the states of its tasks, so that a restarted daemon can continue without a manager.
@@ -120,7 +117,7 @@ export class AssignmentStore {
     return this.#write([{ type: "del", key: `status/${taskId}` }]);
   }
 
-  /** While the barrier is set, version 0.1.0 cannot read the store, and so does not start the node. */
+  /** Stores or removes `barrier`. */
   setBarrier(isSet: boolean): Promise<void> {
     return this.#write([isSet ? { type: "put", ...barrier } : { type: "del", key: barrier.key }]);
   }

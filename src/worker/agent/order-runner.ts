@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "../../base/clock.ts";
+import { retry } from "../../base/async/retry.ts";
+import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { NodeReportInput } from "../../gen/skep/NodeReport.ts";
@@ -59,14 +60,9 @@ export class OrderRunner {
 
   async #send(report: NodeReportInput): Promise<void> {
     const { channels, clock, log } = this.#deps;
-    for (let tries = 0; tries < triesMax; tries += 1) {
-      try {
-        await sendReport(channels, this.#leader, report, timeoutMs);
-        return;
-      } catch (error) {
-        log.debug({ err: errorMessage(error) }, "could not report on an order");
-        await sleep(clock, retryMs);
-      }
-    }
+    const send = () => sendReport(channels, this.#leader, report, timeoutMs);
+    await retry(send, { attemptsMax: triesMax, clock, pauseMs: retryMs }).catch((error: unknown) =>
+      log.debug({ err: errorMessage(error) }, "could not report on an order"),
+    );
   }
 }

@@ -1,7 +1,8 @@
-import { readdir, readFile, rm } from "node:fs/promises";
+import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { makeFolderDurably, writeFileAtomic } from "../../base/atomic-file.ts";
 import { errorMessage } from "../../base/errors.ts";
+import { readJsonRecord } from "../../base/json-record.ts";
 import type { Logger } from "../../base/log.ts";
 import type { StandaloneRecord } from "./standalone-record.ts";
 
@@ -43,13 +44,9 @@ export class RecordStore {
 
   async #read(name: string): Promise<StandaloneRecord | undefined> {
     try {
-      const text = await readFile(join(this.#folder, name), "utf8");
-      const value: unknown = JSON.parse(text);
-      if (isRecord(value) && `${value.id}.json` === name) return value;
-      this.#log.error(
-        { file: name },
-        "ignoring a container because its record has an unknown format",
-      );
+      const isValid = ({ formatVersion, id, config, run }: StandaloneRecord) =>
+        formatVersion === 1 && `${id}.json` === name && config !== undefined && run !== undefined;
+      return await readJsonRecord(join(this.#folder, name), { isValid });
     } catch (error) {
       this.#log.error(
         { file: name, reason: errorMessage(error) },
@@ -62,16 +59,4 @@ export class RecordStore {
   #path(id: string): string {
     return join(this.#folder, `${id}.json`);
   }
-}
-
-function isRecord(value: unknown): value is StandaloneRecord {
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    "formatVersion" in value &&
-    value.formatVersion === 1 &&
-    "id" in value &&
-    "config" in value &&
-    "run" in value
-  );
 }

@@ -1,5 +1,6 @@
 import { untilAborted, withDeadline } from "../../base/async/deadline.ts";
-import { type Clock, sleep } from "../../base/clock.ts";
+import { retry } from "../../base/async/retry.ts";
+import type { Clock } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { AttachNetworkRequestInput } from "../../gen/skep/AttachNetworkRequest.ts";
 import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
@@ -161,20 +162,18 @@ export class AttachmentTasks implements TaskController {
     untilMs: number,
   ): Promise<{ answer: AttachNetworkResponse; grant: Promise<AttachmentGrant> }> {
     const { clock } = this.#deps;
-    for (;;) {
-      try {
-        if (this.#sendRequest === undefined) {
-          throw new ClusterError("UNAVAILABLE", "this node cannot reach a manager of its swarm");
-        }
-        const answered = this.#sendRequest(request).then((answer) => this.#addPending(answer));
-        this.#requests.add(answered);
-        return await answered.finally(() => this.#requests.delete(answered));
-      } catch (error) {
-        const isTemporary = isClusterError(error, "UNAVAILABLE", "NOT_LEADER", "DEADLINE_EXCEEDED");
-        if (!isTemporary || clock.monotonic() > untilMs) throw error;
-        await sleep(clock, retryMs);
+    const ask = async () => {
+      if (this.#sendRequest === undefined) {
+        throw new ClusterError("UNAVAILABLE", "this node cannot reach a manager of its swarm");
       }
-    }
+      const answered = this.#sendRequest(request).then((answer) => this.#addPending(answer));
+      this.#requests.add(answered);
+      return await answered.finally(() => this.#requests.delete(answered));
+    };
+    const when = (error: unknown) =>
+      isClusterError(error, "UNAVAILABLE", "NOT_LEADER", "DEADLINE_EXCEEDED") &&
+      clock.monotonic() <= untilMs;
+    return await retry(ask, { when, clock, pauseMs: retryMs });
   }
 
   #addPending(answer: AttachNetworkResponse) {

@@ -1,5 +1,5 @@
-import { readFileSync } from "node:fs";
 import { addressOf } from "../../base/ip.ts";
+import { readText } from "../../base/read-text.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { readResolvConf, resolvConfText } from "../../local-networks/resolver-files.ts";
 import { hostGateway, usesHostNetwork } from "../../model/networks/host-network.ts";
@@ -23,19 +23,10 @@ export function readHostNames(
   gateway: () => string,
   gatewayIps: readonly string[],
 ): HostNames {
-  const resolvConf = readHostFile("/etc/resolv.conf");
+  const resolvConf = readText("/etc/resolv.conf");
   return usesHostNetwork(task.spec)
-    ? { hosts: readHostFile("/etc/hosts"), resolvConf, gateway: "127.0.0.1", gatewayIps }
+    ? { hosts: readText("/etc/hosts"), resolvConf, gateway: "127.0.0.1", gatewayIps }
     : { hosts: loopbackHosts, resolvConf, gateway: gateway(), gatewayIps };
-}
-
-/** The text of a file that hosts need not have; "" if it cannot be read. */
-export function readHostFile(path: "/etc/hosts" | "/etc/resolv.conf"): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }
 
 /** Pure: the /etc/hosts of a task's container. */

@@ -1,5 +1,6 @@
 import { nodeFaultMessage } from "../../api/syntax/node-fault-message.ts";
 import type { TaskReasonFacts } from "../../api/syntax/reasons/kinds.ts";
+import { retry } from "../../base/async/retry.ts";
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
@@ -265,17 +266,15 @@ export class TaskRunner implements RunningTask {
   }
 
   async #cleanUp(): Promise<void> {
-    for (;;) {
-      try {
-        await this.#deps.controller.remove(this.#task);
-        return;
-      } catch (error) {
-        const err = errorMessage(error);
-        this.#deps.log.warn({ taskId: this.#task.id, err }, "could not remove a task; will retry");
-        if (this.#stopped) return;
-        await sleep(this.#deps.clock, retryMs);
-      }
-    }
+    const { controller, clock, log } = this.#deps;
+    const when = (error: unknown): boolean => {
+      const fields = { taskId: this.#task.id, err: errorMessage(error) };
+      log.warn(fields, "could not remove a task; will retry");
+      return !this.#stopped;
+    };
+    await retry(() => controller.remove(this.#task), { when, clock, pauseMs: retryMs }).catch(
+      () => {},
+    );
   }
 
   #untilInterrupted(signal: AbortSignal): Promise<void> {

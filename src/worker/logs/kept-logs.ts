@@ -1,11 +1,12 @@
 import { existsSync } from "node:fs";
-import { copyFile, link, mkdir, readdir, readFile, rm, stat } from "node:fs/promises";
+import { copyFile, link, mkdir, readdir, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { diskRoomAt } from "../../base/disk-room.ts";
 import { errnoCode, errorMessage } from "../../base/errors.ts";
+import { readJsonRecord } from "../../base/json-record.ts";
 import type { Logger } from "../../base/log.ts";
 import type { LogOwner } from "../../model/log-selector.ts";
 import { containerIdOf } from "../../model/task-name.ts";
@@ -139,10 +140,6 @@ async function linkOrCopy(from: string, to: string): Promise<void> {
 }
 
 async function readRecord(path: string): Promise<KeptLog | undefined> {
-  try {
-    const kept = JSON.parse(await readFile(path, "utf8")) as KeptLog;
-    return [kept.keptAtMs, kept.bytes].every(Number.isSafeInteger) ? kept : undefined;
-  } catch {
-    return undefined;
-  }
+  const isValid = (kept: KeptLog) => [kept.keptAtMs, kept.bytes].every(Number.isSafeInteger);
+  return await readJsonRecord(path, { isValid }).catch(() => undefined);
 }

@@ -29,7 +29,7 @@ export function hasStandIn(source: string): boolean {
 export async function bindSourceOf(source: string, own: StandIns): Promise<string> {
   if (!hasStandIn(source)) return source;
   if (!isDockerSocket(source)) {
-    // An earlier version has made an empty folder there.
+    // An empty folder is only what a bind mount has created.
     return (await ifPresent(isEmptyFolder(source))) === false ? source : own.volumesFolder;
   }
   const file = await stat(source).catch(() => undefined);

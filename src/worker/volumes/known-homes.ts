@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { CoalescedRun } from "../../base/async/coalesced-run.ts";
 import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { errorMessage } from "../../base/errors.ts";
+import { parseJsonRecord } from "../../base/json-record.ts";
 import type { Logger } from "../../base/log.ts";
 import type { VolumeOrder } from "../../gen/skep/VolumeOrder.ts";
 
@@ -29,8 +30,9 @@ export class KnownHomes {
 
   async open(): Promise<void> {
     try {
-      this.#saved = await readFile(join(this.#root, ".homes.json"), "utf8");
-      this.#homes = [...(JSON.parse(this.#saved) as KnownHome[])];
+      const path = join(this.#root, ".homes.json");
+      this.#saved = await readFile(path, "utf8");
+      this.#homes = parseJsonRecord(this.#saved, path, { isValid: Array.isArray });
     } catch {
       // The next orders write the file.
     }

@@ -1,8 +1,10 @@
-import { mkdir, readdir, readFile, readlink, rm, stat } from "node:fs/promises";
+import { mkdir, readdir, readlink, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { makeFolderDurably, syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode, isClusterError } from "../../base/errors.ts";
+import { readJsonRecord } from "../../base/json-record.ts";
 import { ifPresent } from "./files.ts";
+import { checkNotDockers } from "./older-versions/dockers-volumes.ts";
 import type { Trash } from "./trash.ts";
 import { isVolumeName, needsMount, type Volume } from "./volume.ts";
 
@@ -94,35 +96,16 @@ export class VolumeRecords {
   }
 }
 
-/**
- * Throws FAILED_PRECONDITION for the folder of a volume that Docker has filled. Earlier versions accepted Docker's data
- * root as their own, and a volume that Skep takes over there would be deleted with `volume rm`.
- */
-export async function checkNotDockers(folder: string): Promise<void> {
-  if (!(await ifPresent(stat(join(folder, "../metadata.db"))))?.isFile()) return;
-  if (await ifPresent(stat(join(folder, "volume.json")))) return;
-  if (!(await ifPresent(readdir(join(folder, "_data"))))?.length) return;
-  const message = `${folder} is a volume of Docker; choose another name, or give skepd a data-root of its own`;
-  throw new ClusterError("FAILED_PRECONDITION", message);
-}
-
 /** The record in a volume's folder. Throws DATA_LOSS if it is damaged. */
 export async function readRecord(folder: string): Promise<Volume | undefined> {
-  const path = join(folder, "volume.json");
-  const text = await ifPresent(readFile(path, "utf8"));
-  if (text === undefined) return undefined;
-  let record: Volume | null = null;
-  try {
-    record = JSON.parse(text) as Volume | null;
-  } catch {
-    // It is reported below.
-  }
-  if (!record?.labels || !record.options) {
-    const message = `${path} is damaged; delete it and create the volume again, which keeps its data`;
-    throw new ClusterError("DATA_LOSS", message);
-  }
+  const record = await ifPresent(
+    readJsonRecord<Volume>(join(folder, "volume.json"), {
+      isValid: ({ labels, options }) => Boolean(labels && options),
+      wayOut: "delete it and create the volume again, which keeps its data",
+    }),
+  );
   // The stored mountpoint is out of date if the folder or the data root has moved.
-  return { ...record, mountpoint: join(folder, "_data") };
+  return record && { ...record, mountpoint: join(folder, "_data") };
 }
 
 /** Durably replaces the record in a volume's folder. */

@@ -14,7 +14,7 @@ export interface Volume {
   /** The options that it had before a task first changed them. */
   readonly firstOptions?: Readonly<Record<string, string>>;
   readonly createdAtMs: number;
-  /** Tells this folder from other copies of a named volume. It is absent in the records of older versions. */
+  /** Tells this folder from other copies of a named volume. A record without it gets one when it is read. */
   readonly copyId?: string;
   /** Stopped containers that had an earlier volume of this name, and must not take this one for it. */
   readonly notFor?: readonly string[];

@@ -1,6 +1,7 @@
 import { backoffMs } from "../../../base/async/backoff.ts";
-import { type Clock, sleep } from "../../../base/clock.ts";
-import { errorMessage, isClusterError } from "../../../base/errors.ts";
+import { retry } from "../../../base/async/retry.ts";
+import type { Clock } from "../../../base/clock.ts";
+import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { UpcomingImage } from "../../../gen/skep/UpcomingImage.ts";
 import type { TaskImages } from "./task-images.ts";
@@ -47,17 +48,13 @@ export class EarlyFetches {
 
   async #fetch({ reference, registryAuth }: UpcomingImage, signal: AbortSignal): Promise<void> {
     const { tasks, hasRoom, clock } = this.#deps;
-    for (let tries = 1; ; tries += 1) {
-      try {
-        if (hasRoom() && (await tasks.isInCluster(reference))) {
-          await tasks.obtain(reference, registryAuth, signal);
-          return;
-        }
-      } catch (error) {
-        // The leader may be changing.
-        if (!isClusterError(error, "ABORTED")) throw error;
-      }
-      await sleep(clock, backoffMs(retries, tries), signal);
-    }
+    const fetch = async (): Promise<void> => {
+      if (!hasRoom() || !(await tasks.isInCluster(reference)))
+        throw new ClusterError("ABORTED", "the image cannot be fetched yet");
+      await tasks.obtain(reference, registryAuth, signal);
+    };
+    // A change of the leader has this code too.
+    const when = (error: unknown) => isClusterError(error, "ABORTED");
+    await retry(fetch, { when, signal, clock, pauseMs: (n) => backoffMs(retries, n) });
   }
 }

@@ -176,7 +176,7 @@ export class TaskImages {
     return await resolve(soon, briefPatienceMs).catch(() => undefined);
   }
 
-  /** Undefined when the leader runs a version that does not share images. */
+  /** Undefined when the leader does not share images. */
   async #locate(request: LocateImageRequestInput): Promise<LocateImageResponse | undefined> {
     try {
       return await this.#deps.catalog.locateImage(request);

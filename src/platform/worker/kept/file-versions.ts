@@ -4,7 +4,7 @@ import { makeFolderDurably, removeDurably } from "../../../base/atomic-file.ts";
 import { look, statOf } from "../project-files/entry-files.ts";
 import type { SetAside } from "../project-files/set-aside.ts";
 
-/** An empty folder. Without it, 0.5.0 may have left written files in the volume that a later version has replaced. */
+/** An empty folder. Without it, the volume may still have written files that the project has replaced since. */
 const settledMark = ".settled";
 /** What SQLite writes beside its file. */
 const logSuffixes = ["-wal", "-journal"];

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { Timer } from "../../../base/clock.ts";
+import { readText } from "../../../base/read-text.ts";
 import type { HostReport } from "../../../gen/skep/HostReport.ts";
 import type { HostUsage } from "../../../gen/skep/HostUsage.ts";
 import type { NodeDescription } from "../../../gen/skep/NodeDescription.ts";
@@ -7,7 +8,6 @@ import type { TaskUsage } from "../../../gen/skep/TaskUsage.ts";
 import type { VolumeSize } from "../../../gen/skep/VolumeSize.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import { usageIntervalMs } from "../../../model/usage.ts";
-import { readIfPresent } from "../../../runtime/cgroups/counters.ts";
 import type { WorkerCore, WorkerPart } from "../../../worker/worker-platform.ts";
 import type { VolumeAgent } from "../volumes/orders/volume-agent.ts";
 import { type HostCounters, hostUsageBetween, readHostCounters } from "./host-counters.ts";
@@ -50,7 +50,7 @@ export class NodeMeter implements WorkerPart {
   /** Never rejects. */
   async start(): Promise<void> {
     await Promise.all([this.#watch.load(), this.#readDisks()]);
-    this.#lookAfter(firstLookMs, readHostCounters(readIfPresent));
+    this.#lookAfter(firstLookMs, readHostCounters(readText));
   }
 
   async stop(): Promise<void> {
@@ -81,7 +81,7 @@ export class NodeMeter implements WorkerPart {
     const { clock } = this.#deps;
     const sinceMs = clock.monotonic();
     this.#timer = clock.setTimer(delayMs, () => {
-      const counters = readHostCounters(readIfPresent);
+      const counters = readHostCounters(readText);
       this.#lookAfter(usageIntervalMs, counters);
       this.#deps.reportKills();
       const elapsedMs = clock.monotonic() - sinceMs;

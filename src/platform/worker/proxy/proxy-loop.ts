@@ -6,10 +6,10 @@ import { CoalescedRun } from "../../../base/async/coalesced-run.ts";
 import { pollDelayMs } from "../../../base/async/poll-delay.ts";
 import type { Timer } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
+import { readText } from "../../../base/read-text.ts";
 import type { ProxyAssignment } from "../../../gen/skep/ProxyAssignment.ts";
 import type { ProxyStatus } from "../../../gen/skep/ProxyStatus.ts";
 import type { HostProblem } from "../../../network/firewall/describe-refusal.ts";
-import { readIfPresent } from "../../../runtime/cgroups/counters.ts";
 import { identifyHelper } from "../../../runtime/container/process-identity.ts";
 import { findProgram } from "../../../runtime/find-program.ts";
 import { type AssignmentSet, emptyAssignmentSet } from "../../../worker/agent/assignment-set.ts";
@@ -86,7 +86,7 @@ export class ProxyLoop {
         socketPath: join(this.#deps.folder, loaded.socket),
         ask: (command) => ask(join(this.#deps.folder, loaded.socket), command),
         tcpCounters: () =>
-          /^Tcp: \d.*/m.exec(readIfPresent(`/proc/${Number(loaded.pid)}/net/snmp`))?.[0],
+          /^Tcp: \d.*/m.exec(readText(`/proc/${Number(loaded.pid)}/net/snmp`))?.[0],
         serviceOfBackend: (name) => loaded.content.backends.get(name)?.serviceId,
       }
     );

@@ -1,6 +1,7 @@
 import type { Writable } from "node:stream";
 import { untilAborted, withDeadline } from "../../../base/async/deadline.ts";
-import { sleep, type Timer } from "../../../base/clock.ts";
+import { retry } from "../../../base/async/retry.ts";
+import type { Timer } from "../../../base/clock.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { LogEntry } from "../log-parser.ts";
@@ -81,25 +82,23 @@ export class LogForwarder {
   async #deliver(message: Buffer): Promise<void> {
     const { clock } = this.#source;
     const { signal } = this.#stopping;
-    for (;;) {
+    const send = () => {
+      const sent = untilAborted(this.#send(message, this.#attempt.signal), signal);
+      return withDeadline(clock, sendTimeoutMs, "sending a line", sent);
+    };
+    const onRetry = (error: unknown): void => {
+      this.#attempt.abort();
+      this.#attempt = new AbortController();
+      this.#connection?.destroy();
       signal.throwIfAborted();
-      try {
-        const sent = untilAborted(this.#send(message, this.#attempt.signal), signal);
-        return await withDeadline(clock, sendTimeoutMs, "sending a line", sent);
-      } catch (error) {
-        this.#attempt.abort();
-        this.#attempt = new AbortController();
-        this.#connection?.destroy();
-        signal.throwIfAborted();
-        const fields = { ...this.#target.address, err: errorMessage(error) };
-        this.#log[this.#hasWarned ? "debug" : "warn"](
-          fields,
-          "cannot reach the server of a log driver; will retry",
-        );
-        this.#hasWarned = true;
-        await sleep(clock, retryMs, signal);
-      }
-    }
+      const fields = { ...this.#target.address, err: errorMessage(error) };
+      this.#log[this.#hasWarned ? "debug" : "warn"](
+        fields,
+        "cannot reach the server of a log driver; will retry",
+      );
+      this.#hasWarned = true;
+    };
+    return await retry(send, { onRetry, signal, clock, pauseMs: retryMs });
   }
 
   async #send(message: Buffer, signal: AbortSignal): Promise<void> {

@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { syncFolder, writeFileAtomic } from "../../../base/atomic-file.ts";
 import { tryCommand } from "../../../base/command.ts";
 import { ClusterError } from "../../../base/errors.ts";
+import { tryJson } from "../../../base/json-field.ts";
 import { unfinishedText } from "../../../model/volumes/volume-notes.ts";
 import { ifPresent } from "../files.ts";
 
@@ -39,11 +40,7 @@ export async function readAdoptionMark(dataPath: string): Promise<AdoptionMark |
   const text = await ifPresent(readFile(adoptionPaths(dataPath).mark, "utf8"));
   if (text === undefined) return undefined;
   const damaged = { project: "NAME", source: "", isFinished: false };
-  try {
-    return { ...damaged, ...(JSON.parse(text) as AdoptionMark) };
-  } catch {
-    return damaged;
-  }
+  return { ...damaged, ...(tryJson(text) as AdoptionMark | undefined) };
 }
 
 export async function writeAdoptionMark(dataPath: string, mark: AdoptionMark): Promise<void> {

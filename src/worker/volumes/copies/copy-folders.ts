@@ -9,9 +9,10 @@ import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
 import { optionsDigestOf } from "../../../model/volumes/other-options.ts";
 import type { DiskHealth } from "../../pressure/disk-health.ts";
 import { ifPresent, isEmptyFolder, moveFolder } from "../files.ts";
+import { checkNotDockers } from "../older-versions/dockers-volumes.ts";
 import type { Trash } from "../trash.ts";
 import { isAnonymous, isCopyId, isVolumeName, needsMount, type Volume } from "../volume.ts";
-import { checkNotDockers, readRecord, writeRecord } from "../volume-records.ts";
+import { readRecord, writeRecord } from "../volume-records.ts";
 import { readAdoptionMark } from "./adoption-mark.ts";
 import { type Copy, isUnderName, type NewCopy } from "./copy.ts";
 import { readGeneration } from "./generation-file.ts";
@@ -57,7 +58,7 @@ export class CopyFolders {
     return ids;
   }
 
-  /** The copy under a name. A volume of an older version gets its id here. */
+  /** The copy under a name. A volume without an id gets one here. */
   async readActive(name: string): Promise<Copy | undefined> {
     const folder = join(this.#root, name);
     const record = await readRecord(folder);

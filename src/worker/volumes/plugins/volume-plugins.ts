@@ -1,5 +1,6 @@
 import type { RequestOptions } from "node:https";
-import { type Clock, sleep } from "../../../base/clock.ts";
+import { retry } from "../../../base/async/retry.ts";
+import type { Clock } from "../../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import { isVolumeName, type VolumePlugin } from "../volume.ts";
@@ -103,15 +104,11 @@ export class VolumePlugins {
 
   async #awaitStart(driver: string): Promise<RequestOptions> {
     const { clock } = this.#deps;
-    const endMs = clock.now() + startTimeoutMs;
-    for (;;) {
-      try {
-        return await this.#activate(driver);
-      } catch (error) {
-        if (clock.now() >= endMs) throw error;
-      }
-      await sleep(clock, 500);
-    }
+    return await retry(() => this.#activate(driver), {
+      clock,
+      pauseMs: 500,
+      timeoutMs: startTimeoutMs,
+    });
   }
 
   async #askAll<T>(query: (address: RequestOptions, driver: string) => Promise<T[]>): Promise<T[]> {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { tryCommand } from "../../../../base/command.ts";
 import { ClusterError } from "../../../../base/errors.ts";
+import { readJsonRecord } from "../../../../base/json-record.ts";
 import { withoutInheritedFiles } from "../../../../base/without-inherited-files.ts";
 import { copyFileOf } from "../../../../runtime/container/kept-socket.ts";
 import {
@@ -144,10 +145,10 @@ export class Master {
 
   async #recorded(): Promise<ProcessIdentity | undefined> {
     try {
-      const master = JSON.parse(await readFile(this.#path("master"), "utf8")) as ProcessIdentity;
-      return (await isAlive(master)) ? master : undefined;
+      const master = await readJsonRecord<ProcessIdentity>(this.#path("master"));
+      return master && (await isAlive(master)) ? master : undefined;
     } catch {
-      return undefined; // None was started.
+      return undefined; // The record is damaged.
     }
   }
 

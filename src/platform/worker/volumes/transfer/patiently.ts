@@ -1,5 +1,6 @@
 import { backoffMs } from "../../../../base/async/backoff.ts";
-import { type Clock, sleep } from "../../../../base/clock.ts";
+import { retry } from "../../../../base/async/retry.ts";
+import type { Clock } from "../../../../base/clock.ts";
 import { isClusterError } from "../../../../base/errors.ts";
 import type { TransferStage } from "../../../../gen/skep/TransferStage.ts";
 
@@ -21,17 +22,17 @@ export async function patiently<T>(
 ): Promise<T> {
   const limitMs = patienceMs[stage];
   let failingSinceMs: number | undefined;
-  for (let tries = 1; ; tries += 1) {
-    const startMs = clock.monotonic();
-    try {
-      return await work();
-    } catch (error) {
-      if (signal.aborted || !isClusterError(error, "UNAVAILABLE", "ABORTED")) throw error;
-      const nowMs = clock.monotonic();
-      // An attempt that has lasted long had reached the other node.
-      if (failingSinceMs === undefined || nowMs - startMs > limitMs) failingSinceMs = nowMs;
-      if (nowMs - failingSinceMs > limitMs) throw error;
-      await sleep(clock, backoffMs(retries, tries), signal);
-    }
-  }
+  let startMs = 0;
+  const attempt = () => {
+    startMs = clock.monotonic();
+    return work();
+  };
+  const when = (error: unknown): boolean => {
+    if (signal.aborted || !isClusterError(error, "UNAVAILABLE", "ABORTED")) return false;
+    const nowMs = clock.monotonic();
+    // An attempt that has lasted long had reached the other node.
+    if (failingSinceMs === undefined || nowMs - startMs > limitMs) failingSinceMs = nowMs;
+    return nowMs - failingSinceMs <= limitMs;
+  };
+  return await retry(attempt, { when, signal, clock, pauseMs: (n) => backoffMs(retries, n) });
 }

@@ -1,0 +1,16 @@
+import { readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { ClusterError } from "../../../base/errors.ts";
+import { ifPresent } from "../files.ts";
+
+/**
+ * Throws FAILED_PRECONDITION for the folder of a volume that Docker has filled. Earlier versions accepted Docker's data
+ * root as their own, and a volume that Skep takes over there would be deleted with `volume rm`.
+ */
+export async function checkNotDockers(folder: string): Promise<void> {
+  if (!(await ifPresent(stat(join(folder, "../metadata.db"))))?.isFile()) return;
+  if (await ifPresent(stat(join(folder, "volume.json")))) return;
+  if (!(await ifPresent(readdir(join(folder, "_data"))))?.length) return;
+  const message = `${folder} is a volume of Docker; choose another name, or give skepd a data-root of its own`;
+  throw new ClusterError("FAILED_PRECONDITION", message);
+}
