@@ -10,6 +10,8 @@ import type { Logger } from "../base/log.ts";
 import { systemRandom } from "../base/random.ts";
 import { readText } from "../base/read-text.ts";
 import { hostFindings } from "../doctor/host-findings.ts";
+import type { ManagerPlatformDeps } from "../platform/manager/manager-platform.ts";
+import { ManagerPlatform } from "../platform/manager/manager-platform.ts";
 import type { NodePlatformDeps } from "../platform/worker/node-platform.ts";
 import { openNodePlatform } from "../platform/worker/node-platform.ts";
 import { RestApp } from "../rest/app.ts";
@@ -42,10 +44,14 @@ import { SwarmView } from "./state/swarm-view.ts";
 
 /** What runs above the core. Without it, the daemon is a plain swarm. */
 export interface DaemonPlatform {
+  readonly manager?: (deps: ManagerPlatformDeps) => ManagerPlatform;
   readonly worker?: typeof openNodePlatform;
 }
 
-const wholePlatform: DaemonPlatform = { worker: openNodePlatform };
+const wholePlatform: DaemonPlatform = {
+  manager: (deps) => new ManagerPlatform(deps),
+  worker: openNodePlatform,
+};
 
 /** The composition root of `skepd`: creates every part with what it depends on. */
 export class Daemon {
@@ -141,6 +147,7 @@ export class Daemon {
       view,
       users,
       onRaftFailed: (error) => void exitAfterRaftFailure(error, host.disk, log),
+      managerPlatform: platform.manager,
       workerPlatform: worker && ((core) => worker({ ...core, ...forPlatform })),
       meter: { observe: (name, value) => metrics?.observe(name, value) },
       clock,

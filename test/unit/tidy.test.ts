@@ -68,7 +68,6 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     "network",
     "overlay",
     "worker",
-    "platform/worker",
     "rest/backend",
   ],
   client: ["base", "api"],
@@ -173,6 +172,7 @@ const mayMatchMessages = [
   "raft/transport/peer.ts",
   "platform/worker/volumes/transfer/reception.ts",
 ];
+const subfoldersMax = 16;
 const linesMax = 400;
 const readmeLinesMax = 40;
 
@@ -208,13 +208,36 @@ describe("the source tree", () => {
     assert.deepEqual(wrong, []);
   });
 
-  for (const room of ["api", "client", "project", "cli", "builder"])
-    it(`has no circle between the folders of ${room}`, () => {
-      const imports = files
-        .filter(({ path }) => folderOf(path) === room)
-        .flatMap(({ path, text }) => importsOf(path, text).map((target) => `${path} ${target}`));
-      assert.deepEqual(inCircles(imports), []);
-    });
+  it("has no cycle between folders", () => {
+    const imports = files.flatMap(({ path, text }) =>
+      importsOf(path, text).map((target) => `${path} ${target}`),
+    );
+    assert.deepEqual(inCycles(imports), []);
+  });
+
+  it("has a core that imports nothing of the platform", () => {
+    const importers = files.filter(({ path, text }) =>
+      importsOf(path, text).some((target) => folderOf(target) === "platform"),
+    );
+    assert.deepEqual(
+      new Set(importers.map(({ path }) => folderOf(path))),
+      new Set(["platform", "builder", "disk", "daemon"]),
+    );
+  });
+
+  it("has few subfolders in each folder of the daemon", () => {
+    const all = files.flatMap(({ path }) =>
+      path.split("/").map((_, at, names) => names.slice(0, at).join("/")),
+    );
+    const parents = [...new Set(all)].map((path) => dirname(path));
+    const crowded = parents.filter(
+      (one) => parents.filter((other) => other === one).length > subfoldersMax,
+    );
+    assert.deepEqual(
+      [...new Set(crowded)].filter((one) => ![".", "cli", "dashboard"].includes(one)),
+      [],
+    );
+  });
 
   it("takes time, chance and the process from what it is passed", () => {
     const wrong = files
@@ -282,9 +305,9 @@ describe("the tidy test", () => {
     assert.equal(runsUpward("manager/logs/x.ts", "manager/exec/a.ts"), true);
     assert.equal(runsUpward("manager/control/x.ts", "manager/manager.ts"), true);
     assert.equal(runsUpward("manager/unlisted/x.ts", "manager/common/a.ts"), true);
-    const circle = ["r/a/1.ts r/b/deep/1.ts", "r/b/2.ts r/c.ts", "r/c.ts r/a/2.ts"];
-    assert.deepEqual(inCircles([...circle, "r/d/1.ts r/a/1.ts", "r/a/1.ts r/a/2.ts"]), circle);
-    assert.deepEqual(inCircles(circle.slice(1)), []);
+    const cycle = ["r/a/1.ts r/b/deep/1.ts", "r/b/2.ts r/c.ts", "r/c.ts r/a/2.ts"];
+    assert.deepEqual(inCycles([...cycle, "r/d/1.ts r/a/1.ts", "r/a/1.ts r/a/2.ts"]), cycle);
+    assert.deepEqual(inCycles(cycle.slice(1)), []);
     assert.ok(banned.some((word) => word.test(" setTimeout(f, 1)")));
     assert.ok(!banned.some((word) => word.test("clock.setTimer(1, f); socket.setTimeout(5)")));
     for (const code of ["/x/.test(status.err)", 'Message?.includes("x")', 'e.message === "a b"'])
@@ -327,17 +350,18 @@ function runsUpward(path: string, target: string): boolean {
   return rowOf(to) < 0 || rowOf(to) >= rowOf(from);
 }
 
-/** The imports, each as "FILE TARGET", that lie on a circle between the entries of one folder, at any depth. */
-function inCircles(imports: readonly string[]): string[] {
+/** The imports, each as "FILE TARGET", that lie on a cycle between the entries of one folder, at any depth. */
+function inCycles(imports: readonly string[]): string[] {
   const edges = imports.map((text) => {
     const [from = [], to = []] = text.split(" ").map((path) => path.split("/"));
     const depth = from.findIndex((name, index) => name !== to[index]) + 1;
     return { text, from: from.slice(0, depth).join("/"), to: to.slice(0, depth).join("/") };
   });
+  const next = new Map<string, Set<string>>();
+  for (const { from, to } of edges) next.set(from, (next.get(from) ?? new Set<string>()).add(to));
   return edges.flatMap(({ text, from, to }) => {
     const reached = new Set([to]);
-    for (const part of reached)
-      for (const edge of edges) if (edge.from === part) reached.add(edge.to);
+    for (const part of reached) for (const other of next.get(part) ?? []) reached.add(other);
     return reached.has(from) ? text : [];
   });
 }

@@ -14,7 +14,10 @@ import { nodesThatLostPermissions } from "../../manager/membership/lost-permissi
 import { HealthLoop } from "../../platform/manager/data/backups/health/health-loop.ts";
 import { RepositoryLoop } from "../../platform/manager/data/repository/repository-loop.ts";
 import { catalogHandlers, catalogRoles } from "../../platform/manager/images/catalog-server.ts";
-import { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
+import type {
+  ManagerPlatform,
+  ManagerPlatformDeps,
+} from "../../platform/manager/manager-platform.ts";
 import {
   type ImageSourceDeps,
   sourceHandlers,
@@ -58,6 +61,7 @@ export interface ManagerHostOptions {
 export interface ManagerHostDeps {
   readonly identity: IdentitySource;
   readonly channels: ChannelPool;
+  readonly managerPlatform: ((deps: ManagerPlatformDeps) => ManagerPlatform) | undefined;
   readonly proxies: Proxies;
   readonly managers: () => readonly string[];
   /** Undefined until the worker of this node has started. */
@@ -110,7 +114,7 @@ export class ManagerHost {
 
   /** Starts the server, joins the Raft group if necessary, and resolves when the manager is a member of it. */
   static async start(options: ManagerHostOptions, deps: ManagerHostDeps): Promise<ManagerHost> {
-    const { identity, clock, log } = deps;
+    const { identity, managerPlatform, clock, log } = deps;
     const closing: (() => Promise<void>)[] = [];
     let manager: Manager<ManagerPlatform> | undefined;
     let raft: RaftNode | undefined;
@@ -124,8 +128,10 @@ export class ManagerHost {
       roleOf: (peer, validFromMs) => manager?.roleOf(peer, validFromMs) ?? peer.role,
     });
     // Added before the port opens, because nodes take a manager without the catalog for one that shares no images.
-    serveImages(server, () => ({ manager, images }), options, deps);
-    server.add("VolumeSource", volumeSourceHandlers(deps.volumeSource), volumeSourceRoles);
+    if (managerPlatform) {
+      serveImages(server, () => ({ manager, images }), options, deps);
+      server.add("VolumeSource", volumeSourceHandlers(deps.volumeSource), volumeSourceRoles);
+    }
     serveRelay(server, deps);
     // The leader dials a new member before that knows its id. A refusal would cost the join a backoff and a heartbeat.
     const releaseLinks = options.state.raftId === 0 ? server.holdLinks(raftProtocol) : undefined;
@@ -155,21 +161,24 @@ export class ManagerHost {
             return raft;
           },
         },
-        (core) =>
-          new ManagerPlatform({
-            ...deps,
-            ...core,
-            nodeId: options.state.nodeId,
-            historyFolder: options.historyFolder,
-          }),
+        managerPlatform &&
+          ((core) =>
+            managerPlatform({
+              ...deps,
+              ...core,
+              nodeId: options.state.nodeId,
+              historyFolder: options.historyFolder,
+            })),
       );
       closing.push(closeRevokedStreams(manager, server));
       checkLogIsOwn(manager.store.view(), options.state);
       const follower = new UnlockKeyFollower({ ...deps, store: manager.store });
       follower.start();
       closing.push(() => follower.stop());
-      closing.push(startRepositoryLoop(manager, options, deps));
-      images = startSavedImages(manager, options, { ...deps, closing });
+      if (managerPlatform) {
+        closing.push(startRepositoryLoop(manager, options, deps));
+        images = startSavedImages(manager, options, { ...deps, closing });
+      }
       return new ManagerHost(manager, server, closing, () => raft);
     } catch (error) {
       const steps = [() => manager?.stop(), () => server.stop(0), ...closing.reverse()];

@@ -95,6 +95,7 @@ export class ManagerRole {
         imageSource: () => this.#node.worker()?.platform?.sharing.source,
         volumeSource: () => this.#node.worker()?.platform?.volumeSource,
         proxies: this.#deps.config.registries.proxies,
+        managerPlatform: this.#deps.managerPlatform,
         vault,
         clock,
         random,

@@ -2,6 +2,10 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Meter } from "../../base/meter.ts";
 import type { Random } from "../../base/random.ts";
+import type {
+  ManagerPlatform,
+  ManagerPlatformDeps,
+} from "../../platform/manager/manager-platform.ts";
 import type { NodePlatform, NodePlatformDeps } from "../../platform/worker/node-platform.ts";
 import type { WorkerCore } from "../../worker/worker-platform.ts";
 import type { SwarmUsers } from "../access/swarm-users.ts";
@@ -25,6 +29,7 @@ export interface NodeRunnerDeps {
   readonly workerPlatform:
     | ((core: WorkerCore & Pick<NodePlatformDeps, "identity" | "addresses">) => NodePlatform)
     | undefined;
+  readonly managerPlatform: ((deps: ManagerPlatformDeps) => ManagerPlatform) | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

@@ -30,6 +30,8 @@ export class TestDaemon {
   readonly kind: DaemonKind;
   /** The folder with the build of Skep that `start` and `skep` use. */
   build = projectRoot;
+  /** The daemon's entry file in that folder. */
+  entry = "bin/skepd";
   /** What `start` puts before the daemon's command by default. */
   prefix: readonly string[] = [];
   /** All tests share this machine's load and disk. A test that gives the host its own takes kinds from this list. */
@@ -162,7 +164,7 @@ export class TestDaemon {
         `hostname "$0"; export SKEP_SSH_HOME=${stateDir}/sshd/home PATH="${stateDir}/sshd/bin:$PATH"; exec "$@"`,
         name.replace(/^.*-/, ""),
         process.execPath,
-        join(this.build, "bin/skepd"),
+        join(this.build, this.entry),
         "-H",
         `unix://${this.socket}`,
         ...["--data-root", join(stateDir, "d"), "--exec-root", join(stateDir, "x")],
