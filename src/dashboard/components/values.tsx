@@ -32,7 +32,7 @@ export function Tags({ texts }: { readonly texts: readonly string[] }) {
     <span class="row">
       {texts.map((text) => (
         <span class="tag" key={text}>
-          {text}
+          {text.split(/(?<==)/).map((part) => [part, <wbr key={part} />])}
         </span>
       ))}
     </span>

@@ -15,11 +15,11 @@ export function alarmsOf(
   const { ID, Traffic, NearestLimit, MemoryKills = 0 } = metrics ?? {};
   const alarms: Alarms = {};
   if (Traffic && Traffic.ErrorsPerSecond * 100 > Traffic.RequestsPerSecond * errorPercent)
-    alarms.errors = `More than ${errorPercent}% of the requests fail.`;
-  if (MemoryKills > 0) alarms.memory = `OOM kills in the last hour: ${MemoryKills}`;
+    alarms.errors = `above ${errorPercent}%`;
+  if (MemoryKills > 0) alarms.memory = `OOM kills: ${MemoryKills}`;
   else if (NearestLimit && NearestLimit.Share * 100 > memoryPercent)
-    alarms.memory = `${NearestLimit.Task} uses more than ${memoryPercent}% of its limit.`;
+    alarms.memory = `${Math.round(NearestLimit.Share * 100)}% of the limit`;
   if (problems.some(({ Kind, ObjectID }) => Kind === "slow-route" && ObjectID === ID))
-    alarms.latency = "A route is slower than its bound.";
+    alarms.latency = "above its bound";
   return alarms;
 }

@@ -70,9 +70,10 @@ export function ServiceTable({ services, measured }: TableProps) {
     (kind: keyof Alarms, text: (service: ServiceJson) => string) => (service: ServiceJson) => {
       const why = alarms(service)[kind];
       return why ? (
-        <span class="alarming" title={why}>
-          {text(service)}
-        </span>
+        <>
+          <span class="alarming">{text(service)}</span>
+          <p class="hint">{why}</p>
+        </>
       ) : (
         text(service)
       );

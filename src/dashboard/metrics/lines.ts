@@ -41,7 +41,7 @@ export function chartOf(
       const top = curves && highest(curves.Peak);
       if (curves === undefined || top === undefined || (isRare && top === 0)) return [];
       const name = label || (Name.startsWith(prefix) ? Name.slice(prefix.length) : Name);
-      const isFault = label !== "" && (measure === "errors" || measure === "memoryKills");
+      const isFault = measure === "errors" || measure === "memoryKills";
       return { ...curves, measure, name, top, isFault, place: subjectAt + measureAt };
     }),
   );
@@ -52,13 +52,17 @@ export function chartOf(
   const busy = found.filter(({ top }) => top > 0);
   const telling = subjects.length > 1 && busy.length > 0 ? busy : found;
   const highestLines = telling.toSorted((a, b) => b.top - a.top).slice(0, linesMax);
+  const worst = highestLines.find(({ isFault, top }) => isFault && (top > 0 || wanted.length > 1));
   const lines = found
     .filter((line) => highestLines.includes(line))
     .map(
-      ({ name, Mean, Peak, isFault, place }, at): Line => ({
+      ({ name, Mean, Peak, place }, at): Line => ({
         name,
-        // While the colours suffice, a subject has the same one in all charts.
-        colour: isFault ? "--bad" : `--curve-${subjects.length > linesMax ? at : place % linesMax}`,
+        // While the colours suffice, a subject has the same one in all charts, unless it has the most faults.
+        colour:
+          name === worst?.name
+            ? "--bad"
+            : `--curve-${subjects.length > linesMax ? at : place % linesMax}`,
         mean: Mean,
         ...(unit !== "count" && { peak: Peak }),
       }),

@@ -4,6 +4,7 @@ import { byRemedy, lossLines, type RiskLine } from "../../cli/output/risk-lines.
 import { api } from "../api/daemon.ts";
 import { Card, Empty, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
+import { Status } from "../components/status.tsx";
 import { href } from "../navigation/location.ts";
 import { useLoaded } from "../state/use-polled.ts";
 import "./risks.css";
@@ -50,6 +51,7 @@ function Host({ node: { ID, Hostname, Loss, Findings } }: { readonly node: NodeC
   const isDown = Findings.some(({ Kind }) => Kind === "down");
   return (
     <Card title={Hostname} actions={<a href={href("nodes", ID)}>Show node</a>}>
+      {isDown && <Status tone="bad" text="down" />}
       {lines.length > 0 && <h3>If it is lost</h3>}
       {lines.length === 0 && !isDown && <p class="muted">Its loss would cost nothing.</p>}
       <Lines lines={lines} />

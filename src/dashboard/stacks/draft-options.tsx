@@ -60,7 +60,7 @@ export function DraftOptions({ draft, edit }: Props) {
           checked={draft.prune}
           onChange={() => edit({ prune: !draft.prune })}
         />{" "}
-        Remove services that are not in the file (<code>--prune</code>)
+        Remove services that are not in the file (<code class="unbroken">--prune</code>)
       </label>
       <label>
         <input
