@@ -14,6 +14,8 @@ type Rule = { readonly feature: Feature } | { readonly ifLost: string };
 /** The fields and enum values that were added after 0.5.0. The rule of a field covers the new messages below it. */
 const rules: Record<string, Rule> = {
   "Cluster.frequentElections": { ifLost: "the problem is shown again after further elections" },
+  "Cluster.problemTimes": { ifLost: "the problems count as new" },
+  "Cluster.silences": { ifLost: "the silenced problems send alerts" },
   "Cluster.removedServices": {
     ifLost: "a service that returns is not compared with the removed one, as with 0.5.0",
   },
@@ -28,12 +30,16 @@ const rules: Record<string, Rule> = {
   "NodeStatus.hostAnswers": { ifLost: "the host counts as dead, and its volumes wait for it" },
   "NodeStatus.returnedAtMs": { ifLost: "reports about the node's paths count a little earlier" },
   "PathAnswer.isEmpty": { ifLost: "the node reports it to the next leader" },
+  "Problem.severity": { ifLost: "the message about the problem's end lacks it" },
+  "Problem.silencedUntilMs": { ifLost: "it follows from the silences again" },
+  "Problem.sinceMs": { ifLost: "the message about the problem's end lacks it" },
   "ProxyStatus.takesPassed": { ifLost: "no proxy passes requests to the node, as with 0.5.0" },
   "ReleaseInputs.imports": { feature: "env-files" },
   "ReleaseInputs.nextImports": { feature: "env-files" },
   "ReleaseInputs.preview": { ifLost: "the preview is deployed like any stack, as with 0.5.0" },
   "StackVariables.imports": { feature: "env-files" },
   "ReleaseStep.keepsTasks": { ifLost: "a diff does not say so, as with 0.5.0" },
+  "Service.failingRoutes": { ifLost: "the problem is shown again after further errors" },
   "Task.earlierRestarts": { ifLost: "a node without a leader may restart the task more often" },
   "Task.forwarding": { ifLost: "absent nodes lose their requests to the task, as with 0.5.0" },
   "Task.unreachable": { ifLost: "the task is stopped when its node returns, as with 0.5.0" },

@@ -24,6 +24,21 @@ export interface ProblemJson {
 /** The answer to GET /swarm/problems, which is not part of Docker's API. A manager answers also without a leader. */
 export interface ProblemsJson {
   readonly Problems: readonly ProblemJson[];
+  /** Absent if there are none, and for deployers. */
+  readonly Silences?: readonly {
+    readonly Kind: string;
+    readonly Name: string;
+    readonly Until: string;
+  }[];
+}
+
+/** The body of POST /swarm/silence and /swarm/unsilence. Both answer with the problems that it covers now. */
+export interface SilenceSpecJson {
+  readonly Kind?: string | undefined;
+  /** Of an object or its stack. */
+  readonly Name?: string | undefined;
+  /** How long a new silence lasts, in nanoseconds. */
+  readonly For?: number | undefined;
 }
 
 /** An item of GET /services/ID/failures, which is not part of Docker's API. The oldest comes first. */

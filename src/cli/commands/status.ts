@@ -1,7 +1,14 @@
 import type { Command } from "commander";
 import type { ProblemsJson } from "../../api/wire/problem.ts";
-import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
+
+
+
+
+import { elapsedInWords } from "../../base/elapsed.ts";
+
+
 import { printReport } from "../output/problem-report.ts";
+import { formatAge } from "../output/units.ts";
 import type { OpenSession } from "../session.ts";
 import { formatTable } from "../text/table.ts";
 
@@ -14,14 +21,30 @@ export function addStatusCommand(program: Command, open: OpenSession): void {
     .action(async ({ format = "" }: { format?: string }) => {
       const session = open();
       const load = () => session.client.swarm.problems().catch(explainOldDaemon("skep status"));
-      await printReport(session, format, load, statusText);
+      await printReport(session, format, load, (report) => statusText(report, session.now()));
     });
 }
 
-function statusText({ Problems }: ProblemsJson): string {
-  if (Problems.length === 0) return "No problems found.";
-  const rows = Problems.map(({ Kind, Text }) => [Kind, Text]);
+function statusText({ Problems, Silences = [] }: ProblemsJson, nowMs: number): string {
+  const rows = Problems.map(({ Kind, Severity = "-", Since, SilencedUntil, Text }) => [
+    Kind,
+    SilencedUntil ? `${Severity}, silenced` : Severity,
+    Since ? formatAge(nowMs - Date.parse(Since)) : "-",
+    Text,
+  ]);
+  const silences = Silences.map(({ Kind, Name, Until }) => [
+    Name || "any",
+    Kind || "any",
+    elapsedInWords(Date.parse(Until) - nowMs),
+  ]);
   const crashing = Problems.find(({ Kind }) => Kind === "crash-loop" || Kind === "memory-kills");
-  const hint = crashing && `\n\n"skep service failures ${crashing.Name}" shows the last log lines.`;
-  return `${formatTable(["KIND", "PROBLEM"], rows)}${hint ?? ""}`;
+  return [
+    rows.length > 0
+      ? formatTable(["KIND", "SEVERITY", "BEGAN", "PROBLEM"], rows)
+      : "No problems found.",
+    silences.length > 0 && formatTable(["SILENCED", "KIND", "ENDS IN"], silences),
+    crashing && `"skep service failures ${crashing.Name}" shows the last log lines.`,
+  ]
+    .filter(Boolean)
+    .join("\n\n");
 }

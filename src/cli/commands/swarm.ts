@@ -25,6 +25,7 @@ import { addRepositoryCommands } from "../swarm/swarm-repository.ts";
 import { addRestoreCommand, advertiseHelp, dataPathHelp } from "../swarm/swarm-restore.ts";
 import { type ProxyFlags, withProxySettings } from "../swarm/swarm-routes.ts";
 import { updateSwarm } from "../swarm/swarm-settings.ts";
+import { addSilenceCommands } from "../swarm/swarm-silence.ts";
 import { addUnlockCommands, parseAutolock, printUnlockKey } from "../swarm/swarm-unlock.ts";
 import { addWebhookCommands } from "../swarm/swarm-webhook.ts";
 
@@ -171,6 +172,7 @@ export function addSwarmCommands(program: Command, open: OpenSession): void {
   addRestoreCommand(swarm, open);
   addRepositoryCommands(swarm, open);
   addWebhookCommands(swarm, open);
+  addSilenceCommands(swarm, open);
   swarm
     .command("leave")
     .description("Leave the swarm")

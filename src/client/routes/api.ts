@@ -75,6 +75,8 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     restore: this.at("/swarm/restore").post<RestoredSwarmJson, Addresses & { upload: Upload }>,
     adopt: this.at("/swarm/adopt").postStream<Stream, { name: string; secrets: boolean }>,
     problems: this.at("/swarm/problems").get<problem.ProblemsJson>,
+    silence: this.at("/swarm/silence").send<problem.ProblemsJson, problem.SilenceSpecJson>,
+    unsilence: this.at("/swarm/unsilence").send<problem.ProblemsJson, problem.SilenceSpecJson>,
     journal: this.at("/swarm/journal").get<JournalJson, JournalQuery>,
     check: this.at("/swarm/check").get<SwarmCheckJson, SwarmCheckQuery>,
     metrics: this.at("/swarm/metrics").get<ClusterMetricsJson, MetricsQuery>,

@@ -215,6 +215,11 @@ const rows = {
     since: "0.5.0",
     task: (_, labels) => routesOf(labels).some(({ slowMs }) => slowMs),
   },
+  "route-errors": {
+    title: "errors= of routes",
+    since: "0.6.0",
+    task: (_, labels) => routesOf(labels).some(({ errorsPercent }) => errorsPercent),
+  },
   releases: { title: "releases of stacks", since: "0.3.0", table: "release" },
   "release-patches": { title: "compact records of large deploys", since: "0.4.0" },
   restores: { title: "verified backups and restores into other volumes", since: "0.4.0" },

@@ -127,7 +127,7 @@ const table: readonly (readonly [Level, ByMethod])[] = [
         "/swarm/adopt",
         ...below("/swarm/users/{name}", "create update"),
         "/system/prune",
-        ...below("/swarm", "webhook webhook/test"),
+        ...below("/swarm", "silence unsilence webhook webhook/test"),
       ],
       DELETE: [
         "/swarm/acme",

@@ -56,6 +56,7 @@ type ControlMethod =
   | "GetMetricsHistory"
   | "GetCurves"
   | "ListProblems"
+  | "SetSilence"
   | "ListFailures"
   | "GetWebhook"
   | "SetWebhook"

@@ -1,4 +1,3 @@
-import type { ProblemsJson } from "../../api/wire/problem.ts";
 import { must } from "../../base/assert.ts";
 import { isClusterError } from "../../base/errors.ts";
 import type { WebhookResponse } from "../../gen/skep/WebhookResponse.ts";
@@ -8,15 +7,18 @@ import { empty, ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import {
   failureJson,
-  problemJson,
+  problemsJson,
   readWebhookSpec,
   webhookJson,
 } from "../translate/cluster/problem.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
+import { readDuration } from "../translate/fields/time.ts";
 
 /** The swarm's problems and webhook, and the failures of services. They are not part of Docker's API. */
 export const problemRoutes: readonly Route[] = [
   { method: "GET", pattern: "/swarm/problems", handler: problems, cluster: true },
+  { method: "POST", pattern: "/swarm/silence", handler: silence(true), cluster: true },
+  { method: "POST", pattern: "/swarm/unsilence", handler: silence(false), cluster: true },
   { method: "GET", pattern: "/services/{id}/failures", handler: failures, cluster: true },
   { method: "GET", pattern: "/swarm/webhook", handler: show, cluster: true },
   { method: "POST", pattern: "/swarm/webhook", handler: set, cluster: true },
@@ -25,8 +27,16 @@ export const problemRoutes: readonly Route[] = [
 ];
 
 async function problems(_: RestRequest, { backend }: RestContext): Promise<Reply> {
-  const answer = await backend.cluster.listProblems({});
-  return ok({ Problems: answer.problems.map(problemJson) } satisfies ProblemsJson);
+  return ok(problemsJson(await backend.cluster.listProblems({})));
+}
+
+function silence(begins: boolean) {
+  return async (request: RestRequest, { backend }: RestContext): Promise<Reply> => {
+    const body = new JsonObject(await readJson(request));
+    const duration = begins ? (readDuration(body, "For") ?? {}) : null;
+    const wanted = { kind: body.text("Kind"), name: body.text("Name"), duration };
+    return ok(problemsJson(await backend.cluster.setSilence(wanted).catch(explain)));
+  };
 }
 
 async function failures({ params }: RestRequest, { backend }: RestContext): Promise<Reply> {
@@ -64,6 +74,6 @@ function explain(error: unknown): never {
     throw badRequest(error.message);
   }
   if (!isClusterError(error, "UNIMPLEMENTED")) throw fromCluster(error);
-  const text = "the leader runs a version of Skep without webhooks and records of failures";
+  const text = "the leader runs a version of Skep that is too old for this";
   throw new HttpError(501, `${text}; upgrade it`);
 }

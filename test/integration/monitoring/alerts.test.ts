@@ -167,7 +167,10 @@ describe("problems, the webhook and records of failures", function () {
     for (const daemon of others) await daemon.stop("SIGKILL");
     await untilTold(/PROBLEM: as manager \w+ sees it, the swarm has no leader/);
     const { exitCode, stdout } = await must(last, "the last manager").skep("status");
-    assert.match(stdout, /^no-leader +the swarm has no leader.*2 of the managers/m);
+    assert.match(
+      stdout,
+      /^no-leader +critical .*the swarm has no leader.*2 of the managers.*--force-new-cluster/m,
+    );
     assert.equal(exitCode, 1);
     for (const { logFile } of cluster.managers)
       assert.doesNotMatch(readFileSync(logFile, "utf8"), /hush/);

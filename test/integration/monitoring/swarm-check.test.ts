@@ -39,7 +39,7 @@ describe("skep swarm check", function () {
   it("has the API's certificate as a problem until its advice is followed", async () => {
     const { exitCode, stdout } = await cluster.first.skep("status");
     assert.equal(exitCode, 1);
-    assert.match(stdout, /expiry +the API's certificate of node h2 expires at/);
+    assert.match(stdout, /expiry +warning .* the API's certificate of node h2 expires at/);
     assert.match(await run("swarm check h2"), /Expiring:\n +certificate +the API's/);
     await follow(stdout);
     await second.stop();

@@ -1,14 +1,19 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { Agent, createServer, type RequestOptions, request, type Server } from "node:http";
+import { connect as connectHttp2, constants } from "node:http2";
 import { connect } from "node:net";
 import { must } from "../../../src/base/assert.ts";
 import { systemClock } from "../../../src/base/clock.ts";
 import { bindInNamespace } from "../../../src/base/kernel/namespace-socket.ts";
 import type { RequestRow } from "../../../src/gen/skep/RequestRow.ts";
 import type { RouteCount } from "../../../src/gen/skep/RouteCount.ts";
+import { addOutcomes, noOutcomes } from "../../../src/model/routes/route-outcomes.ts";
 import { ask } from "../../../src/platform/worker/proxy/haproxy/ask.ts";
-import { parseAccessLine } from "../../../src/platform/worker/proxy/plans/access-log.ts";
+import {
+  droppedText,
+  parseAccessLine,
+} from "../../../src/platform/worker/proxy/plans/access-log.ts";
 import { quotaCommand } from "../../../src/platform/worker/proxy/plans/request-log.ts";
 import { RouteWatch } from "../../../src/platform/worker/traffic/requests/route-watch.ts";
 import { createHosts, type TestHost, type TestNetwork } from "../../support/cluster/test-hosts.ts";
@@ -19,7 +24,7 @@ import { until } from "../../support/until.ts";
 const waitMs = 30_000;
 const longPath = "/long".repeat(20);
 const routes = [
-  ...["a.test", "busy.test", "busy.test/quiet", "whole.test", `*.w.test${longPath}`].map(
+  ...["a.test", "h2.test", "busy.test", "busy.test/quiet", "whole.test", `*.w.test${longPath}`].map(
     (name) => `${name}:8000`,
   ),
   "hang.test:8000,slow=200ms",
@@ -43,6 +48,7 @@ for (const version of haproxyVersions) {
     this.timeout(600_000);
     const agent = new Agent({ keepAlive: true });
     const counts: RouteCount[] = [];
+    const dropped: string[] = [];
     let network: TestNetwork;
     let host: TestHost;
     let task: Server;
@@ -101,7 +107,12 @@ for (const version of haproxyVersions) {
         clock: systemClock,
         sinceMs: 0,
         routes: () => proxy.assigned,
-        proxy: () => ({ socketPath: proxy.socketPath, ask: (line) => ask(proxy.socketPath, line) }),
+        proxy: () => ({
+          socketPath: proxy.socketPath,
+          ask: (line) => ask(proxy.socketPath, line),
+          tcpCounters: () => undefined,
+        }),
+        onDropped: ({ route }, request) => dropped.push(droppedText(route, request)),
         send: (report) => counts.push(...report.routes),
       });
       await start(false);
@@ -206,6 +217,52 @@ for (const version of haproxyVersions) {
         parseAccessLine(Buffer.from(line))?.text ?? line,
         /^a\.test 192\.0\.2\.1 .*"GET \/logged\?q=1 /,
       );
+    });
+
+    it("include those by HTTP/2 that get no answer, each once", async () => {
+      const session = connectHttp2(`https://127.0.0.1:${proxy.ports.https}`, {
+        servername: "h2.test",
+        rejectUnauthorized: false,
+      });
+      const get = (path: string) =>
+        session
+          .request({ ":authority": "h2.test", ":path": path, "user-agent": path })
+          .on("error", () => {})
+          .resume();
+      try {
+        for (const path of ["/", "/close", "/s500"])
+          await new Promise((resolve) => get(path).on("close", resolve));
+        const hanging = get("/hang");
+        await once(task, "request");
+        hanging.close(constants.NGHTTP2_CANCEL);
+        await until(
+          "all four",
+          waitMs,
+          async () => (await reported("h2.test", "requests")) >= 4,
+          200,
+        );
+      } finally {
+        session.destroy();
+      }
+      const lines = (await ask(proxy.socketPath, "show events access")).split("\n");
+      const texts = [
+        ...lines.map((line) => parseAccessLine(Buffer.from(line))?.text ?? ""),
+        ...dropped,
+      ];
+      assert.deepEqual(
+        texts
+          .flatMap(
+            (text) =>
+              /^h2\.test 127\.0\.0\.1 .*"GET ([/\w]+)[^"]*" (\d+)/.exec(text)?.slice(1).join(" ") ??
+              [],
+          )
+          .sort(),
+        ["/ 200", "/close 502", "/hang 499", "/s500 500"],
+      );
+      const sum = noOutcomes();
+      for (const { route, outcomes } of counts)
+        if (route === "h2.test" && outcomes) addOutcomes(sum, outcomes);
+      assert.deepEqual([sum.good, sum.failed, Object.values(sum.byClient)], [1, 2, [1, 1]]);
     });
   });
 }

@@ -198,6 +198,7 @@ export class FakeCluster implements ClusterApi {
   readonly getWebhook = async (): Promise<never> => {
     throw new ClusterError("NOT_FOUND", "the swarm has no webhook");
   };
+  readonly setSilence = this.listProblems;
   readonly setWebhook = this.getWebhook;
   readonly unsetWebhook = this.getWebhook;
   readonly testWebhook = this.getWebhook;

@@ -35,7 +35,8 @@ describe("a strained node without tasks", () => {
     "node ls --format {{.Status}}": /^Ready\nReady$/,
     "node inspect busy": /"Kind": "node-load"/,
     "node inspect --pretty busy": /the load is about 46.*Load:\s+46.00.*Disk in use:\s+93.0%/s,
-    status: /node-load +node busy is overloaded.*\ndisk-filling .*volume shop_db grows most/,
+    status:
+      /node-load +warning .* node busy is overloaded.*\ndisk-filling .*volume shop_db grows most/,
   })) {
     it(`shows in ${given}`, async () => {
       assert.match((await daemon.skep(...given.split(" "))).output, want);

@@ -29,6 +29,7 @@ export interface RouteSpec {
   allowed: string[];
   refusesHttp2?: boolean;
   slowMs?: number;
+  errorsPercent?: number;
   redirectTo?: string;
   stripsPrefix?: boolean;
   login?: string;
@@ -125,6 +126,8 @@ export function routeOptions(route: RouteSpec): string[] {
       route.redirectTo && `redirect=${route.redirectTo}`,
       route.stripsPrefix && "strip",
       route.slowMs && `slow=${boundText(route.slowMs)}`,
+      route.errorsPercent &&
+        `errors=${route.errorsPercent === 100 ? "off" : `${route.errorsPercent}%`}`,
       route.login && `login=${route.login}`,
       hsts && (hsts.seconds === hstsSeconds ? "hsts" : `hsts=${hsts.seconds}`),
       hsts && hsts.scope !== "host" && `hsts=${hsts.scope}`,
@@ -176,11 +179,12 @@ function applyOption(route: RouteSpec, option: string, fail: Fail): void {
   else if (name === "rate") route.rate = rateOf(route.rate, value, fail);
   else if (name === "hsts") route.hsts = hstsOf(route.hsts, value, fail);
   else if (name === "slow") route.slowMs = boundOf(route.slowMs, value, fail);
+  else if (name === "errors") route.errorsPercent = percentOf(route.errorsPercent, value, fail);
   else if (Object.hasOwn(namingOptions, name))
     applyName(route, name as keyof typeof namingOptions, value, fail);
   else {
     throw fail(
-      "the options are sticky, protocol=grpc or h2c, http=serve, http2=off, strip, hsts, redirect=HOST, login=SECRET, error-page=CONFIG, compress, rate=100/m, slow=500ms, and allow=SUBNET or deny=SUBNET for each subnet",
+      "the options are sticky, protocol=grpc or h2c, http=serve, http2=off, strip, hsts, redirect=HOST, login=SECRET, error-page=CONFIG, compress, rate=100/m, slow=500ms, errors=5%, and allow=SUBNET or deny=SUBNET for each subnet",
     );
   }
 }
@@ -243,6 +247,12 @@ function boundOf(before: number | undefined, value: string | undefined, fail: Fa
   throw fail("slow takes one duration from 1ms to 30m, such as slow=500ms or slow=2s");
 }
 
+function percentOf(before: number | undefined, value: string | undefined, fail: Fail): number {
+  const percent = value === "off" ? 100 : Number(/^(\d{1,2}(\.\d)?)%$/.exec(value ?? "")?.[1]);
+  if (before === undefined && percent > 0) return percent;
+  throw fail("errors takes one share from 0.1% to 99.9%, such as errors=20%, or errors=off");
+}
+
 function hstsOf(before: RouteSpec["hsts"], value: string | undefined, fail: Fail) {
   const hsts = before ?? { seconds: hstsSeconds, scope: "host" };
   if (value === undefined || (value === "subdomains" && hsts.scope === "preload")) return hsts;
@@ -260,6 +270,7 @@ function conflictOf(route: RouteSpec, isGrpc: boolean): string | undefined {
     return "a redirect reaches no task: remove sticky, protocol, compress and error-page";
   }
   if (route.redirectTo && route.slowMs) return "a redirect reaches no task: remove slow";
+  if (route.redirectTo && route.errorsPercent) return "a redirect reaches no task: remove errors";
   if (route.stripsPrefix && route.path === "")
     return "strip needs a path, as in shop.example.com/api:8000,strip";
   return isGrpc && route.refusesHttp2 ? "clients of gRPC need HTTP/2: remove http2=off" : undefined;

@@ -9,9 +9,19 @@ import { saveHeartbeatError } from "../health/alerts/heartbeat.ts";
 import { callHeartbeat, postMessage } from "../health/alerts/post-message.ts";
 import { nextWebhook, noWebhook, withoutSecret } from "../health/alerts/webhook-setting.ts";
 import { listProblems } from "../health/problems/find-problems.ts";
+
+
 import type { PlatformControlDeps } from "./deps.ts";
 
-type Methods = "listProblems" | "listFailures" | `${"get" | "set" | "unset" | "test"}Webhook`;
+
+import { covers, nextSilences, silencesOf } from "../health/problems/silences.ts";
+
+
+type Methods =
+  | "listProblems"
+  | "setSilence"
+  | "listFailures"
+  | `${"get" | "set" | "unset" | "test"}Webhook`;
 
 /** Control methods for the cluster's problems, its webhook, and the failures of services. */
 export function problemMethods({
@@ -41,7 +51,19 @@ export function problemMethods({
   return {
     async listProblems() {
       await readBarrier();
-      return { problems: await listProblems(store.view(), clock) };
+      const silences = { list: silencesOf(store.view(), clock.now()) };
+      return { problems: await listProblems(store.view(), clock), silences };
+    },
+    async setSilence(request) {
+      await store.update((tx) => {
+        const list = nextSilences(silencesOf(tx, clock.now()), request, clock.now());
+        tx.update("cluster", {
+          ...required(tx.cluster() ?? null, "the cluster"),
+          silences: { list },
+        });
+      });
+      const problems = await listProblems(store.view(), clock);
+      return { problems: problems.filter((problem) => covers(request, problem)) };
     },
     async listFailures({ ref }) {
       await readBarrier();

@@ -4,6 +4,7 @@ import type { Timer } from "../../../base/clock.ts";
 import type { RouteTopOrder } from "../../../gen/skep/RouteTopOrder.ts";
 import type { RouteTopReport } from "../../../gen/skep/RouteTopReport.ts";
 import type { AssignmentSet } from "../../../worker/agent/assignment-set.ts";
+import { droppedText } from "../proxy/plans/access-log.ts";
 import type { RunningProxy } from "../proxy/proxy-deps.ts";
 import { AccessLogFiles } from "./access-log-files.ts";
 import { AccessLogTap } from "./access-log-tap.ts";
@@ -81,6 +82,12 @@ export class NodeTraffic {
         this.#watch ??= new loaded.RouteWatch({
           ...deps,
           onRequest: () => this.meter.noteRequest(),
+          onDropped: ({ serviceId, route }, request) => {
+            if (!this.#routes?.get(serviceId)?.hasAccessLog) return;
+            void this.accessLogs.append([
+              { serviceId, atMs: clock.now(), text: droppedText(route, request) },
+            ]);
+          },
           send: (report) => this.meter.send(report),
         });
       },

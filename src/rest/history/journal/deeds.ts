@@ -120,6 +120,11 @@ export const deeds: Readonly<Record<string, Deed>> = {
   "DELETE /swarm/acme": setting("ACME was turned off"),
   "POST /swarm/repository": setting("The settings of the repository were changed"),
   "DELETE /swarm/repository": setting("The repository was unset"),
+  "POST /swarm/silence": {
+    text: "Alerts were silenced",
+    details: (body) => ({ kind: body.text("Kind"), name: body.text("Name") }),
+  },
+  "POST /swarm/unsilence": { text: "A silence of alerts was ended" },
   "POST /swarm/webhook": setting("The settings of the webhook were changed"),
   "DELETE /swarm/webhook": setting("The webhook was unset"),
 };

@@ -1,12 +1,27 @@
-import type { FailureJson, ProblemJson, WebhookJson } from "../../../api/wire/problem.ts";
+import type {
+  FailureJson,
+  ProblemJson,
+  ProblemsJson,
+  WebhookJson,
+} from "../../../api/wire/problem.ts";
 import type { Failure } from "../../../gen/skep/Failure.ts";
+import type { ListProblemsResponse } from "../../../gen/skep/ListProblemsResponse.ts";
 import type { Problem } from "../../../gen/skep/Problem.ts";
 import type { SetWebhookRequestInput } from "../../../gen/skep/SetWebhookRequest.ts";
 import type { Webhook } from "../../../gen/skep/Webhook.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { durationJson, readDuration, timestampJson } from "../fields/time.ts";
 
-export function problemJson(problem: Problem): ProblemJson {
+export function problemsJson({ problems, silences }: ListProblemsResponse): ProblemsJson {
+  const Silences = (silences?.list ?? []).map(({ kind, name, untilMs }) => ({
+    Kind: kind,
+    Name: name,
+    Until: new Date(untilMs).toISOString(),
+  }));
+  return { Problems: problems.map(problemJson), ...(Silences.length > 0 && { Silences }) };
+}
+
+function problemJson(problem: Problem): ProblemJson {
   return {
     ID: problem.id,
     Kind: problem.kind,
@@ -15,6 +30,11 @@ export function problemJson(problem: Problem): ProblemJson {
     Name: problem.name,
     Stack: problem.stack,
     Text: problem.text,
+    ...(problem.severity && { Severity: problem.severity === "critical" ? "critical" : "warning" }),
+    ...(problem.sinceMs && { Since: new Date(problem.sinceMs).toISOString() }),
+    ...(problem.silencedUntilMs && {
+      SilencedUntil: new Date(problem.silencedUntilMs).toISOString(),
+    }),
   };
 }
 

@@ -577,6 +577,20 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     },
   },
   status: { rest: [], rows: inspect },
+  "swarm silence": {
+    rest: ["web"],
+    rows: {
+      "--kind": [bad("--kind", "disk", "must be one of address, backup", "daemon")],
+      "--for": [
+        bad("--for", "721h", "from 1s to 720h", "daemon"),
+        bad("--for", "0s", "from 1s to 720h", "daemon"),
+      ],
+    },
+  },
+  "swarm unsilence": {
+    rest: ["web"],
+    rows: { "--kind": [bad("--kind", "disk", "must be one of address, backup", "daemon")] },
+  },
   "swarm webhook set": {
     rest: ["http://127.0.0.1:9/hook"],
     rows: {

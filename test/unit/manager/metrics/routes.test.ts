@@ -5,9 +5,14 @@ import { silentLogger } from "../../../../src/base/log.ts";
 import { systemRandom } from "../../../../src/base/random.ts";
 import type { RouteCount } from "../../../../src/gen/skep/RouteCount.ts";
 import { bucketOf } from "../../../../src/model/routes/latency-buckets.ts";
-import { slowRouteProblems } from "../../../../src/platform/manager/health/problems/site-problems.ts";
+import { addOutcomes, noOutcomes } from "../../../../src/model/routes/route-outcomes.ts";
+import { boundProblems } from "../../../../src/platform/manager/health/problems/site-problems.ts";
 import { ClusterMetrics } from "../../../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
 import type { Reading } from "../../../../src/platform/manager/monitoring/metrics/reading.ts";
+import {
+  nextFailing,
+  unwatched,
+} from "../../../../src/platform/manager/monitoring/metrics/routes/failing.ts";
 import { histogramBoundsMs } from "../../../../src/platform/manager/monitoring/metrics/routes/route-record.ts";
 import { slowReconciler } from "../../../../src/platform/manager/monitoring/metrics/routes/slow-reconciler.ts";
 import {
@@ -84,6 +89,60 @@ describe("whether a route is slow", () => {
   }
 });
 
+describe("the option errors", () => {
+  it("takes one share, or off", () => {
+    for (const option of ["errors=0.5%", "errors=20%", "errors=off"])
+      assert.deepEqual(routeOptions(parseRoute(`a.test:80,${option}`)), [option]);
+    for (const rest of ["", "=", "=5", "=0%", "=-1%", "=100%", "=1%,errors=off"])
+      assert.throws(() => parseRoute(`a.test:80,errors${rest}`), /such as errors=20%/);
+    assert.throws(() => parseRoute("a.test,redirect=b.test,errors=off"), /remove errors/);
+  });
+});
+
+describe("whether a route is failing", () => {
+  const steps = (length: number, good: number, failed = 0, clients = 10) =>
+    Array.from({ length }, () => ({ good, failed, clients }));
+  const times = (length: number, ...parts: ReturnType<typeof steps>[]) =>
+    Array.from({ length }, () => parts).flat(2);
+  const failing = steps(7, 4, 11);
+  /** The steps of 10 s, and the seconds at which the problem begins and ends. */
+  const rows: Record<string, [ReturnType<typeof steps>[], number[]]> = {
+    "three quarters for ten minutes": [
+      [steps(60, 4, 11), steps(60, 15)],
+      [70, 660],
+    ],
+    "4%": [[steps(500, 96, 4)], []],
+    "8%": [[steps(500, 92, 8)], [70]],
+    "two clients": [[steps(500, 4, 50, 2)], []],
+    "three clients": [[steps(500, 4, 12, 3)], [70]],
+    "a restart of a minute": [[steps(6, 0, 100), steps(100, 99, 1)], []],
+    "20 s of each minute": [[times(30, steps(2, 0, 100), steps(4, 100))], [190]],
+    "a quiet site": [[times(50, steps(2, 0), steps(1, 0, 1))], [300]],
+    "hovering around the bound": [[failing, times(50, steps(6, 97, 3), steps(6, 93, 7))], [70]],
+    "no more visitors": [
+      [failing, steps(100, 0)],
+      [70, 670],
+    ],
+    "one client that goes on": [
+      [failing, steps(100, 9, 5, 1)],
+      [70, 670],
+    ],
+  };
+  for (const [name, [given, want]] of Object.entries(rows)) {
+    it(`judges ${name}`, () => {
+      let [state, turn] = [unwatched, 0];
+      const changes = given.flat().flatMap(({ good, failed, clients }, index) => {
+        const [before, step] = [state, { ...noOutcomes(), good }];
+        for (const end = turn + failed; turn < end; turn += 1)
+          addOutcomes(step, { good: 0, failed: 1, byClient: { [turn % clients]: 1 } });
+        state = nextFailing(before, step, 5, 10_000);
+        return Boolean(state.percent) === Boolean(before.percent) ? [] : 10 * (index + 1);
+      });
+      assert.deepEqual(changes, want);
+    });
+  }
+});
+
 describe("the leader's records of routes", () => {
   let memory: MemoryStore;
   let metrics: ClusterMetrics;
@@ -92,7 +151,7 @@ describe("the leader's records of routes", () => {
   const specWith = (routes: string) =>
     aServiceSpec({ annotations: { name: "web", labels: { "skep.routes": routes } } });
   const service = () => must(memory.store.view().get("service", "service1"), "the service");
-  const problems = () => slowRouteProblems(service()).map(({ id }) => id);
+  const problems = () => boundProblems(service()).map(({ id }) => id);
   const count = (route: string, requests: number, ms: number): RouteCount => ({
     serviceId: "service1",
     route,
@@ -176,6 +235,48 @@ describe("the leader's records of routes", () => {
     await run(140, { node1: [count("a.test", 5, 10)] });
     assert.deepEqual(problems(), []);
   });
+
+  const failingAt = (...clients: string[]) =>
+    Object.fromEntries(
+      clients.map((client, at) => [
+        `node${at + 1}`,
+        [
+          {
+            ...count("b.test", 4, 10),
+            outcomes: { good: 2, failed: 2, byClient: { shared: 1, [client]: 1 } },
+          },
+        ],
+      ]),
+    );
+
+  it("keep a failing route's problem through an election, until it works", async () => {
+    await run(90, failingAt("x", "x"));
+    assert.deepEqual(problems(), []);
+    await run(90, failingAt("x", "y"));
+    await resign();
+    lead();
+    await run(300);
+    assert.match(boundProblems(service())[0]?.text ?? "", /b\.test .* is failing: about 50% /);
+    assert.equal(memory.proposer.proposals, 1);
+    await run(30, {
+      node1: [{ ...count("b.test", 9, 10), outcomes: { ...noOutcomes(), good: 9 } }],
+    });
+    assert.deepEqual(problems(), []);
+  });
+
+  for (const [bound, want] of Object.entries({ "1%": 1, "60%": 0, off: 0 })) {
+    it(`have ${want} problems after the bound of errors became ${bound}`, async () => {
+      await run(90, failingAt("x", "y"));
+      assert.equal(problems().length, 1);
+      await memory.store.update((tx) =>
+        tx.update("service", { ...service(), spec: specWith(`b.test:80,errors=${bound}`) }),
+      );
+      for (const seconds of [2, 120]) {
+        await run(seconds, failingAt("x", "y"));
+        assert.equal(problems().length, want);
+      }
+    });
+  }
 
   for (const [routes, want] of Object.entries({
     "a.test:80,slow=100ms": 1,

@@ -4,6 +4,8 @@ import { sleep } from "../../../../src/base/clock.ts";
 import { ClusterError } from "../../../../src/base/errors.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { Notifier } from "../../../../src/platform/manager/health/alerts/notifier.ts";
+import { ProblemWatch } from "../../../../src/platform/manager/health/journal/problem-watch.ts";
+import { listProblems } from "../../../../src/platform/manager/health/problems/find-problems.ts";
 import { aCluster, aNode } from "../../../support/fakes/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
@@ -145,6 +147,53 @@ describe("the notifier", () => {
     start();
     await wait(300);
     assert.deepEqual(messages, ["+a", "-a"]);
+  });
+
+  it("tells of a problem and its end although no leader lasts, and keeps its start", async () => {
+    const { store, clock } = memory;
+    const problems = () => listProblems(store.view(), clock);
+    const journal = { now: () => clock.now(), record() {}, openProblems: async () => [] };
+    const elect = async (terms: number) => {
+      for (let term = 0; term < terms; term += 1) {
+        const watch = new ProblemWatch({
+          ...memory,
+          nodeId: "a",
+          journal,
+          problems,
+          isLeader: () => true,
+          hasLeader: () => true,
+          log: silentLogger,
+        });
+        watch.start();
+        await wait(20);
+        watch.stop();
+        await notifier.stop();
+        start();
+      }
+    };
+    await set("a", "DOWN");
+    const seenAtMs = clock.now() + 5_000;
+    await elect(3);
+    assert.deepEqual([messages, memory.proposer.proposals], [[], 2]);
+    await elect(1);
+    assert.deepEqual([messages, (await problems())[0]?.sinceMs], [["+a"], seenAtMs]);
+    await set("a", "READY_NODE");
+    await elect(4);
+    assert.deepEqual(messages, ["+a", "-a"]);
+    await set("a", "DOWN");
+    assert.equal((await problems())[0]?.sinceMs, clock.now());
+  });
+
+  it("tells of a silenced problem only when the silence is over", async () => {
+    const silences = { list: [{ kind: "", name: "a", untilMs: memory.clock.now() + 600_000 }] };
+    await memory.store.update((tx) =>
+      tx.update("cluster", { ...must(tx.cluster(), "the cluster"), silences }),
+    );
+    for (const id of ["a", "b"]) await set(id, "DOWN");
+    await wait(590);
+    assert.deepEqual(messages, ["+b"]);
+    await wait(20);
+    assert.deepEqual(messages, ["+b", "+a"]);
   });
 
   it("does not repeat a message whose outcome it cannot store", async () => {

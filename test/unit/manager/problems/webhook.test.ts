@@ -25,7 +25,14 @@ describe("the request to a webhook", () => {
       message,
     );
     const listed = [
-      { id: "swarm/swarm/quorum", kind: "quorum", object: "swarm", name: "swarm", stack: "" },
+      {
+        id: "swarm/swarm/quorum",
+        kind: "quorum",
+        severity: "warning",
+        object: "swarm",
+        name: "swarm",
+        stack: "",
+      },
     ];
     assert.equal(url.href, "https://chat.test/hooks/k");
     assert.deepEqual(body, {
@@ -123,7 +130,7 @@ describe("problems, failures and the webhook in the API", () => {
     const { exitCode, output } = await daemon.skep("status");
     assert.match(
       output,
-      /^node-down +node host1 is down\nreplicas +service shop runs 0 of 1 tasks: oom$/m,
+      /^node-down +critical .* ago +node host1 is down\nreplicas +critical .* ago +service shop runs 0 of 1 tasks: oom$/m,
     );
     assert.equal(exitCode, 1);
     assert.match((await daemon.skep("top")).output, /^shop +down +0 /m);
@@ -132,6 +139,31 @@ describe("problems, failures and the webhook in the API", () => {
       failures.output,
       /^\(2 more failures\)\n\n2023-11-14T22:12:20Z .*: oom\n.*\n {2}\| \\x1b\[2Jbye$/,
     );
+  });
+
+  it("are silenced by an administrator, by name or kind", async () => {
+    breakStacks();
+    const silenced = async () =>
+      (await api.allowed<ProblemsJson>("bob", "GET /swarm/problems")).Problems.flatMap(
+        ({ Name, SilencedUntil }) => (SilencedUntil ? Name : []),
+      );
+    assert.match((await daemon.skep("swarm", "silence")).output, /give a name, a kind/);
+    assert.match(
+      (await daemon.skep("swarm", "silence", "bank", "--kind=job")).output,
+      /no problem at the moment/,
+    );
+    assert.match((await daemon.skep("swarm", "silence", "shop")).output, /service shop runs 0/);
+    await daemon.skep("swarm", "silence", "--kind=node-down", "--for=2h");
+    assert.deepEqual(await silenced(), ["host1", "shop"]);
+    assert.match((await daemon.skep("status")).output, /critical, silenced.*\nany +node-down/s);
+    assert.equal(
+      (await api.allowed<ProblemsJson>("ci", "GET /swarm/problems")).Silences,
+      undefined,
+    );
+    await daemon.skep("swarm", "unsilence", "shop");
+    assert.deepEqual(await silenced(), ["host1"]);
+    assert.match((await daemon.skep("swarm", "unsilence", "shop")).output, /no such silence/);
+    await assert.rejects(api.allowed("ci", "POST /swarm/silence"), /admin/);
   });
 
   it("show a deployer only nodes and the own stack", async () => {

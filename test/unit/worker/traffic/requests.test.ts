@@ -60,6 +60,19 @@ describe("a node's counts of routes", () => {
       assert.ok(messageCodec("ReportTrafficRequest").encode({ routes }).length < 65_536);
   });
 
+  it("take a long wait without an answer for a failure, except on a path of long polls", () => {
+    const [counts, route] = [new RouteCounts(), { serviceId: "s", route: "a.test", slowMs: 0 }];
+    const failed = (path: string, rest: string) => {
+      counts.addEnded(route, must(read(path, rest), "a request"));
+      return counts.take()[0]?.[0]?.outcomes?.failed;
+    };
+    assert.equal(failed("/poll", "200 -- 0 0 0 25000 25000"), 0);
+    assert.equal(failed("/poll", "400 CH 0 0 0 -1 9000"), 0);
+    assert.equal(failed("/poll", "400 CH 0 0 0 -1 60000"), 1);
+    assert.equal(failed("/", "-1 CD 0 0 0 -1 9000"), 1);
+    assert.equal(failed("/", "400 CH 0 0 0 -1 900"), 0);
+  });
+
   it("rest on fewer lines while many routes are busy", () => {
     const quotas = [
       nextQuota(200, 5_000),

@@ -6,8 +6,16 @@ import { durationMs, toTimestamp } from "../../../../model/time.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { listProblems } from "../problems/find-problems.ts";
 import { noLeaderProblem } from "../problems/node-problems.ts";
+import { withTimes } from "../problems/problem-times.ts";
 import { Heartbeat, type HeartbeatDeps } from "./heartbeat.ts";
-import { observe, planMessage, type Sightings, sightingsAfter, toldAfter } from "./plan-message.ts";
+import {
+  inheritedSightings,
+  observe,
+  planMessage,
+  type Sightings,
+  sightingsAfter,
+  toldAfter,
+} from "./plan-message.ts";
 import type { postMessage } from "./post-message.ts";
 import type { Message } from "./webhook-request.ts";
 
@@ -37,7 +45,7 @@ export class Notifier {
   readonly #stopping = new AbortController();
   #unsubscribe: () => void = () => {};
   #loop: Promise<void> | undefined;
-  #ofCluster: Sightings = new Map();
+  #ofCluster: Sightings | undefined;
   #own: { sightings: Sightings; told: readonly Problem[] } = { sightings: new Map(), told: [] };
   #unsaved: Outcome | undefined;
   readonly #heartbeat: Heartbeat;
@@ -82,7 +90,7 @@ export class Notifier {
         log.debug({ err }, "the webhook's state cannot be stored now"),
       );
     } while (this.#webhook());
-    this.#ofCluster = new Map();
+    this.#ofCluster = undefined;
     this.#own = { sightings: new Map(), told: [] };
     this.#loop = undefined;
   }
@@ -92,8 +100,12 @@ export class Notifier {
     const webhook = this.#webhook();
     if (webhook === undefined) return;
     const node = store.view().get("node", nodeId);
-    const problems = (hasLeader() ? [] : [noLeaderProblem(store.view())]).map((problem) => ({
+    const own = hasLeader()
+      ? []
+      : withTimes(store.view(), [noLeaderProblem(store.view())], clock.now());
+    const problems = own.map((problem) => ({
       ...problem,
+      sinceMs: clock.now() - (this.#own.sightings.get(problem.id)?.presentMs ?? 0),
       text: `as manager ${node ? hostnameOf(node) : nodeId} sees it, ${problem.text}`,
     }));
     const { told } = this.#own;
@@ -114,7 +126,7 @@ export class Notifier {
   async #tellOfCluster(): Promise<void> {
     const { store, isLeader, readBarrier, clock } = this.#deps;
     if (!isLeader()) {
-      this.#ofCluster = new Map();
+      this.#ofCluster = undefined;
       this.#unsaved = undefined;
       return;
     }
@@ -128,6 +140,8 @@ export class Notifier {
       afterMs: durationMs(webhook.after, 0),
       nowMs: clock.monotonic(),
     };
+    const times = store.view().cluster()?.problemTimes?.list ?? [];
+    this.#ofCluster ??= inheritedSightings(times, clock.now(), moment.nowMs);
     this.#ofCluster = observe(this.#ofCluster, moment);
     const news = planMessage(this.#ofCluster, moment);
     const hasNews = news.begun.length + news.over.length > 0;

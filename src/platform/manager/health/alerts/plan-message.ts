@@ -1,6 +1,7 @@
 import type { Problem } from "../../../../gen/skep/Problem.ts";
+import type { ProblemTime } from "../../../../gen/skep/ProblemTime.ts";
 
-/** What a manager has seen of a problem. A new leader begins without it. Times are monotonic. */
+/** What a manager has seen of a problem.  Times are monotonic. */
 export interface Sighting {
   /** How long the problem was there, without the gaps. */
   readonly presentMs: number;
@@ -28,6 +29,26 @@ export interface News {
 
 /** A problem that returns within this time after its end is flapping. */
 const relapseMs = 3_600_000;
+
+/** Pure: what a new leader takes over from the stored times, so that elections delay no message. */
+export function inheritedSightings(
+  times: readonly ProblemTime[],
+  dateMs: number,
+  nowMs: number,
+): Sightings {
+  const ageOf = (atMs: number) => Math.max(0, dateMs - atMs);
+  return new Map(
+    times.map(({ id, sinceMs, goneMs }) => [
+      id,
+      {
+        presentMs: Math.max(0, (goneMs || dateMs) - sinceMs),
+        seenAtMs: nowMs - ageOf(goneMs || dateMs),
+        isPresent: goneMs === 0,
+        relapses: 0,
+      },
+    ]),
+  );
+}
 
 /** Pure: the sightings after a further look at the cluster. */
 export function observe(before: Sightings, { problems, told, afterMs, nowMs }: Moment): Sightings {
@@ -73,7 +94,7 @@ export function planMessage(
   };
   return {
     begun: together(
-      problems.filter(({ id }) => !toldIds.has(id)),
+      problems.filter(({ id, silencedUntilMs }) => !toldIds.has(id) && !silencedUntilMs),
       ({ presentMs }) => presentMs - afterMs,
     ),
     over: together(

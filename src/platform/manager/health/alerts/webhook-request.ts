@@ -78,7 +78,9 @@ function linesOf(
   escaped = (text: string) => text,
 ): string[] {
   const all = [
-    ...begun.map(({ text }) => `PROBLEM: ${text}`),
+    ...begun.map(
+      ({ text, severity }) => `PROBLEM: ${text}${severity === "critical" ? " (critical)" : ""}`,
+    ),
     ...over.map(({ text }) => `OVER: ${text}`),
   ].map(escaped);
   let bytes = 0;
@@ -100,6 +102,14 @@ function asChatText(text: string): string {
     .replaceAll(/@|\](?=\()/g, "$&\u200b");
 }
 
-function problemJson({ id, kind, object, name, stack }: Problem): object {
-  return { id, kind, object, name, stack };
+function problemJson({ id, kind, object, name, stack, severity, sinceMs }: Problem): object {
+  return {
+    id,
+    kind,
+    object,
+    name,
+    stack,
+    severity,
+    ...(sinceMs && { since: new Date(sinceMs).toISOString() }),
+  };
 }

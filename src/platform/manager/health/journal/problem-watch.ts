@@ -3,6 +3,7 @@ import type { Logger } from "../../../../base/log.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Store } from "../../../../store/store.ts";
 import { noLeaderProblem } from "../problems/node-problems.ts";
+import { saveTimes } from "../problems/problem-times.ts";
 import { hostOf } from "./about.ts";
 import type { Journal } from "./journal.ts";
 import { nextProblems, type Watched } from "./problem-entries.ts";
@@ -16,7 +17,7 @@ type ById = ReadonlyMap<string, Watched>;
 
 export interface ProblemWatchDeps {
   readonly nodeId: string;
-  readonly store: Pick<Store, "view">;
+  readonly store: Store;
   readonly journal: Pick<Journal, "now" | "record" | "openProblems">;
   readonly isLeader: () => boolean;
   readonly hasLeader: () => boolean;
@@ -71,7 +72,9 @@ export class ProblemWatch {
     if (isIdle && ![...this.#ofCluster.values()].some(({ change }) => change)) return;
     this.#looked = { index, atMs };
     const problems = await this.#deps.problems();
-    if (isLeader()) this.#ofCluster = this.#advance(this.#ofCluster, problems);
+    if (!isLeader()) return;
+    this.#ofCluster = this.#advance(this.#ofCluster, problems);
+    await saveTimes(store, problems, clock.now());
   }
 
   #advance(before: ById, problems: readonly Problem[]): ById {

@@ -20,9 +20,10 @@ import { clockProblems, nodeProblems, quorumProblems } from "./node-problems.ts"
 import { outdatedVolumeProblems } from "./outdated-volumes.ts";
 import { pathProblems } from "./path-problems.ts";
 import { problemOf, theSwarm } from "./problem.ts";
+import { withTimes } from "./problem-times.ts";
 import { releaseProblems } from "./release-problems.ts";
 import { serviceProblems } from "./service-problems.ts";
-import { siteProblems, slowRouteProblems } from "./site-problems.ts";
+import { boundProblems, siteProblems } from "./site-problems.ts";
 import { spareVolumeProblems } from "./spare-volumes.ts";
 import { strainProblems } from "./strain-problems.ts";
 import { subnetProblems } from "./subnet-problems.ts";
@@ -57,7 +58,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield releaseProblems(view, nowMs);
   yield addressProblems(view);
   yield siteProblems(view, nowMs);
-  yield [...view.all("service")].flatMap(slowRouteProblems);
+  yield [...view.all("service")].flatMap(boundProblems);
   const agreedMs = agreedNowMs(view, nowMs);
   yield* expiryProblems(view, agreedMs);
   for (const volume of [...view.all("volume")]) yield volumeBackupProblems(view, volume, agreedMs);
@@ -87,5 +88,5 @@ export async function listProblems(view: StoreView, clock: Clock): Promise<Probl
   }
   const more = problems.splice(problemsMax).length;
   if (more > 0) problems.push(problemOf(theSwarm, "more", `${more} more problems are not listed`));
-  return problems;
+  return withTimes(view, problems, clock.now());
 }

@@ -3,13 +3,13 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import { limitText, repeatedKills } from "../../../../model/memory-kills.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { currentKills } from "../../monitoring/metrics/current-kills.ts";
+import { isSwitchedOff } from "../../monitoring/metrics/routes/route-records.ts";
 import { titleOf } from "../../standing/texts.ts";
 import { problemOf, serviceSubject } from "./problem.ts";
 
 /** Pure: that the kernel keeps killing processes of the service for memory. */
 export function killProblems(view: StoreView, service: Service, nowMs: number): Problem[] {
-  if (service.pendingDelete || service.stopped || service.spec?.replicated?.replicas === 0)
-    return [];
+  if (isSwitchedOff(service)) return [];
   const { series } = currentKills(service, view.tasksOfService(service.id), nowMs);
   if (series === null || series.count < repeatedKills) return [];
   const text = `${titleOf(service)} keeps running out of memory: the kernel has killed ${series.count} of its processes; ${limitText(series.limitBytes)}`;

@@ -1,42 +1,52 @@
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
-import type { StrainKind } from "../../../../api/syntax/strains.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 
+/** Visitors or data are affected now, or the swarm cannot act. */
+const criticalKinds = [
+  "no-leader",
+  "node-down",
+  "node-disk",
+  "data-path",
+  "crash-loop",
+  "outage",
+  "failing-route",
+  "route",
+  "address",
+] as const;
+
 /** Scripts and Prometheus rules match these words, so they never change. */
-export type ProblemKind =
-  | "no-leader"
-  | "quorum"
-  | "elections"
-  | "node-down"
-  | "node-disk"
-  | "node-pressure"
-  | "node-clock"
-  | "control-path"
-  | StrainKind
-  | "memory-kills"
-  | "data-path"
-  | "encryption"
-  | "clear-traffic"
-  | "nat"
-  | "subnet"
-  | "replicas"
-  | "crash-loop"
-  | "outage"
-  | "volume"
-  | "job"
-  | "update"
-  | "release"
-  | "route"
-  | "slow-route"
-  | "address"
-  | "certificate"
-  | "expiry"
-  | "backup"
-  | "log-collector"
-  | "webhook"
-  | "heartbeat"
-  | "more";
+export const problemKinds = [
+  ...criticalKinds,
+  "quorum",
+  "elections",
+  "node-pressure",
+  "node-clock",
+  "control-path",
+  "memory-kills",
+  "encryption",
+  "clear-traffic",
+  "nat",
+  "subnet",
+  "replicas",
+  "volume",
+  "job",
+  "update",
+  "release",
+  "slow-route",
+  "certificate",
+  "expiry",
+  "backup",
+  "log-collector",
+  "webhook",
+  "heartbeat",
+  "more",
+  "node-load",
+  "disk-use",
+  "disk-filling",
+] as const;
+
+export type ProblemKind = (typeof problemKinds)[number];
 
 /** What has a problem. */
 export type Subject = Pick<Problem, "object" | "objectId" | "name" | "stack">;
@@ -66,6 +76,7 @@ export function problemOf(
     // A service that is removed and deployed again has a new id, and still the same problem. Hostnames may repeat.
     id: `${subject.object}/${subject.object === "node" ? subject.objectId : subject.name}/${topic}`,
     kind,
+    severity: criticalKinds.some((one) => one === kind) ? "critical" : "warning",
     text: line.length > textLengthMax ? `${line.slice(0, textLengthMax - 1)}…` : line,
   };
 }

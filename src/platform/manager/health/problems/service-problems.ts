@@ -1,5 +1,8 @@
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Task } from "../../../../gen/skep/Task.ts";
+import { observedState, shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
+import { isJob } from "../../../../model/service-mode.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import type { Fault } from "../../standing/fault.ts";
@@ -28,10 +31,15 @@ export function serviceProblems(view: StoreView, service: Service, nowMs: number
     updateFault?.kind === "rolled-back" &&
     nowMs - timestampMs(service.updateStatus?.completedAt) > undoneMs;
   const ofUpdate = isPast ? "" : updateFaultText(view, service, standing);
+  const ofTasks =
+    fault && problemOf(subject, kinds[fault.kind], faultText(service, standing), "tasks");
   return [
-    ...(fault
-      ? [problemOf(subject, kinds[fault.kind], faultText(service, standing), "tasks")]
-      : []),
+    ...(ofTasks ? [{ ...ofTasks, ...(isDown(view, service) && { severity: "critical" }) }] : []),
     ...(ofUpdate ? [problemOf(subject, "update", ofUpdate)] : []),
   ];
+}
+
+function isDown(view: StoreView, service: Service): boolean {
+  const serves = (task: Task) => shouldRun(task) && observedState(task) === "RUNNING";
+  return !isJob(service) && !view.tasksOfService(service.id).some(serves);
 }

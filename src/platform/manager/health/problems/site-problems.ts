@@ -37,15 +37,33 @@ export function siteProblems(view: StoreView, nowMs: number): Problem[] {
   return problems;
 }
 
-/** Pure: the routes of a service that the leader has found slower than their bounds. */
-export function slowRouteProblems(service: Service): Problem[] {
+/** Pure: the routes of a service that the leader has found beyond their bounds of errors or latency. */
+export function boundProblems(service: Service): Problem[] {
   if (service.pendingDelete) return [];
-  return (service.slowRoutes?.routes ?? []).map(({ route, boundMs }) => {
-    const subject = serviceSubject(service);
+  const subject = serviceSubject(service);
+  const problem = (route: string, state: "failing" | "slow", how: string, paths: string) => {
     const word = route.startsWith("*") ? `'${route}'` : route;
-    const text = `the route ${route} of service ${subject.name} is slow: more than 5% of its requests get no answer within ${boundText(boundMs)}; "skep route top ${word}" shows the slowest paths`;
-    return problemOf(subject, "slow-route", text, `slow:${route}`);
-  });
+    const text = `the route ${route} of service ${subject.name} is ${state}: ${how}; "skep route top ${word}" shows the ${paths} paths`;
+    return problemOf(subject, `${state}-route`, text, `${state}:${route}`);
+  };
+  return [
+    ...(service.failingRoutes?.routes ?? []).map(({ route, percent }) =>
+      problem(
+        route,
+        "failing",
+        `about ${Number(percent.toPrecision(2))}% of its requests get 5xx or no answer`,
+        "failing",
+      ),
+    ),
+    ...(service.slowRoutes?.routes ?? []).map(({ route, boundMs }) =>
+      problem(
+        route,
+        "slow",
+        `more than 5% of its requests get no answer within ${boundText(boundMs)}`,
+        "slowest",
+      ),
+    ),
+  ];
 }
 
 function certificateProblems(

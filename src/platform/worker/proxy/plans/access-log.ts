@@ -30,8 +30,20 @@ export function parseAccessLine(
 ): { serviceId: string; atMs: number; text: string } | undefined {
   const [, time, serviceId, rest] = linePattern.exec(line.toString("latin1")) ?? [];
   if (serviceId === undefined || rest === undefined) return undefined;
-  const text = rest
+  // HAProxy has 400 or -1 for a client that has left before the answer. Readers of logs know nginx's 499 for that.
+  const hasLeft = /^\S+ \S+ C\S(?: \S+){3} -1 /.test(line.toString("latin1"));
+  const text = (hasLeft ? rest.replace(/( HTTP\/[\d.]+") -?\d+ \d+ /, "$1 499 0 ") : rest)
     .replace(/ (\w{12})\w*:\d+$| <NOSRV>$/, (_, taskId = "-") => ` ${taskId}`)
     .replace(/[^ -~]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`);
   return { serviceId, atMs: Number(time), text };
+}
+
+/** Pure: the text for a request that its task has dropped, and HAProxy has not logged. `path` begins with the method. */
+export function droppedText(
+  route: string,
+  { client, path, atMs }: { client: string; path: string; atMs: number },
+): string {
+  const [, day, month, year, time] = new Date(atMs).toUTCString().split(" ");
+  const request = path.replace(/["\\]/g, encodeURIComponent);
+  return `${route.split("/")[0]} ${client} - - [${day}/${month}/${year}:${time} +0000] "${request}" 502 0 "-" "-" 0 -`;
 }

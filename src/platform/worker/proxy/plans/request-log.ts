@@ -11,7 +11,7 @@ const pathBytes = 120;
 
 const routeKey = "var(txn.site),concat(,txn.path,/),map_beg(keys.map)";
 /** It has no blank, and is unique. */
-const description = `%[${routeKey}],%[date(0,ms)],%[rand(1000000)],%[var(txn.weight)],%[src],%[method,bytes(0,16)],%[path,bytes(0,${pathBytes}),ub64enc]`;
+const description = `%[${routeKey}],%[date(0,ms)],%[rand(1000000)]:%[var(txn.browser)],%[var(txn.weight)],%[src],%[method,bytes(0,16)],%[path,bytes(0,${pathBytes}),ub64enc]`;
 const isWholeHost = "{ var(txn.backend) -m found }";
 const weightRule = `set-var(txn.weight) sc0_http_req_rate,div(proc.quota),mul(${thinning}),add(1)`;
 const draw = "rand,mod(txn.weight) -m int";
@@ -29,9 +29,9 @@ export const requestLogSections = [
   "  size 524288",
   "backend route_rates",
   `  stick-table type string len ${keyLengthMax} size 100k expire 10s store http_req_rate(1s)`,
-  // A line is written only when its request ends. This table shows those that are under way; gpc0 marks an answer.
+  // A line is written only when its request ends. This table shows those that are under way or have just ended; gpc0 marks an answer.
   "backend open_requests",
-  "  stick-table type string len 330 size 20k expire 1s store conn_cur,gpc0",
+  "  stick-table type string len 330 size 20k expire 5s store conn_cur,gpc0",
 ];
 
 /** The first lines of a frontend. What fails before the rules, such as a handshake, has the level "info", and is left out. */
@@ -66,6 +66,8 @@ export const openRequestLine = "http-request track-sc2 var(txn.drawn) table open
 export const requestLogCommand = "set timeout cli 24h;show events requests -w";
 
 export const waitingCommand = "show table open_requests data.conn_cur gt 0 data.gpc0 eq 0";
+
+export const unansweredCommand = "show table open_requests data.conn_cur eq 0 data.gpc0 eq 0";
 
 export function quotaCommand(quota: number): string {
   return `experimental-mode on;set var proc.quota int(${quota})`;

@@ -9,6 +9,8 @@ export interface SeenRequest {
   /** It stands for so many requests. */
   readonly weight: number;
   readonly client: string;
+  /** A digest of the user agent. */
+  readonly browser: string;
   /** Such as "GET /cart/*". It has only printable ASCII. */
   readonly path: string;
   readonly outcome: Outcome;
@@ -58,18 +60,37 @@ export function readWaiting(
   return requests;
 }
 
+/** Pure: the requests in the answer to `unansweredCommand`. */
+export function readUnanswered(table: string): SeenRequest[] {
+  return [...table.matchAll(/ key=(\S+)/g)].flatMap(
+    ([, id = ""]) => requestOf(id, "errors", undefined, 0) ?? [],
+  );
+}
+
 function requestOf(
   id: string,
   outcome: Outcome,
   latencyMs: number | undefined,
   tookMs: number,
 ): SeenRequest | undefined {
-  const [, routeKey = "", startMs, weight, client = "", method, path] =
-    /^([^,]+),(\d+),\d+,(\d{1,6}),(?:::ffff:)?([\da-f.:]*),([!-+\--~]*),([\w-]*)$/.exec(id) ?? [];
+  const [, routeKey = "", startMs, browser = "", weight, client = "", method, path] =
+    /^([^,]+),(\d+),\d+(?::([\d-]{0,10}))?,(\d{1,6}),(?:::ffff:)?([\da-f.:]*),([!-+\--~]*),([\w-]*)$/.exec(
+      id,
+    ) ?? [];
   if (path === undefined) return undefined;
   const shown = `${method} ${shownPath(path)}`.slice(0, pathLengthMax);
   const atMs = Number(startMs) + tookMs;
-  return { id, routeKey, weight: Number(weight), client, path: shown, outcome, latencyMs, atMs };
+  return {
+    id,
+    routeKey,
+    weight: Number(weight),
+    client,
+    browser,
+    path: shown,
+    outcome,
+    latencyMs,
+    atMs,
+  };
 }
 
 /** `ending` says who has ended the request, and in which phase (HAProxy's configuration manual, section 8.5). */

@@ -1,6 +1,8 @@
 import type { RouteCount } from "../../../../gen/skep/RouteCount.ts";
+import type { RouteOutcomes } from "../../../../gen/skep/RouteOutcomes.ts";
 import type { RouteRef } from "../../../../gen/skep/RouteRef.ts";
 import { addLatency, type LatencyBuckets } from "../../../../model/routes/latency-buckets.ts";
+import { addOutcomes, noOutcomes } from "../../../../model/routes/route-outcomes.ts";
 import type { SeenRequest } from "./read-requests.ts";
 
 /** A route that is in force. */
@@ -10,10 +12,15 @@ export interface WatchedRoute extends RouteRef {
 
 interface Counting extends Omit<RouteCount, "bucketMs" | "bucketRequests"> {
   readonly buckets: LatencyBuckets;
+  readonly outcomes: RouteOutcomes;
 }
 
 /** The leader accepts 64 KiB. */
 const reportBytesMax = 56_000;
+/** A client that leaves sooner may have reasons of its own. */
+const patienceMs = 4_000;
+/** So many paths with slow answers are remembered, each for an hour. */
+const slowPaths = { countMax: 1_000, ms: 3_600_000 };
 
 /** What the leader has not been told yet. */
 export class RouteCounts {
@@ -21,8 +28,21 @@ export class RouteCounts {
   /** The ids of the requests that were counted as late while they waited. */
   #overdue = new Set<string>();
 
-  addEnded(route: WatchedRoute, { id, weight, outcome, latencyMs }: SeenRequest): void {
+  readonly #slowestAnswers = new Map<
+    string,
+    { readonly latencyMs: number; readonly atMs: number }
+  >();
+
+  addEnded(route: WatchedRoute, request: SeenRequest): void {
+    const { id, weight, outcome, latencyMs, client, browser } = request;
     const count = this.#countOf(route);
+    if (outcome === "served" || outcome === "clientErrors") count.outcomes.good += weight;
+    if (outcome === "errors" || this.#hasWaitedInVain(request))
+      addOutcomes(count.outcomes, {
+        good: 0,
+        failed: weight,
+        byClient: { [`${client} ${browser}`]: weight },
+      });
     count.requests += weight;
     if (outcome === "errors") count.errors += weight;
     if (latencyMs === undefined) return;
@@ -53,13 +73,30 @@ export class RouteCounts {
         reports.push([]);
         bytes = 0;
       }
-      bytes += 100 + count.route.length + 10 * buckets.size;
+      bytes +=
+        100 +
+        count.route.length +
+        10 * buckets.size +
+        70 * Object.keys(count.outcomes.byClient).length;
       reports
         .at(-1)
         ?.push({ ...count, bucketMs: [...buckets.keys()], bucketRequests: [...buckets.values()] });
     }
     this.#counts.clear();
     return reports;
+  }
+
+  /** It learns from good answers how long a path takes, so that leaving a long poll is no failure. */
+  #hasWaitedInVain({ routeKey, path, outcome, latencyMs = 0, atMs }: SeenRequest): boolean {
+    if (latencyMs < patienceMs) return false;
+    const key = `${routeKey} ${path}`;
+    const slowest = this.#slowestAnswers.get(key);
+    const usualMs = slowest && atMs - slowest.atMs < slowPaths.ms ? slowest.latencyMs : 0;
+    if (outcome === "served" && latencyMs > 0.9 * usualMs) {
+      if (this.#slowestAnswers.size >= slowPaths.countMax) this.#slowestAnswers.clear();
+      this.#slowestAnswers.set(key, { latencyMs, atMs });
+    }
+    return outcome === "unanswered" && latencyMs > usualMs;
   }
 
   #countOf(watched: WatchedRoute): Counting {
@@ -74,6 +111,7 @@ export class RouteCounts {
       timely: 0,
       late: 0,
       overdue: 0,
+      outcomes: noOutcomes(),
     };
     this.#counts.set(watched, count);
     return count;

@@ -1,6 +1,7 @@
 import { routeName } from "../../../../api/syntax/routes/route-text.ts";
 import type { Clock } from "../../../../base/clock.ts";
 import type { RouteCount } from "../../../../gen/skep/RouteCount.ts";
+import type { RouteRef } from "../../../../gen/skep/RouteRef.ts";
 import type { RouteTop } from "../../../../gen/skep/RouteTop.ts";
 import type { RouteTopOrder } from "../../../../gen/skep/RouteTopOrder.ts";
 import { rankRoutes } from "../../../../model/routes/routes-in-force.ts";
@@ -9,10 +10,12 @@ import {
   keyOfRoute,
   quotaCommand,
   quotaMax,
+  unansweredCommand,
   waitingCommand,
 } from "../../proxy/plans/request-log.ts";
 import type { RunningProxy } from "../../proxy/proxy-deps.ts";
-import { readWaiting, type SeenRequest } from "./read-requests.ts";
+import { DroppedRequests } from "./dropped-requests.ts";
+import { readUnanswered, readWaiting, type SeenRequest } from "./read-requests.ts";
 import { RecentRequests } from "./recent-requests.ts";
 import { RequestTap } from "./request-tap.ts";
 import { RouteCounts, type WatchedRoute } from "./route-counts.ts";
@@ -21,6 +24,7 @@ import { RouteCounts, type WatchedRoute } from "./route-counts.ts";
 const lineRates = { high: 1_000, low: 400 };
 const quotaMin = 5;
 const overdueEveryMs = 4_000;
+const droppedEveryMs = 1_500;
 /** `skep route top` shows a request as unanswered once it has waited for this long. */
 const unansweredMs = 2_000;
 
@@ -29,8 +33,10 @@ export interface RouteWatchDeps {
   /** Requests that have ended before this time do not count. */
   readonly sinceMs: number;
   readonly routes: () => AssignmentSet["route"] | undefined;
-  readonly proxy: () => Pick<RunningProxy, "ask" | "socketPath"> | undefined;
+  readonly proxy: () => Pick<RunningProxy, "ask" | "socketPath" | "tcpCounters"> | undefined;
   readonly onRequest?: () => void;
+  /** Is told of the requests for which the proxy writes no line. */
+  readonly onDropped?: (route: RouteRef, request: SeenRequest) => void;
   readonly send: (report: { durationMs: number; routes: RouteCount[] }) => void;
 }
 
@@ -52,6 +58,9 @@ export class RouteWatch {
   #quota = { value: quotaMax, socketPath: "" };
   #lookedAtMs: number;
   #overdueAtMs = 0;
+  readonly #dropped = new DroppedRequests();
+  #droppedAtMs = 0;
+  #tcpCounters: string | undefined;
 
   constructor(deps: RouteWatchDeps) {
     this.#deps = deps;
@@ -68,6 +77,7 @@ export class RouteWatch {
     if (proxy === undefined) return;
     this.#tap.listenTo(proxy.socketPath);
     await this.#findOverdue();
+    await this.#findDropped();
     const durationMs = Math.max(1, Math.round(clock.monotonic() - this.#lookedAtMs));
     this.#lookedAtMs = clock.monotonic();
     for (const routes of this.#counts.take()) send({ durationMs, routes });
@@ -92,11 +102,28 @@ export class RouteWatch {
 
   #add(request: SeenRequest): void {
     this.#lines += 1;
+    this.#dropped.noteLogged(request);
     this.#deps.onRequest?.();
     const route = this.#routes().get(request.routeKey);
     if (route === undefined) return;
     this.#counts.addEnded(route, request);
     this.#recent.add(route, request);
+  }
+
+  async #findDropped(): Promise<void> {
+    const { clock, proxy, sinceMs, onDropped } = this.#deps;
+    if (clock.monotonic() < this.#droppedAtMs) return;
+    this.#droppedAtMs = clock.monotonic() + droppedEveryMs;
+    const tcpCounters = proxy()?.tcpCounters();
+    const isIdle = tcpCounters !== undefined && tcpCounters === this.#tcpCounters;
+    this.#tcpCounters = tcpCounters;
+    const table = isIdle ? "" : ((await this.#ask(unansweredCommand)) ?? "");
+    for (const request of this.#dropped.look(readUnanswered(table))) {
+      const route = this.#routes().get(request.routeKey);
+      if (route === undefined || request.atMs <= sinceMs) continue;
+      this.#add(request);
+      onDropped?.(route, request);
+    }
   }
 
   async #findOverdue(): Promise<void> {

@@ -1,7 +1,10 @@
+import type { Route } from "../../../../../gen/skep/Route.ts";
 import type { RouteCount } from "../../../../../gen/skep/RouteCount.ts";
 import type { Traffic } from "../../../../../gen/skep/Traffic.ts";
 import { addLatency, type LatencyBuckets } from "../../../../../model/routes/latency-buckets.ts";
+import { addOutcomes, noOutcomes } from "../../../../../model/routes/route-outcomes.ts";
 import { RateWindow } from "../rate-window.ts";
+import { nextFailing, unwatched, usualErrorsPercent } from "./failing.ts";
 import { nextSlowness, stepMs, unjudged } from "./slowness.ts";
 
 /** The upper ends of the exported buckets. Each is also the end of a fine bucket, so their counts are exact. */
@@ -41,8 +44,12 @@ export class RouteRecord {
   #stepNumber: number;
   #step = emptyStep();
   #slowness = unjudged;
+  #outcomes = noOutcomes();
+  #failing = unwatched;
+  #bounds: Pick<Route, "slowMs" | "errorsPercent">;
 
-  constructor(nowMs: number) {
+  constructor(route: Route, nowMs: number) {
+    this.#bounds = route;
     this.#stepNumber = Math.floor(nowMs / stepMs);
   }
 
@@ -59,6 +66,7 @@ export class RouteRecord {
     this.#timedRates.add(nowMs, durationMs, { id: "", requests: timed, errors: 0, latencyMs });
     this.#step.timely += timely;
     this.#step.late += late;
+    if (count.outcomes) addOutcomes(this.#outcomes, count.outcomes);
     if (overdue > 0) this.#step.overdueByNode.set(nodeId, overdue);
   }
 
@@ -77,8 +85,17 @@ export class RouteRecord {
     return this.#slowness.isSlow;
   }
 
-  /** Must be called when the route's bound changes. */
-  judgeAnew(): void {
+  failingPercent(nowMs: number): number | undefined {
+    this.#advanceTo(nowMs);
+    return this.#failing.percent;
+  }
+
+  /** A verdict is forgotten when its bound changes. */
+  follow(route: Route): void {
+    const before = this.#bounds;
+    this.#bounds = route;
+    if (route.errorsPercent !== before.errorsPercent) this.#failing = unwatched;
+    if (route.slowMs === before.slowMs) return;
     this.#step = emptyStep();
     this.#slowness = unjudged;
   }
@@ -107,6 +124,9 @@ export class RouteRecord {
     const overdue = [...overdueByNode.values()].reduce((sum, one) => sum + one, 0);
     this.#slowness = nextSlowness(this.#slowness, { timely, late, overdue }, steps * stepMs);
     this.#step = emptyStep();
+    const { errorsPercent = usualErrorsPercent } = this.#bounds;
+    this.#failing = nextFailing(this.#failing, this.#outcomes, errorsPercent, steps * stepMs);
+    this.#outcomes = noOutcomes();
     this.#stepNumber += steps;
     for (const number of this.#buckets.keys()) {
       if (number <= this.#stepNumber - stepsKept) this.#buckets.delete(number);

@@ -3,6 +3,7 @@ import type { Clock } from "../../../../../base/clock.ts";
 import type { Percentiles } from "../../../../../gen/skep/Percentiles.ts";
 import type { Route } from "../../../../../gen/skep/Route.ts";
 import type { RouteCount } from "../../../../../gen/skep/RouteCount.ts";
+import type { Service } from "../../../../../gen/skep/Service.ts";
 import type { Traffic } from "../../../../../gen/skep/Traffic.ts";
 import { percentilesOf } from "../../../../../model/routes/latency-buckets.ts";
 import { routesOf } from "../../../../../model/routes/service-routes.ts";
@@ -36,7 +37,13 @@ export class RouteRecords {
   report(nodeId: string, counts: readonly RouteCount[], durationMs: number): void {
     const nowMs = this.#deps.clock.monotonic();
     for (const count of counts.filter(isPossible)) {
-      this.#open(count.serviceId, count.route)?.add(nodeId, count, nowMs, durationMs);
+      const service = this.#deps.store.view().get("service", count.serviceId);
+      // An outage is a problem of its own.
+      const judged =
+        service && (service.outage || isSwitchedOff(service))
+          ? { ...count, outcomes: null }
+          : count;
+      this.#open(count.serviceId, count.route)?.add(nodeId, judged, nowMs, durationMs);
     }
   }
 
@@ -67,14 +74,23 @@ export class RouteRecords {
     return this.#open(serviceId, route)?.isSlow(this.#deps.clock.monotonic());
   }
 
+  /** See `Failing.percent`. */
+  failingPercent(serviceId: string, route: string, wasFailing: boolean): number | undefined {
+    const record = wasFailing
+      ? this.#open(serviceId, route)
+      : this.#ofService(serviceId)?.records.get(route);
+    return record?.failingPercent(this.#deps.clock.monotonic());
+  }
+
   remove(serviceId: string): void {
     this.#services.delete(serviceId);
   }
 
   #open(serviceId: string, route: string): RouteRecord | undefined {
     const known = this.#ofService(serviceId);
-    if (!known?.byName.has(route)) return undefined;
-    const record = known.records.get(route) ?? new RouteRecord(this.#deps.clock.monotonic());
+    const spec = known?.byName.get(route);
+    if (!known || !spec) return undefined;
+    const record = known.records.get(route) ?? new RouteRecord(spec, this.#deps.clock.monotonic());
     known.records.set(route, record);
     return record;
   }
@@ -87,13 +103,16 @@ export class RouteRecords {
     if (routes.length === 0) return undefined;
     const byName = new Map(routes.map((route) => [routeName(route), route]));
     const records = new Map([...(before?.records ?? [])].filter(([name]) => byName.has(name)));
-    for (const [name, record] of records) {
-      if (byName.get(name)?.slowMs !== before?.byName.get(name)?.slowMs) record.judgeAnew();
-    }
+    for (const [name, route] of byName) records.get(name)?.follow(route);
     const known = { routes, byName, records };
     this.#services.set(id, known);
     return known;
   }
+}
+
+/** Whether the service is meant to have no tasks. */
+export function isSwitchedOff({ pendingDelete, stopped, spec }: Service): boolean {
+  return Boolean(pendingDelete || stopped) || spec?.replicated?.replicas === 0;
 }
 
 function isPossible({ requests, errors, latencySumMs }: RouteCount): boolean {

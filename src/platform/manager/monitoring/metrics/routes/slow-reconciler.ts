@@ -1,17 +1,21 @@
+import { isDeepStrictEqual } from "node:util";
 import { routeName } from "../../../../../api/syntax/routes/route-text.ts";
+import type { FailingRoute } from "../../../../../gen/skep/FailingRoute.ts";
 import type { Service } from "../../../../../gen/skep/Service.ts";
 import type { SlowRoute } from "../../../../../gen/skep/SlowRoute.ts";
-import { routesOf } from "../../../../../model/routes/service-routes.ts";
+import { isRouted, routesOf } from "../../../../../model/routes/service-routes.ts";
 import type { Reconciler } from "../../../../../store/reconcile-loop.ts";
+import { usualErrorsPercent } from "./failing.ts";
 import type { RouteRecords } from "./route-records.ts";
+import { isSwitchedOff } from "./route-records.ts";
 import { stepMs } from "./slowness.ts";
 
-export type SlowVerdicts = Pick<RouteRecords, "isSlow">;
+export type SlowVerdicts = Pick<RouteRecords, "isSlow" | "failingPercent">;
 
-/** Writes `Service.slow_routes`. Keys are service ids. */
+/** Writes `Service.slow_routes` and `failing_routes`. Keys are service ids. */
 export function slowReconciler(verdicts: SlowVerdicts): Reconciler {
   return {
-    name: "slow-routes",
+    name: "route-bounds",
     *keysOf({ table, object }) {
       if (table === "service" && isWatched(object)) yield object.id;
     },
@@ -19,12 +23,19 @@ export function slowReconciler(verdicts: SlowVerdicts): Reconciler {
     reconcile(view, key, { nowMs }) {
       const service = view.get("service", key);
       if (service === undefined || !isWatched(service)) return { changes: [] };
-      const { slowRoutes, _slowRoutes, ...rest } = service;
-      const routes = slowRoutesOf(service, verdicts);
+      const { slowRoutes, _slowRoutes, failingRoutes, _failingRoutes, ...rest } = service;
+      const [slow, failing] = [slowRoutesOf(service, verdicts), failingRoutesOf(service, verdicts)];
       // The counts are not in the store, and so cause no events.
       const wakeAtMs = nowMs + stepMs / 2;
-      if (textOf(routes) === textOf(slowRoutes?.routes ?? [])) return { changes: [], wakeAtMs };
-      const next = { ...rest, ...(routes.length > 0 && { slowRoutes: { routes } }) };
+      if (
+        isDeepStrictEqual([slow, failing], [slowRoutes?.routes ?? [], failingRoutes?.routes ?? []])
+      )
+        return { changes: [], wakeAtMs };
+      const next = {
+        ...rest,
+        ...(slow.length > 0 && { slowRoutes: { routes: slow } }),
+        ...(failing.length > 0 && { failingRoutes: { routes: failing } }),
+      };
       return { changes: [(tx) => tx.update("service", next)], wakeAtMs };
     },
   };
@@ -45,10 +56,20 @@ function slowRoutesOf(
   });
 }
 
-function isWatched({ spec, slowRoutes }: Service): boolean {
-  return Boolean(slowRoutes) || routesOf(spec?.annotations?.labels).some(({ slowMs }) => slowMs);
+/** The same for errors. Each new figure is a write to Raft, so one stays until it is far off. */
+function failingRoutesOf(service: Service, verdicts: SlowVerdicts): FailingRoute[] {
+  if (isSwitchedOff(service)) return [];
+  const stored = new Map(service.failingRoutes?.routes.map((one) => [one.route, one]));
+  return routesOf(service.spec?.annotations?.labels).flatMap((one) => {
+    const [route, boundPercent] = [routeName(one), one.errorsPercent ?? usualErrorsPercent];
+    const last = stored.get(route);
+    const before = last && boundPercent <= last.boundPercent ? last.percent : 0;
+    const now = verdicts.failingPercent(service.id, route, before > 0) ?? before;
+    const isNear = now < 1.5 * before && before < 1.5 * now;
+    return now > 0 ? { route, boundPercent, percent: isNear ? before : now } : [];
+  });
 }
 
-function textOf(routes: readonly SlowRoute[]): string {
-  return routes.map(({ route, boundMs }) => `${route} ${boundMs}`).join();
+function isWatched({ spec, slowRoutes, failingRoutes }: Service): boolean {
+  return Boolean(slowRoutes ?? failingRoutes) || isRouted(spec);
 }

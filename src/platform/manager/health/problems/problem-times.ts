@@ -1,0 +1,70 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Cluster } from "../../../../gen/skep/Cluster.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import type { ProblemTime } from "../../../../gen/skep/ProblemTime.ts";
+import type { Store } from "../../../../store/store.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { covers, silencesOf } from "./silences.ts";
+
+/** A problem that returns within this time keeps its start, so that a new leader may miss it at first. */
+const gapMsMax = 60_000;
+/** Beyond this, the problems that are gone are forgotten early. */
+const timesMax = 2_000;
+
+/** Pure: the times after a look at the problems. One that is gone stays until the webhook has been told of its end. */
+export function nextTimes(
+  cluster: Pick<Cluster, "problemTimes" | "webhook">,
+  problems: readonly Problem[],
+  nowMs: number,
+): ProblemTime[] {
+  const told = new Set(cluster.webhook?.told.map(({ id }) => id));
+  const known = (cluster.problemTimes?.list ?? []).filter(
+    ({ id, goneMs }) => goneMs === 0 || nowMs - goneMs < gapMsMax || told.has(id),
+  );
+  const starts = new Map(known.map(({ id, sinceMs }) => [id, sinceMs]));
+  const present = new Set(problems.map(({ id }) => id));
+  return [
+    ...[...present].sort().map((id) => ({ id, sinceMs: starts.get(id) ?? nowMs, goneMs: 0 })),
+    ...known
+      .filter(({ id }) => !present.has(id))
+      .map((time) => ({ ...time, goneMs: time.goneMs || nowMs })),
+  ].slice(0, timesMax);
+}
+
+/** Writes `Cluster.problem_times` if a problem has come or gone. */
+export async function saveTimes(
+  store: Store,
+  problems: readonly Problem[],
+  nowMs: number,
+): Promise<void> {
+  const lasting = new Set(
+    store
+      .view()
+      .cluster()
+      ?.problemTimes?.list.flatMap(({ id, goneMs }) => (goneMs ? [] : id)),
+  );
+  if (isDeepStrictEqual(lasting, new Set(problems.map(({ id }) => id)))) return;
+  await store.update((tx) => {
+    const cluster = tx.cluster();
+    if (cluster)
+      tx.update("cluster", {
+        ...cluster,
+        problemTimes: { list: nextTimes(cluster, problems, nowMs) },
+      });
+  });
+}
+
+/** Pure: the problems with their starts and silences. */
+export function withTimes(view: StoreView, problems: readonly Problem[], nowMs: number): Problem[] {
+  const times = nextTimes(view.cluster() ?? {}, problems, nowMs);
+  const starts = new Map(times.map(({ id, sinceMs }) => [id, sinceMs]));
+  const silences = silencesOf(view, nowMs);
+  return problems.map((problem) => {
+    const ends = silences.filter((one) => covers(one, problem)).map(({ untilMs }) => untilMs);
+    return {
+      sinceMs: starts.get(problem.id) ?? nowMs,
+      ...problem,
+      ...(ends.length > 0 && { silencedUntilMs: Math.max(...ends) }),
+    };
+  });
+}

@@ -1,0 +1,48 @@
+import { ClusterError } from "../../../../base/errors.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import type { SetSilenceRequest } from "../../../../gen/skep/SetSilenceRequest.ts";
+import type { Silence } from "../../../../gen/skep/Silence.ts";
+import { durationMs } from "../../../../model/time.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { problemKinds } from "./problem.ts";
+
+const silencesMax = 100;
+const durationMsMax = 30 * 86_400_000;
+
+/** The silences that have not expired. */
+export function silencesOf(view: Pick<StoreView, "cluster">, nowMs: number): Silence[] {
+  return view.cluster()?.silences?.list.filter(({ untilMs }) => untilMs > nowMs) ?? [];
+}
+
+/** The name of a stack covers all its objects. */
+export function covers({ kind, name }: Pick<Silence, "kind" | "name">, problem: Problem): boolean {
+  return ["", problem.kind].includes(kind) && ["", problem.name, problem.stack].includes(name);
+}
+
+/** Pure: the silences after a request. Throws INVALID_ARGUMENT, and NOT_FOUND for the end of an unknown one. */
+export function nextSilences(
+  present: readonly Silence[],
+  { kind, name, duration }: SetSilenceRequest,
+  nowMs: number,
+): Silence[] {
+  if (kind === "" && name === "") throw invalid("give a name, a kind of problem (--kind), or both");
+  if (kind !== "" && !problemKinds.some((one) => one === kind))
+    throw invalid(`its kind (--kind) must be one of ${problemKinds.toSorted().join(", ")}`);
+  if (!/^[!-~]{0,255}$/.test(name))
+    throw invalid("give the name of one node, service, volume, site or stack");
+  const others = present.filter((one) => one.kind !== kind || one.name !== name);
+  if (duration === null) {
+    if (others.length < present.length) return others;
+    throw new ClusterError("NOT_FOUND", 'there is no such silence: "skep status" lists them');
+  }
+  const ms = durationMs(duration, 0);
+  if (ms < 1_000 || ms > durationMsMax)
+    throw invalid("its duration (--for) must be from 1s to 720h");
+  if (others.length >= silencesMax)
+    throw invalid(`the swarm has ${silencesMax} already: end one with "skep swarm unsilence"`);
+  return [...others, { kind, name, untilMs: nowMs + ms }];
+}
+
+function invalid(problem: string): ClusterError {
+  return new ClusterError("INVALID_ARGUMENT", `invalid silence: ${problem}`);
+}
