@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { isUtf8 } from "node:buffer";
 import { once } from "node:events";
 import { appendFileSync, readFileSync, read as readFrom, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
@@ -62,9 +63,9 @@ describe("a node's logs for the collector", function () {
     await collection.load();
     collection.resume(Promise.resolve());
   };
-  const follow = () =>
+  const follow = (scheme = "tcp") =>
     collection.follow({
-      address: `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      address: `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`,
       ca: "",
     });
 
@@ -130,6 +131,50 @@ describe("a node's logs for the collector", function () {
     socket.destroy();
     stalled = undefined;
     await arrival("unread");
+  });
+
+  /** Like Promtail and Vector, the server then closes the connection at a message that it does not like. */
+  const refuse = (isRefused: (message: Buffer) => boolean) =>
+    server.removeAllListeners("connection").on("connection", (socket) => {
+      const splitter = new LineSplitter();
+      socket
+        .on("error", () => {})
+        .resume()
+        .on("data", (data: Buffer) => {
+          for (const message of splitter.push(data)) {
+            if (isRefused(message)) return void socket.resetAndDestroy();
+            received += `${message}\n`;
+          }
+        });
+    });
+
+  it("go on after lines that the collector refuses, which are divided, mended or skipped", async () => {
+    refuse((message) => message.length > 8_192 || !isUtf8(message) || message.includes("poison"));
+    follow();
+    appendFileSync(
+      join(folder, "a"),
+      "2026-01-01T00:00:00.123456789+00:00 stdout F caf\xe9\n",
+      "latin1",
+    );
+    for (const text of ["€".repeat(4_000), "poison", "last"]) write("a", text);
+    await arrival("last");
+    await until("the fault's end", waitMs, () => collection.fault === "");
+    assert.match(received, /\] caf\ufffd\n.*\] €+\n.*\] €+\n.*refused it\n.*\] last\n$/s);
+    received = "";
+    for (const text of ["€".repeat(5_000), "later"]) write("a", text);
+    await arrival("later");
+    assert.deepEqual([received.match(/€/g)?.length, received.match(/\n/g)?.length], [5_000, 3]);
+  });
+
+  it("wait for a collector that wants lengths, and lose no line", async () => {
+    refuse((message) => !/^\d/.test(message.toString()));
+    follow();
+    write("a", "one");
+    await until("the advice", waitMs, () => collection.fault.includes("tcp+octets://"));
+    follow("tcp+octets");
+    await arrival("one");
+    const [, length, message] = /^(\d+) (.*)$/s.exec(received) ?? [];
+    assert.equal(Number(length), message?.length);
   });
 
   for (const damage of ["{", "null", '{"collector":{},"logs":[]}']) {

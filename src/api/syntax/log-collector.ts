@@ -11,6 +11,7 @@ const addressLengthMax = 300;
 const protocols = new Map<string, CollectorAddress["protocol"]>([
   ["udp:", "udp"],
   ["tcp:", "tcp"],
+  ["tcp+octets:", "tcp"],
   ["tls:", "tcp+tls"],
   ["tcp+tls:", "tcp+tls"],
 ]);
@@ -19,6 +20,8 @@ export interface CollectorAddress {
   readonly protocol: "udp" | "tcp" | "tcp+tls";
   readonly host: string;
   readonly port: number;
+  /** Set if messages over plain TCP begin with their length (RFC 6587 §3.4.1). */
+  readonly isCounted?: true;
 }
 
 /** The swarm's setting as it was written, or undefined without a collector. */
@@ -39,5 +42,10 @@ export function parseCollector(text: string, subject = "log-collector"): Collect
   if (url === undefined || protocol === undefined || url.port === "0")
     throw refusal(subject, text, "give tcp://, tls:// or udp://HOST[:PORT], or off");
   const port = Number(url.port || (protocol === "tcp+tls" ? 6514 : 514));
-  return { protocol, host: url.hostname.replace(/^\[|\]$/g, ""), port };
+  return {
+    protocol,
+    host: url.hostname.replace(/^\[|\]$/g, ""),
+    port,
+    ...(url.protocol === "tcp+octets:" && { isCounted: true }),
+  };
 }

@@ -132,6 +132,11 @@ const rows = {
     since: "0.5.0",
     cluster: ({ spec }) => logCollectorOf(spec) !== undefined,
   },
+  "octet-counting": {
+    title: "--log-collector tcp+octets://",
+    since: "0.6.0",
+    cluster: ({ spec }) => /^tcp\+octets:/i.test(logCollectorOf(spec)?.address ?? ""),
+  },
   "host-checks": { title: "swarm check", since: "0.5.0" },
   "stopping-drains": { title: "node drain --stop-blocked", since: "0.4.0" },
   "floating-addresses": {

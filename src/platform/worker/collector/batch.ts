@@ -89,8 +89,8 @@ export class Batch {
           error ? reject(this.#stream.errored ?? error) : resolve(),
         );
       });
-    await this.#wait("sending", readTimeoutMs, write);
     this.bytes += data.length;
+    await this.#wait("sending", readTimeoutMs, write);
   }
 
   async #wait(operation: string, timeoutMs: number, work: () => Promise<unknown>): Promise<void> {

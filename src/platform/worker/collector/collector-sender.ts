@@ -40,6 +40,11 @@ export class CollectorSender {
   readonly #done: Promise<void>;
   #batch: Batch | undefined;
   #slowTimer: Timer | undefined;
+  readonly #refused = new RefusedLines();
+  /** After a failure it grows from a single round, so that a refused line makes few others arrive twice. */
+  #bytesMax = batchBytes;
+  /** Whether the collector has closed the connection at a single round of lines. */
+  #suspectsLine = false;
   #failures = 0;
   #maySend = true;
 
@@ -82,48 +87,91 @@ export class CollectorSender {
   async #sendBatch(): Promise<void> {
     const { backlog, clock, onFault, onConfirmed } = this.#deps;
     try {
-      const batch = new Batch(this.#address, this.#ca, clock);
-      this.#batch = batch;
-      await batch.connected();
+      const batch = await this.#connect();
       this.#slowTimer ??= clock.setTimer(slowMs, () =>
         onFault("it takes them more slowly than they are written"),
       );
-      const hasCaughtUp = await this.#fill(batch);
-      await batch.confirm();
+      const hasCaughtUp = await (this.#suspectsLine ? this.#sendWarily() : this.#fill(batch));
+      this.#suspectsLine = false;
+      this.#bytesMax = Math.min(batchBytes, 2 * Math.max(this.#bytesMax, batchBytes / 128));
       backlog.settle(true);
       this.#failures = 0;
       if (hasCaughtUp) this.#judge("");
       onConfirmed();
     } catch (error) {
       backlog.settle(false);
+      this.#suspectsLine =
+        this.#failures > 0 && this.#address.protocol !== "udp" && Boolean(this.#batch?.bytes);
+      this.#bytesMax = 0;
       this.#failures += 1;
       // A single failure is what a restart of the collector looks like.
-      this.#judge(this.#failures % reportEvery === 2 ? faultOf(error) : undefined);
+      const isDue =
+        this.#failures % reportEvery === 2 || (this.#failures === 3 && this.#suspectsLine);
+      this.#judge(isDue ? faultOf(error) : undefined);
     } finally {
       this.#batch?.close();
     }
   }
 
+  async #connect(): Promise<Batch> {
+    this.#batch?.close();
+    this.#batch = new Batch(this.#address, this.#ca, this.#deps.clock);
+    await this.#batch.connected();
+    return this.#batch;
+  }
+
+  /** Sends one round past the lines that the collector refuses. Resolves like `fill`. */
+  async #sendWarily(): Promise<boolean> {
+    const { backlog, hostname } = this.#deps;
+    let hasCaughtUp = true;
+    for await (const { lines, origin, hasMore } of backlog.round(this.#address)) {
+      await this.#refused.deliver(lines, async (some, bytesMax) => {
+        this.#stopping.signal.throwIfAborted();
+        const batch = await this.#connect();
+        const messages = collectorMessages(
+          some,
+          this.#address,
+          { ...origin, node: hostname },
+          bytesMax,
+        );
+        return await batch
+          .send(messages)
+          .then(() => batch.confirm())
+          .then(
+            () => true,
+            () => false,
+          );
+      });
+      hasCaughtUp &&= !hasMore;
+    }
+    return hasCaughtUp;
+  }
+
   /** Resolves with whether it has come to the end of all logs at some moment. */
   async #fill(batch: Batch): Promise<boolean> {
     const { backlog, clock, hostname } = this.#deps;
-    // After a failure, only a little is risked.
-    const endAt = clock.monotonic() + (this.#failures > 0 ? 0 : batchMs);
+    const endAt = clock.monotonic() + batchMs;
     let hasCaughtUp = false;
     while (this.#maySend) {
       let hasMore = false;
       for await (const piece of backlog.round(this.#address)) {
         await batch.send(
-          collectorMessages(piece.lines, this.#address, { ...piece.origin, node: hostname }),
+          collectorMessages(
+            piece.lines,
+            this.#address,
+            { ...piece.origin, node: hostname },
+            this.#refused.bytesMax,
+          ),
         );
         hasMore ||= piece.hasMore;
       }
       hasCaughtUp ||= !hasMore;
-      if (batch.bytes >= batchBytes || clock.monotonic() >= endAt) break;
+      if (batch.bytes >= this.#bytesMax || clock.monotonic() >= endAt) break;
       if (hasMore) continue;
       if (batch.bytes === 0 || this.#stopping.signal.aborted) break;
       await batch.pause(pollMs);
     }
+    await batch.confirm();
     return hasCaughtUp;
   }
 

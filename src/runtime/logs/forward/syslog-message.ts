@@ -15,6 +15,9 @@ const swarmFields = ["stack", "service", "task", "node"] as const;
 /** Skep has no enterprise number, and uses the one that RFC 5612 reserves for examples. */
 const dataId = "skep@32473";
 const daemonFacility = 3;
+/** The length, the priority and the newline of a message take at most so much. */
+const frameBytes = 16;
+const partBytesMin = 100;
 const severities = { stdout: 6, stderr: 3 };
 
 /** Pure: a line of output as a syslog message, in the formats that Docker sends. */
@@ -27,19 +30,39 @@ export function syslogMessage(
   return framed(entry, facility, header(entry, format, sender), isCounted);
 }
 
-/** Pure: lines as messages of RFC 5424. The header repeats the structured data, for collectors that drop them. */
+/**
+ * Pure: lines as messages of RFC 5424. The header repeats the structured data, for collectors that drop them. With
+ * `bytesMax`, the messages are valid UTF-8, and a longer line takes several.
+ */
 export function collectorMessages(
   lines: readonly LogEntry[],
-  { protocol }: SyslogSettings["address"],
+  { protocol, isCounted }: CollectorAddress,
   sender: SwarmSender,
+  bytesMax?: number,
 ): Buffer[] {
   const names = `${word(sender.node, 255)} ${word(sender.service, 48)} ${word(sender.task, 128)}`;
   const data = swarmFields.map((name) => `${name}="${parameter(sender[name])}"`).join(" ");
-  return lines.map((line) => {
+  return lines.flatMap((line) => {
     const kind = sender.task === "" ? "access" : line.stream;
     const head = `1 ${timeOf(line, true)} ${names} ${kind} [${dataId} ${data}]`;
-    return framed(line, daemonFacility, head, protocol === "tcp+tls");
+    const room =
+      bytesMax && Math.max(partBytesMin, bytesMax - frameBytes - Buffer.byteLength(head));
+    return (room ? textParts(line.data, room) : [line.data]).map((data) =>
+      framed({ ...line, data }, daemonFacility, head, isCounted ?? protocol === "tcp+tls"),
+    );
   });
+}
+
+function textParts(data: Uint8Array, bytesMax: number): Buffer[] {
+  let rest = Buffer.from(Buffer.from(data).toString().replace(/\n$/, ""));
+  const parts: Buffer[] = [];
+  while (rest.length > bytesMax) {
+    // The later bytes of a character begin with the bits 10.
+    const end = rest.subarray(0, bytesMax + 1).findLastIndex((byte) => byte >> 6 !== 2);
+    parts.push(rest.subarray(0, end));
+    rest = rest.subarray(end);
+  }
+  return [...parts, rest];
 }
 
 // RFC 5424 §6
