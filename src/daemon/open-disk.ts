@@ -29,6 +29,7 @@ export function openDisk(
   const deps: CollectorDeps = {
     images,
     builder: node.builder,
+    endedTasks: new EndedTasks(() => node.containers.list(), runtime),
     containers: () => node.containers.list(),
     layersOf: (id) => runtime.find(id) && runtime.spec(id).layerPaths,
     isMember: () => swarm.state().state !== "inactive",

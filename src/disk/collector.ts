@@ -26,6 +26,7 @@ const firstSweepMsMax = 60_000;
 
 export interface CollectorDeps extends UnneededImagesDeps {
   readonly builder: Pick<Builder, "cacheUsage" | "prune">;
+  readonly endedTasks: Pick<EndedTasks, "discardFiles">;
   /** The file systems of the images and of the build cache. */
   readonly readDisk: (of: "images" | "cache") => Promise<Disk>;
   readonly events: { emit(type: "image", action: string, id: string, of?: { name: string }): void };
@@ -70,6 +71,7 @@ export class Collector {
     await this.#mutex.run("removal", async () => {
       await this.#logged(() => settleFreshBuilds(this.#deps));
       await this.#logged(() => this.#makeRoom());
+      await this.#logged(() => this.#discardEndedTasks());
       const nowMs = this.#deps.clock.monotonic();
       if (this.#options.ageMs === 0 || nowMs < this.#sweepAtMs) return;
       this.#sweepAtMs = nowMs + this.#sweepMs;
@@ -115,6 +117,14 @@ export class Collector {
     if (!needsAll && images.upkeep.isSpacePending) return;
     const bytes = (await isShort("cache", cacheMarkFactor)) ? await builder.prune() : 0;
     if (bytes > 0) log.info({ bytes, reason: "disk" }, "removed the build cache");
+  }
+
+  // Nothing can fetch these files again, so they go last.
+  async #discardEndedTasks(): Promise<void> {
+    const { endedTasks, readDisk, log } = this.#deps;
+    const isShort = async () => isLow(await readDisk("cache"), this.#options, cacheMarkFactor);
+    const bytes = (await isShort()) ? await endedTasks.discardFiles(isShort) : 0;
+    if (bytes > 0) log.info({ bytes, reason: "disk" }, "removed the files of ended tasks");
   }
 
   // An image that has never been looked at was needed a moment ago.

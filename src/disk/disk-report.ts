@@ -48,8 +48,10 @@ function isPrunable(image: StoredImage): boolean {
 
 async function prune(
   order: DiskOrder,
-  { images, builder, collector }: DiskReportDeps,
+  { images, builder, collector, endedTasks }: DiskReportDeps,
 ): Promise<Partial<DiskReport>> {
+  const taskBytes =
+    order.prune === "PRUNE_ALL" ? await endedTasks.discardFiles(async () => true) : 0;
   // Layers that images have too are counted with those.
   const { sharedBytes = 0 } = await builder.cacheUsage();
   const cacheBytes = Math.max(0, (await builder.prune()) - sharedBytes);
@@ -61,10 +63,10 @@ async function prune(
     const kept = before.filter(({ id }) => !removed.some((image) => image.id === id));
     return {
       removedImages: removed.length,
-      freedBytes: cacheBytes + imageBytes - sizes.ofStoreWith(kept),
+      freedBytes: taskBytes + cacheBytes + imageBytes - sizes.ofStoreWith(kept),
     };
   } catch (error) {
-    return { freedBytes: cacheBytes, error: errorMessage(error) };
+    return { freedBytes: taskBytes + cacheBytes, error: errorMessage(error) };
   }
 }
 

@@ -136,6 +136,17 @@ export class ReusableContainers {
     await this.#parts.table.mutex.run(id, () => this.#reset(this.#exited(id)));
   }
 
+  /** Empties the writable layer of an exited container, and keeps its log. It needs no space on the disk. */
+  async discardFiles(id: string): Promise<void> {
+    await this.#parts.mutex.run(id, async () => {
+      const { rootfs, upper } = this.#exited(id).folders;
+      unmount(rootfs);
+      await runCommand("find", [upper, "-xdev", "-mindepth", "1", "-delete"], {
+        timeoutMs: 3_600_000,
+      });
+    });
+  }
+
   /** Freezes all processes of a running container. */
   async pause(id: string): Promise<void> {
     await this.#whileRunning(id, ({ spec }) =>

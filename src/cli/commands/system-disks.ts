@@ -53,7 +53,10 @@ export function addDiskCommands(system: Command, open: OpenSession): void {
   system
     .command("prune")
     .description("Remove the build cache and unneeded images; on a manager, from all nodes")
-    .option("-a, --all", "also unneeded images that people built, loaded or pulled under a tag")
+    .option(
+      "-a, --all",
+      "also the files of ended tasks, and unneeded images that people have tagged",
+    )
     .option("-f, --force", "confirm --all")
     .option("--local", localHelp)
     .action((options: PruneOptions) => prune(open(), options));
@@ -115,7 +118,7 @@ async function prune(
   if (all && !force) {
     throw new ClusterError(
       "FAILED_PRECONDITION",
-      "this removes all images that no container or service needs, also those that no registry has; confirm it with --force",
+      "this removes all images that no container or service needs, also those that no registry has, and the files of ended tasks; confirm it with --force",
     );
   }
   const nodes = await session.client.system.prune({ local, all });

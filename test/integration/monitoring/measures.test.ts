@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { closeSync, openSync, statfsSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import type { ClusterMetricsJson } from "../../../src/api/wire/metrics.ts";
 import type { FailureJson, ProblemsJson } from "../../../src/api/wire/problem.ts";
 import { must } from "../../../src/base/assert.ts";
@@ -146,5 +146,25 @@ const memoryLimit = { MemoryBytes: 16 * 2 ** 20 };
     await restart();
     await untilMetrics("pool", ({ Nodes }) => Number(Nodes[0]?.Host?.Disk) > 0.9);
     await untilProblems("");
+  });
+
+  it("has room again when a task that has filled the disk is restarted", async () => {
+    rmSync(disk.path("volumes/data/_data/big"), { force: true });
+    const freeBlocks = () => statfsSync(disk.path("")).bavail;
+    const before = freeBlocks();
+    const script =
+      "mkdir /data/once && cat /dev/zero >/junk; head -c 3000000 /dev/zero >/more; exec sleep 600";
+    await create("filler", `echo begun; sleep 1; ${script}`, {}, [
+      { Type: "volume", Source: "marks", Target: "/data" },
+    ]);
+    await until("a full disk", 90_000, () => freeBlocks() === 0, 250);
+    await skep(daemon, "service", "update", "--force", "filler");
+    await until("the room", 60_000, () => freeBlocks() > 0.8 * before, 250);
+    await skep(daemon, "service", "update", "--force", "filler");
+    assert.match(
+      await skep(daemon, "system", "prune", "--all", "--force"),
+      /reclaimed space: 3[.\d]*MB/,
+    );
+    assert.match(await skep(daemon, "service", "logs", "filler"), /begun.*begun/s);
   });
 });

@@ -89,6 +89,7 @@ describe("the collector", function () {
       },
       containers: async () => node.containers,
       layersOf: () => [],
+      endedTasks: { discardFiles: async () => 0 },
       isMember: () => true,
       sharing: () => (node.hasLeader ? sharing : undefined),
       readDisk: async () => ({ bsize: 1e6, blocks: 100, bavail: freeBlocks(), files: 0, ffree: 0 }),

@@ -1,0 +1,49 @@
+/** Smaller layers are worth more to somebody who looks for the cause of a crash. */
+const bytesMin = 2 ** 20;
+
+/** The files that ended tasks have written outside their volumes. They would stay as long as the task history. */
+export class EndedTasks {
+  readonly #containers: UnneededImagesDeps["containers"];
+  readonly #runtime: Pick<ContainerRuntime, "find" | "reusable">;
+  /** By container. An ended task writes no more, so it is measured once. */
+  #sizes = new Map<string, number>();
+
+  constructor(
+    containers: UnneededImagesDeps["containers"],
+    runtime: Pick<ContainerRuntime, "find" | "reusable">,
+  ) {
+    this.#containers = containers;
+    this.#runtime = runtime;
+  }
+
+  /** Deletes them, the largest layer first, as long as room is needed. Resolves with the freed bytes. */
+  async discardFiles(needsRoom: () => Promise<boolean>): Promise<number> {
+    let freedBytes = 0;
+    for (const [id, bytes] of await this.#largestFirst()) {
+      if (bytes < bytesMin || !(await needsRoom())) break;
+      await this.#runtime.reusable.discardFiles(id).catch((error: unknown) => {
+        if (!isClusterError(error, "NOT_FOUND")) throw error;
+      });
+      this.#sizes.set(id, 0);
+      freedBytes += bytes;
+    }
+    return freedBytes;
+  }
+
+  async #largestFirst(): Promise<[string, number][]> {
+    const { reusable } = this.#runtime;
+    const ended = (await this.#containers())
+      .filter(
+        ({ id, isTask }) =>
+          isTask && this.#runtime.find(id)?.state === "exited" && !reusable.canRerun(id),
+      )
+      .map(({ id }) => ({ id, path: reusable.layersOf(id).upper, bytes: this.#sizes.get(id) }));
+    const measured = await diskBytes(
+      ended.flatMap(({ path, bytes }) => (bytes === undefined ? path : [])),
+    );
+    this.#sizes = new Map(
+      ended.map(({ id, path, bytes }) => [id, bytes ?? measured.get(path) ?? 0]),
+    );
+    return [...this.#sizes].sort(([, a], [, b]) => b - a);
+  }
+}
