@@ -2,7 +2,7 @@
 export interface UsageJson {
   /** In cores: 0.5 is half of one core. */
   readonly CPUs: number;
-  /** Excludes inactive page cache, as in `docker stats`. */
+  /** Excludes the page cache, of which `docker stats` counts the active part. */
   readonly MemoryBytes: number;
   /** The three rates are null for tasks in the host's network, which have no counters of their own. */
   readonly ReceivedBytesPerSecond: number | null;

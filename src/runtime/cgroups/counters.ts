@@ -8,7 +8,7 @@ export interface Counters {
   readonly cpuNanos: number;
   /** Only with a CPU limit: the scheduler's periods in which it has run, and those in which it ran into the limit. */
   readonly periods?: { readonly all: number; readonly throttled: number };
-  /** Excludes inactive page cache, as in `docker stats`. */
+  /** Excludes the page cache, which the kernel takes back before it kills. tmpfs and shared memory count. */
   readonly memoryBytes: number;
   readonly receivedBytes: number;
   readonly sentBytes: number;
@@ -25,14 +25,14 @@ const formats = {
     cpuTime: /^(\d+)/,
     nanosPerUnit: 1,
     memoryFile: "memory.usage_in_bytes",
-    inactive: /^total_inactive_file (\d+)/m,
+    cache: [/^total_inactive_file (\d+)/m, /^total_active_file (\d+)/m],
   },
   v2: {
     cpuFile: "cpu.stat",
     cpuTime: /^usage_usec (\d+)/m,
     nanosPerUnit: 1_000,
     memoryFile: "memory.current",
-    inactive: /^inactive_file (\d+)/m,
+    cache: [/^inactive_file (\d+)/m, /^active_file (\d+)/m],
   },
 };
 
@@ -55,7 +55,8 @@ export function counterReader(
   const v1StatFile = `${cgroupFolder(version, "cpu", cgroupsPath)}/cpu.stat`;
   return () => {
     const usedBytes = Number(read(`${memoryFolder}/${format.memoryFile}`));
-    const inactiveBytes = numberIn(read(`${memoryFolder}/memory.stat`), format.inactive) || 0;
+    const stat = read(`${memoryFolder}/memory.stat`);
+    const cacheBytes = format.cache.reduce((sum, list) => sum + (numberIn(stat, list) || 0), 0);
     const cpuText = read(`${cpuFolder}/${format.cpuFile}`);
     const cpuTime = numberIn(cpuText, format.cpuTime);
     if (Number.isNaN(cpuTime)) return undefined;
@@ -67,7 +68,7 @@ export function counterReader(
     const initial = netDev === "" ? Number.NaN : 0;
     return {
       cpuNanos: cpuTime * format.nanosPerUnit,
-      memoryBytes: Math.max(0, usedBytes - inactiveBytes),
+      memoryBytes: Math.max(0, usedBytes - cacheBytes),
       receivedBytes: links.reduce((sum, link) => sum + link.receivedBytes, initial),
       sentBytes: links.reduce((sum, link) => sum + link.sentBytes, initial),
       connections: numberIn(snmp, passiveOpens),

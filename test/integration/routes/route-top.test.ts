@@ -101,4 +101,28 @@ describe("the requests of single routes", function () {
     await skep(node, "service", "update", "-d", "--route-add=shop.test/report:80,slow=1m", "web");
     await until("its end", waitMs, async () => !(await problems()).includes("is slow"), 250);
   });
+
+  it("make a route a problem that fails most requests of several clients", async () => {
+    let turn = 0;
+    clearInterval(load);
+    load = setInterval(() => {
+      turn += 1;
+      const headers = { "user-agent": `browser ${turn % 5}` };
+      clients[0]
+        ?.visit(`http://shop.test/${turn % 4 ? "broken" : ""}`, { headers })
+        .catch(() => {});
+    }, 700);
+    await until(
+      "the problem",
+      waitMs,
+      async () => (await problems()).includes("is failing"),
+      1_000,
+    );
+    assert.match(
+      (await node.skep("status")).stdout,
+      /^failing-route +critical .* the route shop\.test of service web is failing: about \d\d% /m,
+    );
+    await skep(node, "service", "update", "-d", "--route-add=shop.test:80,errors=off", "web");
+    await until("its end", waitMs, async () => !(await problems()).includes("is failing"), 250);
+  });
 });

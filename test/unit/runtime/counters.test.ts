@@ -4,7 +4,8 @@ import { counterReader, readOomKills } from "../../../src/runtime/cgroups/counte
 const files: Readonly<Record<string, string>> = {
   "/sys/fs/cgroup/cpuacct/v1/cpuacct.usage": "7000\n",
   "/sys/fs/cgroup/memory/v1/memory.usage_in_bytes": "900\n",
-  "/sys/fs/cgroup/memory/v1/memory.stat": "inactive_file 1\ntotal_inactive_file 100\n",
+  "/sys/fs/cgroup/memory/v1/memory.stat":
+    "inactive_file 1\ntotal_inactive_file 100\ntotal_active_file 2\n",
   "/sys/fs/cgroup/memory/v1/memory.oom_control": "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n",
   "/sys/fs/cgroup/v2/memory.events": "low 0\nhigh 0\nmax 9\noom 3\noom_kill 2\noom_group_kill 0\n",
   "/sys/fs/cgroup/v2/cpu.stat": "usage_usec 7\nuser_usec 5\nsystem_usec 2\n",
@@ -28,7 +29,7 @@ describe("the counters of a container", () => {
     it(`are read from cgroup ${version}, until the cgroup is gone`, () => {
       const want = {
         cpuNanos: 7_000,
-        memoryBytes: 800,
+        memoryBytes: 798,
         receivedBytes: 11,
         sentBytes: 22,
         connections: 42,

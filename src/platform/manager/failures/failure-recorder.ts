@@ -77,6 +77,7 @@ export class FailureRecorder {
     }
     missed.sort(([, a], [, b]) => timestampMs(a.at) - timestampMs(b.at));
     for (const [task, failure] of missed) this.#add(task, failure, false);
+    for (const service of view.all("service")) this.#dropOutdatedSeries(service);
     this.#wake();
   }
 
@@ -90,6 +91,8 @@ export class FailureRecorder {
     if (event.table === "service" && event.kind === "remove") {
       this.#writtenAtMs.delete(event.object.id);
     }
+    if (event.table === "service" && event.kind === "update")
+      this.#dropOutdatedSeries(event.object);
     if (event.table !== "task" || event.kind !== "update" || event.previous === undefined) return;
     const { object: task, previous } = event;
     const { store } = this.#deps;
@@ -99,6 +102,13 @@ export class FailureRecorder {
     if (hasFailed(task) && !hasEnded(previous) && !wasStopped)
       this.#add(task, failureOf(task, store.view()), true);
     else if (kills > 0) this.#add(task, killRecordOf(task, store.view(), kills), true);
+    this.#wake();
+  }
+
+  #dropOutdatedSeries(service: Service): void {
+    if (service.pendingDelete || !hasOutdatedSeries(service)) return;
+    this.#waiting.set(service.id, this.#waiting.get(service.id) ?? []);
+    this.#writtenAtMs.delete(service.id);
     this.#wake();
   }
 

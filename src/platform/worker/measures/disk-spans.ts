@@ -58,6 +58,7 @@ export function joined(spans: readonly DiskSpan[]): DiskSpan {
     lowBytes: lowOf(spans),
     highBytes: Math.max(...spans.map((span) => span.highBytes)),
     busyMs: spans.reduce((sum, span) => sum + span.busyMs, 0),
+    busyBytes: spans.reduce((sum, span) => sum + (span.busyBytes ?? 0), 0),
     growth: Object.fromEntries(largest.slice(0, volumesPerSpan)),
   };
 }

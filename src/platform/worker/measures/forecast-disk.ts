@@ -82,7 +82,10 @@ function forecastBy(
   if (whole.lengthMs < 0.9 * windowMs) return undefined;
   const { volume = "", bytes = 0 } = steadiestVolume(parts) ?? {};
   const share = bytes / (bytesPerMs * partMs);
-  const isOwnWork = windowMs <= hour && whole.busyMs > windowMs / 3 && share < 0.5;
+  // Short pulls are known by what they have added. On a node that is always busy, that would hide all other growth.
+  const isPulling =
+    whole.busyMs > windowMs / 3 ? windowMs <= hour : (whole.busyBytes ?? 0) > (mean * count) / 2;
+  const isOwnWork = isPulling && share < 0.5;
   if (!stands && (isOwnWork || (!isDaily && repeatsTooth(past, windowMs, use)))) return undefined;
   return {
     bytesPerMs,

@@ -33,6 +33,7 @@ export class NodeMeter implements WorkerPart {
   readonly #watch: StrainWatch;
   #usage: HostUsage | undefined;
   #disks: readonly Disk[] = [];
+  #work = { isUnderWay: false, images: Number.POSITIVE_INFINITY };
   #reading: Promise<void> | undefined;
   #timer: Timer | undefined;
 
@@ -108,11 +109,16 @@ export class NodeMeter implements WorkerPart {
       diskUsedBytes: disks[0]?.usedBytes ?? Number.NaN,
       diskFreeBytes: disks[0]?.freeBytes ?? Number.NaN,
     };
-    const isBusy =
+    const isUnderWay =
       this.#deps.images.isBusy ||
       this.#agent.copies.all().some(({ state }) => state === "COPY_INCOMING");
     if (this.#watch.add({ ...counters, elapsedMs, disks, volumes, isBusy }))
       this.#deps.describeAgain();
+    // A pull may have ended since the last look, or fitted between the two.
+    const images = this.#deps.images.storedImages().length;
+    const isBusy = isUnderWay || this.#work.isUnderWay || images > this.#work.images;
+    this.#work = { isUnderWay, images };
+    if (this.#watch.add({ ...counters, elapsedMs, disks, volumes, isBusy })) this.#onStrains();
   }
 
   #volumeSizes(): VolumeSize[] {

@@ -33,7 +33,7 @@ export interface HostSample extends Pick<HostFacts, "cores" | "load" | "longLoad
   /** The fullest first. */
   readonly disks: readonly Disk[];
   readonly volumes: readonly VolumeSize[];
-  /** Whether the node is writing an image or receiving a volume. */
+  /** Whether the node has written an image or received a volume since the last look. */
   readonly isBusy: boolean;
 }
 
@@ -82,6 +82,7 @@ export class StrainWatch {
         lowBytes: disk.usedBytes,
         highBytes: disk.usedBytes,
         busyMs: isBusy ? lengthMs : 0,
+        busyBytes: isBusy ? disk.usedBytes - (past?.spans[0]?.highBytes ?? disk.usedBytes) : 0,
         growth: disk.hasVolumes ? growth : {},
       });
       return { ...disk, spans, forecast: nextForecast(past?.forecast ?? null, spans, disk) };

@@ -94,6 +94,20 @@ describe("kills for memory", () => {
     assert.deepEqual([problems(), await shown(), applied()], [[], undefined, runningSince]);
   });
 
+  it("are no problem again after an update and its rollback", async () => {
+    await report(5);
+    await memory.clock.run(2_000);
+    assert.equal(problems().length, 1);
+    for (const spec of [
+      aServiceSpec({ task: { container: { image: "other" } } }),
+      service().spec,
+    ]) {
+      await memory.store.update((tx) => tx.update("service", { ...service(), spec }));
+      await memory.clock.run(2_000);
+      assert.deepEqual([problems(), records()], [[], ["5 kill"]]);
+    }
+  });
+
   it("appear in one reading each, beside the volumes, while a silent node has none", async () => {
     const readings: Reading[] = [];
     metrics.onReadings((all) => readings.push(...all));

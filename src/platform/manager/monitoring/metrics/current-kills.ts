@@ -36,7 +36,7 @@ export function currentKills(service: Service, tasks: Iterable<Task>, nowMs: num
   if (stored === none && news.length === 0) return none;
   const counted = { ...stored.counted };
   let { recent, series } = stored;
-  if (series && !isOf(series, service.spec?.task)) series = null;
+  if (hasOutdatedSeries(service)) series = null;
   for (const task of news.sort((a, b) => killedAtMs(a) - killedAtMs(b))) {
     const [count, atMs] = [unrecordedKills(service, task), killedAtMs(task)];
     counted[task.id] = killsOf(task);
@@ -50,6 +50,12 @@ export function currentKills(service: Service, tasks: Iterable<Task>, nowMs: num
     recent: recent.filter((one) => isRecent(one, nowMs)),
     series: series && isRecent(series, nowMs) ? series : null,
   };
+}
+
+/** Whether the stored series is of another image or limit. It must then go, or a rollback would revive it. */
+export function hasOutdatedSeries({ failures, spec }: Service): boolean {
+  const series = failures?.kills?.series;
+  return series ? !isOf(series, spec?.task) : false;
 }
 
 /** Pure: the field for a service's failures. It remembers only the tasks whose kills could be counted again. */
