@@ -3,6 +3,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import { Collector, type CollectorDeps } from "../disk/collector.ts";
 import { carryOutDiskOrder } from "../disk/disk-report.ts";
+import { EndedTasks } from "../disk/ended-tasks.ts";
 import type { LocalNode } from "../rest/backend.ts";
 import type { ClusterMembership } from "./cluster/cluster-membership.ts";
 import type { DaemonConfig } from "./config/config.ts";

@@ -7,6 +7,7 @@ import type { StoredImage } from "../image/image-index.ts";
 import { isSpare } from "../image/spare-images.ts";
 import type { Builder } from "../model/images/build-request.ts";
 import { dropLeftOverTags, settleFreshBuilds } from "./deploy-tags.ts";
+import type { EndedTasks } from "./ended-tasks.ts";
 import {
   type CollectorOptions,
   cacheMarkFactor,

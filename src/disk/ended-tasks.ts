@@ -1,3 +1,8 @@
+import { isClusterError } from "../base/errors.ts";
+import { diskBytes } from "../image/folders.ts";
+import type { ContainerRuntime } from "../runtime/container-runtime.ts";
+import type { UnneededImagesDeps } from "./unneeded-images.ts";
+
 /** Smaller layers are worth more to somebody who looks for the cause of a crash. */
 const bytesMin = 2 ** 20;
 

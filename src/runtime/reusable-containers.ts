@@ -3,6 +3,7 @@ import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { runCommand, tryCommand } from "../base/command.ts";
 import { ClusterError } from "../base/errors.ts";
+import { unmount } from "../base/kernel/linux.ts";
 import {
   cgroupFolders,
   freezerFile,
@@ -138,7 +139,7 @@ export class ReusableContainers {
 
   /** Empties the writable layer of an exited container, and keeps its log. It needs no space on the disk. */
   async discardFiles(id: string): Promise<void> {
-    await this.#parts.mutex.run(id, async () => {
+    await this.#parts.table.mutex.run(id, async () => {
       const { rootfs, upper } = this.#exited(id).folders;
       unmount(rootfs);
       await runCommand("find", [upper, "-xdev", "-mindepth", "1", "-delete"], {

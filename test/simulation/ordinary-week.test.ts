@@ -1,8 +1,22 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { must } from "../../src/base/assert.ts";
+import { silentLogger } from "../../src/base/log.ts";
 import type { Node } from "../../src/gen/skep/Node.ts";
-import { observe } from "../../src/platform/manager/health/alerts/plan-message.ts";
+import type { Problem } from "../../src/gen/skep/Problem.ts";
+import { featureNames } from "../../src/model/features/features.ts";
+import type { Sightings } from "../../src/platform/manager/health/alerts/plan-message.ts";
+import { observe, planMessage } from "../../src/platform/manager/health/alerts/plan-message.ts";
+import { findProblems } from "../../src/platform/manager/health/problems/find-problems.ts";
+import { boundsReconciler } from "../../src/platform/manager/monitoring/metrics/routes/bounds-reconciler.ts";
+import { RouteRecords } from "../../src/platform/manager/monitoring/metrics/routes/route-records.ts";
+import { StrainWatch } from "../../src/platform/worker/measures/strain-watch.ts";
+import { readEnded } from "../../src/platform/worker/traffic/requests/read-requests.ts";
+import { RouteCounts } from "../../src/platform/worker/traffic/requests/route-counts.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../support/fakes/builders.ts";
+import { createMemoryStore } from "../support/fakes/memory-proposer.ts";
+import { tempFolder } from "../support/folders.ts";
+import { seededRandom } from "../support/seeded-random.ts";
 
 // Times are seconds.
 const [minute, hour, day] = [60, 3_600, 86_400];
@@ -95,7 +109,7 @@ async function alertsOf(
       counts.addEnded(route, must(readEnded(line), line));
     }
     records.report("node1", counts.take().flat(), 1_000 * step);
-    const { changes } = slowReconciler(records).reconcile(store.view(), "service1", {
+    const { changes } = boundsReconciler(records).reconcile(store.view(), "service1", {
       nowMs: clock.now(),
       newId: () => "",
     });

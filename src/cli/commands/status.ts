@@ -1,11 +1,7 @@
 import type { Command } from "commander";
 import type { ProblemsJson } from "../../api/wire/problem.ts";
-
-
-
-
 import { elapsedInWords } from "../../base/elapsed.ts";
-
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 
 import { printReport } from "../output/problem-report.ts";
 import { formatAge } from "../output/units.ts";

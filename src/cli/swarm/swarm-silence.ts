@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 
 import { parseDuration } from "../../project/values/values.ts";
 import type { OpenSession } from "../session.ts";

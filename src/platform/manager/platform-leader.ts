@@ -27,7 +27,7 @@ import { described, tagUpgrader } from "./images/tag-records.ts";
 import { Autoscaler } from "./monitoring/autoscaler/autoscaler.ts";
 import type { CurveRecorder } from "./monitoring/history/curves/curve-recorder.ts";
 import { ClusterMetrics } from "./monitoring/metrics/cluster-metrics.ts";
-import { slowReconciler } from "./monitoring/metrics/routes/slow-reconciler.ts";
+import { boundsReconciler } from "./monitoring/metrics/routes/bounds-reconciler.ts";
 import { startFailureLogs } from "./releases/failure-logs.ts";
 import { releaseReconciler } from "./releases/release-reconciler.ts";
 import { RouteAssignments } from "./routes/route-assignments.ts";
@@ -103,7 +103,7 @@ export function platformLeader(deps: PlatformLeaderDeps) {
     new FailureRecorder({ ...deps, logs: logBroker }),
     startFailureLogs(deps),
     new ReconcileLoop(outageReconciler(metrics.traffic), deps),
-    new ReconcileLoop(slowReconciler(metrics.traffic.routes), deps),
+    new ReconcileLoop(boundsReconciler(metrics.traffic.routes), deps),
     new ReconcileLoop(tagUpgrader(), deps),
     // By then the tasks of a new service have their nodes, which may fetch the image anyway.
     new ReconcileLoop(copyReconciler(deps.lentLogins), { ...deps, debounceMs: 2_000 }),

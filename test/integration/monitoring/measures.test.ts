@@ -4,7 +4,7 @@ import type { ClusterMetricsJson } from "../../../src/api/wire/metrics.ts";
 import type { FailureJson, ProblemsJson } from "../../../src/api/wire/problem.ts";
 import { must } from "../../../src/base/assert.ts";
 import { runCommand } from "../../../src/base/command.ts";
-import { getJson } from "../../support/cluster/test-cluster.ts";
+import { getJson, skep } from "../../support/cluster/test-cluster.ts";
 import { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { createHosts, type TestNetwork } from "../../support/cluster/test-hosts.ts";
 import { call, formSwarm, untilTasks } from "../../support/cluster/troubled-nodes.ts";

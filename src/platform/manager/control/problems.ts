@@ -9,13 +9,8 @@ import { saveHeartbeatError } from "../health/alerts/heartbeat.ts";
 import { callHeartbeat, postMessage } from "../health/alerts/post-message.ts";
 import { nextWebhook, noWebhook, withoutSecret } from "../health/alerts/webhook-setting.ts";
 import { listProblems } from "../health/problems/find-problems.ts";
-
-
-import type { PlatformControlDeps } from "./deps.ts";
-
-
 import { covers, nextSilences, silencesOf } from "../health/problems/silences.ts";
-
+import type { PlatformControlDeps } from "./deps.ts";
 
 type Methods =
   | "listProblems"

@@ -1,6 +1,7 @@
 import { type Clock, sleep } from "../../../base/clock.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { Failure } from "../../../gen/skep/Failure.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import type { LogBroker } from "../../../manager/logs/log-broker.ts";
 import { hasEnded, observedAtMs, shouldRun } from "../../../manager/orchestrator/task-facts.ts";
@@ -11,6 +12,7 @@ import type { StoreEvent } from "../../../store/objects.ts";
 import type { Store } from "../../../store/store.ts";
 import {
   currentKills,
+  hasOutdatedSeries,
   killsToStore,
   unrecordedKills,
 } from "../monitoring/metrics/current-kills.ts";

@@ -5,6 +5,7 @@ import type { LogCollector } from "../../../gen/skep/LogCollector.ts";
 import { collectorMessages } from "../../../runtime/logs/forward/syslog-message.ts";
 import type { Backlog } from "./backlog.ts";
 import { Batch } from "./batch.ts";
+import { RefusedLines } from "./refused-lines.ts";
 
 /** How often the logs are looked at, and so how old a line is at most when it leaves. */
 const pollMs = 250;

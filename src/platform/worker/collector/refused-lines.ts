@@ -1,3 +1,5 @@
+import type { LogEntry } from "../../../runtime/logs/log-parser.ts";
+
 /** Room for a whole line; the default of Promtail; what RFC 5424 §6.1 recommends; the limit of RFC 3164. */
 const limits = [20_000, 8_192, 2_048, 1_024];
 const note = Buffer.from(

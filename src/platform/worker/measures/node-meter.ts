@@ -112,13 +112,12 @@ export class NodeMeter implements WorkerPart {
     const isUnderWay =
       this.#deps.images.isBusy ||
       this.#agent.copies.all().some(({ state }) => state === "COPY_INCOMING");
-    if (this.#watch.add({ ...counters, elapsedMs, disks, volumes, isBusy }))
-      this.#deps.describeAgain();
     // A pull may have ended since the last look, or fitted between the two.
     const images = this.#deps.images.storedImages().length;
     const isBusy = isUnderWay || this.#work.isUnderWay || images > this.#work.images;
     this.#work = { isUnderWay, images };
-    if (this.#watch.add({ ...counters, elapsedMs, disks, volumes, isBusy })) this.#onStrains();
+    if (this.#watch.add({ ...counters, elapsedMs, disks, volumes, isBusy }))
+      this.#deps.describeAgain();
   }
 
   #volumeSizes(): VolumeSize[] {

@@ -1,3 +1,4 @@
+import type { CollectorAddress } from "../../../api/syntax/log-collector.ts";
 import type { SyslogSettings } from "../../../model/containers/syslog-settings.ts";
 import type { LogEntry } from "../log-parser.ts";
 

@@ -9,12 +9,12 @@ import { addOutcomes, noOutcomes } from "../../../../src/model/routes/route-outc
 import { boundProblems } from "../../../../src/platform/manager/health/problems/site-problems.ts";
 import { ClusterMetrics } from "../../../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
 import type { Reading } from "../../../../src/platform/manager/monitoring/metrics/reading.ts";
+import { boundsReconciler } from "../../../../src/platform/manager/monitoring/metrics/routes/bounds-reconciler.ts";
 import {
   nextFailing,
   unwatched,
 } from "../../../../src/platform/manager/monitoring/metrics/routes/failing.ts";
 import { histogramBoundsMs } from "../../../../src/platform/manager/monitoring/metrics/routes/route-record.ts";
-import { slowReconciler } from "../../../../src/platform/manager/monitoring/metrics/routes/slow-reconciler.ts";
 import {
   nextSlowness,
   type Step,
@@ -173,7 +173,7 @@ describe("the leader's records of routes", () => {
   };
   const lead = () => {
     metrics = new ClusterMetrics(memory);
-    loop = new ReconcileLoop(slowReconciler(metrics.traffic.routes), {
+    loop = new ReconcileLoop(boundsReconciler(metrics.traffic.routes), {
       ...memory,
       random: systemRandom,
       log: silentLogger,

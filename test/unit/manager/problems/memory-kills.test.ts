@@ -9,7 +9,7 @@ import { killProblems } from "../../../../src/platform/manager/health/problems/k
 import { ClusterMetrics } from "../../../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
 import { currentRows } from "../../../../src/platform/manager/monitoring/metrics/current-rows.ts";
 import type { Reading } from "../../../../src/platform/manager/monitoring/metrics/reading.ts";
-import { aNode, aService, aTask } from "../../../support/fakes/builders.ts";
+import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import { createMemoryStore, type MemoryStore } from "../../../support/fakes/memory-proposer.ts";
 
 describe("kills for memory", () => {

@@ -10,10 +10,10 @@ import type { RouteRecords } from "./route-records.ts";
 import { isSwitchedOff } from "./route-records.ts";
 import { stepMs } from "./slowness.ts";
 
-export type SlowVerdicts = Pick<RouteRecords, "isSlow" | "failingPercent">;
+export type RouteVerdicts = Pick<RouteRecords, "isSlow" | "failingPercent">;
 
 /** Writes `Service.slow_routes` and `failing_routes`. Keys are service ids. */
-export function slowReconciler(verdicts: SlowVerdicts): Reconciler {
+export function boundsReconciler(verdicts: RouteVerdicts): Reconciler {
   return {
     name: "route-bounds",
     *keysOf({ table, object }) {
@@ -44,7 +44,7 @@ export function slowReconciler(verdicts: SlowVerdicts): Reconciler {
 /** Until this leader has a verdict, the stored one holds, unless the bound has been raised. */
 function slowRoutesOf(
   { id, spec, slowRoutes, stopped }: Service,
-  verdicts: SlowVerdicts,
+  verdicts: RouteVerdicts,
 ): SlowRoute[] {
   if (stopped) return [];
   const stored = new Map(slowRoutes?.routes.map(({ route, boundMs }) => [route, boundMs]));
@@ -57,7 +57,7 @@ function slowRoutesOf(
 }
 
 /** The same for errors. Each new figure is a write to Raft, so one stays until it is far off. */
-function failingRoutesOf(service: Service, verdicts: SlowVerdicts): FailingRoute[] {
+function failingRoutesOf(service: Service, verdicts: RouteVerdicts): FailingRoute[] {
   if (isSwitchedOff(service)) return [];
   const stored = new Map(service.failingRoutes?.routes.map((one) => [one.route, one]));
   return routesOf(service.spec?.annotations?.labels).flatMap((one) => {
