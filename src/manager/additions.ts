@@ -21,6 +21,7 @@ export interface CoreManager extends ControlDeps {
   readonly clusterClock: Clock;
   readonly isLeader: () => boolean;
   readonly leaderAddress: () => string | undefined;
+  readonly leaderlessMs?: () => number;
   readonly peers: () => readonly Peer[];
 }
 

@@ -85,6 +85,7 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
       probeOrders: () => this.#leadership?.dispatcher?.probeOrders,
       isLeader: () => this.isLeader(),
       leaderAddress: () => this.leaderAddress(),
+      leaderlessMs: () => this.#raft?.status().leaderlessMs ?? 0,
       peers: () => this.peers(),
     };
     this.platform = platformOf?.(core);
@@ -93,7 +94,6 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
       ...core,
       channels,
       local: () => this.#localWhenLeading(),
-      leaderlessMs: () => this.#raft?.status().leaderlessMs ?? 0,
     });
     this.control = this.platform?.wrapControl(control) ?? control;
   }

@@ -5,6 +5,7 @@ import type { ControlApi } from "../../../manager/control/control-api.ts";
 import type { Store } from "../../../store/store.ts";
 import { listProblems } from "../health/problems/find-problems.ts";
 import { noLeaderProblem } from "../health/problems/node-problems.ts";
+import { withTimes } from "../health/problems/problem-times.ts";
 import type { FrameTables } from "../monitoring/history/curves/pieces.ts";
 import { queryCurves } from "../monitoring/history/curves/query-curves.ts";
 import { listHidden } from "../stacks/variables/hidden.ts";
@@ -12,6 +13,7 @@ import { listHidden } from "../stacks/variables/hidden.ts";
 interface OwnAnswerDeps {
   readonly store: Pick<Store, "view">;
   readonly leaderAddress: () => string | undefined;
+  readonly leaderlessMs?: () => number;
   readonly curves?: FrameTables;
   readonly clock: Clock;
 }
@@ -32,12 +34,19 @@ export function withOwnAnswers(api: ControlApi, deps: OwnAnswerDeps): ControlApi
 }
 
 /** The list matters most when no leader answers. For a leader that is too old for it, this manager's state does. */
-function listOwnProblems({ store, clock }: OwnAnswerDeps) {
+function listOwnProblems({ store, clock, leaderlessMs }: OwnAnswerDeps) {
   return async (error: unknown): Promise<ListProblemsResponse> => {
     if (isClusterError(error, "UNIMPLEMENTED")) {
       return { problems: await listProblems(store.view(), clock) };
     }
     if (!isClusterError(error, "NOT_LEADER", "UNAVAILABLE", "DEADLINE_EXCEEDED")) throw error;
-    return { problems: [noLeaderProblem(store.view())] };
+    const sinceMs = clock.now() - (leaderlessMs?.() ?? 0);
+    return {
+      problems: withTimes(
+        store.view(),
+        [{ ...noLeaderProblem(store.view()), sinceMs }],
+        clock.now(),
+      ),
+    };
   };
 }
