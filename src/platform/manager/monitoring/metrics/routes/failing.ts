@@ -4,6 +4,8 @@ import { addOutcomes, noOutcomes } from "../../../../../model/routes/route-outco
 /** The share of a route's requests that may fail, unless it has the option `errors`. */
 export const usualErrorsPercent = 5;
 
+type Counts = Pick<RouteOutcomes, "good" | "failed">;
+
 /** What a leader has concluded from the steps so far. */
 export interface Failing {
   /** The share of the requests that fail, or 0 if that is no problem. Undefined until it has seen enough for either. */
@@ -13,7 +15,7 @@ export interface Failing {
   /** The recent steps from the first bad one on. */
   readonly steps: readonly (RouteOutcomes & { readonly atMs: number })[];
   /** All that has followed the last bad step. */
-  readonly calm: { readonly ms: number; readonly good: number; readonly failed: number };
+  readonly calm: Counts & { readonly ms: number };
 }
 
 export const unwatched: Failing = {
@@ -24,8 +26,8 @@ export const unwatched: Failing = {
 };
 
 const windowMs = 600_000;
-/** So a restart or a failover of less than a minute is no problem. */
-const badStepsMin = 7;
+/** The errors must go on beyond their worst minute, so that a restart or a failover is no problem. */
+const forgivenSteps = 6;
 const failedMin = 10;
 /** The errors of so many clients alone, such as an old tab and a scanner, are no problem. */
 const straysMax = 2;
@@ -49,37 +51,45 @@ export function nextFailing(
     ? unwatched.calm
     : {
         ms: before.calm.ms + stepMs,
-        good: before.calm.good + step.good,
-        failed: before.calm.failed + step.failed,
+        ...sumOf([before.calm, step]),
       };
   const sum = steps.reduce<RouteOutcomes>(
     (all, one) => addOutcomes(all, one, clientsMax),
     noOutcomes(),
   );
-  const strays = straysOf(sum);
-  const hitsOthers = ({ good, failed, byClient }: RouteOutcomes) =>
-    shareOf({ good, failed: strays.reduce((rest, one) => rest - (byClient[one] ?? 0), failed) }) >
-    bound / 4;
-  const isShared = hitsOthers(sum);
+  const others = withoutStrays(steps, sum);
+  const isShared = (some: readonly Counts[]) => shareOf(sumOf(some)) > bound / 4;
   // Among so many requests, several would have failed if nothing had changed.
   const isTelling = calm.good >= Math.min(3 / bound, 8 / shareOf(sum));
   const hasRecovered = calm.ms >= calmMs && isTelling && shareOf(calm) <= bound / 2;
   const hasFaded =
-    before.percent !== 0 && ms >= windowMs && !(isShared && shareOf(sum) > 0.8 * bound);
+    before.percent !== 0 && ms >= windowMs && !(isShared(others) && shareOf(sum) > 0.8 * bound);
   if (hasRecovered || hasFaded) return { ...unwatched, percent: 0 };
-  const lasts = steps.filter((one) => isBad(one) && hitsOthers(one)).length >= badStepsMin;
-  if (isBad(step) && lasts && isShared && isBeyondChance(sum, bound))
+  const lasts = isShared(others.toSorted((a, b) => b.failed - a.failed).slice(forgivenSteps));
+  if (isBad(step) && lasts && isBeyondChance(sum, bound))
     return { percent: 100 * shareOf(sum), ms, steps, calm };
   return { percent: before.percent, ms, steps: before.percent || isBad(sum) ? steps : [], calm };
 }
 
-function shareOf({ good, failed }: Pick<RouteOutcomes, "good" | "failed">): number {
+function shareOf({ good, failed }: Counts): number {
   return failed / Math.max(1, good + failed);
 }
 
-function straysOf({ byClient }: RouteOutcomes): string[] {
-  const worstFirst = Object.entries(byClient).sort(([, a], [, b]) => b - a);
-  return worstFirst.slice(0, straysMax).map(([client]) => client);
+function sumOf(all: readonly Counts[]): Counts {
+  return all.reduce(
+    (sum, { good, failed }) => ({ good: sum.good + good, failed: sum.failed + failed }),
+    { good: 0, failed: 0 },
+  );
+}
+
+function withoutStrays(steps: readonly RouteOutcomes[], sum: RouteOutcomes): Counts[] {
+  const strays = Object.entries(sum.byClient)
+    .sort(([, a], [, b]) => b - a)
+    .slice(0, straysMax);
+  return steps.map(({ good, failed, byClient }) => ({
+    good,
+    failed: strays.reduce((rest, [client]) => rest - (byClient[client] ?? 0), failed),
+  }));
 }
 
 /** Whether the failures are two standard deviations above what the bound allows. */
