@@ -91,6 +91,7 @@ async function alertsOf(
     log: silentLogger,
   });
   let [records, usedGb] = [new RouteRecords(memory), 20];
+  let measuredAt = -step;
   let sightings: Sightings = new Map();
   const told: Problem[] = [];
   const changeNode = (change: (node: Node) => Partial<Node>) =>
@@ -117,6 +118,10 @@ async function alertsOf(
   };
   const measure = async (at: number) => {
     usedGb += growthAt(at) + trouble.leakGb;
+    // The host is looked at less often between pulls, which saves most of the time of this test.
+    if (at > hour && at % (2 * minute) > 0 && !isPulling(at)) return;
+    const elapsedMs = 1_000 * (at - measuredAt);
+    measuredAt = at;
     const disks = [
       { folder: "/", hasVolumes: true, usedBytes: 1e9 * usedGb, freeBytes: 1e9 * (80 - usedGb) },
     ];
@@ -125,7 +130,7 @@ async function alertsOf(
       host.add({
         cores: 2,
         ...loads,
-        elapsedMs: 1_000 * step,
+        elapsedMs,
         disks,
         volumes: [],
         isBusy: isPulling(at),

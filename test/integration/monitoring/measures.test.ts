@@ -148,23 +148,25 @@ const memoryLimit = { MemoryBytes: 16 * 2 ** 20 };
     await untilProblems("");
   });
 
-  it("has room again when a task that has filled the disk is restarted", async () => {
+  it("has room again when a task that has filled the disk ends", async () => {
     rmSync(disk.path("volumes/data/_data/big"), { force: true });
     const freeBlocks = () => statfsSync(disk.path("")).bavail;
     const before = freeBlocks();
     const script =
       "mkdir /data/once && cat /dev/zero >/junk; head -c 3000000 /dev/zero >/more; exec sleep 600";
-    await create("filler", `echo begun; sleep 1; ${script}`, {}, [
+    await create("filler", `echo begun; ${script}`, {}, [
       { Type: "volume", Source: "marks", Target: "/data" },
     ]);
     await until("a full disk", 90_000, () => freeBlocks() === 0, 250);
-    await skep(daemon, "service", "update", "--force", "filler");
+    const containers = await getJson<{ Id: string; Names: string[] }[]>(daemon, "/containers/json");
+    const filler = containers.find(({ Names }) => Names[0]?.startsWith("/filler."));
+    await daemon.api("POST", `/containers/${filler?.Id}/kill`);
     await until("the room", 60_000, () => freeBlocks() > 0.8 * before, 250);
-    await skep(daemon, "service", "update", "--force", "filler");
+    for (let n = 0; n < 2; n += 1) await skep(daemon, "service", "restart", "filler");
     assert.match(
       await skep(daemon, "system", "prune", "--all", "--force"),
       /reclaimed space: 3[.\d]*MB/,
     );
-    assert.match(await skep(daemon, "service", "logs", "filler"), /begun.*begun/s);
+    assert.match(await skep(daemon, "service", "logs", "filler"), /begun.*begun.*begun/s);
   });
 });
