@@ -70,6 +70,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   "swarm webhook show": ["skep swarm webhook show"],
   "swarm webhook test": ["skep swarm webhook test"],
   "swarm webhook unset": ["skep swarm webhook unset"],
+  "swarm silence": ["skep swarm silence host2 --for 2h", "skep swarm silence --kind disk-use"],
+  "swarm unsilence": ["skep swarm unsilence host2"],
   status: ["skep status", "skep status --format json"],
   "service failures": ["skep service failures web"],
   "swarm leave": ["skep swarm leave", "skep swarm leave --force"],
