@@ -3,12 +3,8 @@ import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { Store } from "../../store/store.ts";
 import type { Acknowledgements, Awaited } from "./acknowledgements.ts";
-import {
-  displacedAmong,
-  lacksAddress,
-  withForwarding,
-  withoutForwarding,
-} from "./plan-forwarding.ts";
+import { displacedAmong } from "./older-versions/displaced-tasks.ts";
+import { lacksAddress, withForwarding, withoutForwarding } from "./plan-forwarding.ts";
 
 /** The last forwarded requests get this long to finish. It is also the time between two reviews. */
 const graceMs = 10_000;

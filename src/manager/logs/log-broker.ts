@@ -10,7 +10,8 @@ import type { SubscriptionMessageInput } from "../../gen/skep/SubscriptionMessag
 import { timestampMs } from "../../model/time.ts";
 import type { Store } from "../../store/store.ts";
 import { isSelected, selectedNodes } from "./log-selection.ts";
-import { cannotSearch, incompleteText, notAvailable, upgradeReason } from "./missing-logs.ts";
+import { incompleteText, notAvailable } from "./missing-logs.ts";
+import { cannotSearch, upgradeReason } from "./older-versions/searches.ts";
 
 /** How long to wait for a node that sends nothing, unless the reader uses `--follow`. */
 const silenceMaxMs = 10_000;

@@ -5,7 +5,7 @@ import type { Release } from "../../../../gen/skep/Release.ts";
 import type { ReleaseInputs } from "../../../../gen/skep/ReleaseInputs.ts";
 import type { ReleaseOrigin } from "../../../../gen/skep/ReleaseOrigin.ts";
 import type { Transaction } from "../../../../store/store-view.ts";
-import { admitOlderRequest } from "./older-clients.ts";
+import { admitOlderRequest } from "./older-versions/clients.ts";
 import { admitChange, writeChange } from "./stored.ts";
 
 /** Returns the warnings about a release's variables. Throws if they cannot be stored, or if it would undo stored ones. */

@@ -1,12 +1,12 @@
-import { maskOf } from "../../../../api/syntax/variables/mask.ts";
-import { ClusterError } from "../../../../base/errors.ts";
-import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
-import type { Release } from "../../../../gen/skep/Release.ts";
-import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
-import type { StoreView } from "../../../../store/store-view.ts";
-import { hiddenOf } from "./hidden.ts";
-import { stackChanged } from "./revision.ts";
-import { decideValues, importedValues, storedImports, storedValues } from "./stored.ts";
+import { maskOf } from "../../../../../api/syntax/variables/mask.ts";
+import { ClusterError } from "../../../../../base/errors.ts";
+import type { CreateReleaseRequest } from "../../../../../gen/skep/CreateReleaseRequest.ts";
+import type { Release } from "../../../../../gen/skep/Release.ts";
+import type { ServiceSpec } from "../../../../../gen/skep/ServiceSpec.ts";
+import type { StoreView } from "../../../../../store/store-view.ts";
+import { hiddenOf } from "../hidden.ts";
+import { stackChanged } from "../revision.ts";
+import { decideValues, importedValues, storedImports, storedValues } from "../stored.ts";
 
 /**
  * Returns the warnings for a request that names no revision. Version 0.5.0 reads only the single values, and earlier
