@@ -17,6 +17,6 @@ export const dockerVersion = "28.2.2";
 
 /**
  * The version that the Docker API reports: Docker's version, because clients may check it, and Skep's as build metadata
- * (semantic versioning), "28.2.2+skep.0.2.0". Debian's packages of Docker do the same ("20.10.24+dfsg1").
+ * (semantic versioning), "28.2.2+skep.X.Y.Z". Debian's packages of Docker do the same ("20.10.24+dfsg1").
  */
 export const engineVersion = `${dockerVersion}+skep.${skepVersion}`;

@@ -85,7 +85,7 @@ export class Allocator {
       this.#waiting[table].clear();
       for (const object of view.all(table)) this.#dirty[table].add(object.id);
     }
-    // These come last, because a leader before 0.6.0 may have given their addresses to others.
+    // These come last, because an older leader may have given their addresses to others.
     for (const { id, forwarding } of view.all("task")) {
       if (forwarding && this.#dirty.task.delete(id)) this.#dirty.task.add(id);
     }

@@ -32,7 +32,7 @@ export class NodeClocks {
     this.#deps = deps;
   }
 
-  /** Nodes before 0.4.0 send no clock. */
+  /** Nodes without the feature "agreed-time" send no clock. */
   report(nodeId: string, clockMs: number | undefined): void {
     const { store, clock, log } = this.#deps;
     if (!clockMs || !(clockMs > 0 && clockMs < clockMsMax)) return;

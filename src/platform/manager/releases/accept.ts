@@ -31,7 +31,7 @@ import { formerFilesWarnings, withUntouched } from "./untouched.ts";
 
 /** A release must fit into one entry of the log. */
 const releaseBytesMax = 4 * 1024 * 1024;
-/** Patches keep managers from returning to 0.3.0, which is not worth it for fewer changed services (decision 0081). */
+/** Patches bar managers without "release-patches", which is not worth it for fewer changed services (decision 0081). */
 const patchedStepsMin = 10;
 const defaultTimeoutMs = 600_000;
 

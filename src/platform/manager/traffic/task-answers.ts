@@ -27,7 +27,7 @@ export interface FailedVisit {
   readonly errors: number;
 }
 
-/** The latest clients of a task. The numbers are estimates, and proxies before 0.5.0 tell of none. */
+/** The latest clients of a task. The numbers are estimates, and older proxies tell of none. */
 export interface Visitors {
   readonly failed: readonly FailedVisit[];
   /** The good answers of each client. */

@@ -2,7 +2,7 @@ import { ClusterError } from "../../../../base/errors.ts";
 import { formatBytes } from "../../../../base/size.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
-import { hasFeature } from "../../../../model/features/features.ts";
+import { features, hasFeature } from "../../../../model/features/features.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
@@ -52,7 +52,7 @@ export function restoreTarget(
 function tooOld(node: Node): string {
   return hasFeature(node.description, "restores")
     ? ""
-    : `node ${hostnameOf(node)} must be upgraded to Skep 0.4.0 or later to take another volume's backup`;
+    : `node ${hostnameOf(node)} must be upgraded to Skep ${features.restores.since} or later to take another volume's backup`;
 }
 
 function liveNodeOf(view: StoreView): (volume: Volume) => Node[] {

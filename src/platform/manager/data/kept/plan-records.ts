@@ -70,7 +70,7 @@ function withHeir(view: StoreView, service: DataOwner, kept: KeptVolume): KeptVo
   return { ...kept, labels: { [stackLabel]: stack }, heir, isRetry: false };
 }
 
-// Only the service itself is led from a `- /data` to its heir, and not on nodes before 0.6.0.
+// Only the service itself is led from a `- /data` to its heir, and only on nodes with "shared-copies".
 function isNeededByName(view: StoreView, own: DataOwner, { name }: KeptVolume): boolean {
   const isLed = allNodesCopy(view);
   return [...view.all("service")]

@@ -5,6 +5,7 @@ import type { Task } from "../../../../gen/skep/Task.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { createTask } from "../../../../manager/orchestrator/new-task.ts";
 import { isUnassigned } from "../../../../manager/orchestrator/task-facts.ts";
+import { features } from "../../../../model/features/features.ts";
 import { excludes, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
 import { policyOf } from "../../../../model/mounts/volume-policy.ts";
 import { diskFaultIn, shortagesOf } from "../../../../model/pressure.ts";
@@ -80,7 +81,8 @@ export function targetObstacle(view: StoreView, volumes: readonly Volume[], node
 export function lackOf(node: Node, program?: string): string {
   const inventory = inventoryOf(node);
   const host = hostnameOf(node);
-  if (inventory === undefined) return `node ${host} must be upgraded to Skep 0.3.0 or later first`;
+  if (inventory === undefined)
+    return `node ${host} must be upgraded to Skep ${features.volumes.since} or later first`;
   if (program === undefined || !inventory.missingPrograms.includes(program)) return "";
   return `node ${host} has no ${program}: install it there with "apt install ${program}"`;
 }

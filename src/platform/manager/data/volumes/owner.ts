@@ -27,7 +27,7 @@ export function nextOwner(owner: VolumeOwner, claims: readonly VolumeOwner[]): V
   return strongest(owner.claim === "CLAIM_USE" ? claims : [...claims, owner]);
 }
 
-// For a record that is new, or that a version before 0.5.0 has written. The leader stores the result at its first look.
+// For a record that is new, or that an older leader has written. The leader stores the result at its first look.
 function firstOwner(view: StoreView, volume: Volume): VolumeOwner {
   const stack = volume.labels[stackLabel] ?? volume.ownLabels[stackLabel];
   const named = volume.users

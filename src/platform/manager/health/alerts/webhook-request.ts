@@ -22,7 +22,7 @@ export function requestFor(
 ): { url: URL; body: object } {
   const address = new URL(url);
   const title = `${name || "Skep"}: ${message.note ?? countsOf(message)}`;
-  // Version 0.3.0 has stored Discord's URLs with the kind "slack".
+  // Older records have Discord's URLs with the kind "slack".
   if (kind === "discord" || discordPath.exec(address.pathname)?.[2]) {
     address.pathname = address.pathname.replace(/\/slack\/?$/, "");
     const content = [forDiscord(title), ...linesOf(message, discordBytesMax, forDiscord)].join(

@@ -47,7 +47,7 @@ export function pathProblems(view: StoreView, nowMs: number): Problem[] {
   return [...faults.values()].map((fault) => describe(fault, vxlanPort));
 }
 
-// Failed handshakes of WireGuard show before any task runs, and are all that nodes before 0.6.0 report.
+// Failed handshakes of WireGuard show before any task runs, and are all that older nodes report.
 function reportsIn(view: StoreView, nowMs: number): (node: Node) => BrokenPath[] {
   const ids = new Map([...view.all("node")].map(({ id }) => [tunnelAddressOf(id, view), id]));
   const hasLasted = ({ sinceMs = 0 }: BrokenPath) => nowMs - sinceMs >= doubtMs;

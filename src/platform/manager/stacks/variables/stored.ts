@@ -24,7 +24,7 @@ export function importedValues(imports: Imports | null | undefined): [string, st
   return (imports?.files ?? []).flatMap(({ values }) => Object.entries(values));
 }
 
-/** Pure: whether version 0.5.0, which ignores the imports, would read a project differently. */
+/** Pure: whether a client that ignores the imports would read a project differently. */
 export function decideValues({ files, marks }: Imports): boolean {
   return files.length > 0 || Object.values(marks).includes("removed");
 }

@@ -3,7 +3,7 @@ import type { Verification } from "../../../../../gen/skep/Verification.ts";
 import type { VerifyRun } from "../../../../../gen/skep/VerifyRun.ts";
 import type { VerifyVolumeRequest } from "../../../../../gen/skep/VerifyVolumeRequest.ts";
 import type { Volume } from "../../../../../gen/skep/Volume.ts";
-import { hasFeature } from "../../../../../model/features/features.ts";
+import { features, hasFeature } from "../../../../../model/features/features.ts";
 import { toTimestamp } from "../../../../../model/time.ts";
 import { inventoryOf } from "../../../../../model/volumes/copies.ts";
 import type { StoreView, Transaction } from "../../../../../store/store-view.ts";
@@ -61,7 +61,7 @@ function obstacleTo(view: StoreView, volume: Volume, { nodeId }: VerifyRun): str
   if (volume.home?.nodeId !== nodeId) return "it has moved to another node: try again";
   return hasFeature(view.get("node", nodeId)?.description ?? null, "restores")
     ? ""
-    : `node ${volume.home.hostname} must be upgraded to Skep 0.4.0 or later first`;
+    : `node ${volume.home.hostname} must be upgraded to Skep ${features.restores.since} or later first`;
 }
 
 function withVerification(volume: Volume, change: Partial<Verification>): Volume {

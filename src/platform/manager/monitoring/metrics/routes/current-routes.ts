@@ -22,7 +22,7 @@ export function currentRoutes(
     const traffic = records.trafficOf(id, name, usageIntervalMs / 1_000);
     if (traffic) found.set(name, traffic);
   }
-  // Nodes of version 0.4.0 do not tell routes apart. That is a gap, and no time without visitors.
+  // Older nodes do not tell routes apart. That is a gap, and no time without visitors.
   if (found.size === 0 && whole.requestsPerSecond > 0) return found;
   for (const name of names.slice(0, unvisitedMax)) found.set(name, found.get(name) ?? noTraffic);
   return found;
