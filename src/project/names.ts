@@ -38,8 +38,3 @@ export function stackLabels(
 ): Record<string, string> {
   return { ...labels, [stackLabel]: stack };
 }
-
-/** Compares strings by code units, so that the order does not depend on the locale. */
-export function byText(a: string, b: string): number {
-  return a < b ? -1 : Number(a > b);
-}

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
-import { byText, stackLabel } from "../../project/names.ts";
+import { byText } from "../../base/lists.ts";
+import { stackLabel } from "../../project/names.ts";
 import { someOf } from "../../project/undoing/finding.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";

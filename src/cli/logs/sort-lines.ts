@@ -3,7 +3,7 @@ import { type FileHandle, open, unlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { LogLineJson } from "../../api/wire/log-line.ts";
-import { byText } from "../../project/names.ts";
+import { byText } from "../../base/lists.ts";
 import { jsonLines } from "./json-lines.ts";
 
 /** About what a line takes in memory beside its text. */

@@ -1,5 +1,6 @@
 import { ClusterError } from "../../base/errors.ts";
-import { byText, scopedName, serviceNameOf } from "../../project/names.ts";
+import { byText } from "../../base/lists.ts";
+import { scopedName, serviceNameOf } from "../../project/names.ts";
 import type { Session } from "../session.ts";
 import { listReleases } from "../stacks/release-calls.ts";
 import { chosenStack, type ProjectFlags, projectStack } from "./open-project.ts";

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { ClusterError } from "../../base/errors.ts";
-import { byText, stackLabel } from "../../project/names.ts";
+import { byText } from "../../base/lists.ts";
+import { stackLabel } from "../../project/names.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type ProjectFlags, projectStack } from "../project/open-project.ts";
 import { takeShortNames } from "../project/short-names.ts";

@@ -48,7 +48,7 @@ export async function fetchPast(
 }
 
 /** Pure: the result of `fetchPast`. */
-export function pastOf(
+function pastOf(
   { Subjects, Times, StepSeconds }: CurvesJson,
   selection: Selection,
   seconds: number,

@@ -10,6 +10,7 @@ import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import type { SavedImage } from "../../gen/skep/SavedImage.ts";
 import { isFeatureAvailable } from "../../model/features/availability.ts";
 import { archiveImageOf } from "../../model/project-files.ts";
+import { hostnameOf } from "../../model/volumes/copies.ts";
 import { backgroundAccess } from "../../platform/manager/data/repository/access.ts";
 import {
   imageFile,
@@ -18,7 +19,7 @@ import {
   savedImagesOf,
   snapshotsOfImage,
 } from "../../platform/manager/data/repository/image-snapshots.ts";
-import { canServe, Holdings, hostnameOf } from "../../platform/manager/images/holdings.ts";
+import { canServe, Holdings } from "../../platform/manager/images/holdings.ts";
 import {
   changeSavedImages,
   markImages,

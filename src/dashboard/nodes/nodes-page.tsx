@@ -1,3 +1,4 @@
+import { groupBy } from "../../base/lists.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
@@ -8,7 +9,7 @@ import { href } from "../navigation/location.ts";
 import { nodeName, nodeRole } from "../state/cluster.ts";
 import { nodeHealth } from "../state/health.ts";
 import { useCluster } from "../state/live.ts";
-import { currentCells, groupBy } from "../state/placement.ts";
+import { currentCells } from "../state/placement.ts";
 import { sortedByName } from "../state/sort.ts";
 import { useUsage } from "../state/use-usage.ts";
 import { NodeMeters } from "./node-meters.tsx";

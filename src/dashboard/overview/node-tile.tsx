@@ -1,12 +1,13 @@
 import { useMemo, useRef } from "preact/hooks";
 import type { NodeMetricsJson } from "../../api/wire/metrics.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
+import { groupBy } from "../../base/lists.ts";
 import { Status } from "../components/status.tsx";
 import { href } from "../navigation/location.ts";
 import { NodeMeters } from "../nodes/node-meters.tsx";
 import { nodeName, nodeRole } from "../state/cluster.ts";
 import { nodeHealth } from "../state/health.ts";
-import { type Cell, groupBy } from "../state/placement.ts";
+import type { Cell } from "../state/placement.ts";
 import { moveByArrowKey } from "./arrow-keys.ts";
 
 /** Further tasks of a node are only counted. Those that do not run are drawn first. */

@@ -1,5 +1,6 @@
 import "./overview.css";
 import { useMemo } from "preact/hooks";
+import { groupBy } from "../../base/lists.ts";
 import { useFilter } from "../components/filter.tsx";
 import { Card, Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
@@ -7,7 +8,7 @@ import { Status } from "../components/status.tsx";
 import { NoServices, ServiceTable } from "../lists/services-page.tsx";
 import { nodeName } from "../state/cluster.ts";
 import { useCluster } from "../state/live.ts";
-import { currentCells, groupBy } from "../state/placement.ts";
+import { currentCells } from "../state/placement.ts";
 import { sortedByName } from "../state/sort.ts";
 import { useUsage } from "../state/use-usage.ts";
 import { NodeTile } from "./node-tile.tsx";

@@ -1,5 +1,6 @@
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
+import { groupBy } from "../../base/lists.ts";
 import type { Cluster } from "./cluster.ts";
 import { type Health, taskHealth } from "./health.ts";
 import { sortedByName } from "./sort.ts";
@@ -32,16 +33,6 @@ export function currentCells({ tasks, services, nodes }: Cluster): Cell[] {
       const node = nodes.get(NodeID);
       return node !== undefined && !(tone === "idle" && node.Status.State === "down");
     });
-}
-
-export function groupBy<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): Map<Key, T[]> {
-  const groups = new Map<Key, T[]>();
-  for (const item of items) {
-    const group = groups.get(keyOf(item));
-    if (group === undefined) groups.set(keyOf(item), [item]);
-    else group.push(item);
-  }
-  return groups;
 }
 
 function cellsOfSlot(service: ServiceJson, slot: TaskJson[]): Cell[] {

@@ -18,7 +18,7 @@ export type Allocation =
     };
 
 /** The virtual addresses and ingress ports of a service. */
-export function allocationsOfService(service: Service): Allocation[] {
+function allocationsOfService(service: Service): Allocation[] {
   const allocations: Allocation[] = [];
   for (const { networkId, address } of service.endpoint?.virtualIps ?? []) {
     allocations.push({ kind: "address", networkId, value: addressValue(address) });
@@ -32,12 +32,12 @@ export function allocationsOfService(service: Service): Allocation[] {
 }
 
 /** The addresses of a task, for as long as it keeps them. */
-export function allocationsOfTask(task: Task): Allocation[] {
+function allocationsOfTask(task: Task): Allocation[] {
   return keepsAddresses(task) ? allocationsOfAttachments(task.networks) : [];
 }
 
 /** The addresses of a node. */
-export function allocationsOfNode(node: Node): Allocation[] {
+function allocationsOfNode(node: Node): Allocation[] {
   return allocationsOfAttachments(node.attachments);
 }
 

@@ -71,7 +71,7 @@ export function planRotation(nodes: readonly RotatingNode[], nowMs: number): Rot
 }
 
 /** Reads from a node's record and description how far it is in the rotation to `root` (PEM). */
-export function rotatingNodeOf(node: Node, rootPem: string, wanted: IssuerInfo): RotatingNode {
+function rotatingNodeOf(node: Node, rootPem: string, wanted: IssuerInfo): RotatingNode {
   const { tlsInfo } = node.description ?? {};
   const hasMoved =
     tlsInfo !== null &&

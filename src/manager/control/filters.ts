@@ -8,7 +8,7 @@ import type { StoreView } from "../../store/store-view.ts";
 import { isTaskDirty } from "../orchestrator/dirty.ts";
 
 /** Whether id, name and labels match the filters. Without filters everything matches. */
-export function matchesCommon(
+function matchesCommon(
   filters: ListFilters | null,
   id: string,
   name: string,

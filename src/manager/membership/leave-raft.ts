@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "../../base/clock.ts";
+import { retry } from "../../base/async/retry.ts";
+import type { Clock } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { leaderAddressOf, type RaftControl } from "./raft-control.ts";
@@ -20,20 +21,22 @@ export async function leaveRaft(
   if (members.every((member) => member.raftId === raftId)) return;
   if (raft.status().isLeader) await raft.transferLeadership();
   const { channels, clock } = deps;
-  const untilMs = clock.monotonic() + timeoutMs;
-  let lastError: ClusterError | undefined;
-  while (clock.monotonic() < untilMs) {
+  let lastError: unknown = new ClusterError(
+    "UNAVAILABLE",
+    "no other manager took over the leadership",
+  );
+  const ask = async () => {
     const leader = raft.status().leaderId === raftId ? undefined : leaderAddressOf(raft);
-    if (leader !== undefined) {
-      try {
-        await channels.unary(leader, "RaftMembership", "Leave", { nodeId }, { timeoutMs });
-        return;
-      } catch (error) {
-        if (!isClusterError(error, "NOT_LEADER", "UNAVAILABLE")) throw error;
-        lastError = error;
-      }
-    }
-    await sleep(clock, pollMs);
-  }
-  throw lastError ?? new ClusterError("UNAVAILABLE", "no other manager took over the leadership");
+    if (leader === undefined) throw lastError;
+    await channels.unary(leader, "RaftMembership", "Leave", { nodeId }, { timeoutMs });
+  };
+  await retry(ask, {
+    when: (error) => isClusterError(error, "NOT_LEADER", "UNAVAILABLE"),
+    onRetry(error) {
+      lastError = error;
+    },
+    clock,
+    pauseMs: pollMs,
+    timeoutMs,
+  });
 }

@@ -1,6 +1,7 @@
 import { must } from "../../base/assert.ts";
 import { Backoff } from "../../base/async/backoff.ts";
-import { type Clock, sleep } from "../../base/clock.ts";
+import { retry } from "../../base/async/retry.ts";
+import type { Clock } from "../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
@@ -104,10 +105,11 @@ export async function joinRaft(
   signal: AbortSignal,
 ): Promise<{ readonly raftId: number; readonly members: readonly RaftMember[] }> {
   const backoff = new Backoff({ initialMs: 100, maxMs: 2_000, random: deps.random });
-  const untilMs = deps.clock.monotonic() + joinMaxMs;
   let refusals = 0;
   let last: unknown = new ClusterError("UNAVAILABLE", "no manager's address is known");
-  for (;;) {
+  const when = (error: unknown) =>
+    !isClusterError(error, "INVALID_ARGUMENT") && refusals < refusalsMax;
+  const askAll = async () => {
     const waiting = [...deps.managers()];
     let redirects = 0;
     for (let target = waiting.shift(); target !== undefined; target = waiting.shift()) {
@@ -122,21 +124,19 @@ export async function joinRaft(
         );
       } catch (error) {
         last = error;
-        if (isClusterError(error, "INVALID_ARGUMENT")) throw error;
-        if (isClusterError(error, "PERMISSION_DENIED")) {
-          // A follower may not know this node's new role yet.
-          refusals += 1;
-          if (refusals >= refusalsMax) throw error;
-        }
+        // A follower may not know this node's new role yet.
+        if (isClusterError(error, "PERMISSION_DENIED")) refusals += 1;
+        if (!when(error)) throw error;
         deps.log.info({ manager: target, err: errorMessage(error) }, "raft not joined yet");
         const leader = isClusterError(error, "NOT_LEADER") ? error.details["leaderAddress"] : "";
         redirects += 1;
         if (leader !== undefined && leader !== "" && redirects <= 3) waiting.unshift(leader);
       }
     }
-    if (deps.clock.monotonic() >= untilMs) throw last;
-    await sleep(deps.clock, backoff.nextMs(), signal);
-  }
+    throw last;
+  };
+  const pauseMs = () => backoff.nextMs();
+  return await retry(askAll, { when, clock: deps.clock, pauseMs, timeoutMs: joinMaxMs, signal });
 }
 
 /**

@@ -5,13 +5,14 @@ import type { NetworkProblem } from "../../gen/skep/NetworkProblem.ts";
 import { defaultVxlanPort } from "../../model/defaults.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { encryptsAll } from "../../model/networks/network-settings.ts";
+import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { resolve } from "../common/resolve.ts";
 import type { ProbeOrders } from "../dispatcher/probe-orders.ts";
 import { judgePaths } from "./judge-paths.ts";
 import { type Outcome, pathsByNodes, summaryOf } from "./paths.ts";
 import { planOrders, trialGroup, trialId } from "./plan-orders.ts";
-import { groupsOf, hostnameOf, type Member, planProbes } from "./plan-probes.ts";
+import { groupsOf, type Member, planProbes } from "./plan-probes.ts";
 import { surveyPorts } from "./survey-ports.ts";
 
 /** The maximum number of problems in a response. The measurements of their paths are reported regardless. */

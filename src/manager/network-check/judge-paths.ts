@@ -1,8 +1,8 @@
 import type { NetworkProblem } from "../../gen/skep/NetworkProblem.ts";
 import { isEncrypted } from "../../model/networks/encrypted-network.ts";
+import { hostnameOf } from "../../model/volumes/copies.ts";
 import { type Outcome, type Path, summaryOf } from "./paths.ts";
 import { trialId } from "./plan-orders.ts";
-import { hostnameOf } from "./plan-probes.ts";
 
 const natHint =
   ' If a router between the nodes changes source addresses, admit its own with "skep swarm update --data-path-from nodes,ADDRESS".';

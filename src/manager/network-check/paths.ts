@@ -2,7 +2,8 @@ import type { CheckedPath } from "../../gen/skep/CheckedPath.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { ProbeResult } from "../../gen/skep/ProbeResult.ts";
-import { hostnameOf, type Pair } from "./plan-probes.ts";
+import { hostnameOf } from "../../model/volumes/copies.ts";
+import type { Pair } from "./plan-probes.ts";
 
 export type Outcome = Pair & ProbeResult;
 

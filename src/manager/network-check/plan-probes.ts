@@ -3,6 +3,7 @@ import type { Network } from "../../gen/skep/Network.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import { isServing } from "../../model/networks/endpoint-assignments.ts";
 import { taskName } from "../../model/task-name.ts";
+import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
 /** With more pairs than these limits allow, each member probes only some of the others. */
@@ -23,10 +24,6 @@ export interface Member {
 export interface Pair {
   readonly from: Member;
   readonly to: Member;
-}
-
-export function hostnameOf(node: Node): string {
-  return node.description?.hostname || node.id;
 }
 
 /** Pure: the groups whose members must reach each other: the hosts, and the nodes and containers of each network. */

@@ -1,7 +1,7 @@
 import { heldPortNote } from "../../model/held-port-note.ts";
+import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import type { ProbeOrders } from "../dispatcher/probe-orders.ts";
-import { hostnameOf } from "./plan-probes.ts";
 
 /** Nodes are not asked about further ports. `service ps` names their programs later. */
 const portsMax = 1_000;

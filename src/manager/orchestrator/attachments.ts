@@ -7,7 +7,7 @@ import { createdAtMs, hasEnded, isUnassigned } from "./task-facts.ts";
  * An attachment that is still unassigned after this time is not needed any more, because the node that requested it has
  * given up.
  */
-export const unclaimedAfterMs = 60_000;
+const unclaimedAfterMs = 60_000;
 
 /** Decides which attachments to remove from the store. Attachments have no history. */
 export function planAttachmentReap(tasks: Iterable<Task>, nowMs: number): Action[] {

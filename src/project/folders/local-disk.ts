@@ -13,8 +13,8 @@ import {
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { bytesMax, type Entry, entriesMax } from "../../api/syntax/project-files/archive.ts";
 import { errnoCode, errorMessage } from "../../base/errors.ts";
+import { byText } from "../../base/lists.ts";
 import { gitCannotBring, gitIgnored } from "../checkout/git-ignored.ts";
-import { byText } from "../names.ts";
 import { isBelow, isWithin, shownPath } from "../schema/project-paths.ts";
 import { type Disk, emptyScan, type Scan, type ScanOptions } from "./disk.ts";
 import {

@@ -1,5 +1,6 @@
 import { join, posix, relative } from "node:path";
-import { byText, scopedName } from "../names.ts";
+import { byText } from "../../base/lists.ts";
+import { scopedName } from "../names.ts";
 import {
   isBelow,
   isWithin,

@@ -1,7 +1,7 @@
 import { fieldText } from "../../api/specs/field-text.ts";
 import { flattenSpec } from "../../api/specs/flatten-spec.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { byText } from "../names.ts";
+import { byText } from "../../base/lists.ts";
 
 /** A field that differs between two specs. `before` or `after` is undefined when that spec does not have it. */
 export interface FieldChange {

@@ -1,6 +1,6 @@
 import type { DryRunResponseJson, DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { byText } from "../names.ts";
+import { byText } from "../../base/lists.ts";
 import { type FieldChange, flatFields } from "./compare-specs.ts";
 import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
 

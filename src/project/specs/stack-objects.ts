@@ -1,6 +1,7 @@
 import type { FileSpecJson, NetworkCreateJson } from "../../api/wire/requests.ts";
 import { defined } from "../../base/defined.ts";
-import { byText, objectName, stackLabels } from "../names.ts";
+import { byText } from "../../base/lists.ts";
+import { objectName, stackLabels } from "../names.ts";
 import type { NetworkFields } from "../schema/decode-objects.ts";
 import type { StackFile, StackModel } from "../schema/stack-model.ts";
 

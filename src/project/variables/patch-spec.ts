@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { field, isObject } from "../../base/json-field.ts";
-import { byText } from "../names.ts";
+import { byText } from "../../base/lists.ts";
 import { imageOf } from "../plan/resolve-images.ts";
 import { isSameReference } from "../values/image-names.ts";
 

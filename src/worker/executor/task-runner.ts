@@ -252,17 +252,12 @@ export class TaskRunner implements RunningTask {
    */
   async #stopFailed(signal: AbortSignal): Promise<boolean> {
     const { controller, clock, log } = this.#deps;
-    while (!signal.aborted) {
-      try {
-        await controller.shutdown(this.#task);
-        return true;
-      } catch (error) {
-        const err = errorMessage(error);
-        log.warn({ taskId: this.#task.id, err }, "could not stop a failed task; will retry");
-        await sleep(clock, retryMs, signal).catch(() => {});
-      }
-    }
-    return false;
+    const onRetry = (error: unknown) => {
+      const err = errorMessage(error);
+      log.warn({ taskId: this.#task.id, err }, "could not stop a failed task; will retry");
+    };
+    const stop = () => controller.shutdown(this.#task).then(() => true);
+    return await retry(stop, { clock, pauseMs: retryMs, signal, onRetry }).catch(() => false);
   }
 
   async #cleanUp(): Promise<void> {

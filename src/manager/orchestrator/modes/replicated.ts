@@ -43,6 +43,6 @@ export function replicatedRules(service: Service): SlotRules {
 }
 
 /** Removes all tasks of a slot, including its history. */
-export function removeSlot(slot: Slot): Action[] {
+function removeSlot(slot: Slot): Action[] {
   return slot.tasks.map((task) => ({ kind: "setDesired", taskId: task.id, desired: "REMOVE" }));
 }

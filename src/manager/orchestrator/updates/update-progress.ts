@@ -82,7 +82,7 @@ function progressOfTask(task: Task, monitorMs: number): SlotProgress {
 }
 
 /** The tasks of the slot that have failed by their answers to requests. */
-export function trafficFailuresOf(slot: Slot): Failure[] {
+function trafficFailuresOf(slot: Slot): Failure[] {
   return slot.tasks.flatMap(({ id, trafficFailure }) =>
     trafficFailure
       ? { taskId: id, atMs: timestampMs(trafficFailure.at), reason: trafficFailure.reason }

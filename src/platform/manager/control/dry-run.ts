@@ -3,7 +3,6 @@ import { Budget } from "../../../base/template/budget.ts";
 import type { DryRunResponse } from "../../../gen/skep/DryRunResponse.ts";
 import type { DryRunService } from "../../../gen/skep/DryRunService.ts";
 import type { DryRunTask } from "../../../gen/skep/DryRunTask.ts";
-import type { Node } from "../../../gen/skep/Node.ts";
 import type { SecretSpec } from "../../../gen/skep/SecretSpec.ts";
 import type { Service, ServiceInput } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
@@ -27,6 +26,7 @@ import { proxyGapWarnings } from "../../../model/proxy-gap.ts";
 import { sameServiceSpec } from "../../../model/specs/same-specs.ts";
 import { atLeast } from "../../../model/task-state.ts";
 import { validateServiceSpec } from "../../../model/validate/service.ts";
+import { hostnameOf } from "../../../model/volumes/copies.ts";
 import { privilegeWarnings } from "../../../model/withheld-keys.ts";
 import { messageCodec } from "../../../rpc/load-proto.ts";
 import { nodeInfoOf } from "../../../scheduler/node-info.ts";
@@ -287,8 +287,4 @@ function changedSecrets(view: StoreView, secrets: readonly SecretSpec[]): string
     const current = view.byName("secret", name)?.spec?.data;
     return current === undefined || Buffer.compare(current, data) === 0 ? [] : [name];
   });
-}
-
-function hostnameOf(node: Node): string {
-  return node.description?.hostname ?? node.id;
 }

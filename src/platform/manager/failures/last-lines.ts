@@ -1,5 +1,6 @@
 import { anySignal } from "../../../base/async/any-signal.ts";
-import { type Clock, sleep } from "../../../base/clock.ts";
+import { retry } from "../../../base/async/retry.ts";
+import type { Clock } from "../../../base/clock.ts";
 import type { Failure } from "../../../gen/skep/Failure.ts";
 import type { LogMessage } from "../../../gen/skep/LogMessage.ts";
 import type { LogBroker } from "../../../manager/logs/log-broker.ts";
@@ -23,11 +24,9 @@ export async function readLastLines(
   const timer = clock.setTimer(timeoutMs, () => late.abort());
   const signal = anySignal(stopping, late.signal);
   try {
-    while (!signal.aborted) {
-      const logLines = await readOnce(taskId, logs, signal).catch(() => undefined);
-      if (logLines !== undefined && !signal.aborted) return { logLines, logError: "" };
-      await sleep(clock, retryMs, signal).catch(() => {});
-    }
+    const read = () => readOnce(taskId, logs, signal);
+    const logLines = await retry(read, { clock, pauseMs: retryMs, signal }).catch(() => undefined);
+    if (logLines !== undefined && !signal.aborted) return { logLines, logError: "" };
     return { logLines: [], logError: "its node did not send the log" };
   } finally {
     timer.cancel();

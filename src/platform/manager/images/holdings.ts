@@ -47,7 +47,3 @@ export function canServe({ status, description }: Node): boolean {
 export function architectureOf(node: Node | undefined): string {
   return normalizeArchitecture(node?.description?.platform?.architecture ?? "");
 }
-
-export function hostnameOf(node: Node): string {
-  return node.description?.hostname || node.id;
-}

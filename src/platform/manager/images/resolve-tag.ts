@@ -1,7 +1,7 @@
 import { ClusterError } from "../../../base/errors.ts";
 import type { ResolveTagResponse } from "../../../gen/skep/ResolveTagResponse.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
-import { hostnameOf } from "./holdings.ts";
+import { hostnameOf } from "../../../model/volumes/copies.ts";
 import { type TagClaim, type TagContext, tagClaims } from "./tag-claims.ts";
 import { conflictOf, conflictText, rivalOf } from "./tag-conflicts.ts";
 

@@ -1,4 +1,4 @@
-import { hostnameOf } from "./holdings.ts";
+import { hostnameOf } from "../../../model/volumes/copies.ts";
 import {
   isManagersOwn,
   isOfficial,

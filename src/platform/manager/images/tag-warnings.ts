@@ -1,5 +1,5 @@
 import { imageKey } from "../../../model/images/image-key.ts";
-import { hostnameOf } from "./holdings.ts";
+import { hostnameOf } from "../../../model/volumes/copies.ts";
 import {
   isManagersOwn,
   type TagClaim,

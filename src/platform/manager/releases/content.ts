@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { ClusterError } from "../../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { NetworkSpec } from "../../../gen/skep/NetworkSpec.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
@@ -138,26 +138,29 @@ export function withNetworks(spec: ServiceSpec, targetOf: (target: string) => st
 type Named = Parameters<typeof stackOfSpec>[0];
 
 function checkObjects(stack: string, noun: string, specs: readonly Named[]): void {
-  if (specs.length > objectsMax) throw invalid(`a release may have ${objectsMax} ${noun}s at most`);
+  if (specs.length > objectsMax)
+    throw invalidArgument(`a release may have ${objectsMax} ${noun}s at most`);
   const names = new Set<string>();
   for (const spec of specs) {
     const name = nameOf(spec);
     if (stackOfSpec(spec) !== stack)
-      throw invalid(`${noun} ${name} lacks the label of stack ${stack}`);
-    if (names.has(name.toLowerCase())) throw invalid(`${noun} ${name} is defined twice`);
+      throw invalidArgument(`${noun} ${name} lacks the label of stack ${stack}`);
+    if (names.has(name.toLowerCase())) throw invalidArgument(`${noun} ${name} is defined twice`);
     names.add(name.toLowerCase());
   }
 }
 
 function checkOrder(services: readonly ReleaseStep[]): void {
-  if (services.length === 0) throw invalid("a release needs a service");
+  if (services.length === 0) throw invalidArgument("a release needs a service");
   const earlier = new Set<string>();
   for (const { name, dependsOn } of services) {
     for (const { service, condition } of dependsOn) {
       if (!earlier.has(service))
-        throw invalid(`service ${name} depends on ${service}, which must come before it`);
+        throw invalidArgument(`service ${name} depends on ${service}, which must come before it`);
       if (!conditions.includes(condition)) {
-        throw invalid(`service ${name}: "${condition}" is not one of ${conditions.join(", ")}`);
+        throw invalidArgument(
+          `service ${name}: "${condition}" is not one of ${conditions.join(", ")}`,
+        );
       }
     }
     earlier.add(name);
@@ -166,8 +169,4 @@ function checkOrder(services: readonly ReleaseStep[]): void {
 
 function nameOf(spec: Named): string {
   return spec?.annotations?.name ?? "";
-}
-
-function invalid(message: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", message);
 }

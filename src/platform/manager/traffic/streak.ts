@@ -32,7 +32,7 @@ const answeredMin = 50;
 const pollSecondsMax = 600;
 const lastsSeconds = 30;
 /** Without a request for so long, nothing is known about a site any more. */
-export const forgetSeconds = 3_600;
+const forgetSeconds = 3_600;
 
 /** Pure: the streak after further requests. */
 export function nextStreak(

@@ -3,6 +3,7 @@ import { parseCollector } from "../../../api/syntax/log-collector.ts";
 import { CoalescedRun } from "../../../base/async/coalesced-run.ts";
 import { removeDurably, writeFileAtomic } from "../../../base/atomic-file.ts";
 import { errnoCode, errorMessage } from "../../../base/errors.ts";
+import { parseJsonRecord } from "../../../base/json-record.ts";
 import type { LogCollector } from "../../../gen/skep/LogCollector.ts";
 import { Backlog, type BacklogDeps, type Progress } from "./backlog.ts";
 import { CollectorSender } from "./collector-sender.ts";
@@ -52,7 +53,7 @@ export class LogCollection {
   async load(): Promise<void> {
     try {
       this.#saved = await readFile(this.#path, "utf8");
-      const { collector, logs } = JSON.parse(this.#saved) as Stored;
+      const { collector, logs } = parseJsonRecord<Stored>(this.#saved, this.#path);
       parseCollector(collector.address);
       this.#wanted = { collector, backlog: new Backlog(logs, this.#deps) };
     } catch (error) {

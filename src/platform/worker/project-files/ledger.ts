@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { isEntryPath, type Owner } from "../../../api/syntax/project-files/archive.ts";
 import { renameDurably } from "../../../base/atomic-file.ts";
 import { field } from "../../../base/json-field.ts";
+import { parseJsonRecord } from "../../../base/json-record.ts";
 import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
 import { createEntry, readFlags, statOf, withOpen } from "./entry-files.ts";
 import type { Laid } from "./next-lay-step.ts";
@@ -19,6 +20,8 @@ export interface Ledger {
   readonly laid: Map<string, Laid>;
 }
 
+type Stored = { [Key in keyof Ledger]: Ledger[Key] extends Iterable<infer Pair> ? Pair[] : never };
+
 /** Tasks can change or delete the ledger. Without one, all files count as theirs. */
 export async function readLedger(root: string): Promise<Ledger> {
   const path = join(root, ledgerName);
@@ -30,7 +33,7 @@ export async function readLedger(root: string): Promise<Ledger> {
         )
       : "";
   try {
-    const { versions, laid } = JSON.parse(text);
+    const { versions, laid } = parseJsonRecord<Stored>(text, path);
     const isValid = ([key, value]: [string, unknown]) =>
       isEntryPath(key) && typeof field(value, "content") === "string";
     return { versions: new Map(versions), laid: new Map(laid.filter(isValid)) };

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { parsePublicKey } from "../../../../api/syntax/users/public-keys.ts";
 import { parseRights } from "../../../../api/syntax/users/rights.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
 import type { ChangeUserRequest } from "../../../../gen/skep/ChangeUserRequest.ts";
 import type { User } from "../../../../gen/skep/User.ts";
 import type { UserKey } from "../../../../gen/skep/UserKey.ts";
@@ -24,14 +24,16 @@ export function withUser(before: Users, request: ChangeUserRequest): Users {
   const others = before.users.filter((one) => one !== present);
   const rival = others.find(({ keys }) => keys.some((a) => user.keys.some((b) => a.key === b.key)));
   if (rival !== undefined)
-    throw invalid(`user ${rival.name} has this key already; each user needs a key of their own`);
+    throw invalidArgument(
+      `user ${rival.name} has this key already; each user needs a key of their own`,
+    );
   const after = {
     ...before,
     users: [...others, user].sort((a, b) => (a.name < b.name ? -1 : 1)),
     removedNames: before.removedNames.filter((one) => one !== name),
   };
   if (after.users.length > usersMax || Buffer.byteLength(JSON.stringify(after)) > bytesMax)
-    throw invalid(
+    throw invalidArgument(
       `a swarm has at most ${usersMax} users, with ${bytesMax / 1024} KiB of names, keys and rights; remove some`,
     );
   return after;
@@ -57,13 +59,17 @@ function nextRights({ name, rights }: User, request: ChangeUserRequest): string[
   const revoked = read(request.revoked);
   const absent = revoked.find((right) => !start.includes(right));
   if (absent !== undefined)
-    throw invalid(`user ${name} has no right "${absent}" to revoke, only ${start.join(", ")}`);
+    throw invalidArgument(
+      `user ${name} has no right "${absent}" to revoke, only ${start.join(", ")}`,
+    );
   const next = new Set([
     ...start.filter((one) => !revoked.includes(one)),
     ...read(request.granted),
   ]);
   if (next.size === 0)
-    throw invalid(`user ${name} needs a right, such as read; "skep user rm" removes a user`);
+    throw invalidArgument(
+      `user ${name} needs a right, such as read; "skep user rm" removes a user`,
+    );
   return limited([...next], rightsMax, "rights");
 }
 
@@ -73,7 +79,9 @@ function nextKeys({ name, keys }: User, request: ChangeUserRequest): UserKey[] {
   for (const ref of request.removedKeys) {
     const left = next.filter(({ fingerprint, comment }) => ref !== fingerprint && ref !== comment);
     if (ref === "" || left.length === next.length)
-      throw invalid(`user ${name} has no key with this fingerprint or name; see "skep user ls"`);
+      throw invalidArgument(
+        `user ${name} has no key with this fingerprint or name; see "skep user ls"`,
+      );
     next = left;
   }
   const byText = new Map([...next, ...read(request.addedKeys)].map((one) => [one.key, one]));
@@ -85,10 +93,6 @@ function essenceOf({ rights, keys }: User): Set<string> {
 }
 
 function limited<T>(items: T[], max: number, noun: string): T[] {
-  if (items.length > max) throw invalid(`a user has at most ${max} ${noun}`);
+  if (items.length > max) throw invalidArgument(`a user has at most ${max} ${noun}`);
   return items;
-}
-
-function invalid(text: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", text);
 }

@@ -2,10 +2,11 @@ import { programOf } from "../../../../api/syntax/image-program.ts";
 import { describeStorage } from "../../../../api/syntax/storage-path.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import { pathKindOn } from "../../../../model/host-paths/binds.ts";
+import { targetOf } from "../../../../model/mounts/kept-paths.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { areAlike, areTwins, nameOf, shortNameOf, targetOf, type Use } from "./edit.ts";
+import { areAlike, areTwins, nameOf, shortNameOf, type Use } from "./edit.ts";
 
 const overrideLabel = "skep.second-writer";
 

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { programOf } from "../../../../api/syntax/image-program.ts";
 import { overlapsAny } from "../../../../api/syntax/storage-path.ts";
-import type { Mount } from "../../../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { type Storage, storagesOf, writerOf } from "../../../../model/handover/storages.ts";
+import { targetOf } from "../../../../model/mounts/kept-paths.ts";
 import { policyOf } from "../../../../model/mounts/volume-policy.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 
@@ -53,10 +53,6 @@ export function areTwins(a: Use, b: Use): boolean {
 /** The name without the stack's. */
 export function shortNameOf(spec: ServiceSpec): string {
   return nameOf(spec).slice(stackOfSpec(spec).length + 1);
-}
-
-export function targetOf({ target }: Mount): string {
-  return target.endsWith("/") ? target.slice(0, -1) : target;
 }
 
 /** What the requested services begin to write. */

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
+import { lastOfEach } from "../../../../base/lists.ts";
 import type { Kept } from "../../../../gen/skep/Kept.ts";
 import type { KeptVolume } from "../../../../gen/skep/KeptVolume.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
@@ -39,6 +40,7 @@ export function planRecords(view: StoreView, service: Service | undefined): Volu
     );
     const isHeir = ({ heir }: KeptVolume) => user !== undefined && heir?.name === volume.name;
     const others = leaving.filter(({ heir }) => heir?.name !== volume.name).map((one) => one.name);
+    // An item keeps its place when it is replaced, so that two services with one volume do not take turns for ever.
     const after: Kept = {
       superseded: [],
       volumes: lastOfEach([...before.volumes, ...leaving.filter(isHeir)], (one) => one.name).filter(
@@ -78,9 +80,4 @@ function isNeededByName(view: StoreView, own: DataOwner, { name }: KeptVolume): 
     .some(({ id, spec, previousSpec }) =>
       [spec, previousSpec].some((one) => mountsVolume({ id, spec: one }, name)),
     );
-}
-
-// An item keeps its place when it is replaced, so that two services with one volume do not take turns for ever.
-function lastOfEach<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
-  return [...new Map(items.map((item) => [keyOf(item), item])).values()];
 }

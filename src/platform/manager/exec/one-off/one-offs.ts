@@ -1,3 +1,4 @@
+import { retry } from "../../../../base/async/retry.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import { newId } from "../../../../base/ids.ts";
@@ -143,19 +144,15 @@ export class OneOffs {
   async #remove(taskId: string): Promise<void> {
     const { store, clock } = this.#deps;
     const { signal } = this.#stopped;
-    while (!signal.aborted) {
-      try {
-        await store.catchUp(); // A creation that seemed to fail may still be applied.
-        await store.update((tx) => {
-          const task = tx.get("task", taskId);
-          if (task === undefined || task.desiredState === "REMOVE") return;
-          tx.update("task", { ...task, desiredState: "REMOVE" });
-        });
-        return;
-      } catch {
-        await sleep(clock, retryMs, signal).catch(() => {});
-      }
-    }
+    const remove = async () => {
+      await store.catchUp(); // A creation that seemed to fail may still be applied.
+      await store.update((tx) => {
+        const task = tx.get("task", taskId);
+        if (task === undefined || task.desiredState === "REMOVE") return;
+        tx.update("task", { ...task, desiredState: "REMOVE" });
+      });
+    };
+    await retry(remove, { clock, pauseMs: retryMs, signal }).catch(() => {});
   }
 }
 

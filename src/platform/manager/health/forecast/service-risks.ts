@@ -1,4 +1,5 @@
 import { must } from "../../../../base/assert.ts";
+import { groupBy } from "../../../../base/lists.ts";
 import type { ImageRisk } from "../../../../gen/skep/ImageRisk.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { NodeForecast } from "../../../../gen/skep/NodeForecast.ts";
@@ -162,14 +163,4 @@ function spreadRemedy({ view, node }: Loss, service: Service, tasks: Group): str
     ? `give its policy min=2 with "skep service update --autoscale POLICY ${name}"`
     : `run "skep service scale ${name}=2"`;
   return `if two may run at once, ${command}${andInItsFile(service)}`;
-}
-
-function groupBy<Key>(all: Iterable<Lost>, keyOf: (lost: Lost) => Key): Map<Key, Group> {
-  const groups = new Map<Key, Group>();
-  for (const lost of all) {
-    const group = groups.get(keyOf(lost));
-    if (group === undefined) groups.set(keyOf(lost), [lost]);
-    else group.push(lost);
-  }
-  return groups;
 }

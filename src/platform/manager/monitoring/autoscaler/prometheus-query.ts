@@ -20,7 +20,7 @@ export async function queryPrometheus(
 }
 
 /** Pure: the number in a response of Prometheus. Throws unless there is exactly one, which can be a load. */
-export function readQueryResponse(status: number, body: string): number {
+function readQueryResponse(status: number, body: string): number {
   const json = tryJson(body);
   const error = field(json, "error");
   if (typeof error === "string") throw new Error(error.slice(0, errorCharactersMax));

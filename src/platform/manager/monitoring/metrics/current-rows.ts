@@ -2,9 +2,10 @@ import type { GetMetricsResponse } from "../../../../gen/skep/GetMetricsResponse
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { TaskMetrics } from "../../../../gen/skep/TaskMetrics.ts";
+import { slotNameOf } from "../../../../model/kept/hostnames.ts";
 import { strainsOf } from "../../../../model/pressure.ts";
 import type { ClusterMetrics } from "./cluster-metrics.ts";
-import { rowNameOf, type Scope, type Totals } from "./tally.ts";
+import type { Scope, Totals } from "./tally.ts";
 
 /** Of more tasks, an answer lists those that use the most CPU. */
 const tasksMax = 5_000;
@@ -55,7 +56,7 @@ function taskRow(task: Task, totals: Totals): TaskMetrics {
   const { id, serviceId, nodeId } = task;
   const limits = task.spec?.resources?.limits;
   return {
-    row: { id, name: rowNameOf(task), ...totals },
+    row: { id, name: slotNameOf(task), ...totals },
     serviceId,
     nodeId,
     limitNanoCpus: limits?.nanoCpus ?? 0,

@@ -6,6 +6,7 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { Traffic } from "../../../../gen/skep/Traffic.ts";
 import type { Usage } from "../../../../gen/skep/Usage.ts";
+import { slotNameOf } from "../../../../model/kept/hostnames.ts";
 import { killsOf, memoryLimitOf } from "../../../../model/memory-kills.ts";
 import { isRouted } from "../../../../model/routes/service-routes.ts";
 import { addUsage, usageAt } from "../../../../model/usage.ts";
@@ -96,15 +97,10 @@ export function* tally(source: TallySource, scope: Scope, visit: TallyVisitor): 
   }
 }
 
-/** Such as "web.2". */
-export function rowNameOf({ serviceAnnotations, slot, nodeId }: Task): string {
-  return `${serviceAnnotations?.name ?? ""}.${slot || nodeId}`;
-}
-
 function compareWithLimit(ofService: Totals, task: Task, { memoryBytes }: Usage): void {
   const share = memoryBytes / memoryLimitOf(task.spec);
   if (Number.isFinite(share) && share > (ofService.nearestLimit?.share ?? -1))
-    ofService.nearestLimit = { taskName: rowNameOf(task), share };
+    ofService.nearestLimit = { taskName: slotNameOf(task), share };
 }
 
 function addKills(totals: Totals, count: number): void {

@@ -91,12 +91,7 @@ function checkMayChange(view: StoreView, table: FileTable, name: string): void {
 }
 
 /** Makes the current version an earlier one. Throws the errors of `checkMayChange`. */
-export function supersede(
-  tx: Transaction,
-  table: FileTable,
-  current: FileObject,
-  nowMs: number,
-): void {
+function supersede(tx: Transaction, table: FileTable, current: FileObject, nowMs: number): void {
   checkMayChange(tx, table, fileName(current));
   tx.update(table, { ...current, superseded: toTimestamp(nowMs) });
 }

@@ -34,7 +34,7 @@ export function isKey(text: string): boolean {
   return /^\d{14}\//.test(text);
 }
 
-export function keyRange({ sinceMs, untilMs, isNewestFirst = false }: TimeRange): KeyRange {
+function keyRange({ sinceMs, untilMs, isNewestFirst = false }: TimeRange): KeyRange {
   return { after: timeText(sinceMs), before: timeText(untilMs), isNewestFirst };
 }
 
