@@ -17,7 +17,9 @@ const sections = [
   ["A config", "configs.NAME.", config.shape],
 ] as const;
 
-const introduction = `These are the keys that \`skep stack\` knows, in their long syntax. They mean what the Compose specification says, and
+const introduction = `Most compose files work unchanged, and \`skep deploy --dry-run\` names each key of yours that does not.
+
+These are the keys that \`skep stack\` knows, in their long syntax. They mean what the Compose specification says, and
 its short syntax works too. [stacks.md](stacks.md#compose-files) has the differences, and describes variables.
 
 \`[]\` stands for each item of a list, and \`NAME\` for a key of your choice. A warning or a refusal of a key holds for

@@ -6,7 +6,9 @@ import { queryParameters } from "../../src/api/fields/query-parameters.ts";
 import { serviceFields } from "../../src/api/fields/service-fields.ts";
 import { code, literal, page, table } from "./markdown.ts";
 
-const introduction = `Whatever Skep accepts, it does. Each field is *applied*, *warned of* because it has no effect, or *refused* with status
+const introduction = `Look here to see whether an option of Docker works: \`docker run --memory\`, for example, sends \`HostConfig.Memory\`.
+
+Each field is *applied*, *warned of* because it has no effect, or *refused* with status
 501. A field that is not listed here gets a warning too. Empty values, such as 0 and false, count as not set.
 
 \`[]\` stands for each item of a list, and \`NAME\` for a key of your choice. A row holds for all parts of its field.
