@@ -1,4 +1,4 @@
-# Goes over compose.yaml for the copy of a pull request: its own address and password, one replica, and no backups.
+# Goes over compose.yaml for the preview of a pull request: its own address and password, one replica, and no backups.
 services:
   web:
     x-routes: !override ["${COMPOSE_PROJECT_NAME}.preview.example.com:8000"]
