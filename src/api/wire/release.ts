@@ -1,7 +1,7 @@
 import type { ServiceSpecJson } from "./service.ts";
 import type { InputsJson } from "./variables.ts";
 
-// The releases of stacks, which are not part of Docker's API. docs/reference/stacks.md lists the routes.
+// The releases of stacks, which are not part of Docker's API. docs/reference/api.md lists the routes.
 
 export type ReleaseStateJson = "deploying" | "undoing" | "deployed" | "failed";
 

@@ -1,4 +1,4 @@
-// The variables of stacks, which are not part of Docker's API. docs/reference/variables.md lists the routes.
+// The variables of stacks, which are not part of Docker's API. docs/reference/api.md lists the routes.
 
 /** Values by the names of variables. */
 export type ValuesJson = Readonly<Record<string, string>>;
