@@ -32,7 +32,7 @@ export function buildPrograms(cwd) {
 export function packArchive(checkout, destination, isWanted = () => true) {
   const whole = JSON.parse(readFileSync(join(checkout, "package.json")));
   // The bundles contain the dependencies, so an installation downloads nothing.
-  const { scripts, dependencies, devDependencies, overrides, ...manifest } = whole;
+  const { scripts, dependencies, bundleDependencies, devDependencies, overrides, ...manifest } = whole;
   const folder = mkdtempSync(join(tmpdir(), "skep-pack-"));
   try {
     for (const path of [...manifest.files, "README.md", "LICENSE"])

@@ -19,6 +19,7 @@ if (env.npm_package_resolved !== undefined && env._PACOTE_NO_PREPARE_ === undefi
 /**
  * `npm install --global` of a git address first runs a global `npm install` in its clone. That creates a link to the
  * clone where the package is unpacked next, but the clone is deleted at the end. A folder must replace the link.
+ * The link would also destroy what npm has downloaded there, which `bundleDependencies` in package.json prevents.
  */
 function freePlace() {
   const { name } = JSON.parse(readFileSync("package.json", "utf8"));

@@ -5,6 +5,7 @@ import { type Agent, get } from "node:http";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { RemoteHost } from "../../../src/cli/hosts/remote-host.ts";
 import { sshTransport } from "../../../src/client/connection/ssh-transport.ts";
 import { tempFolder } from "../../support/folders.ts";
 
@@ -52,5 +53,15 @@ describe("the transport by ssh", () => {
       (options.agent as Agent).destroy();
     }
     assert.deepEqual([sockets.size, listeners.size], [1, 1]);
+  });
+
+  it("leaves the login's greeting out of a script's output", async () => {
+    const ssh =
+      '#!/bin/sh\nprintf Welcome; for last; do :; done; PATH=/bin:/usr/bin; eval "$last"\n';
+    writeFileSync(join(folder, "ssh"), ssh);
+    const unnamed = { user: undefined, port: undefined, path: undefined };
+    const host = new RemoteHost({ kind: "ssh", host: "east.invalid", ...unnamed }, "none");
+    assert.equal(await host.run("echo text"), "text\n");
+    assert.equal(await host.run("cat", Buffer.from("input")), "input");
   });
 });

@@ -98,9 +98,11 @@ describe("the npm package", function () {
     const [{ filename, files }] = JSON.parse(told) as [
       { filename: string; files: { path: string }[] },
     ];
-    const strange = files.filter(({ path }) => !/^(bin|dist\/skep)\/|^[^/]+$/.test(path));
+    const strange = files.filter(
+      ({ path }) => !/^(bin|dist\/skep|node_modules)\/|^[^/]+$/.test(path),
+    );
     assert.deepEqual(strange, []);
-    const bin = await install("from-tarball", "--prefer-offline", join(packed, filename));
+    const bin = await install("from-tarball", "--offline", join(packed, filename));
     await rm(join(bin, "../lib/node_modules/skep/node_modules"), { recursive: true });
     await works(bin);
   });
