@@ -18,6 +18,7 @@ const sections = [
 ] as const;
 
 const introduction = `Most compose files work unchanged, and \`skep deploy --dry-run\` names each key of yours that does not.
+It accepts more keys than the first tables say, such as limits and profiles: see [the last section](#a-service-in-skep-deploy).
 
 These are the keys that \`skep stack\` knows, in their long syntax. They mean what the Compose specification says, and
 its short syntax works too. [stacks.md](stacks.md#compose-files) has the differences, and describes variables.
