@@ -50,7 +50,7 @@ describe("the console during an incident", () => {
     [{ NearestLimit: { Share: 0.95 } }, ["memory"]],
     [{ MemoryKills: 1 }, ["memory"]],
     [{ ID: "slow" }, ["latency"]],
-  ] as const) {
+  ] as [object, string[]][]) {
     it(`marks ${want[0] ?? "nothing"} for ${JSON.stringify(given)}`, () =>
       assert.deepEqual(Object.keys(alarmsOf(given as ServiceMetricsJson, [warning])), want));
   }
