@@ -133,7 +133,7 @@ function prepareMachines() {
 
 function runInBackground(phase) {
   const isAlone = plan.planJobs(phase, files).flatMap((job) => job.paths).length === files.length;
-  return runPhase(phase, isAlone ? { live: true } : { prefix: atLowestPriority });
+  return runPhase(phase, isAlone ? {} : { prefix: atLowestPriority });
 }
 
 /** A `chore` takes one of the phase's lanes, until it is done. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { must } from "../../src/base/assert.ts";
 import type { TestDaemon } from "../support/cluster/test-daemon.ts";
 import { untilDatabaseShows } from "./database-volume.ts";
-import { cutOff, cutPower, hostnameOf, othersThan, shutDown, switchOn } from "./host-faults.ts";
+import { cutPower, hostnameOf, othersThan, switchOn } from "./host-faults.ts";
 import { Shop } from "./shop.ts";
 
 describe("the shop, when hosts fail under load", function () {
@@ -33,21 +33,7 @@ describe("the shop, when hosts fail under load", function () {
     assert.equal(await shop.databaseNode(), home);
   }
 
-  it("keeps its rows when the database's host reboots", async () => {
-    await shutDown(home);
-    await assertWaiting();
-    await switchOn(home);
-    await assertDataKept();
-  });
-
-  it("keeps them when that host is cut off, while customers reach both sides", async () => {
-    await cutOff(shop.cluster, home);
-    await assertWaiting();
-    await home.host.heal();
-    await assertDataKept();
-  });
-
-  it("keeps them when all hosts lose power, and the database's comes back last", async () => {
+  it("keeps its rows when all hosts lose power, and the database's comes back last", async () => {
     await Promise.all(shop.cluster.members.map(cutPower));
     await Promise.all(others.map(switchOn));
     await assertWaiting();

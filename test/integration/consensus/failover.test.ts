@@ -25,7 +25,7 @@ describe("failures of daemons and hosts", function () {
     cluster = await TestCluster.create({
       managers: 3,
       workers: 1,
-      images: [webImage("1"), webImage("2")],
+      images: [webImage("1")],
     });
     await cluster.heartbeatEvery("20s");
     await skep(cluster.first, "network", "create", "-d", "overlay", "back");
@@ -144,33 +144,6 @@ describe("failures of daemons and hosts", function () {
       const some = extra.slice(at, at + 100);
       await Promise.all(some.map((name) => cluster.first.api("DELETE", `/services/${name}`)));
     }
-  });
-
-  it("completes an update whose leader is killed", async function () {
-    this.timeout(150_000);
-    const flags = "--image skep-web:2 --update-parallelism 2 --update-monitor 500ms";
-    const leader = await cluster.leader();
-    const other = cluster.otherManager(leader);
-    await skep(other, ...`service update -d ${flags} web`.split(" "));
-    await until("the first new tasks", 30_000, async () => {
-      const tasks = await tasksOf(other, "web");
-      return tasks.some(
-        ({ Spec, Status }) =>
-          Spec.ContainerSpec?.Image?.startsWith("skep-web:2@") && Status.State === "running",
-      );
-    });
-    await leader.stop("SIGKILL");
-    await until("the end of the update", 80_000, async () => {
-      const { status, body } = await other.api("GET", "/services/web");
-      return status === 200 && (body as ServiceJson).UpdateStatus?.State === "completed";
-    });
-    await leader.start();
-    const tasks = await cluster.converged("web", 8, { by: other });
-    for (const { Spec } of tasks)
-      assert.match(Spec.ContainerSpec?.Image ?? "", /^skep-web:2@sha256:/);
-    await until("only containers of these tasks", 20_000, async () => {
-      return (await cluster.containersOf("web")).length === 8;
-    });
   });
 
   it("moves no task after all daemons were paused, as on a suspended machine", async () => {

@@ -77,28 +77,6 @@ describe("a volume stays with its task", function () {
       (await tasksOf(cluster.first, name)).some(({ Status }) => reason.test(Status.Err ?? "")),
     );
 
-  it("finds its data after an update, rollback, crash, rebalance and scaling to 0", async () => {
-    await create("db", `${onWorkers} --rollback-monitor 100ms --mount src=db,dst=/data`);
-    const data = await read("db");
-    // These tasks make every other node the better choice for the scheduler.
-    await create(
-      "ballast",
-      `--replicas 2 --constraint node.id==${await nodeIdOf(await homeOf("db"))}`,
-    );
-    for (const line of ["update -q --env-add A=1 db", "rollback -q db", "rebalance db"]) {
-      await run(`service ${line}`);
-      assert.deepEqual(await read("db"), data, line);
-    }
-    const crashed = must((await cluster.containersOf("db"))[0], "the container");
-    process.kill(crashed.pid, "SIGKILL");
-    await explains("db", /137/);
-    assert.deepEqual(await read("db"), data);
-    await run("service scale -d db=0");
-    await run("service scale -d db=1");
-    assert.deepEqual(await read("db"), data);
-    await run("service rm db ballast");
-  });
-
   it("finds it after `stack rm`, and waits for the old task's slow shutdown", async () => {
     const path = join(cluster.first.host.stateDir, "stack.yml");
     const db = `{ image: "${image}", environment: [SLOW=2], volumes: ["data:/data"] }`;

@@ -33,7 +33,7 @@ export const phases: readonly Phase[] = [
       { name: "unit", target: "test", processes: 2 },
       { name: "contract", target: "test", processes: 3, repeated: true },
     ],
-    background: [{ name: "simulation", target: "test", processes: 1 }],
+    background: [{ name: "simulation", target: "test", processes: 4 }],
   },
   // Tests of real daemons wait for much of their time, so more of them run than the machine has cores.
   {
@@ -49,16 +49,16 @@ export const phases: readonly Phase[] = [
     lanes: 1,
     suites: [{ name: "mutation", target: "test-full", repeated: true }],
     // This phase and the next leave the processors partly idle, so the seeds start here.
-    background: [{ name: "seeds", target: "test-full", processes: 1 }],
+    background: [{ name: "seeds", target: "test-full", lanes: 1 }],
   },
   // Emulated machines miss Skep's default deadlines if they have to share the processor.
   { lanes: 1, suites: [{ name: "host", target: "test-full", repeated: true }] },
   { lanes: 1, suites: [{ name: "arm64", target: "test-arm64" }] },
 ];
 
-/** The background suites of a phase, as a phase that runs one process at a time. */
+/** The background suites of a phase, as a phase that uses both cores if it is the last to end. */
 export function backgroundOf(phase: Phase): Phase {
-  return { lanes: 1, suites: phase.background ?? [] };
+  return { lanes: 2, suites: phase.background ?? [] };
 }
 
 export const suites = phases.flatMap((phase) => [...phase.suites, ...backgroundOf(phase).suites]);

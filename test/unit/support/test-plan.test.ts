@@ -60,7 +60,7 @@ describe("the plan of the tests", () => {
     ["contract/restic.test.js", ["root", "restic"], "/proc"],
     ["contract/restic.test.js", ["root", "/proc"], "restic"],
     ["contract/restic.test.js", ["root", "/proc", "restic"], undefined],
-    ["app/moves.test.js", ["root", "/proc"], "what the targets of make set up"],
+    ["app/faults.test.js", ["root", "/proc"], "what the targets of make set up"],
   ] as const) {
     it(`finds that a machine with [${has}] lacks ${want ?? "nothing"} for ${path}`, () => {
       const hasProgram = (name: string) => has.some((one) => one === name);
