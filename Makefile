@@ -31,6 +31,11 @@ test-ci: machine deps-test-full compile
 test-arm64: machine deps-arm64 compile
 	@node scripts/run-tests.mjs test-arm64
 
+## Says how many of 100 random bugs the tests catch. test/mutation/README.md describes SEED and ARGS.
+mutants: deps-test
+	@node scripts/quick-build.mjs
+	@test/mutation/sampled/confined node dist/test/mutation/sampled/main.js $(if $(SEED),--seed $(SEED)) $(ARGS)
+
 ## Runs the linter.
 lint: deps-npm
 	@npm run --silent generate

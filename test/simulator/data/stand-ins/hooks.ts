@@ -9,6 +9,8 @@ const standIns = {
   "/src/cli/pause.js": "./pause.js",
 };
 
+const product = new URL("../../../../src/", import.meta.url).href;
+
 export const resolve = replacing(standIns, import.meta.url);
 
 /** A hook that gives the product these files, relative to `base`, in place of its modules. */
@@ -16,7 +18,7 @@ export function replacing(files: Readonly<Record<string, string>>, base: string)
   return async (specifier, context, next) => {
     const found = await next(specifier, context);
     const [, file] = Object.entries(files).find(([end]) => found.url.endsWith(end)) ?? [];
-    if (file === undefined || !context.parentURL?.includes("/dist/src/")) return found;
+    if (file === undefined || !context.parentURL?.startsWith(product)) return found;
     return { url: new URL(file, base).href, shortCircuit: true };
   };
 }
