@@ -17,6 +17,7 @@ import type { RaftMember } from "../../../src/raft/storage/snapshot-store.ts";
 import type { HostWatches } from "../../../src/rpc/host-watch.ts";
 import { Store } from "../../../src/store/store.ts";
 import { aCluster, aNode } from "../../support/fakes/builders.ts";
+import { watchInvariants } from "../../support/invariants.ts";
 import { HostClock } from "../world/sim-clock.ts";
 import { SimDisk } from "../world/sim-disk.ts";
 import { hostOf, type SimNetwork } from "../world/sim-network.ts";
@@ -219,6 +220,7 @@ export class SimManager {
       clock,
       log,
     });
+    watchInvariants(store, (err) => log.error({ err }, "an invariant is violated"));
     const readBarrier = async (): Promise<void> => {
       if (this.#world.mistake !== "stale reads") await raft().readIndex();
     };

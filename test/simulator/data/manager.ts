@@ -19,6 +19,7 @@ import { FakeBackend } from "../../support/fakes/fake-backend.ts";
 import { FakeRaft } from "../../support/fakes/fake-raft.ts";
 import type { InjectResponse } from "../../support/fakes/inject.ts";
 import { inject } from "../../support/fakes/inject.ts";
+import { watchInvariants } from "../../support/invariants.ts";
 import { managerNode } from "../cluster/manager.ts";
 
 /** The product's leader and REST API on a log in memory, and a client of them. */
@@ -41,6 +42,7 @@ export class SimLeader extends ApiClient {
       child: () => log,
     };
     const store = new Store({ proposer: raft, clock, log });
+    watchInvariants(store, (err) => log.error({ err }, "an invariant is violated"));
     raft.stateMachine = store.stateMachine;
     const deps = { store, clock, random, log };
     this.store = store;

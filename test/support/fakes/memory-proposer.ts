@@ -5,6 +5,8 @@ import { completeObject } from "../../../src/store/object-codecs.ts";
 import type { InputOf, ObjectOf, TableName } from "../../../src/store/objects.ts";
 import { Store } from "../../../src/store/store.ts";
 import { encodeEntry, type StoreChange } from "../../../src/store/store-entry.ts";
+import type { Transaction } from "../../../src/store/store-view.ts";
+import { failTest, watchInvariants } from "../invariants.ts";
 import { FakeClock } from "./fake-clock.ts";
 
 export interface Applying {
@@ -98,20 +100,34 @@ export interface MemoryStore {
   readonly clock: FakeClock;
   /** Adds objects synchronously. They get the version of this write. */
   seed<T extends TableName>(table: T, ...objects: readonly InputOf[T][]): void;
+  /** Jumps to a state that the invariants would not allow in one step. */
+  force(change: (tx: Transaction) => void): void;
 }
 
-/** Creates an empty store for tests. */
+/** Creates an empty store for tests. A transaction that violates an invariant fails the running test. */
 export function createMemoryStore(clock: FakeClock = new FakeClock()): MemoryStore {
   const proposer = new MemoryProposer();
   const store = new Store({ proposer, clock, log: silentLogger });
   proposer.attach(store.stateMachine);
+  let isArranging = false;
+  watchInvariants(store, (error) => isArranging || failTest(error));
+  const arrange = (changes: readonly StoreChange[]): void => {
+    isArranging = true;
+    proposer.applyNow(encodeEntry(changes, clock.now()));
+    isArranging = false;
+  };
   return {
     store,
     proposer,
     clock,
     seed(table, ...objects) {
       const changes = objects.map((object) => createChange(table, completeObject(table, object)));
-      proposer.applyNow(encodeEntry(changes, clock.now()));
+      arrange(changes);
+    },
+    force(change) {
+      const tx = store.begin();
+      change(tx);
+      arrange(tx.changes());
     },
   };
 }

@@ -7,6 +7,7 @@ import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
 import { type Action, earliestWake } from "../../../src/manager/orchestrator/actions.ts";
 import { type ActionStore, applyAction } from "../../../src/manager/orchestrator/apply-action.ts";
 import { enforceConstraints } from "../../../src/manager/orchestrator/constraint-enforcer.ts";
+import { assertTaskChange } from "../../../src/manager/orchestrator/invariants.ts";
 import type { DecisionContext } from "../../../src/manager/orchestrator/new-task.ts";
 import { planOrphans } from "../../../src/manager/orchestrator/orphans.ts";
 import { planReap } from "../../../src/manager/orchestrator/reaper.ts";
@@ -137,6 +138,7 @@ export class ToyCluster implements ActionStore {
   }
 
   update<T extends TableName>(table: T, object: ObjectOf[T]): void {
+    if ("desiredState" in object) assertTaskChange(this.get("task", object.id) ?? object, object);
     this.#index += 1;
     const meta = {
       version: { index: this.#index },

@@ -4,7 +4,7 @@ import type { ExecOutput } from "../../../src/gen/skep/ExecOutput.ts";
 import { type HookOutcome, hookName } from "../../../src/platform/manager/exec/hook.ts";
 import { hookRunner } from "../../../src/platform/manager/exec/one-off/hooks.ts";
 import { OneOffs } from "../../../src/platform/manager/exec/one-off/one-offs.ts";
-import { aCluster, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
+import { aCluster, aNode, aService, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
@@ -15,6 +15,7 @@ async function run(outputs: Partial<ExecOutput>[] | undefined, service = "dns") 
   const memory = createMemoryStore();
   const { store, clock } = memory;
   memory.seed("cluster", aCluster());
+  memory.seed("node", aNode());
   memory.seed("service", aService({ spec: aServiceSpec({ annotations: { name: "dns" } }) }));
   const commands: ExecCommand[] = [];
   const oneOffs = new OneOffs(
@@ -33,7 +34,11 @@ async function run(outputs: Partial<ExecOutput>[] | undefined, service = "dns") 
   await clock.run(100);
   await store.update((tx) => {
     for (const task of outputs ? tx.tasksOfService("") : []) {
-      tx.update("task", { ...task, status: aTask({ status: { state: "RUNNING" } }).status });
+      tx.update("task", {
+        ...task,
+        nodeId: "node1",
+        status: aTask({ status: { state: "RUNNING" } }).status,
+      });
     }
   });
   await clock.run(1_000);

@@ -19,6 +19,7 @@ import { FakeClock, settle } from "../../support/fakes/fake-clock.ts";
 import { FakeRaft } from "../../support/fakes/fake-raft.ts";
 import { fixedIdentity } from "../../support/fakes/fixed-identity.ts";
 import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
+import { watchInvariants } from "../../support/invariants.ts";
 
 const address = "10.0.0.1:2377";
 
@@ -70,6 +71,7 @@ describe("a manager", () => {
   beforeEach(async () => {
     setup = new Setup();
     manager = await setup.start();
+    watchInvariants(manager.store);
   });
   afterEach(async () => {
     await manager.stop();

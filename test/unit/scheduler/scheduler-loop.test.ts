@@ -80,7 +80,7 @@ describe("the scheduler loop", () => {
           tx.update("node", { ...node, status: { state: "DOWN", message: "", addr: "" } });
           const task = tx.get("task", "t1");
           assert.ok(task);
-          tx.update("task", { ...task, slot: 9 });
+          tx.update("task", { ...task, moving: true });
         });
       }
       return await propose(data);
@@ -202,11 +202,11 @@ describe("the scheduler loop", () => {
     made.seed("node", aNode({ id: "a" }), aNode({ id: "b" }));
     const loop = startLoop(made);
     made.seed("task", pending("t1"), pending("t2", { slot: 2 }));
-    for (let slot = 3; slot < 6; slot += 1) {
+    for (let change = 0; change < 3; change += 1) {
       await made.store.update((tx) => {
         const task = tx.get("task", "t1");
         assert.ok(task);
-        tx.update("task", { ...task, slot });
+        tx.update("task", { ...task, moving: !task.moving });
       });
     }
     await made.clock.run(200);

@@ -36,12 +36,17 @@ export function assertRelease(view: StoreView, release: Release): void {
   );
 }
 
+/** What tests and simulations assert after each transaction. An ended release may still get notes, such as a log. */
+export function assertReleaseChange(view: StoreView, after: Release, before?: Release): void {
+  const gained = movesOf(after) - movesOf(before ?? after);
+  assert(gained >= 0, `release ${after.id}: no move is forgotten`);
+  if (before && !isUnderWay(before))
+    assert(gained === 0 && before.state === after.state, `release ${after.id}: its end is final`);
+  else assertRelease(view, after);
+}
+
 /** Each move gets further, and a release has only so many to make. So it ends. */
 export function assertProgress(before: Release, after: Release): void {
-  const movesOf = ({ steps, failure, endedAt }: Release) =>
-    [failure, endedAt, ...steps.flatMap(({ begunAt, undoneAt }) => [begunAt, undoneAt])].filter(
-      Boolean,
-    ).length;
   assert(movesOf(after) > movesOf(before), `release ${after.id}: each move gets further`);
 }
 
@@ -58,4 +63,9 @@ export function assertHandedOver(
     const path = paths.find((one) => overlapsAny(one, held) && !overlapsAny(one, wanted));
     assert(path === undefined, `service ${other.id} yields ${path} before another one takes it`);
   }
+}
+
+function movesOf({ steps, failure, endedAt }: Release): number {
+  const times = steps.flatMap(({ begunAt, undoneAt }) => [begunAt, undoneAt]);
+  return [failure, endedAt, ...times].filter(Boolean).length;
 }

@@ -175,15 +175,15 @@ describe("incremental assignments", () => {
     assert.deepEqual(next(), ["+secret secret1", "+task task1"]);
   });
 
-  it("always lead to the same set as a complete calculation", async () => {
-    for (let seed = 1; seed <= 25; seed += 1) await randomWalk(seed);
+  it("always lead to the same set as a complete calculation", () => {
+    for (let seed = 1; seed <= 25; seed += 1) randomWalk(seed);
   });
 });
 
-async function randomWalk(seed: number): Promise<void> {
+function randomWalk(seed: number): void {
   const random = seededRandom(seed);
   const pick = <T>(list: readonly T[]): T => list[Math.floor(random.float() * list.length)] as T;
-  const { store } = world();
+  const { store, force } = world();
   const index = new AssignmentIndex();
   index.reset(store.view());
   const nodes = ["node1", "node2"].map((id) => new NodeAssignments(id));
@@ -204,7 +204,7 @@ async function randomWalk(seed: number): Promise<void> {
     }
   });
   for (let step = 0; step < 60; step += 1) {
-    await store.update((tx) => {
+    force((tx) => {
       const id = `task${1 + Math.floor(random.float() * 5)}`;
       const task = tx.get("task", id);
       const kind = pick(["task", "task", "task", "remove", "service", "network", "node"] as const);

@@ -106,7 +106,7 @@ describe("the journal", () => {
       const memory = createMemoryStore();
       memory.seed(table, before);
       const journal = startJournal(memory);
-      await memory.store.update((tx) => {
+      memory.force((tx) => {
         const stored = must(tx.get(table, before.id ?? ""), table);
         tx.update(table, completeObject(table, { ...before, ...after, meta: stored.meta }));
       });

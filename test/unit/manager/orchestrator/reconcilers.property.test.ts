@@ -297,15 +297,13 @@ function sumOfSquares(counts: readonly number[]): number {
 }
 
 /** Simulates how the service reconciler, the scheduler and the nodes handle a marked task. */
-function moveAsScheduled({ store, proposer }: MemoryStore, task: Task): void {
+function moveAsScheduled({ store, force }: MemoryStore, task: Task): void {
   const view = store.view();
   const nodes = [...view.all("node")].map((node) => nodeInfoOf(node, view.tasksOfNode(node.id)));
   const status = task.status === null ? null : { ...task.status, state: "PENDING" as const };
   const asked = { ...task, nodeId: "", status, moving: false };
   const nodeId = schedule({ tasks: [asked], nodes, nowMs }).assignments[0]?.nodeId ?? "";
-  const tx = store.begin();
-  tx.update("task", { ...task, nodeId, moving: false });
-  proposer.applyNow(encodeEntry(tx.changes(), nowMs));
+  force((tx) => tx.update("task", { ...task, nodeId, moving: false }));
 }
 
 function isEnded(task: Task): boolean {

@@ -69,7 +69,7 @@ describe("a service that gives a volume up", () => {
         serviceId: "id-of-heir",
         begunAt,
       });
-      await cluster.memory.store.update((tx) => tx.create("release", release));
+      cluster.memory.seed("release", release);
       await cluster.release("heir", withVolumes({ constraints: ["node.id==n3"] }));
       assert.deepEqual([cluster.running("db"), cluster.running("heir")], [["n1:1"], []]);
     });

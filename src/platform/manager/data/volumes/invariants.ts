@@ -4,28 +4,30 @@ import { inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { tasksAtHome } from "./volume-tasks.ts";
 
-/**
- * Asserts what must hold of each change that the volume loop makes. `view` has the state before it. A violation
- * is a bug: the change is not written, and the loop logs the error and goes on with the other volumes.
- */
-export function assertVolumeChange(view: StoreView, after: Volume): void {
+/** What holds for the writes of the volume loop. It logs a violation, writes nothing, and goes on with other volumes. */
+export function assertUnaskedChange(view: StoreView, after: Volume): void {
+  const before = view.get("volume", after.id);
+  assertVolumeChange(view, after, before);
+  const { discardedCopyIds, replaced, transfer } = before ?? after;
+  const deletable = [
+    ...discardedCopyIds,
+    ...replaced.flatMap(({ copyId, expires }) => (expires ? copyId : [])),
+    ...(transfer && transfer.kind !== "TRANSFER_USE" ? [transfer.copyId] : []),
+  ];
+  assert(
+    after.discardedCopyIds.every((copyId) => deletable.includes(copyId)),
+    `volume ${after.id}: only a copy that a transfer has left behind is deleted unasked`,
+  );
+}
+
+/** What holds whoever changes a volume. Tests and simulations assert it after each transaction. */
+export function assertVolumeChange(view: StoreView, after: Volume, before?: Volume): void {
   const { id, home } = after;
   const holds = (condition: boolean, rule: string) => assert(condition, `volume ${id}: ${rule}`);
   const leaving = [...after.discardedCopyIds, ...after.replaced.map(({ copyId }) => copyId)];
   holds(!home || !leaving.includes(home.copyId), "the valid copy is neither set aside nor deleted");
-  const before = view.get("volume", id);
   if (before === undefined) return;
   const { home: old, transfer } = before;
-
-  const deletable = [
-    ...before.discardedCopyIds,
-    ...before.replaced.flatMap(({ copyId, expires }) => (expires ? copyId : [])),
-    ...(transfer && transfer.kind !== "TRANSFER_USE" ? [transfer.copyId] : []),
-  ];
-  holds(
-    after.discardedCopyIds.every((copyId) => deletable.includes(copyId)),
-    "only a copy that a transfer has left behind is deleted unasked",
-  );
 
   if (!old?.copyId) return;
   if (old.copyId === home?.copyId) {

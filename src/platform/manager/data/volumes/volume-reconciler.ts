@@ -11,7 +11,7 @@ import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { planKept } from "../kept/plan-kept.ts";
 import { planRecords } from "../kept/plan-records.ts";
 import { advanceTransfer } from "./advance-transfer.ts";
-import { assertVolumeChange } from "./invariants.ts";
+import { assertUnaskedChange } from "./invariants.ts";
 import { withOwner } from "./owner.ts";
 import { type GroupPlan, planMove } from "./plan-move.ts";
 import { settleVolume } from "./settle-volume.ts";
@@ -103,7 +103,7 @@ function planGroup(view: StoreView, volume: Volume, context: TransferContext): G
 
 function write(tx: Transaction, volumes: readonly Volume[], stopTaskIds: readonly string[]): void {
   for (const volume of volumes) {
-    assertVolumeChange(tx, volume);
+    assertUnaskedChange(tx, volume);
     putVolume(tx, volume);
   }
   for (const task of stopTaskIds.flatMap((id) => tx.get("task", id) ?? [])) {
