@@ -1,0 +1,80 @@
+import type { EndpointInput } from "../../../../src/gen/skep/Endpoint.ts";
+import type { PortConfigInput } from "../../../../src/gen/skep/PortConfig.ts";
+import { allocateEndpoint } from "../../../../src/manager/allocator/allocate-service.ts";
+import type { Ledger } from "../../../../src/manager/allocator/ledger.ts";
+import { aNetwork } from "../../../support/fakes/builders.ts";
+import { aNamedService } from "../../../support/fakes/states.ts";
+import { partOf, table } from "../../../support/tables.ts";
+
+const networks = [
+  aNetwork({ id: "dual", spec: { ipv6Enabled: true } }),
+  aNetwork({ id: "local", vni: 0 }),
+  aNetwork({ id: "mesh" }),
+];
+const port = { publishMode: "INGRESS", targetPort: 80 } as const;
+const ledger = partOf<Ledger>({
+  holdPort: ({ publishedPort }) => publishedPort !== 30_009,
+  takePort: ({ targetPort }) => (targetPort === 80 ? 30_000 : undefined),
+  takeAddress: (id, _owner, family) => `${id}${family}`,
+});
+
+interface Given {
+  readonly targets?: string[];
+  readonly ports?: PortConfigInput[];
+  readonly endpoint?: EndpointInput;
+}
+
+const had = (old: PortConfigInput) => ({
+  endpoint: { ports: [{ ...port, publishedPort: 30_001, ...old }] },
+});
+
+table(
+  "the endpoint of a service",
+  ({ targets = [], ports = [port], endpoint = {} }: Given) => {
+    const service = aNamedService(
+      "web",
+      { task: { networks: targets.map((target) => ({ target })) }, endpoint: { ports } },
+      { endpoint },
+    );
+    const outcome = allocateEndpoint(
+      service,
+      {
+        find: (id) => networks.find((one) => one.id === id),
+        ingress: networks[2],
+        isOverlay: ({ vni }) => vni > 0,
+      },
+      ledger,
+    );
+    return "refused" in outcome
+      ? outcome.refused
+      : `${outcome.given.virtualIps.map(({ address }) => address)} ${outcome.given.ports[0]?.publishedPort}`;
+  },
+  {
+    "has one address for each overlay and family": [
+      { targets: ["dual", "dual", "host", "local", "mesh"] },
+      "dual4,dual6,mesh4 30000",
+    ],
+    "keeps that of each family": [
+      {
+        targets: ["dual"],
+        endpoint: { virtualIps: [{ networkId: "dual", address: "10.0.0.2/24" }] },
+      },
+      /^10.0.0.2\/24,dual6/,
+    ],
+    "needs its networks": [{ targets: ["gone"] }, /does not exist/],
+    "needs a free port": [{ ports: [{ ...port, targetPort: 81 }] }, /are in use/],
+    "keeps its port beside that of UDP": [
+      { ...had({}), ports: [port, { ...port, protocol: "UDP", publishedPort: 30_001 }] },
+      /30001$/,
+    ],
+    "keeps none that it now names": [
+      { ...had({}), ports: [port, { ...port, publishedPort: 30_001 }] },
+      /30000$/,
+    ],
+    "keeps none that another has": [had({ publishedPort: 30_009 }), /30000$/],
+    "keeps none of the host": [had({ publishMode: "HOST" }), /30000$/],
+    "keeps none of another protocol": [had({ protocol: "UDP" }), /30000$/],
+    "keeps none below the range": [had({ publishedPort: 80 }), /30000$/],
+    "keeps none above it": [had({ publishedPort: 60_000 }), /30000$/],
+  },
+);
