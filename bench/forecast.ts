@@ -11,7 +11,7 @@ import {
   aTask,
   aTaskSpec,
 } from "../test/support/fakes/builders.ts";
-import { createMemoryStore } from "../test/support/fakes/memory-proposer.ts";
+import { createBareStore } from "../test/support/fakes/memory-proposer.ts";
 import { measureLoopBlocking, threadCpuMs } from "./event-loop-blocking.ts";
 import { median } from "./median.ts";
 
@@ -60,7 +60,7 @@ async function cpuMsOf(view: StoreView): Promise<number> {
 
 /** All tasks have a reservation and a constraint, and every tenth service has a volume for each slot. */
 function clusterOf(tasks: number, replicas: number): StoreView {
-  const { store, seed } = createMemoryStore();
+  const { store, seed } = createBareStore();
   const images = Array.from({ length: 20 }, (_, at) => ({
     id: `sha256:${String(at).padStart(64, "0")}`,
     architecture: "amd64",

@@ -5,7 +5,7 @@ import { usageIntervalMs } from "../../src/model/usage.ts";
 import { ClusterMetrics } from "../../src/platform/manager/monitoring/metrics/cluster-metrics.ts";
 import { aNode, aService, aTask } from "../../test/support/fakes/builders.ts";
 import { settle } from "../../test/support/fakes/fake-clock.ts";
-import { createMemoryStore, type MemoryStore } from "../../test/support/fakes/memory-proposer.ts";
+import { createBareStore, type MemoryStore } from "../../test/support/fakes/memory-proposer.ts";
 import { aUsage } from "../../test/support/fakes/usage.ts";
 import { seededRandom } from "../../test/support/seeded-random.ts";
 
@@ -25,7 +25,7 @@ const random = seededRandom(1);
 export async function measureMemory(
   load: Load,
 ): Promise<{ megabytes: number; stepSeconds: number }> {
-  const memory = createMemoryStore();
+  const memory = createBareStore();
   const { bytes, stepSeconds } = await run(memory, load);
   const megabytes = (bytes - (await usedBytes())) / 1e6;
   memory.store.view(); // The store must outlive the second measurement.

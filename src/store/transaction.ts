@@ -1,4 +1,3 @@
-import { assert } from "../base/assert.ts";
 import { ClusterError } from "../base/errors.ts";
 import type { Cluster } from "../gen/skep/Cluster.ts";
 import type { Node } from "../gen/skep/Node.ts";
@@ -6,8 +5,8 @@ import type { Service } from "../gen/skep/Service.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { Volume } from "../gen/skep/Volume.ts";
 import { sizeOf } from "../model/size-of.ts";
-import { atLeast, isLegalTransition } from "../model/task-state.ts";
 import { deepFreeze } from "./deep-freeze.ts";
+import { assertMovesForward } from "./invariants.ts";
 import { withIdPrefix } from "./live-view.ts";
 import { completeObject } from "./object-codecs.ts";
 import { type InputOf, type ObjectOf, type TableName, tableNames, versionOf } from "./objects.ts";
@@ -203,19 +202,6 @@ export class OverlayTransaction implements Transaction {
     for (const object of find(this.#overlay)) merged.push(object);
     return merged;
   }
-}
-
-// This fails the writer before anything is proposed. Committed entries are never checked, because every manager must
-// apply them, whichever version wrote them.
-function assertMovesForward(before: Task, after: Task): void {
-  const from = before.status?.state ?? "NEW";
-  const to = after.status?.state ?? "NEW";
-  const least =
-    before.unreachable && before.desiredState === "SHUTDOWN" ? "RUNNING" : before.desiredState;
-  assert(
-    isLegalTransition(from, to) && atLeast(after.desiredState, least),
-    `task ${after.id} cannot go from ${from} (desired ${before.desiredState}) to ${to} (desired ${after.desiredState})`,
-  );
 }
 
 function noChanges(): Record<TableName, Map<string, StoreChange | null>> {

@@ -1,6 +1,6 @@
-import { assertTaskChange } from "../../src/manager/orchestrator/invariants.ts";
 import { assertVolumeChange } from "../../src/platform/manager/data/volumes/invariants.ts";
 import { assertReleaseChange } from "../../src/platform/manager/releases/invariants.ts";
+import { assertTaskChange } from "../../src/store/invariants.ts";
 import type { StoreEvent } from "../../src/store/objects.ts";
 import type { Store } from "../../src/store/store.ts";
 import type { StoreView } from "../../src/store/store-view.ts";

@@ -106,11 +106,20 @@ export interface MemoryStore {
 
 /** Creates an empty store for tests. A transaction that violates an invariant fails the running test. */
 export function createMemoryStore(clock: FakeClock = new FakeClock()): MemoryStore {
+  return createStore(clock, true);
+}
+
+/** One without invariants, for benchmarks and for tests of the store itself, to which a task is any record. */
+export function createBareStore(clock: FakeClock = new FakeClock()): MemoryStore {
+  return createStore(clock, false);
+}
+
+function createStore(clock: FakeClock, hasInvariants: boolean): MemoryStore {
   const proposer = new MemoryProposer();
   const store = new Store({ proposer, clock, log: silentLogger });
   proposer.attach(store.stateMachine);
   let isArranging = false;
-  watchInvariants(store, (error) => isArranging || failTest(error));
+  if (hasInvariants) watchInvariants(store, (error) => isArranging || failTest(error));
   const arrange = (changes: readonly StoreChange[]): void => {
     isArranging = true;
     proposer.applyNow(encodeEntry(changes, clock.now()));

@@ -7,7 +7,6 @@ import type { TaskState } from "../../../src/gen/skep/TaskState.ts";
 import { type Action, earliestWake } from "../../../src/manager/orchestrator/actions.ts";
 import { type ActionStore, applyAction } from "../../../src/manager/orchestrator/apply-action.ts";
 import { enforceConstraints } from "../../../src/manager/orchestrator/constraint-enforcer.ts";
-import { assertTaskChange } from "../../../src/manager/orchestrator/invariants.ts";
 import type { DecisionContext } from "../../../src/manager/orchestrator/new-task.ts";
 import { planOrphans } from "../../../src/manager/orchestrator/orphans.ts";
 import { planReap } from "../../../src/manager/orchestrator/reaper.ts";
@@ -20,6 +19,7 @@ import {
 } from "../../../src/manager/orchestrator/task-facts.ts";
 import { atLeast } from "../../../src/model/task-state.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
+import { assertTaskChange } from "../../../src/store/invariants.ts";
 import type { InputOf, ObjectOf, TableName } from "../../../src/store/objects.ts";
 import { aNode, aService, aServiceSpec, aTask, aTaskSpec } from "../fakes/builders.ts";
 

@@ -1,7 +1,7 @@
 import type { ReleaseInput } from "../../../src/gen/skep/Release.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
-import { assertTaskChange } from "../../../src/manager/orchestrator/invariants.ts";
 import { assertReleaseChange } from "../../../src/platform/manager/releases/invariants.ts";
+import { assertTaskChange } from "../../../src/store/invariants.ts";
 import { completeObject } from "../../../src/store/object-codecs.ts";
 import { aTask } from "../../support/fakes/builders.ts";
 import { stateWith } from "../../support/fakes/states.ts";
@@ -15,8 +15,8 @@ table(
   {
     "allow its placement": [[{ nodeId: "", status: { state: "PENDING" } }, {}], accepted],
     "allow an adoption": [[{ ...stopped, unreachable: {} }, {}], accepted],
-    "forbid another return": [[stopped, {}], refused(/only adoption/)],
-    "forbid a second life": [[{ status: { state: "FAILED" } }, {}], refused(/only advances/)],
+    "forbid another return": [[stopped, {}], refused(/cannot go/)],
+    "forbid a second life": [[{ status: { state: "FAILED" } }, {}], refused(/cannot go/)],
     "forbid another slot": [[{}, { slot: 2 }], refused(/keeps its service/)],
     "forbid another node": [[{}, { nodeId: "node2" }], refused(/stays on its node/)],
     "forbid a run without a node": [[{}, { nodeId: "" }], refused(/runs on a node/)],

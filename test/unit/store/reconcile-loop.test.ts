@@ -4,7 +4,7 @@ import { silentLogger } from "../../../src/base/log.ts";
 import type { TaskSpecInput } from "../../../src/gen/skep/TaskSpec.ts";
 import { ReconcileLoop, type Reconciler, restAfter } from "../../../src/store/reconcile-loop.ts";
 import { aServiceSpec, aTask, aTaskSpec } from "../../support/fakes/builders.ts";
-import { createMemoryStore, type MemoryStore } from "../../support/fakes/memory-proposer.ts";
+import { createBareStore, type MemoryStore } from "../../support/fakes/memory-proposer.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 /** Keeps as many tasks as the service has replicas. */
@@ -54,7 +54,7 @@ describe("the reconcile loop", () => {
     [6, 7_000],
   ] as const) {
     it(`creates ${count} tasks of ${kib} KiB in as many entries as necessary`, async () => {
-      const made = createMemoryStore();
+      const made = createBareStore();
       made.seed("service", service("a", count));
       const spec = aTaskSpec({ container: { image: "x", env: [`A=${"x".repeat(kib * 1024)}`] } });
       const loop = startLoop(made, filler([], spec));
@@ -65,7 +65,7 @@ describe("the reconcile loop", () => {
   }
 
   it("reconciles all keys at the start, and changed ones later", async () => {
-    const made = createMemoryStore();
+    const made = createBareStore();
     made.seed("service", service("a", 2));
     const loop = startLoop(made, filler());
     await made.clock.run(10);
@@ -81,7 +81,7 @@ describe("the reconcile loop", () => {
   });
 
   it("commits many keys in one entry, and large keys in several", async () => {
-    const made = createMemoryStore();
+    const made = createBareStore();
     made.seed("service", ...Array.from({ length: 25 }, (_, index) => service(`s${index}`, 2)));
     const loop = startLoop(made, filler());
     await made.clock.run(10);
@@ -94,7 +94,7 @@ describe("the reconcile loop", () => {
   });
 
   it("also reconciles keys that another one asked for", async () => {
-    const made = createMemoryStore();
+    const made = createBareStore();
     made.seed("service", service("a", 2));
     const decisions: string[] = [];
     const all = filler(decisions);
@@ -110,7 +110,7 @@ describe("the reconcile loop", () => {
   });
 
   it("shows each key the changes of earlier ones", async () => {
-    const made = createMemoryStore();
+    const made = createBareStore();
     made.seed("service", service("a", 1), service("b", 1));
     const slots: number[] = [];
     const loop = startLoop(made, {
@@ -128,7 +128,7 @@ describe("the reconcile loop", () => {
   });
 
   it("reconciles again when another writer came first", async () => {
-    const made = createMemoryStore();
+    const made = createBareStore();
     made.seed("task", aTask({ id: "t1", slot: 0 }));
     let interfere = 2;
     const loop = startLoop(made, {
@@ -155,7 +155,7 @@ describe("the reconcile loop", () => {
   });
 
   it("reconciles a key again at the requested time, once", async () => {
-    const made = createMemoryStore();
+    const made = createBareStore();
     const times: number[] = [];
     const startMs = made.clock.now();
     const loop = startLoop(made, {
@@ -173,7 +173,7 @@ describe("the reconcile loop", () => {
   });
 
   it("continues with the other keys when one fails, and retries that one later", async () => {
-    const made = createMemoryStore();
+    const made = createBareStore();
     let failures = 0;
     const plain = filler();
     const loop = startLoop(made, {
@@ -195,7 +195,7 @@ describe("the reconcile loop", () => {
   });
 
   it("decides a resting key once for all events, when its rest is over", async () => {
-    const made = createMemoryStore();
+    const made = createBareStore();
     const decisions: string[] = [];
     const eager = filler(decisions);
     const loop = startLoop(made, {
@@ -222,7 +222,7 @@ describe("the reconcile loop", () => {
   });
 
   it("does not repeat a creation with unknown outcome", async () => {
-    const made = createMemoryStore();
+    const made = createBareStore();
     made.proposer.hold();
     made.seed("service", service("a", 2));
     const loop = startLoop(made, filler());
@@ -238,7 +238,7 @@ describe("the reconcile loop", () => {
   });
 
   it("waits and tries again when commits fail", async () => {
-    const made = createMemoryStore();
+    const made = createBareStore();
     const details = { sent: "no" };
     made.proposer.refusal = new ClusterError("UNAVAILABLE", "no quorum", { details });
     made.seed("service", service("a", 1));

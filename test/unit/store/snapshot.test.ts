@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { tableNames } from "../../../src/store/objects.ts";
 import type { Store } from "../../../src/store/store.ts";
 import { aCluster, aNetwork, aNode, aService, aTask } from "../../support/fakes/builders.ts";
-import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
+import { createBareStore } from "../../support/fakes/memory-proposer.ts";
 
 async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   const parts: Uint8Array[] = [];
@@ -24,8 +24,8 @@ function contents(store: Store): object {
   );
 }
 
-function filled(): ReturnType<typeof createMemoryStore> {
-  const made = createMemoryStore();
+function filled(): ReturnType<typeof createBareStore> {
+  const made = createBareStore();
   made.seed("cluster", aCluster());
   made.seed("node", aNode());
   made.seed("network", aNetwork());
@@ -47,7 +47,7 @@ describe("a snapshot of the store", () => {
     it(`restores the state regardless of how it is split into chunks (${size})`, async () => {
       const { store } = filled();
       const bytes = await collect(store.stateMachine.snapshot());
-      const other = createMemoryStore().store;
+      const other = createBareStore().store;
       await other.stateMachine.restore(cut(bytes, size));
       assert.deepEqual(contents(other), contents(store));
       assert.equal(other.view().index, store.view().index);
@@ -66,7 +66,7 @@ describe("a snapshot of the store", () => {
       tx.create("node", aNode({ id: "node2" }));
     });
     const bytes = await collect(chunks);
-    const other = createMemoryStore().store;
+    const other = createBareStore().store;
     await other.stateMachine.restore(cut(bytes, 65536));
     assert.deepEqual(contents(other), before);
   });
@@ -74,7 +74,7 @@ describe("a snapshot of the store", () => {
   it("resets the listeners and then sends them every object, with pauses", async () => {
     const { store } = filled();
     const bytes = await collect(store.stateMachine.snapshot());
-    const other = createMemoryStore().store;
+    const other = createBareStore().store;
     const heard: string[] = [];
     other.onReset(() => heard.push("reset"));
     const told: string[] = [];
@@ -101,7 +101,7 @@ describe("a snapshot of the store", () => {
     const damaged = Buffer.from(bytes);
     damaged.fill(255, 40, 200);
     for (const bad of [bytes.subarray(0, -4), Buffer.alloc(0), damaged]) {
-      const { store: other, seed } = createMemoryStore();
+      const { store: other, seed } = createBareStore();
       seed("node", aNode());
       await assert.rejects(other.stateMachine.restore(cut(bad, 65536)), { code: "DATA_LOSS" });
       assert.equal(other.view().count("node"), 1);

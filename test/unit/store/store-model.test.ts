@@ -5,7 +5,7 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { Store } from "../../../src/store/store.ts";
 import type { StoreView, Transaction } from "../../../src/store/store-view.ts";
 import { aServiceSpec } from "../../support/fakes/builders.ts";
-import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
+import { createBareStore } from "../../support/fakes/memory-proposer.ts";
 
 // Random transactions must have the same result in the store and in a simple model, a map that is copied and scanned.
 
@@ -133,7 +133,7 @@ describe("the store, compared with a simple model", () => {
       fc.asyncProperty(
         fc.array(fc.array(step, { maxLength: 6 }), { maxLength: 8 }),
         async (runs) => {
-          const { store, proposer } = createMemoryStore();
+          const { store, proposer } = createBareStore();
           const replica = new Store({ proposer, clock: { now: () => 0 }, log: silentLogger });
           let replicaIndex = 0;
           const propose = proposer.propose.bind(proposer);

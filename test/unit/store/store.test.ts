@@ -4,13 +4,13 @@ import { isClusterError } from "../../../src/base/errors.ts";
 import { type StoreEvent, versionOf } from "../../../src/store/objects.ts";
 import { aNode, aServiceSpec, aTask } from "../../support/fakes/builders.ts";
 import { settle } from "../../support/fakes/fake-clock.ts";
-import { createMemoryStore } from "../../support/fakes/memory-proposer.ts";
+import { createBareStore } from "../../support/fakes/memory-proposer.ts";
 
 const hasCode = (code: string) => (error: unknown) => isClusterError(error) && error.code === code;
 
 describe("the store", () => {
   it("commits the changes of a transaction as one entry, with versions and times", async () => {
-    const { store, proposer, clock } = createMemoryStore();
+    const { store, proposer, clock } = createBareStore();
     await store.update((tx) => {
       tx.create("service", { id: "s1", spec: aServiceSpec() });
       tx.create("task", { id: "t1", serviceId: "s1", slot: 1 });
@@ -26,7 +26,7 @@ describe("the store", () => {
   });
 
   it("proposes nothing without changes, and returns the result of the function", async () => {
-    const { store, proposer } = createMemoryStore();
+    const { store, proposer } = createBareStore();
     assert.equal(await store.update(() => 7), 7);
     await store.update((tx) => {
       tx.create("node", aNode());
@@ -36,7 +36,7 @@ describe("the store", () => {
   });
 
   it("keeps no more of an entry in memory than the bytes of its objects", async () => {
-    const { store } = createMemoryStore();
+    const { store } = createBareStore();
     const [csr, data] = [Buffer.from("a request"), Buffer.alloc(100_000, 7)];
     await store.update((tx) => {
       tx.create("node", { id: "n1", certificate: { csr } });
@@ -49,7 +49,7 @@ describe("the store", () => {
   });
 
   it("rejects invalid changes", async () => {
-    const { store, seed } = createMemoryStore();
+    const { store, seed } = createBareStore();
     seed("service", { id: "s1", spec: aServiceSpec() });
     const stale = aTask({ id: "t1", meta: { version: { index: 0 } } });
     seed("task", stale);
@@ -78,7 +78,7 @@ describe("the store", () => {
     },
   ] as const) {
     it(`proposes no task with ${name}, but applies an entry that has one`, async () => {
-      const { store, proposer, seed } = createMemoryStore();
+      const { store, proposer, seed } = createBareStore();
       seed("task", aTask({ id: "t1", status: { state: "RUNNING" }, desiredState: "SHUTDOWN" }));
       const stored = () => must(store.view().get("task", "t1"), "the task");
       const object = { ...aTask({ id: "t1", ...to }), meta: stored().meta };
@@ -100,7 +100,7 @@ describe("the store", () => {
   }
 
   it("proposes an empty entry after a proposal with unknown outcome", async () => {
-    const { store, proposer } = createMemoryStore();
+    const { store, proposer } = createBareStore();
     await store.catchUp();
     assert.equal(proposer.proposals, 0);
     proposer.hold();
@@ -117,7 +117,7 @@ describe("the store", () => {
   });
 
   it("repeats a change when another entry came first", async () => {
-    const { store, seed } = createMemoryStore();
+    const { store, seed } = createBareStore();
     seed("task", aTask({ id: "t1", slot: 0 }));
     const raise = () =>
       store.update((tx) => {
@@ -130,7 +130,7 @@ describe("the store", () => {
   });
 
   it("gives a name to only one of two objects", async () => {
-    const { store } = createMemoryStore();
+    const { store } = createBareStore();
     const take = (id: string) =>
       store.update((tx) => tx.create("service", { id, spec: aServiceSpec() }));
     const results = await Promise.allSettled([take("a"), take("b")]);
@@ -142,7 +142,7 @@ describe("the store", () => {
   });
 
   it("passes on the errors of the proposer", async () => {
-    const { store, proposer } = createMemoryStore();
+    const { store, proposer } = createBareStore();
     proposer.refusal = new Error("no quorum");
     await assert.rejects(
       store.update((tx) => tx.create("node", aNode())),
@@ -152,7 +152,7 @@ describe("the store", () => {
   });
 
   it("splits a batch into entries of 50 objects or 1 MiB", async () => {
-    const { store, proposer } = createMemoryStore();
+    const { store, proposer } = createBareStore();
     const tasks = Array.from({ length: 450 }, (_, index) => aTask({ id: `t${index}` }));
     await store.batch(tasks.map((task) => (tx) => tx.create("task", task)));
     assert.equal(proposer.proposals, 9);
@@ -168,7 +168,7 @@ describe("the store", () => {
   });
 
   it("sends listeners each event with the previous object", async () => {
-    const { store, seed } = createMemoryStore();
+    const { store, seed } = createBareStore();
     seed("node", aNode());
     const heard: StoreEvent[] = [];
     const stop = store.subscribe((events) => heard.push(...events));
@@ -190,7 +190,7 @@ describe("the store", () => {
   });
 
   it("continues when a listener throws", async () => {
-    const { store } = createMemoryStore();
+    const { store } = createBareStore();
     let heard = 0;
     store.subscribe(() => {
       throw new Error("broken");
@@ -203,7 +203,7 @@ describe("the store", () => {
   });
 
   it("lets two objects swap names in one entry", async () => {
-    const { store, seed } = createMemoryStore();
+    const { store, seed } = createBareStore();
     seed(
       "service",
       { id: "a", spec: aServiceSpec({ annotations: { name: "one" } }) },
