@@ -5,6 +5,7 @@ import { timeExamples } from "../input/times.ts";
 import { type ProjectFlags, projectStack, withProjectFlags } from "../project/open-project.ts";
 import { choosesProject, fullServiceNames } from "../project/short-names.ts";
 import { collect, type OpenSession, printList } from "../session.ts";
+import { listStanding } from "../stacks/stack-state.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
 import { fetchMetrics } from "../top/fetch-metrics.ts";
 import { showLive } from "../top/live.ts";
@@ -46,8 +47,9 @@ export function addTopCommand(program: Command, open: OpenSession): void {
         ? await fullServiceNames(open, [typed.service], options)
         : [];
       const stack = choosesProject(options) ? await projectStack(options) : undefined;
-      const selection = { ...typed, service, stack };
       const session = open();
+      const ofStack = stack === undefined ? undefined : await listStanding(session, stack);
+      const selection = { ...typed, service, services: ofStack?.map(({ Spec }) => Spec.Name) };
       if (
         !viewOf(view) &&
         at === undefined &&

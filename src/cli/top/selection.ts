@@ -26,8 +26,8 @@ export interface Selection {
   /** Only the tasks of this service and this node count. */
   readonly service: string;
   readonly node: string;
-  /** Only the services and tasks whose names begin with that of this stack are listed. */
-  readonly stack?: string | undefined;
+  /** Only these services and their tasks are listed. */
+  readonly services?: readonly string[] | undefined;
   /** A part of the row's name. */
   readonly name: string;
 }

@@ -163,7 +163,9 @@ export function rowsOf(metrics: ClusterMetricsJson, selection: Selection): Row[]
   const rows = allRows(metrics, selection.view)
     .filter(
       ({ Name }) =>
-        !selection.stack || selection.view === "nodes" || Name.startsWith(`${selection.stack}_`),
+        !selection.services ||
+        selection.view === "nodes" ||
+        selection.services.some((one) => `${Name}.`.startsWith(`${one}.`)),
     )
     .filter(({ Name }) => Name.toLowerCase().includes(selection.name.toLowerCase()))
     .sort((a, b) => rank(b) - rank(a) || names.compare(a.Name, b.Name));

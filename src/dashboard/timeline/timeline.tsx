@@ -49,7 +49,9 @@ export function Timeline({ read, matches = () => true }: Props) {
   const { value } = read;
   const all = useMemo(() => (value ? timelineRows(value, clockText) : []), [value]);
   const [chosen, choose] = useState("");
-  const kinds = [...new Set(["", chosen, ...all.map(({ kind }) => kind)])].sort();
+  const kinds = [...new Set(["", chosen, ...all.map(({ kind }) => kind)])].sort((a, b) =>
+    a.localeCompare(b),
+  );
   const matching = shownRows(all, chosen).filter(({ kind, text, user }) =>
     matches(kind, text, user),
   );

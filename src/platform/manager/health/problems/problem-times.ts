@@ -24,7 +24,9 @@ export function nextTimes(
   const starts = new Map(known.map(({ id, sinceMs }) => [id, sinceMs]));
   const present = new Set(problems.map(({ id }) => id));
   return [
-    ...[...present].sort().map((id) => ({ id, sinceMs: starts.get(id) ?? nowMs, goneMs: 0 })),
+    ...[...present]
+      .sort((a, b) => a.localeCompare(b))
+      .map((id) => ({ id, sinceMs: starts.get(id) ?? nowMs, goneMs: 0 })),
     ...known
       .filter(({ id }) => !present.has(id))
       .map((time) => ({ ...time, goneMs: time.goneMs || nowMs })),
