@@ -213,15 +213,17 @@ describe("the session of a build by skep", function () {
     });
     const manager = {
       store: { view: () => ({ all: () => [builder], cluster: () => undefined }) },
-      async exec({ build, stdin }: { build: SentBuild; stdin: Readable }) {
-        const relay = pipedSession((pipes) => far.serveSent(build, pipes));
-        let bytes = 0;
-        stdin.on("data", (chunk: Buffer) => {
-          bytes += chunk.length;
-          if (bytes > 1_000_000) void relay.kill("SIGKILL");
-        });
-        stdin.pipe(relay.stdin);
-        return { ...relay, close: () => relay.kill("SIGKILL") };
+      platform: {
+        async exec({ build, stdin }: { build: SentBuild; stdin: Readable }) {
+          const relay = pipedSession((pipes) => far.serveSent(build, pipes));
+          let bytes = 0;
+          stdin.on("data", (chunk: Buffer) => {
+            bytes += chunk.length;
+            if (bytes > 1_000_000) void relay.kill("SIGKILL");
+          });
+          stdin.pipe(relay.stdin);
+          return { ...relay, close: () => relay.kill("SIGKILL") };
+        },
       },
     };
     const member = () => ({ manager: () => manager }) as never;

@@ -63,7 +63,7 @@ export function assignmentFor(
 }
 
 /** The ids of the volumes whose orders an event may have changed. */
-function reorderedVolumes(event: StoreEvent, view: StoreView): string[] {
+export function reorderedVolumes(event: StoreEvent, view: StoreView): string[] {
   if (event.table === "volume") return [event.object.id];
   if (event.table === "cluster") {
     return [...view.all("volume")].flatMap((one) =>
