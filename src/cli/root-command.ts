@@ -1,8 +1,9 @@
 import type { Command, ParseOptions } from "commander";
+import { CommanderError } from "commander";
 import { chooseEndpoint, contextsPath, readContexts } from "../client/connection/contexts.ts";
 import type { Endpoint } from "../client/connection/endpoint.ts";
 import { CliCommand } from "./command.ts";
-import { projectEquivalent, shortForms } from "./help/compose-commands.ts";
+import { flagAdvice, projectEquivalent, shortForms } from "./help/compose-commands.ts";
 import { hintForDockerCommand } from "./help/docker-commands.ts";
 
 const flagsWithValue = ["-H", "--host", "-c", "--context", "--tlscacert", "--tlscert", "--tlskey"];
@@ -14,7 +15,9 @@ export class RootCommand extends CliCommand {
     const full = spelledOut(argv);
     const [flags, words] = splitAtCommand(full);
     const early = flags.find((flag) => projectFlag.test(flag));
-    if (early) this.error(`error: ${early} follows the command, as in \`skep deploy ${early} …\``);
+    // After some commands, -f means --follow or --format.
+    const late = early?.replace(/^-f/, "--file");
+    if (early) this.error(`error: ${early} follows the command, as in \`skep deploy ${late} …\``);
     if (!this.commands.some((command) => command.name() === words[0])) {
       const hint = hintForDockerCommand(words, () => {
         this.parseOptions(flags);
@@ -24,6 +27,10 @@ export class RootCommand extends CliCommand {
     }
     try {
       return await super.parseAsync(full, options);
+    } catch (error) {
+      if (error instanceof CommanderError && error.code === "commander.unknownOption")
+        for (const advice of flagAdvice(words)) this.configureOutput().writeErr?.(`${advice}\n`);
+      throw error;
     } finally {
       const equivalent = projectEquivalent(words);
       if (equivalent && (await meansProject(words)))

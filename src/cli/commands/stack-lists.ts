@@ -5,6 +5,7 @@ import { checkStackName, stackLabel } from "../../project/names.ts";
 import { invalid, splitPair } from "../../project/values/values.ts";
 import { printTasks, type TaskListOptions } from "../output/tasks.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
+import { fullServiceNames } from "../project/short-names.ts";
 import { ofProject } from "../project/stack-and-services.ts";
 import {
   collect,
@@ -71,14 +72,21 @@ export function addStackLists(stack: Command, open: OpenSession): void {
       printServices(session, services, options);
     });
   const ofTasks = withListFlags(stack.command("ps"), "tasks")
-    .description("List the tasks of a stack")
+    .description("List the tasks of a stack, or of one service of the project")
     .argument("[stack]", ofProject)
     .action(async (given: string | undefined, options: TaskListOptions & ProjectFlags) => {
       const name = await chosenStack(given, options);
       checkFormat(options.format);
       const session = open();
       const filters = stackFilters(name, options.filter);
-      const tasks = await session.client.tasks.list({ filters });
+      let tasks = await session.client.tasks.list({ filters });
+      if (tasks.length === 0 && given !== undefined) {
+        const [service = given] = await fullServiceNames(open, [given], options);
+        if (service !== given)
+          tasks = await session.client.tasks.list({
+            filters: filterQuery(options.filter ?? [], { service: [service] }),
+          });
+      }
       if (tasks.length === 0) throw new Error(`nothing found in stack: ${name}`);
       await printTasks(session, tasks, options);
     });

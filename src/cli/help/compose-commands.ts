@@ -14,7 +14,8 @@ export const equivalents: ReadonlyMap<string, string> = new Map(
     down: "`skep stack rm STACK` removes a project; add --volumes to delete its data",
     run: "`skep service run SERVICE COMMAND` runs a one-off task",
     rm: "`skep service rm SERVICE` removes a service",
-    kill: "`skep stop SERVICE` stops a service",
+    kill: "`skep stop SERVICE` stops a service, and `skep exec SERVICE kill -HUP 1` sends one task a signal",
+    wait: "`skep deploy` waits for the project's jobs",
     pause: "`skep stop SERVICE` stops a service",
     unpause: "`skep start SERVICE` starts a stopped service",
     cp: "`skep volume cp FILE VOLUME:PATH` copies files into a volume, or out of it",
@@ -48,4 +49,37 @@ export function projectEquivalent(words: readonly string[]): string | undefined 
   const line = words.join(" ");
   const [name = ""] = Object.entries(ambiguous).find(([, pattern]) => pattern.test(line)) ?? [];
   return equivalents.get(name);
+}
+
+/** What takes the place of Compose's flags, by the last word of skep's command. */
+const flagEquivalents: readonly (readonly [commands: string, flags: string, text: string])[] = [
+  ["deploy", "--build --wait", "leave it out, because `skep deploy` always builds and waits"],
+  ["deploy", "--force-recreate", "`skep restart` replaces all tasks of the project"],
+  ["deploy", "--scale", "`skep scale SERVICE=N` sets the number of tasks"],
+  ["deploy", "--remove-orphans", "--prune removes the services that the file lacks"],
+  ["logs", "--no-color", "leave it out, because piped logs get no colours"],
+  ["logs", "--no-log-prefix", "`skep service logs --raw SERVICE` prints only the lines"],
+  ["logs exec", "--index", "name the task by its number, as in web.2"],
+  ["stop restart", "-t --timeout", "set stop_grace_period in the compose file"],
+  ["restart", "--no-deps", "leave it out, because only the named services restart"],
+  ["ps", "-a --all", "leave it out, because ended tasks are listed too"],
+  [
+    "ps config",
+    "--services --images",
+    "`skep stack services` lists the deployed services and their images",
+  ],
+  ["config", "-q --quiet", "`skep stack config >/dev/null` only checks the files"],
+  ["rm", "-v", "`skep stack rm --volumes STACK` also deletes the data"],
+];
+
+/** Pure: advice for each flag of Compose among these words. */
+export function flagAdvice(words: readonly string[]): string[] {
+  const given = words.map((word) => word.replace(/=.*/s, ""));
+  const command = words[["stack", "service"].includes(words[0] ?? "") ? 1 : 0] ?? "";
+  return flagEquivalents.flatMap(([commands, flags, text]) => {
+    const flag = flags.split(" ").find((one) => given.includes(one));
+    return flag && commands.split(" ").includes(command)
+      ? `Instead of Compose's ${flag}: ${text}.`
+      : [];
+  });
 }

@@ -1,8 +1,10 @@
 import { once } from "node:events";
+import { addAbortSignal } from "node:stream";
 import { type Command, Option } from "commander";
 import type { ApiClient, CommandStreams } from "../../client/connection/client.ts";
 import type { Ref } from "../../client/routes/api.ts";
 import { invalid } from "../../project/values/values.ts";
+import { Interrupted } from "../exit-code.ts";
 import { hasUnreadInput } from "../input/unread-input.ts";
 import { frames } from "../output/logs.ts";
 import type { ProjectFlags } from "../project/open-project.ts";
@@ -97,7 +99,14 @@ async function exec(
   });
   const started = { kind: "execs", id: Id } as const;
   const streams = await session.client.attach(started, { Detach: false, Tty: tty });
-  await copyStreams(session.client, started, streams, { interactive, tty, isFramed: !tty });
+  addAbortSignal(session.interrupted, streams.output);
+  await copyStreams(session.client, started, streams, { interactive, tty, isFramed: !tty }).catch(
+    (error: unknown) => {
+      throw session.interrupted.aborted
+        ? new Interrupted("interrupted: the command may still run")
+        : error;
+    },
+  );
   return await session.client.execs.inspect(Id);
 }
 

@@ -136,6 +136,9 @@ export async function scaleServices(
     if (name === "" || count === "") throw invalid("scale", pair, "SERVICE=REPLICAS");
     return { name, replicas: parseCount("scale", count) };
   });
+  // A wrong name or mode must change no other service.
+  for (const { name, replicas } of wanted.slice(1))
+    setReplicas((await session.client.services.inspect(name)).Spec, replicas);
   const ids: string[] = [];
   for (const { name, replicas } of wanted) {
     const { ID } = await putSpec(session, name, flags, (spec) => {

@@ -1,10 +1,11 @@
 import type { Command } from "commander";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
-
 import { parseDuration } from "../../project/values/values.ts";
-import type { OpenSession } from "../session.ts";
+import { fullServiceNames, fullVolumeNames, serviceStacks } from "../project/short-names.ts";
+import type { OpenSession, Session } from "../session.ts";
+import { volumesIfKnown } from "../volumes/volume-calls.ts";
 
-const nameHelp = "the full name of a node, service, volume, site or stack (default: any)";
+const nameHelp = "the name of a node, service, volume, site or stack (default: any)";
 const kindHelp = 'a kind of problem, as "skep status" shows it (default: any)';
 const explain = explainOldDaemon("skep swarm silence");
 
@@ -15,15 +16,18 @@ export function addSilenceCommands(swarm: Command, open: OpenSession): void {
     .description("Send no alerts about some problems for a while")
     .argument("[name]", nameHelp)
     .option("--kind <kind>", kindHelp)
-    .option("--for <duration>", "how long the silence lasts, at most 720h (default: 1h)")
+    .option("--for <duration>", "how long the silence lasts, at most 30d (default: 1h)")
     .action(
       async (
-        Name: string | undefined,
+        name: string | undefined,
         { kind: Kind, for: time = "1h" }: { kind?: string; for?: string },
       ) => {
         const For = parseDuration("--for", time);
         const session = open();
+        const Name = name && (await fullNameOf(session, name));
         const { Problems } = await session.client.swarm.silence({ Kind, Name, For }).catch(explain);
+        if (Name && Problems.length === 0 && !(await isKnown(session, Name)))
+          session.warn(`no node, service, volume, site or stack is named ${Name} at the moment`);
         session.print(
           `The silence lasts for ${time}. It covers ${Problems.length > 0 ? "these problems:" : "no problem at the moment."}`,
         );
@@ -35,9 +39,32 @@ export function addSilenceCommands(swarm: Command, open: OpenSession): void {
     .description("End a silence early")
     .argument("[name]", nameHelp)
     .option("--kind <kind>", kindHelp)
-    .action(async (Name: string | undefined, { kind: Kind }: { kind?: string }) => {
+    .action(async (name: string | undefined, { kind: Kind }: { kind?: string }) => {
       const session = open();
+      const Name = name && (await fullNameOf(session, name));
       await session.client.swarm.unsilence({ Kind, Name }).catch(explain);
       session.print("The silence has ended.");
     });
+}
+
+async function fullNameOf(session: Session, name: string): Promise<string> {
+  if (await isKnown(session, name)) return name;
+  const services = await fullServiceNames(() => session, [name], {});
+  return (await fullVolumeNames(() => session, services, {}))[0] ?? name;
+}
+
+async function isKnown(session: Session, name: string): Promise<boolean> {
+  const [services, nodes, volumes, { Routes }] = await Promise.all([
+    serviceStacks(session),
+    session.client.nodes.list(),
+    volumesIfKnown(session, {}),
+    session.client.routes.list(),
+  ]);
+  return [
+    ...services.keys(),
+    ...services.values(),
+    ...nodes.map(({ Description }) => Description.Hostname),
+    ...volumes.map(({ ID }) => ID),
+    ...Routes.map(({ Host }) => Host),
+  ].includes(name);
 }

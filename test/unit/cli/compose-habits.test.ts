@@ -46,6 +46,15 @@ const inProject: readonly Row[] = [
   ["inspect -f {{.Spec.Name}} web", 0, /^shop_web$/],
   ["compose down", 1, /`skep stack rm STACK`/],
   ["-f other.yaml up", 125, /-f follows the command/],
+  ["scale -d web=5 wbe=2", 1, /^(?!.*scaled).*wbe not found/s],
+  ["-f other.yaml logs", 125, /--file/],
+  ["deploy --build --scale=web=2", 125, /always builds.*`skep scale /s],
+  ["stop -t 1", 125, /stop_grace_period/],
+  ["exec --index 2 web sh", 125, /web\.2/],
+  ["stack config -q", 125, /only checks/],
+  ["swarm silence web", 0, /^The silence lasts/],
+  ["swarm unsilence shop_web", 0, /has ended/],
+  ["swarm silence wbe", 0, /no node, .* is named wbe/],
   ["scale -d -p blog web=2", 0, /blog_web scaled to 2/],
 ];
 
