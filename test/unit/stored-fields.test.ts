@@ -38,6 +38,7 @@ const rules: Record<string, Rule> = {
   "ReleaseInputs.nextImports": { feature: "env-files" },
   "ReleaseInputs.preview": { ifLost: "the preview is deployed like any stack, as with 0.5.0" },
   "StackVariables.imports": { feature: "env-files" },
+  "ReleaseStep.isNotBack": { ifLost: "a rollback without a number goes one release further back" },
   "ReleaseStep.keepsTasks": { ifLost: "a diff does not say so, as with 0.5.0" },
   "Service.failingRoutes": { ifLost: "the problem is shown again after further errors" },
   "Task.earlierRestarts": { ifLost: "a node without a leader may restart the task more often" },

@@ -6,6 +6,7 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { FileTable } from "../../../manager/common/file-references.ts";
 import { wantedPathsOf } from "../../../model/handover/storages.ts";
+import { runsAlike } from "../../../model/specs/same-specs.ts";
 import { withStopped } from "../../../model/stopped-service.ts";
 import { toTimestamp } from "../../../model/time.ts";
 import type { Transaction } from "../../../store/store-view.ts";
@@ -147,12 +148,18 @@ function undone(
     if (barred !== undefined) yieldPaths(tx, barred, wantedPathsOf(barred.spec));
     const started = step.wasStopped ? tx.get("service", serviceId) : undefined;
     if (started !== undefined) tx.update("service", withStopped(started, true, context.nowMs));
-    return withStep(release, step, { undoneAt, serviceId });
+    const { spec } = tx.get("service", serviceId) ?? {};
+    const isNotBack =
+      step.begunAt && step.before && spec && !runsAlike(spec.task, step.before.task);
+    return withStep(release, step, { undoneAt, serviceId, ...(isNotBack && { isNotBack }) });
   } catch (error) {
     if (!isClusterError(error)) throw error;
     const failure = must(release.failure, "the failure");
     const message = `${failure.message}; service ${step.name} could not go back: ${error.message}`;
-    return { ...withStep(release, step, { undoneAt }), failure: { ...failure, message } };
+    return {
+      ...withStep(release, step, { undoneAt, isNotBack: true }),
+      failure: { ...failure, message },
+    };
   }
 }
 

@@ -89,6 +89,10 @@ function rollbackTarget(
   if (releases.length === 0) throw noReleases(stack);
   const good = releases.filter(hasSucceeded);
   const [present] = good;
+  // What a failed release has left behind is the first thing to undo.
+  const failed = releases.filter(({ number }) => number > (present?.number ?? 0));
+  if (present && failed.some(({ steps }) => steps.some(({ isNotBack }) => isNotBack)))
+    return present;
   const found =
     present &&
     good.find(

@@ -327,6 +327,8 @@ describe("releases", () => {
     });
     assert.match((await cluster.finish()).failure?.message ?? "", /changed by somebody else/);
     assert.deepEqual(cluster.services, ["web web:9 [web:9]"]);
+    assert.equal((await cluster.deploy({ isRollback: true })).rollbackTo, 1);
+    assert.deepEqual(cluster.services, old);
   });
 
   it("go further back with each rollback, past failed ones", async () => {
