@@ -1,6 +1,9 @@
 import { unchanged } from "./probe.ts";
 import type { Reach, Request, Tester } from "./tester.ts";
 
+/** A mutant has survived after so many runs that hang or prove nothing, each of which may take minutes. */
+const unclearMax = 3;
+
 /** The tests of one file to which a mutant matters, and what they cost. */
 export interface Attempt extends Request {
   readonly ms: number;
@@ -30,14 +33,19 @@ export async function findCatcher(
   attempts: readonly Attempt[],
   tester: Pick<Tester, "run" | "stop">,
 ): Promise<string | undefined> {
+  let unclear = 0;
   for (const attempt of attempts) {
+    if (unclear >= unclearMax) break;
     const limitMs = 10_000 + 5 * attempt.ms;
     // If the chosen tests fail in any case, they may need the earlier ones of their file.
     for (const request of [attempt, { ...attempt, tests: undefined }]) {
       const fails = async () => (await tester.run(request, limitMs)).failure !== undefined;
-      if (!(await fails())) break;
+      const first = await tester.run(request, limitMs);
+      if (first.isLate) unclear += 1;
+      if (first.failure === undefined) break;
       const control = await tester.run({ ...request, mutant: unchanged }, limitMs);
       if (control.failure === undefined && !control.isLate && (await fails())) return attempt.file;
+      unclear += 1;
       tester.stop();
     }
   }
