@@ -124,6 +124,7 @@ describe("problems, failures and the webhook in the API", () => {
     assert.deepEqual(await daemon.skep("status"), {
       exitCode: 0,
       output: "No problems found.",
+      streams: [],
       writes: [],
     });
     breakStacks();
