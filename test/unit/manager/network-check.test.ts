@@ -1,14 +1,18 @@
 import assert from "node:assert/strict";
 import type { ProbeResult } from "../../../src/gen/skep/ProbeResult.ts";
 import type { ReportProbesRequest } from "../../../src/gen/skep/ReportProbesRequest.ts";
+import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { NodeRpc } from "../../../src/manager/dispatcher/node-rpc.ts";
 import { ProbeOrders } from "../../../src/manager/dispatcher/probe-orders.ts";
+import { checkNetwork } from "../../../src/manager/network-check/check-network.ts";
 import { judgePaths } from "../../../src/manager/network-check/judge-paths.ts";
 import { pathsByNodes } from "../../../src/manager/network-check/paths.ts";
 import { type Member, planProbes } from "../../../src/manager/network-check/plan-probes.ts";
-import { aNetwork, aNode } from "../../support/fakes/builders.ts";
+import { aNetwork, aNode, aTask } from "../../support/fakes/builders.ts";
 import { FakeClock } from "../../support/fakes/fake-clock.ts";
+import { stateWith } from "../../support/fakes/states.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
+import { partOf } from "../../support/tables.ts";
 
 const sound: ProbeResult = {
   sent: 20,
@@ -56,12 +60,12 @@ describe("a check of the networks", () => {
     {
       name: "VXLAN's port",
       given: { hosts: {}, back: silent },
-      want: /^port: .*4789\/udp of a.*$/,
+      want: /^port: The port of overlay .*4789\/udp of a.*$/,
     },
     {
       name: "WireGuard's port",
       given: { back: {}, secure: silent },
-      want: /^port: .*51820\/udp.*$/,
+      want: /^port: The port of encrypted .*51820\/udp.*$/,
     },
     {
       name: "a silent container",
@@ -157,3 +161,38 @@ describe("a check of the networks", () => {
 function reportProbes(nodes: NodeRpc, nodeId: string, probes: ReportProbesRequest): void {
   nodes.report(nodeId, { orderId: probes.orderId, kind: "probes", isAtWork: false, probes });
 }
+
+describe("a silent container in a check of its network", () => {
+  const taskAt = (n: number, given: TaskInput = {}) =>
+    aTask({
+      id: `task${n}`,
+      slot: n,
+      networks: [{ networkId: "network1", addresses: [`10.0.1.${n}/24`] }],
+      ...given,
+    });
+  const viewWith = (...others: TaskInput[]) =>
+    stateWith({ node: [aNode()], network: [aNetwork()], task: [taskAt(2), ...others] });
+  for (const [name, after, want] of [
+    ["is a problem if it still runs", [taskAt(3)], ["container"]],
+    ["is none if it has stopped meanwhile", [taskAt(3, { desiredState: "SHUTDOWN" })], []],
+    ["is none if it is gone", [], []],
+  ] as const) {
+    it(name, async () => {
+      let view = viewWith(taskAt(3));
+      const run: ProbeOrders["run"] = async (orders) => {
+        view = viewWith(...after);
+        return new Map(
+          [...orders].map(([id, { probes }]) => [id, probes.map(() => ({ ...sound, ...silent }))]),
+        );
+      };
+      const { problems } = await checkNetwork(
+        { ref: "backend", ports: [] },
+        { store: { view: () => view }, orders: partOf({ run }), random: seededRandom(1) },
+      );
+      assert.deepEqual(
+        problems.map(({ kind }) => kind),
+        want,
+      );
+    });
+  }
+});

@@ -21,6 +21,13 @@ describe("pausing and resuming an update", () => {
     });
   }
 
+  it("ends the wait for a canary, and leaves nothing to write the second time", () => {
+    const waiting = aService({ updateStatus: { state: "UPDATING", traffic: {} } });
+    const updateStatus = nextUpdateStatus(waiting, false, 0);
+    assert.equal(updateStatus.traffic?.canaryEnded, true);
+    assert.equal(nextUpdateStatus({ ...waiting, updateStatus }, false, 0), updateStatus);
+  });
+
   it("refuses a service without an unfinished update", () => {
     assert.throws(() => nextUpdateStatus(aService(), true, 0), /no update in progress to pause/);
     const done = aService({ updateStatus: { state: "UPDATE_COMPLETED" } });

@@ -185,6 +185,14 @@ describe("the container of a task with privileges", () => {
     assert.throws(plan, /without --allow-privileged on n/);
   });
 
+  it("sees the host's processes only if it asks for that", () => {
+    const shared = (options: Record<string, string>) =>
+      planPrivileges(task("t", asking(options)), on({ allowsPrivileged: true })).hostNamespaces;
+    assert.deepEqual(shared({ pid: "host" }), ["pid"]);
+    assert.equal(shared({ privileged: "true" }), undefined);
+    assert.equal(shared({ "shm-size": "1g" }), undefined);
+  });
+
   it("has the AppArmor profile of its mode, and none where the host has none", () => {
     const profile = (apparmorMode: string, ...apparmorProfiles: string[]) =>
       planPrivileges(task("t", { privileges: { apparmorMode } }), on({ apparmorProfiles }))

@@ -10,6 +10,7 @@ import { draftSpecs } from "../../../src/project/plan/check-project.ts";
 import { movedTagLines, withPullPeriods } from "../../../src/project/plan/moved-tags.ts";
 import { imageChoices, withDigest } from "../../../src/project/plan/resolve-images.ts";
 import { undoneCommit } from "../../../src/project/undoing/commits.ts";
+import { table } from "../../support/tables.ts";
 
 const placeAt = (FolderInRepository: string, facts: Partial<CheckoutJson> = {}) => ({
   Folder: `/other/${FolderInRepository}`,
@@ -45,6 +46,18 @@ describe("the files of a checkout and of the cluster", () => {
         mode: Number.parseInt(mode, 8),
       };
     });
+  table(
+    "the sender of a file",
+    ([stored, local]: [string, string]) =>
+      mergeEntries(bob, "/p/c", entriesOf(local), entriesOf(stored), "ann").entries[1]?.sender,
+    {
+      "stays for the same key": [["key:1", "key:1"], "ann"],
+      "changes with the key": [["key:1", "key:2"], "bob"],
+      "stays with the mode that it has set": [["a:1:600", "a:2"], "ann"],
+      "is not recorded for a plain file": [["a:1", "a:2"], undefined],
+    },
+  );
+
   for (const [name, stored, sender, local, want] of [
     ["a lacked key", "a:1 d d/key:1", "ann", "a:1", "same"],
     ["a lacked key beside a change", "a:1 d d/key:1:600", "bob", "a:2", "a:644 d:755 d/key:600"],

@@ -1,15 +1,18 @@
+import type { NodeInput } from "../../../src/gen/skep/Node.ts";
 import type { TaskInput } from "../../../src/gen/skep/Task.ts";
 import { anchorOf, lastPlaced } from "../../../src/scheduler/volumes/anchor.ts";
+import { dataAnchorOf } from "../../../src/scheduler/volumes/path-anchor.ts";
 import { aTask } from "../../support/fakes/builders.ts";
 import {
   aHolder,
+  aHost,
   aNamedService,
   aTaskSpecMounting,
   aVolume,
   type State,
   stateWith,
 } from "../../support/fakes/states.ts";
-import { table } from "../../support/tables.ts";
+import { having, table } from "../../support/tables.ts";
 
 const spec = aTaskSpecMounting("data");
 const waiting = aTask({
@@ -52,5 +55,70 @@ table(
   {
     "has had a node": [[{ id: "a" }, { id: "b", status: { state: "PENDING" } }], "a"],
     "goes by id among those of one instant": [[{ id: "b" }, { id: "c" }, { id: "a" }], "c"],
+  },
+);
+
+table(
+  "a new service whose replicas each use their node's copy",
+  (slot: number) =>
+    anchorOf(
+      stateWith({
+        node: [aHolder(1), aHolder(2, [])],
+        service: [
+          aNamedService("db", {
+            task: { ...spec, placement: { maxReplicasPerNode: 1 } },
+            replicated: { replicas: 2 },
+          }),
+        ],
+        volume: [aVolume()],
+      }),
+      { ...waiting, slot },
+    ),
+  {
+    "begins at the volume's home": [1, { kind: "free", preferred: "node1" }],
+    "places further replicas anywhere": [2, { kind: "free", preferred: "" }],
+  },
+);
+
+table(
+  "the next task with a folder of the host",
+  ({
+    readOnly = false,
+    last,
+    node,
+  }: {
+    readOnly?: boolean;
+    last?: TaskInput;
+    node?: NodeInput;
+  }) => {
+    const task = aTaskSpecMounting("/srv/db", { type: "BIND", readOnly });
+    const view = stateWith({
+      node: [aHost(1, {}, node), aHost(2)],
+      service: [aNamedService("db", { task }, { isReleased: true })],
+      task: [
+        aTask({
+          serviceId: "db",
+          spec: task,
+          status: { state: "FAILED", runningAt: { seconds: 1 } },
+          ...last,
+        }),
+      ],
+    });
+    return dataAnchorOf(view, { ...waiting, spec: task });
+  },
+  {
+    "stays where the last one has written": [
+      {},
+      having({ kind: "path", pin: { nodeId: "node1" } }),
+    ],
+    "is free if it only reads": [{ readOnly: true }, having({ kind: "free" })],
+    "is free if the last one never ran": [
+      { last: { status: { state: "REJECTED" } } },
+      having({ kind: "free" }),
+    ],
+    "leaves a drained node": [
+      { node: { spec: { availability: "DRAIN" } } },
+      having({ kind: "free" }),
+    ],
   },
 );

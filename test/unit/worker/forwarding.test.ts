@@ -26,6 +26,12 @@ describe("the forwarding of a stopped task", () => {
     ["does without a successor that is starting", [{}, { slot: 1, serving: false }], ["10.0.1.3"]],
     ["stays within its service and network", [{ serviceId: "db" }, { networkId: "other" }], []],
   ];
+
+  it("prefers the successor on its node in a global service", () => {
+    const others = [endpoint(3, { slot: 0, nodeId: "b" }), endpoint(4, { slot: 0 })];
+    assert.deepEqual(forwardingOf({ ...stopped, slot: 0 }, others).to, ["10.0.1.4"]);
+  });
+
   for (const [name, others, to] of cases) {
     it(name, () => {
       const all = [stopped, client, ...others.map((given, at) => endpoint(at + 3, given))];

@@ -1,7 +1,7 @@
 import type { EndpointInput } from "../../../../src/gen/skep/Endpoint.ts";
 import type { PortConfigInput } from "../../../../src/gen/skep/PortConfig.ts";
 import { allocateEndpoint } from "../../../../src/manager/allocator/allocate-service.ts";
-import type { Ledger } from "../../../../src/manager/allocator/ledger.ts";
+import { Ledger } from "../../../../src/manager/allocator/ledger.ts";
 import { aNetwork } from "../../../support/fakes/builders.ts";
 import { aNamedService } from "../../../support/fakes/states.ts";
 import { partOf, table } from "../../../support/tables.ts";
@@ -76,5 +76,26 @@ table(
     "keeps none of another protocol": [had({ protocol: "UDP" }), /30000$/],
     "keeps none below the range": [had({ publishedPort: 80 }), /30000$/],
     "keeps none above it": [had({ publishedPort: 60_000 }), /30000$/],
+  },
+);
+
+const held = { kind: "port", protocol: "TCP", value: 80, hostIp: "10.0.0.1" } as const;
+
+table(
+  "a port that a service has had",
+  (change: { protocol?: "UDP"; value?: number; hostIp?: string }) => {
+    const ledger = new Ledger();
+    ledger.setAllocations("web", [held]);
+    ledger.setAllocations("web", [{ ...held, ...change }]);
+    return ledger.holdPort(
+      partOf({ protocol: "TCP", publishedPort: 80, hostIp: held.hostIp }),
+      "other",
+    );
+  },
+  {
+    "stays taken without a change": [{}, false],
+    "is free after a change of the address": [{ hostIp: "10.0.0.2" }, true],
+    "is free after a change of the protocol": [{ protocol: "UDP" }, true],
+    "is free after a change of the number": [{ value: 81 }, true],
   },
 );

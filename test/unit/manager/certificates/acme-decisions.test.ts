@@ -174,3 +174,9 @@ describe("the ACME setting", () => {
     });
   }
 });
+
+describe("a certificate that does not name its issuer's key", () => {
+  it("has no id for renewal information", () => {
+    assert.equal(renewalIdOf(new OutsideCa().root), "");
+  });
+});

@@ -153,6 +153,13 @@ describe("the host of a missing node", () => {
     assert.deepEqual(contacts, ["disconnected", "outdated"]);
   });
 
+  it("is also tried at its port as a manager, but only once", () => {
+    const tried = (port: number) =>
+      addressesToTry(aNode({ status: { addr }, managerStatus: { addr: `${addr}:${port}` } }));
+    assert.deepEqual(tried(4000), [`${addr}:7947`, `${addr}:2377`, `${addr}:4000`]);
+    assert.deepEqual(tried(2377), [`${addr}:7947`, `${addr}:2377`]);
+  });
+
   it("is tried only at an address of its own", () => {
     const tried = (from: string, own: string) =>
       addressesToTry(aNode({ status: { addr: from }, description: { addresses: { ips: [own] } } }));

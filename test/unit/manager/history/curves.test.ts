@@ -6,6 +6,7 @@ import type { GetCurvesRequestInput } from "../../../../src/gen/skep/GetCurvesRe
 import { CurveRecorder } from "../../../../src/platform/manager/monitoring/history/curves/curve-recorder.ts";
 import { subjectsMax } from "../../../../src/platform/manager/monitoring/history/curves/frame.ts";
 import { queryCurves } from "../../../../src/platform/manager/monitoring/history/curves/query-curves.ts";
+import { recentMeans } from "../../../../src/platform/manager/monitoring/history/curves/recent-means.ts";
 import { planSteps } from "../../../../src/platform/manager/monitoring/history/curves/tiers.ts";
 import type { Reading } from "../../../../src/platform/manager/monitoring/metrics/reading.ts";
 import { loneRecord } from "../../../support/history/made-up-days.ts";
@@ -39,6 +40,17 @@ describe("recorded curves", function () {
       { measure: "cpu", means: [2], peaks: [3] },
       { measure: "memoryKills", means: [3], peaks: [2] },
     ]);
+  });
+
+  it("have recent traffic only where requests were counted", async () => {
+    const trafficOf = async (measures: { requests?: number }) => {
+      const record = await recorded([aReading({ restarts: 0, ...measures })]);
+      const web = { kind: "service", name: "web", stack: "" } as const;
+      const { points } = await recentMeans(record, web, 600_000);
+      return points.map(({ traffic }) => traffic?.requestsPerSecond);
+    };
+    assert.deepEqual(await trafficOf({ requests: 4 }), [4]);
+    assert.deepEqual(await trafficOf({}), [undefined]);
   });
 
   it("skip frames that cannot be read", async () => {

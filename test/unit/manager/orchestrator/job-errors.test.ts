@@ -1,5 +1,10 @@
+import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import type { TaskStatusInput } from "../../../../src/gen/skep/TaskStatus.ts";
-import { withJobFailure } from "../../../../src/manager/orchestrator/modes/job-failure.ts";
+import {
+  failedRunOf,
+  withJobFailure,
+} from "../../../../src/manager/orchestrator/modes/job-failure.ts";
+import { runEntries } from "../../../../src/platform/manager/health/journal/run-entries.ts";
 import {
   aNode,
   aService,
@@ -8,7 +13,7 @@ import {
   aTaskSpec,
 } from "../../../support/fakes/builders.ts";
 import { stateWith } from "../../../support/fakes/states.ts";
-import { table } from "../../../support/tables.ts";
+import { having, table } from "../../../support/tables.ts";
 
 const spec = aTaskSpec({ restart: { condition: "RESTART_NONE" } });
 const jobIteration = { index: 1 };
@@ -33,5 +38,47 @@ table(
       /no further attempt: task task1: exit 3$/,
     ],
     "blames its node otherwise": [{ state: "FAILED" }, /node was lost or drained$/],
+  },
+);
+
+const failed = { desiredState: "SHUTDOWN", status: { state: "FAILED", err: "exit 3" } } as const;
+const attempt = (given: TaskInput) =>
+  aTask({ spec, slot: 0, jobIteration, desiredState: "COMPLETE", ...given });
+
+table(
+  "the last run of a scheduled job",
+  ({ task, isChanged }: { task: TaskInput; isChanged?: true }) =>
+    failedRunOf(
+      aService({ ...job, jobStatus: { jobIteration, ...(isChanged && { startedAs: {} }) } }),
+      stateWith({ node: [aNode()], task: [attempt(task)] }),
+    )?.cause,
+  {
+    "has failed with its task": [{ task: failed }, "exit 3"],
+    "does not count once the job was changed": [{ task: failed, isChanged: true }, undefined],
+    "has failed if it still runs": [{ task: {} }, /had not ended/],
+    "has not failed if it has completed": [{ task: { status: { state: "COMPLETE" } } }, undefined],
+  },
+);
+
+table(
+  "the journal's entry for a run with a failed task",
+  (state: "RUNNING" | "COMPLETE") => {
+    const pair = aServiceSpec({
+      task: spec,
+      replicatedJob: { totalCompletions: 2, maxConcurrent: 2 },
+    });
+    const object = attempt(failed);
+    const view = stateWith({
+      node: [aNode()],
+      service: [{ ...job, spec: pair }],
+      task: [object, attempt({ id: "other", slot: 1, status: { state } })],
+    });
+    return [
+      ...runEntries([{ table: "task", kind: "update", object, previous: attempt({}) }], view, 0),
+    ];
+  },
+  {
+    "waits for the other task": ["RUNNING", []],
+    "has the error once all have ended": ["COMPLETE", having([{ fact: { error: "exit 3" } }])],
   },
 );

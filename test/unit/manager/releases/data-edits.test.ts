@@ -1,8 +1,13 @@
 import assert from "node:assert/strict";
 import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
+import { must } from "../../../../src/base/assert.ts";
 import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
 import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
+import { dataChangesOf } from "../../../../src/platform/manager/data/handover/left-behind.ts";
+import { aServiceSpec } from "../../../support/fakes/builders.ts";
+import { aNamedService, aTaskSpecMounting, stateWith } from "../../../support/fakes/states.ts";
+import { having, table } from "../../../support/tables.ts";
 import { named, ReleaseCluster, step } from "./release-cluster.ts";
 import { share, writer } from "./writers.ts";
 
@@ -183,3 +188,28 @@ describe("a preview that mounts the data of production", () => {
     });
   }
 });
+
+table(
+  "a read-only mount that is taken away",
+  ({ source, isShared }: { source: string; isShared?: true }) => {
+    const task = aTaskSpecMounting(source, { readOnly: true });
+    const old = aNamedService("shop_db", { task });
+    const spec = aServiceSpec(named("db"));
+    const others = isShared ? [aServiceSpec({ ...named("web"), task })] : [];
+    return dataChangesOf(stateWith({ service: [old] }), {
+      stack: "shop",
+      before: [must(old.spec, "the spec"), ...others],
+      after: [spec, ...others],
+      requested: [spec],
+      isWhole: true,
+    });
+  },
+  {
+    "leaves the stack's volume behind": [
+      { source: "shop_v" },
+      having([{ isLeft: true, text: /no longer has volume shop_v/ }]),
+    ],
+    "leaves nothing behind that another service mounts": [{ source: "shop_v", isShared: true }, []],
+    "leaves nothing behind of another stack": [{ source: "blog_v" }, []],
+  },
+);

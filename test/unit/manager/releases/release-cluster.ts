@@ -186,7 +186,7 @@ export class ReleaseCluster {
     return loops;
   }
 
-  /** The image "get:500" answers Skep's GET so. "errors" fails its visitors, and "visited" serves them. */
+  /** The image "get:500" answers Skep's GET so. "errors" fails its visitors, "some-errors" most, and "visited" none. */
   #answers(): RouteAnswers {
     const imageOf = (id: string) => this.view.get("task", id)?.spec?.container?.image ?? "";
     return {
@@ -203,7 +203,7 @@ export class ReleaseCluster {
       visitorsOf: () => ({ failed: [], served: new Map() }),
       secondsOf: (id) =>
         /errors|visited/.test(imageOf(id))
-          ? [{ at: 0, requests: 10, errors: imageOf(id) === "errors" ? 10 : 0 }]
+          ? [{ at: 0, requests: 10, errors: { errors: 10, "some-errors": 9 }[imageOf(id)] ?? 0 }]
           : [],
     };
   }

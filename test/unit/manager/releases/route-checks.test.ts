@@ -25,6 +25,7 @@ describe("the routes of a release's new service", () => {
     ["get:200", "get:0", /nothing to Skep's GET/],
     ["checked", "get:500", /500 to Skep's GET/],
     ["checked", "errors", /5xx to all visitors/],
+    ["checked", "some-errors"],
     ["get:200", "get:404"],
     ["get:200", "checked"],
     ["get:200", "visited-get:500"],

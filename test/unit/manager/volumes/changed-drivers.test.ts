@@ -1,13 +1,21 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { ServiceSpec } from "../../../../src/gen/skep/ServiceSpec.ts";
+import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import type { VolumeCopy } from "../../../../src/gen/skep/VolumeCopy.ts";
 import type { VolumeOptionsInput } from "../../../../src/gen/skep/VolumeOptions.ts";
 import { createTask } from "../../../../src/manager/orchestrator/new-task.ts";
 import { optionsDigestOf } from "../../../../src/model/volumes/other-options.ts";
 import { checkChangedDrivers } from "../../../../src/platform/manager/data/volumes/changed-drivers.ts";
 import { volumeWarnings } from "../../../../src/platform/manager/data/volumes/spec-warnings.ts";
-import { aService, aServiceSpec } from "../../../support/fakes/builders.ts";
+import { aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import {
+  aHolder,
+  aNamedService,
+  aTaskSpecMounting,
+  stateWith,
+} from "../../../support/fakes/states.ts";
+import { accepted, refused, table } from "../../../support/tables.ts";
 import { VolumeCluster } from "../../../support/volumes/volume-cluster.ts";
 
 const plain = { labels: { "com.docker.stack.namespace": "shop" } };
@@ -175,3 +183,24 @@ describe("the warning about a volume that a node has on a share", () => {
     });
   }
 });
+
+table(
+  "the change of an empty volume to a share",
+  (task: TaskInput) =>
+    checkChangedDrivers(
+      stateWith({
+        node: [aHolder(1, [{ isEmpty: true }])],
+        task: [aTask({ spec: aTaskSpecMounting("data"), ...task })],
+      }),
+      aNamedService("db", { task: aTaskSpecMounting("data", { volume: share(":/a") }) }),
+      null,
+    ),
+  {
+    "is refused while a task mounts it": [{}, refused(/it is in use/)],
+    "is allowed once that task has ended": [{ status: { state: "SHUTDOWN" } }, accepted],
+    "is allowed beside a task with another volume": [
+      { spec: aTaskSpecMounting("other") },
+      accepted,
+    ],
+  },
+);

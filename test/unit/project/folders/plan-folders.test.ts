@@ -69,6 +69,16 @@ const rows: readonly (readonly [name: string, deploys: Deploy[], want: string[] 
     [{ ...adopted, files: "data/a.conf" }, data],
     ["volume-with-files s_data [a.conf]"],
   ],
+  [
+    "an adopted folder that may be data",
+    [{ ...adopted, files: "data/users.json" }],
+    ["import s_data adopted warns"],
+  ],
+  [
+    "a read-only folder that is still missing",
+    [{ mounts: "./conf:/c:ro" }, { mounts: "./conf:/c:ro" }],
+    ["release []"],
+  ],
   ["a missing folder", [data], ["volume s_data"]],
   ["a folder by $PWD", [{ mounts: "$PWD/data:/d" }], ["volume s_data"]],
   ["a folder with only .gitkeep", [{ ...data, files: "data/.gitkeep" }], ["volume s_data"]],

@@ -10,6 +10,7 @@ import { freshContent, nextContent } from "../../../../src/platform/worker/proxy
 import { planSites } from "../../../../src/platform/worker/proxy/plans/sites.ts";
 import { messageCodec } from "../../../../src/rpc/load-proto.ts";
 import { missingListener } from "../../../../src/worker/executor/await-listening.ts";
+import { table } from "../../../support/tables.ts";
 
 const codec = messageCodec<AssignmentInput, Assignment>("Assignment");
 const decoded = (input: AssignmentInput) => codec.decode(codec.encode(input));
@@ -180,3 +181,20 @@ describe("a routed task", () => {
     it(name, () => assert.match(missingListener(tables, [8000]) ?? "", want ?? /^$/));
   }
 });
+
+table(
+  "the routes of two services",
+  (second: string) => {
+    const routes = Object.entries({ a: "a.test:80", b: second }).map(
+      ([id, label]) =>
+        [id, must(decoded({ route: { id, routes: parseRoutes(label) } }).route, "routes")] as const,
+    );
+    return planSites({ route: new Map(routes), endpoint: new Map() }).routes.map(
+      ({ backendKey }) => backendKey,
+    );
+  },
+  {
+    "are both served if they differ": ["b.test:80", ["a:80", "b:80"]],
+    "are served by only one if they are the same": ["a.test:81", ["a:80"]],
+  },
+);
