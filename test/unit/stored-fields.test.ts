@@ -30,6 +30,7 @@ const rules: Record<string, Rule> = {
   "NodeStatus.hostAnswers": { ifLost: "the host counts as dead, and its volumes wait for it" },
   "NodeStatus.returnedAtMs": { ifLost: "reports about the node's paths count a little earlier" },
   "PathAnswer.isEmpty": { ifLost: "the node reports it to the next leader" },
+  "Problem.site": { ifLost: "it is computed with each list of problems" },
   "Problem.severity": { ifLost: "the message about the problem's end lacks it" },
   "Problem.silencedUntilMs": { ifLost: "it follows from the silences again" },
   "Problem.sinceMs": { ifLost: "the message about the problem's end lacks it" },

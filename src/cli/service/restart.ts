@@ -3,6 +3,7 @@ import { ClusterError } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
 import { stackLabel } from "../../project/names.ts";
 import { invalid } from "../../project/values/values.ts";
+import { Interrupted } from "../exit-code.ts";
 import { type ProjectFlags, projectStack } from "../project/open-project.ts";
 import { takeShortNames } from "../project/short-names.ts";
 import { isJob } from "../rollout/judge.ts";
@@ -65,7 +66,10 @@ async function restart(
     if (stack) checkNoneUnderWay(await listReleases(session, stack).catch(() => []));
   }
   for (const name of new Set(names)) {
-    if (session.interrupted.aborted) throw new Error(`interrupted: ${name} was not restarted`);
+    if (session.interrupted.aborted)
+      throw new Interrupted(
+        `interrupted before the restart of ${names.slice(names.indexOf(name)).join(", ")}`,
+      );
     session.setUnfinished?.(`no service after ${name} was restarted`);
     await changeService(session, name, { force: true, isRestart: true, detach, quiet });
   }

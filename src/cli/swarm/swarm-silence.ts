@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
+import { hasStatus } from "../../client/routes/api-error.ts";
 import { parseDuration } from "../../project/values/values.ts";
 import { fullServiceNames, fullVolumeNames, serviceStacks } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
@@ -42,7 +43,13 @@ export function addSilenceCommands(swarm: Command, open: OpenSession): void {
     .action(async (name: string | undefined, { kind: Kind }: { kind?: string }) => {
       const session = open();
       const Name = name && (await fullNameOf(session, name));
-      await session.client.swarm.unsilence({ Kind, Name }).catch(explain);
+      const end = (one: string | undefined) => session.client.swarm.unsilence({ Kind, Name: one });
+      // A silence keeps the name that was typed if nothing had that name then.
+      await end(Name)
+        .catch((error: unknown) =>
+          Name !== name && hasStatus(error, 404) ? end(name) : Promise.reject(error),
+        )
+        .catch(explain);
       session.print("The silence has ended.");
     });
 }

@@ -71,7 +71,10 @@ function serviceNamed(stack: string, { services }: StackModel, given: string): S
     services.find(({ name }) => scopedName(stack, name) === given);
   if (found !== undefined) return found;
   const names = services.map(({ name }) => name).sort();
-  throw new Error(`the project has no service ${given}; it has ${names.join(", ")}`);
+  const hint = ["always", "missing", "never"].includes(given)
+    ? "; unlike in Compose, --pull takes no value"
+    : "";
+  throw new Error(`the project has no service ${given}; it has ${names.join(", ")}${hint}`);
 }
 
 function checkHandovers(

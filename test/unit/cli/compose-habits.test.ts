@@ -49,6 +49,8 @@ const inProject: readonly Row[] = [
   ["scale -d web=5 wbe=2", 1, /^(?!.*scaled).*wbe not found/s],
   ["-f other.yaml logs", 125, /--file/],
   ["deploy --build --scale=web=2", 125, /always builds.*`skep scale /s],
+  ["events --json", 125, /--format json/],
+  ["events web", 1, /--filter service=/],
   ["stop -t 1", 125, /stop_grace_period/],
   ["exec --index 2 web sh", 125, /web\.2/],
   ["stack config -q", 125, /only checks/],

@@ -14,9 +14,12 @@ export function silencesOf(view: Pick<StoreView, "cluster">, nowMs: number): Sil
   return view.cluster()?.silences?.list.filter(({ untilMs }) => untilMs > nowMs) ?? [];
 }
 
-/** The name of a stack covers all its objects. */
+/** The name of a stack covers all its objects, and that of a site all its routes. */
 export function covers({ kind, name }: Pick<Silence, "kind" | "name">, problem: Problem): boolean {
-  return ["", problem.kind].includes(kind) && ["", problem.name, problem.stack].includes(name);
+  return (
+    ["", problem.kind].includes(kind) &&
+    ["", problem.name, problem.stack, problem.site].includes(name)
+  );
 }
 
 /** Pure: the silences after a request. Throws INVALID_ARGUMENT, and NOT_FOUND for the end of an unknown one. */

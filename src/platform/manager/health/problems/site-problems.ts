@@ -28,7 +28,7 @@ export function siteProblems(view: StoreView, nowMs: number): Problem[] {
     if (reason !== undefined) {
       const text = `the route ${routeName(route)} of service ${name} is not served: ${reason}`;
       const subject = { object: "service", objectId: id, name, stack };
-      problems.push(problemOf(subject, "route", text, routeName(route)));
+      problems.push({ ...problemOf(subject, "route", text, routeName(route)), site: route.host });
     } else if (!hosts.has(route.host)) {
       hosts.add(route.host);
       problems.push(...certificateProblems(view, route.host, stack, nowMs));
@@ -44,7 +44,8 @@ export function boundProblems(service: Service): Problem[] {
   const problem = (route: string, state: "failing" | "slow", how: string, paths: string) => {
     const word = route.startsWith("*") ? `'${route}'` : route;
     const text = `the route ${route} of service ${subject.name} is ${state}: ${how}; "skep route top ${word}" shows the ${paths} paths`;
-    return problemOf(subject, `${state}-route`, text, `${state}:${route}`);
+    const [site = route] = route.split("/");
+    return { ...problemOf(subject, `${state}-route`, text, `${state}:${route}`), site };
   };
   return [
     ...(service.failingRoutes?.routes ?? []).map(({ route, percent }) =>
