@@ -14,7 +14,7 @@ const stuckMs = 15_000;
  */
 export function releaseProgress(session: Session): (release: Standing) => void {
   const progress = new Progress(session);
-  let sinceMs = new Map<string, number>();
+  let seen = new Map<string, { readonly line: string; readonly sinceMs: number }>();
   return ({ Progress: steps = [], Failure }) => {
     const head = Failure ? [`Going back: ${Failure.Message}`] : [];
     const lineOf = (step: ReleaseProgressJson) => stepLine(step, Failure !== undefined);
@@ -25,8 +25,16 @@ export function releaseProgress(session: Session): (release: Standing) => void {
     }
     const nowMs = session.now();
     const reasons = steps.filter((step) => !hasEnded(step) && step.Note !== "").map(reasonLine);
-    sinceMs = new Map(reasons.map((line) => [line, sinceMs.get(line) ?? nowMs]));
-    const lasting = [...sinceMs].flatMap(([line, ms]) => (nowMs - ms >= stuckMs ? line : []));
+    seen = new Map(
+      reasons.map((line) => {
+        // A reason stays the same while only its figures change, as in a volume's move.
+        const key = line.replaceAll(/\b\d\S*/g, "");
+        return [key, seen.get(key) ?? { line, sinceMs: nowMs }];
+      }),
+    );
+    const lasting = [...seen.values()].flatMap(({ line, sinceMs }) =>
+      nowMs - sinceMs >= stuckMs ? line : [],
+    );
     progress.show([...head, ...steps.filter(hasEnded).map(lineOf), ...lasting]);
   };
 }
