@@ -7,7 +7,7 @@ import { tasksAtHome } from "./volume-tasks.ts";
 /** What holds for the writes of the volume loop. It logs a violation, writes nothing, and goes on with other volumes. */
 export function assertUnaskedChange(view: StoreView, after: Volume): void {
   const before = view.get("volume", after.id);
-  assertVolumeChange(view, after, before);
+  assertVolumeChange(view, after, before, { isOneWrite: true });
   const { discardedCopyIds, replaced, transfer } = before ?? after;
   const deletable = [
     ...discardedCopyIds,
@@ -21,7 +21,12 @@ export function assertUnaskedChange(view: StoreView, after: Volume): void {
 }
 
 /** What holds whoever changes a volume. Tests and simulations assert it after each transaction. */
-export function assertVolumeChange(view: StoreView, after: Volume, before?: Volume): void {
+export function assertVolumeChange(
+  view: StoreView,
+  after: Volume,
+  before?: Volume,
+  { isOneWrite = false } = {},
+): void {
   const { id, home } = after;
   const holds = (condition: boolean, rule: string) => assert(condition, `volume ${id}: ${rule}`);
   const leaving = [...after.discardedCopyIds, ...after.replaced.map(({ copyId }) => copyId)];
@@ -44,8 +49,11 @@ export function assertVolumeChange(view: StoreView, after: Volume, before?: Volu
     holds(isRemoved || after.users.length === 0, "a service's valid copy is never forgotten");
     return;
   }
+  // A restore needs no last pass, so one transaction may both begin and end its final stage.
+  const isFinal =
+    transfer?.stage === "STAGE_FINAL" || (!isOneWrite && transfer?.kind !== "TRANSFER_MOVE");
   holds(
-    transfer?.stage === "STAGE_FINAL" && transfer.copyId === home.copyId,
+    isFinal && transfer?.copyId === home.copyId,
     "only the end of a transfer makes another copy the valid one",
   );
   holds(leaving.includes(old.copyId), "a replaced copy is set aside");
