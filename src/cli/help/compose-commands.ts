@@ -24,7 +24,7 @@ export const equivalents: ReadonlyMap<string, string> = new Map(
     port: "`skep stack services` lists the project's ports, and `skep route ls` the host names",
     ls: "`skep stack ls` lists the projects",
     ps: "`skep stack ps` lists the project's tasks on all nodes",
-    events: "`skep events --filter service=NAME` shows the events of one service",
+    events: "`skep events --filter service=STACK_SERVICE` shows the events of one service",
     images: "`skep stack services` lists the project's images",
     volumes: "`skep volume ls --cluster` lists the volumes of all nodes",
     config: "`skep stack config` prints the project's compose file",
@@ -71,7 +71,17 @@ const flagEquivalents: readonly (readonly [commands: string, flags: string, text
     "`skep stack services` lists the deployed services and their images",
   ],
   ["config", "-q --quiet", "`skep stack config >/dev/null` only checks the files"],
-  ["events", "--json", "--format json prints JSON, and --filter service=NAME chooses a service"],
+  [
+    "events",
+    "--json",
+    "--format json prints JSON, and --filter service=STACK_SERVICE chooses a service",
+  ],
+  ["exec run", "-d --detach", "end the line with & to run it in the background of your shell"],
+  [
+    "run",
+    "-P --service-ports --publish",
+    "`skep service forward` reaches a port of a running service",
+  ],
   ["rm", "-v", "`skep stack rm --volumes STACK` also deletes the data"],
 ];
 

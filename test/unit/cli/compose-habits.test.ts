@@ -51,6 +51,8 @@ const inProject: readonly Row[] = [
   ["deploy --build --scale=web=2", 125, /always builds.*`skep scale /s],
   ["events --json", 125, /--format json/],
   ["events web", 1, /--filter service=/],
+  ["exec -d web sh", 125, /background/],
+  ["service run --service-ports web sh", 125, /service forward/],
   ["stop -t 1", 125, /stop_grace_period/],
   ["exec --index 2 web sh", 125, /web\.2/],
   ["stack config -q", 125, /only checks/],
