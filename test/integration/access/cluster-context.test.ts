@@ -87,7 +87,7 @@ describe("a context that names a cluster", function () {
     };
     writeFileSync(laptop.path("compose.yaml"), JSON.stringify({ services: { app } }));
     const deploying = laptop.sh("skep deploy -p shop --resolve-image never >deploy.out");
-    await appears("deploy.out", /shop_app: 0\/1/);
+    await appears("deploy.out", /Deploying release 1/);
     const containers = () => cluster.containersOf("shop_app", [manager(2)]);
     await until("the container", waitMs, async () => (await containers()).length > 0);
     const following = laptop.sh(`skep -H ${url(1)} service logs -f shop_app >logs.out`);
