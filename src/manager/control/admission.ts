@@ -10,11 +10,11 @@ import type { FileObject, FileSpec, FileTable } from "../common/file-references.
 export type WrittenService = Pick<Service, "id" | "spec" | "isReleased" | "kept" | "handover">;
 
 /**
- * Takes part in the writes of services, secrets and configs. Each method runs in the transaction, and refuses the write
+ * Takes part in the writes of services, secrets and configs. Each method refuses the write
  * by throwing. `stored` is undefined for a new object.
  */
 export interface Admission {
-  /** Before a single request, which the step of a release is not. Without a spec it is a rollback. Returns warnings. */
+  /** The first five methods are not called for releases. `wanted` is null for a rollback. Returns warnings. */
   beforeRequest?(tx: Transaction, wanted: ServiceSpec | null, stored?: Service): string[];
   afterCreate?(tx: Transaction, id: string, request: CreateServiceRequest): void;
   afterUpdate?(
@@ -26,7 +26,7 @@ export interface Admission {
   beforeRemove?(tx: Transaction, stored: Service, byHand: HandEdit | null, nowMs: number): void;
   afterRemove?(tx: Transaction, stored: Service): void;
 
-  /** The following methods see every write of a service. This one may change its spec. */
+  /** The next four are called for releases too. This one may change the spec, except in a rollback. */
   adjust?(view: StoreView, spec: ServiceSpec, stored?: Service): AdjustedSpec;
   check?(view: StoreView, id: string, spec: ServiceSpec, before: Before): void;
   /** Returns what to store beside the spec, and warnings. */
