@@ -1,10 +1,11 @@
-import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import type { ClusterVolumeJson, StaleCopyJson } from "../../api/wire/cluster-volume.ts";
 import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { problemText, type Session, type WaitFlags } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
 import { knowingRestores, knowingVolumes } from "./older-versions/unknown-routes.ts";
+import { getVolumes } from "./volume-calls.ts";
 import { waitForTransfer } from "./wait-for-transfer.ts";
 
 export interface RestoreOptions extends WaitFlags {
@@ -69,6 +70,8 @@ async function restore(
   const alone = options.alone === true ? 1 : undefined;
   const { into = name } = options;
   const { backups } = session.client;
+  const explains = !options.quiet && !options.detach;
+  const before = explains ? await staleCopiesOf(session, into) : [];
   const started = await (into === name
     ? knowingVolumes(backups.restore(name, { ...query, alone }))
     : knowingRestores(backups.restoreInto(name, into, { ...query, alone })));
@@ -82,4 +85,18 @@ async function restore(
     }
   }
   if (options.detach !== true) await waitForTransfer(session, started, options);
+  if (!explains || session.interrupted.aborted) return;
+  const former = (await staleCopiesOf(session, into)).find(
+    (one) => !before.some((other) => other.ID === one.ID),
+  );
+  if (former)
+    session.print(
+      `the former data is set aside; \`skep volume use ${into} ${former.Hostname} --copy ${former.ID}\` returns to it`,
+    );
+}
+
+// The volume may not exist yet, and no restore may fail for the sake of a hint.
+async function staleCopiesOf(session: Session, id: string): Promise<StaleCopyJson[]> {
+  const volumes = await getVolumes(session, id).catch(() => []);
+  return volumes.find(({ ID }) => ID === id)?.StaleCopies ?? [];
 }

@@ -10,6 +10,7 @@ import { progressLine, waitForTransfer } from "./wait-for-transfer.ts";
 interface TransferOptions extends WaitFlags {
   readonly copy?: string;
   readonly empty?: boolean;
+  readonly alone?: boolean;
 }
 
 /** Adds `skep volume move` and `skep volume use`, which docker does not have. */
@@ -31,6 +32,7 @@ export function addTransferCommands(volume: Command, open: OpenSession): void {
     "Choose which copy of a service's volume is the valid one; the present one is not deleted",
   )
     .option("--copy <id>", "the copy, if the node has several")
+    .option("--alone", "do not bring back the copies of other volumes that were replaced with it")
     .addOption(new Option("--empty", "start again with a new, empty copy").conflicts("copy"));
 }
 
@@ -42,7 +44,12 @@ async function transfer(
   options: TransferOptions,
 ): Promise<void> {
   const copy = parseCopy(options.copy);
-  const query = { node: await nodeRefOf(session, node), copy, empty: options.empty };
+  const query = {
+    node: await nodeRefOf(session, node),
+    copy,
+    empty: options.empty,
+    alone: options.alone,
+  };
   const started = await knowingVolumes(session.client.clusterVolumes[verb](name, query));
   if (started.TransferID === "") {
     if (options.quiet === true) return;

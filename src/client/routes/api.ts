@@ -307,7 +307,7 @@ type MetricsQuery = Texts<"service" | "node"> & Flags<"tasks">;
 type CurvesQuery = Period &
   Texts<"name" | "stack" | "service" | "node" | "after"> &
   Record<"kind" | "measures", string | readonly string[]> & { points: number };
-type UseQuery = Texts<"node" | "copy"> & Flags<"empty">;
+type UseQuery = Texts<"node" | "copy"> & Flags<"empty" | "alone">;
 type Restore = Texts<"at" | "node"> & Flags<"alone">;
 type ImageSource = Texts<
   "fromImage" | "tag" | "fromSrc" | "repo" | "message" | "platform" | "changes"

@@ -74,6 +74,7 @@ async function use(request: RestRequest, { backend }: RestContext): Promise<Repl
     node: nodeOf(request),
     copy: copyOf(request),
     empty: queryFlag(request.query, "empty"),
+    alone: queryFlag(request.query, "alone"),
   });
   return ok(transferStartedJson(await volumeCall(call)));
 }

@@ -25,6 +25,7 @@ import { Executor } from "../../../src/worker/executor/executor.ts";
 import { planResumption } from "../../../src/worker/executor/resume-task.ts";
 import { Volumes } from "../../../src/worker/volumes/volumes.ts";
 import { hostFolder } from "../../support/data-lives/project.ts";
+import { CopiedBackups, type FolderRepository } from "./backups.ts";
 import { imageInventory, imageParts } from "./images.ts";
 import { SimMoves } from "./moves.ts";
 import type { SimRuntime } from "./runtime.ts";
@@ -47,6 +48,7 @@ export interface DaemonSurroundings {
   readonly clock: Clock;
   readonly random: Random;
   readonly dispatcher: () => Dispatcher | undefined;
+  readonly repository: FolderRepository;
   readonly agentOf: (nodeId: string) => VolumeAgent | undefined;
 }
 
@@ -110,10 +112,13 @@ export class SimDaemon {
 
   /** Never resolves. */
   async run(): Promise<void> {
-    const { clock, agentOf } = this.#world;
+    const { clock, agentOf, repository } = this.#world;
     await this.#volumes.sweep();
     await this.#adoptTasks();
-    await this.agent.start([new SimMoves(this.agent, agentOf, clock)]);
+    await this.agent.start([
+      new SimMoves(this.agent, agentOf, clock, repository.folder),
+      new CopiedBackups(this.agent, repository, clock),
+    ]);
     for (;;) {
       this.#session = new AbortController();
       await this.#serve(this.#session).catch(() => {}); // Without a leader, it tries again.

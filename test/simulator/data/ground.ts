@@ -11,6 +11,7 @@ import type { Answer, Ground, LiveContainer } from "../../support/data-lives/gro
 import { Life, type Outcome } from "../../support/data-lives/life.ts";
 import { type Hostname, hostFolder, hostnames, stack } from "../../support/data-lives/project.ts";
 import type { Fault, Step } from "../../support/data-lives/steps.ts";
+import { aCluster } from "../../support/fakes/builders.ts";
 import { writeFiles } from "../../support/folders.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 import { workerNode } from "../cluster/agent.ts";
@@ -103,6 +104,15 @@ export class SimGround implements Ground {
     return [...this.#hosts.values()].flatMap(({ runtime }) => runtime.live());
   }
 
+  async setRepository(): Promise<void> {
+    const { repository = null } = aCluster({
+      repository: { id: "r", spec: { location: "/backups" } },
+    });
+    await this.#leader.store.update((tx) =>
+      tx.update("cluster", { ...must(tx.cluster(), "a cluster"), repository }),
+    );
+  }
+
   async inject(kind: Fault["kind"], name: Hostname): Promise<void> {
     if (kind === "leader") return this.#leader.elect();
     if (kind === "crash") return this.#hosts.get(name)?.runtime.kill("running");
@@ -139,6 +149,7 @@ export class SimGround implements Ground {
       clock: new HostClock(this.#timeline).of(process),
       random: this.#random,
       dispatcher: () => this.#leader.leadership.dispatcher,
+      repository: { folder: this.#folder, backups: this.#leader.savedVolumes },
       agentOf: (id) => this.#daemons.get(id)?.daemon.agent,
     });
     this.#daemons.set(name, { daemon, process });

@@ -9,6 +9,7 @@ import { apiError } from "../../../src/client/connection/response-error.ts";
 import { type Query, withQuery } from "../../../src/client/routes/caller.ts";
 import { createControlApi } from "../../../src/manager/control/control-api.ts";
 import { Leadership } from "../../../src/manager/leadership.ts";
+import type { VolumeBackup } from "../../../src/model/backups/backup-series.ts";
 import { createControl } from "../../../src/platform/manager/control/all-methods.ts";
 import type { PlatformLeader } from "../../../src/platform/manager/platform-leader.ts";
 import { platformLeader } from "../../../src/platform/manager/platform-leader.ts";
@@ -27,6 +28,7 @@ export class SimLeader extends ApiClient {
   readonly store: Store;
   readonly leadership: Leadership<PlatformLeader>;
   readonly errors: string[] = [];
+  readonly savedVolumes: VolumeBackup[] = [];
   /** The number of requests that wait for their answers. */
   openCalls = 0;
   readonly #raft = new FakeRaft(1, [{ raftId: 1, nodeId: "m1", address: "m1:2377" }]);
@@ -64,7 +66,11 @@ export class SimLeader extends ApiClient {
       leaderAddress: () => undefined,
       channels: { unary: () => Promise.reject(new Error("requests are not forwarded")) },
     });
-    this.#app = new RestApp({ backend: { cluster, node: new FakeBackend(deps).node }, ...deps });
+    const { node } = new FakeBackend(deps);
+    const volumeBackups = async (id: string) =>
+      this.savedVolumes.filter(({ volumeId }) => volumeId === id);
+    const repository = { ...node.repository, volumeBackups };
+    this.#app = new RestApp({ backend: { cluster, node: { ...node, repository } }, ...deps });
   }
 
   /** The last tasks, and the volumes, for the report of a failure. */

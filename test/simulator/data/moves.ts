@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { type Clock, sleep } from "../../../src/base/clock.ts";
 import type { ReceiveOrder } from "../../../src/gen/skep/ReceiveOrder.ts";
 import type { TransferReport } from "../../../src/gen/skep/TransferReport.ts";
@@ -9,18 +10,21 @@ import type {
 } from "../../../src/platform/worker/volumes/orders/volume-part.ts";
 import { runCommand } from "./stand-ins/commands.ts";
 
-/** Receives moves by a local copy in their final stage. The simulator of the cluster tests their passes and faults. */
+/** Receives restores by a local copy, and moves by one in their final stage. The simulator of the cluster tests their passes and faults. */
 export class SimMoves implements VolumePart {
   readonly #agent: VolumeAgent;
   readonly #agentOf: (nodeId: string) => VolumeAgent | undefined;
   readonly #clock: Clock;
+  readonly #repositoryFolder: string;
   readonly #reports = new Map<string, TransferReport>();
 
   constructor(
     agent: VolumeAgent,
     agentOf: (nodeId: string) => VolumeAgent | undefined,
     clock: Clock,
+    repositoryFolder: string,
   ) {
+    this.#repositoryFolder = repositoryFolder;
     this.#agent = agent;
     this.#agentOf = agentOf;
     this.#clock = clock;
@@ -30,9 +34,11 @@ export class SimMoves implements VolumePart {
     for (const id of this.#reports.keys())
       if (!orders.some(({ receive }) => receive?.copyId === id)) this.#reports.delete(id);
     for (const { name, receive } of orders) {
-      if (receive === null || this.#reports.get(receive.copyId)?.stage === receive.stage) continue;
-      const { transferId, copyId, stage } = receive;
-      const progress = { isDone: stage !== "STAGE_FINAL", copiedBytes: 0, totalBytes: 0 };
+      if (receive === null) continue;
+      const { transferId, copyId, stage, kind } = receive;
+      const [known, isMove] = [this.#reports.get(copyId), kind === "TRANSFER_MOVE"];
+      if (known && (known.stage === stage || !isMove)) continue;
+      const progress = { isDone: isMove && stage !== "STAGE_FINAL", copiedBytes: 0, totalBytes: 0 };
       const report = { transferId, copyId, stage, ...progress, failure: "" };
       this.#reports.set(copyId, report);
       if (!report.isDone) void this.#receive(name, receive, report);
@@ -47,14 +53,16 @@ export class SimMoves implements VolumePart {
 
   async #receive(
     name: string,
-    { copyId: id, fromNodeId }: ReceiveOrder,
+    { copyId: id, fromNodeId, snapshotId, labels }: ReceiveOrder,
     report: TransferReport,
   ): Promise<void> {
     const { copies } = this.#agent;
     while (this.#reports.get(id) === report && !report.isDone) {
       const source = this.#agentOf(fromNodeId);
-      const from = source?.copies.underName(name);
-      if (from && source?.isQuiet(from.id)) {
+      const from = snapshotId
+        ? { id, labels, dataPath: join(this.#repositoryFolder, snapshotId) }
+        : source?.copies.underName(name);
+      if (from && (snapshotId || source?.isQuiet(from.id))) {
         const { dataPath } = await copies.createIncoming({ id, name, labels: from.labels });
         await runCommand("cp", ["-a", `${from.dataPath}/.`, dataPath]);
         await copies.complete(id);

@@ -78,6 +78,15 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     deploy(mount("one")),
     { edits: [mount(""), { service: "side", mounts: { "/more": "one" } }], regrets: true },
   ],
+  "a restore of two volumes is taken back": [
+    deploy({ service: "app", mounts: { "/data": "one", "/more": "two" } }),
+    { restores: true, regrets: true },
+  ],
+  "a service with a volume and a path of the host is renamed": [
+    deploy({ service: "app", mounts: { "/data": "one", "/more": "/host/more" } }),
+    deploy({ service: "app", isRenamed: true }),
+    run("stack rollback shop"),
+  ],
   "renewed volumes outlast their stack": [
     deploy({ service: "app", mounts: { "/more": "anonymous" } }),
     { edits: [], renews: true, regrets: true },

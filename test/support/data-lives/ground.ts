@@ -27,6 +27,8 @@ export interface Ground {
   skep(line: string): Promise<Answer>;
   get<T>(path: string): Promise<T>;
   containers(): Promise<readonly LiveContainer[]>;
+  /** Does nothing if the swarm has one. */
+  setRepository(): Promise<void>;
   /** Resolves when the fault is over. */
   inject(kind: Fault["kind"], host: Hostname): Promise<void>;
   sleep(ms: number): Promise<void>;

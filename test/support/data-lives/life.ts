@@ -1,7 +1,7 @@
 import { errorMessage } from "../../../src/base/errors.ts";
-import type { Answer, Ground } from "./ground.ts";
+import type { Answer, Ground, LiveContainer } from "./ground.ts";
 import { type Account, MarkerOracle, names } from "./oracle.ts";
-import { edited, emptyProject, filesOf } from "./project.ts";
+import { edited, emptyProject, filesOf, renamedSuffix } from "./project.ts";
 import { untilAtRest, usedVolumes } from "./rest.ts";
 import type { Fault, Step } from "./steps.ts";
 
@@ -76,7 +76,8 @@ export class Life {
     const { edits, commands = [], fault, failing, renews = false } = step;
     this.#story.push(JSON.stringify(step));
     this.#events.push("step");
-    const over = fault && this.#inject(fault);
+    if (step.restores) await this.#restore(step);
+    const over = fault && !step.restores ? this.#inject(fault) : undefined;
     if (edits) {
       const project = edits.reduce(edited, this.#project);
       const file = this.#ground.writeProject(filesOf(project, failing));
@@ -89,6 +90,38 @@ export class Life {
     await untilAtRest(this.#ground, "all run");
     await this.#visitAtRest();
     await this.#ground.afterStep?.();
+  }
+
+  async #restore({ fault, regrets }: Step): Promise<void> {
+    const volume = await this.#someVolume();
+    await this.#ground.setRepository();
+    this.#oracle.beginRestore();
+    let due = new Map<string, string[]>();
+    if ((await this.#command(`volume backup ${volume}`)).isOk) {
+      const { isOk, output } = await this.#command(
+        `volume restore ${volume}`,
+        fault && this.#inject(fault),
+      );
+      if (!isOk && !fault) throw new Error("a restore fails");
+      await untilAtRest(this.#ground, "all run");
+      await this.#visitAtRest();
+      if (isOk && regrets && !fault) {
+        due = this.#oracle.lostByRestore();
+        await this.#follow(/set aside.*`skep ([^`]*)`/.exec(output)?.[1] ?? "is missing");
+        await untilAtRest(this.#ground, "all run");
+        await this.#visitAtRest();
+      }
+    }
+    this.#oracle.endRestore(this.#ground.disks, due);
+  }
+
+  async #follow(advice: string): Promise<void> {
+    if (!(await this.#command(advice)).isOk) throw new Error(`the advice "${advice}" fails`);
+  }
+
+  async #someVolume(): Promise<string> {
+    const volumes = await usedVolumes(this.#ground);
+    return volumes[this.#events.length % volumes.length] ?? "none";
   }
 
   // Returns whether the change is in force.
@@ -109,10 +142,13 @@ export class Life {
     const [, advice] = /left behind.*`skep (stack rollback[^`]*)`/.exec(output) ?? [];
     if (!regrets || advice === undefined) return isOk;
     await this.#visitAtRest();
-    if (!(await this.#command(advice)).isOk) throw new Error(`the advice "${advice}" fails`);
+    const before = await this.#ground.containers();
+    await this.#follow(advice);
     const lines = output.split("\n").filter((text) => text.includes(advice));
     const isAdvised = (account: Account) => lines.some((text) => names(text, account));
     this.#oracle.reopen(new Map([...closed].filter(([, account]) => isAdvised(account))));
+    for (const [from, to] of renamesBetween(before, await this.#ground.containers()))
+      this.#oracle.rename(from, to);
     this.#events.push("data brought back");
     return false;
   }
@@ -123,8 +159,9 @@ export class Life {
     isExcused = true,
   ): Promise<Answer & { closed: Map<string, Account> }> {
     const ground = this.#ground;
-    const volumes = given.includes("VOLUME") ? await usedVolumes(ground) : [];
-    const line = given.replace("VOLUME", volumes[this.#events.length % volumes.length] ?? "none");
+    const line = given.includes("VOLUME")
+      ? given.replace("VOLUME", await this.#someVolume())
+      : given;
     if (this.#hasRenewed && / -V|rollback/.test(line)) this.#oracle.expectRenewal();
     const before = await ground.containers();
     const { isOk, output } = await ground.skep(line);
@@ -134,6 +171,10 @@ export class Life {
     await fault;
     await untilAtRest(ground, "some may wait");
     const after = await ground.containers();
+    for (const [from, to] of renamesBetween(before, after)) {
+      this.#oracle.rename(from, to);
+      this.#events.push("rename");
+    }
     // A first deploy that fails leaves its new services running, so its warnings hold for these.
     const staying = after.filter(({ service }) => !before.some((one) => one.service === service));
     const holds = (text: string) =>
@@ -150,4 +191,20 @@ export class Life {
     });
     this.#events.push(kind);
   }
+}
+
+// The services that run only under their other name afterwards.
+function renamesBetween(
+  before: readonly LiveContainer[],
+  after: readonly LiveContainer[],
+): [string, string][] {
+  const namesOf = (containers: readonly LiveContainer[]) =>
+    new Set(containers.map(({ service }) => service));
+  const [old, now] = [namesOf(before), namesOf(after)];
+  return [...old].flatMap((from): [string, string][] => {
+    const to = from.endsWith(renamedSuffix)
+      ? from.replace(renamedSuffix, "")
+      : from + renamedSuffix;
+    return now.has(to) && !now.has(from) && !old.has(to) ? [[from, to]] : [];
+  });
 }

@@ -29,6 +29,8 @@ export class MarkerOracle {
   readonly #seen = new Set<string>();
   /** During a deploy with `-V` or its rollback: the containers from before it. */
   #earlier: ReadonlySet<string> | undefined;
+  /** During a restore: the last marker before its backup, and the later ones that each account has lost. */
+  #restore: { readonly since: number; readonly lost: Map<string, string[]> } | undefined;
   #count = 0;
 
   get markerCount(): number {
@@ -38,6 +40,37 @@ export class MarkerOracle {
   /** Until `told`, new containers may have other data although their mounts are written the same. */
   expectRenewal(): void {
     this.#earlier = new Set(this.#seen);
+  }
+
+  /** A backup begins. Until `endRestore`, containers may lack the markers that are written from now on. */
+  beginRestore(): void {
+    this.#restore = { since: this.#count, lost: new Map() };
+  }
+
+  /** The markers that each account has lost since `beginRestore`. */
+  lostByRestore(): Map<string, string[]> {
+    return new Map(this.#restore?.lost);
+  }
+
+  /** All markers must still be on the disks, and those in `due` in their place. A prune may now delete the others. */
+  endRestore(disks: readonly string[], due: ReadonlyMap<string, readonly string[]>): void {
+    this.checkDisks(disks);
+    for (const marker of [...this.lostByRestore().values()].flat()) this.#stored.delete(marker);
+    for (const [key, markers] of due)
+      for (const marker of markers) this.#accounts.get(key)?.markers.add(marker);
+    this.#restore = undefined;
+  }
+
+  /** The markers of a service are due under its new name, where each mount counts as changed. */
+  rename(from: string, service: string): void {
+    for (const [key, account] of [...this.#accounts].filter(([, one]) => one.service === from)) {
+      this.#accounts.delete(key);
+      this.#accounts.set(key.replace(from, service), {
+        ...account,
+        service,
+        source: `former ${account.source}`,
+      });
+    }
   }
 
   /** Takes the output of a command that has succeeded, and returns the accounts that it has closed. */
@@ -68,7 +101,8 @@ export class MarkerOracle {
     this.#seen.add(id);
     for (const path of paths) {
       const isDue = this.#check(container, path, isAtRest);
-      const marker = writes && program.mounts[path] ? this.#write(container, path) : undefined;
+      const marker =
+        writes && isWritable(program.mounts[path]) ? this.#write(container, path) : undefined;
       if (marker === undefined || !isDue) continue;
       const markers = this.#accounts.get(keyOf(container, path))?.markers.add(marker);
       this.hasFirstWrite ||= markers?.size === 1;
@@ -88,7 +122,7 @@ export class MarkerOracle {
     const rowsBySource = new Map<string, string>();
     for (const container of containers) {
       for (const path of ["/data", "/more"] as const) {
-        const source = container.program.mounts[path] ?? "";
+        const source = container.program.mounts[path]?.replace(":ro", "") ?? "";
         const rows = textOf(container.resolve(path, "/rows"));
         if (!/^(one|two|\.?\/.*)$/.test(source) || !container.isRunning()) continue;
         if (rows !== (rowsBySource.get(source) ?? rows))
@@ -114,15 +148,27 @@ export class MarkerOracle {
     const [settings = "", rows = ""] = source ? filesAt(container, path).map(textOf) : [];
     if (!container.isRunning()) return false;
     const markers = new Set(markersIn(settings + rows));
-    const missing = [...(account?.markers ?? [])].filter((marker) => !markers.has(marker));
-    if (missing.length > 0)
-      this.violations.push(`${key} (${source || "no mount"}) lacks ${listed(missing)}`);
+    // The promise is about what a service has written, so a reader may turn to other data without a warning.
+    if (account && (!isChanged || isWritable(account.source)))
+      this.#miss(
+        key,
+        source,
+        [...account.markers].filter((marker) => !markers.has(marker)),
+      );
     const isUnwritten = hasProjectFile(source) && markersIn(settings).length === 0;
     if (isAtRest && isUnwritten && settings.trim() !== firstLineOf(program.filesVersion ?? 0))
       this.violations.push(`${key} has "${settings.trim()}" of version ${program.filesVersion}`);
     this.hasFirstWrite ||= isChanged && source !== "";
     this.#accounts.set(key, { service, path, source, markers });
     return true;
+  }
+
+  #miss(key: string, source: string, markers: readonly string[]): void {
+    const { since = Infinity, lost } = this.#restore ?? {};
+    const missing = markers.filter((marker) => Number(marker.replace("marker-", "")) <= since);
+    if (missing.length > 0)
+      this.violations.push(`${key} (${source || "no mount"}) lacks ${listed(missing)}`);
+    else if (markers.length > 0) lost?.set(key, [...(lost.get(key) ?? []), ...markers]);
   }
 
   #write(container: LiveContainer, path: Path): string | undefined {
@@ -148,6 +194,10 @@ export function names(line: string, { service, path }: Pick<Account, "service" |
     words.includes(service) &&
     words.some((word) => word !== "" && `${path}/`.startsWith(`${word}/`))
   );
+}
+
+function isWritable(source = ""): boolean {
+  return source !== "" && !source.endsWith(":ro");
 }
 
 function keyOf({ service, slot }: LiveContainer, path: Path): string {

@@ -26,6 +26,8 @@ export const images = { plain: [], volume: ["/data"] } as const;
 export const serviceNames = ["app", "side", "agent", "job"] as const;
 export type ServiceName = (typeof serviceNames)[number];
 
+export const renamedSuffix = "-2";
+
 export interface ProjectService {
   readonly isPresent: boolean;
   readonly image: keyof typeof images;
@@ -36,6 +38,10 @@ export interface ProjectService {
   readonly changesFiles: boolean;
   /** For examples: it has /data of "app" by `volumes_from`, and waits until that runs. */
   readonly borrows?: boolean;
+  /** Its key in the compose file ends with `renamedSuffix`. */
+  readonly isRenamed?: boolean;
+  /** It mounts a named volume at /data with ":ro". */
+  readonly onlyReads?: boolean;
   readonly mounts: Readonly<Partial<Record<Path, string>>>;
 }
 
@@ -89,7 +95,10 @@ export function filesOf(project: Project, failing?: ServiceName): Record<string,
     const fields = name === "job" ? jobFields(project) : serviceFields(project, name, service);
     const script = name === "job" ? scripts.migrates : scripts.serves;
     return [
-      [name, { ...fields, command: ["sh", "-c", name === failing ? scripts.fails : script] }],
+      [
+        service.isRenamed ? name + renamedSuffix : name,
+        { ...fields, command: ["sh", "-c", name === failing ? scripts.fails : script] },
+      ],
     ];
   });
   const volumes = {
@@ -134,20 +143,26 @@ function serviceFields(project: Project, name: ServiceName, service: ProjectServ
   const { "/more": above, "/more/sub": below } = service.mounts;
   const inherited = above && !below ? [["/more/sub", `${above}/sub`]] : [];
   if (service.borrows) inherited.push(["/data", project.services.app?.mounts["/data"] ?? ""]);
+  const modeAt = (path: string) =>
+    service.onlyReads && path === "/data" && /^(one|two)$/.test(service.mounts[path] ?? "")
+      ? ":ro"
+      : "";
   const program: Program = {
     writes,
     changesFiles,
     mounts: Object.fromEntries([
       ...images[image].map((path) => [path, "VOLUME"]),
-      ...mounted,
+      ...mounted.map(([path, source]) => [path, source + modeAt(path)]),
       ...inherited,
     ]),
     ...(mounted.some(([, one]) => hasProjectFile(one)) && { filesVersion: project.filesVersion }),
   };
   return {
     image,
-    environment: { PROGRAM: JSON.stringify(program) },
-    volumes: mounted.map(([path, source]) => (source === "anonymous" ? path : `${source}:${path}`)),
+    environment: { PROGRAM: JSON.stringify(program), STAMP: `\${STAMP:-0}` },
+    volumes: mounted.map(([path, source]) =>
+      source === "anonymous" ? path : `${source}:${path}${modeAt(path)}`,
+    ),
     ...(service.borrows && {
       volumes_from: ["app"],
       depends_on: { app: { condition: "service_healthy" } },

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdirSync, readFileSync, readlinkSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ContainerSummaryJson } from "../../../src/api/wire/container.ts";
@@ -99,6 +99,19 @@ export class RealGround implements Ground {
         followed(`/proc/${State.Pid}/root${path}`) + suffix;
       return { id, service, slot, program: JSON.parse(program), resolve, isRunning };
     });
+  }
+
+  async setRepository(): Promise<void> {
+    const { manager } = this;
+    const [password, location] = [
+      join(manager.host.stateDir, "password"),
+      join(manager.host.stateDir, "backups"),
+    ];
+    if (existsSync(location)) return;
+    mkdirSync(location);
+    writeFileSync(password, "a password for the test");
+    await skep(manager, "secret", "create", "restic", password);
+    await skep(manager, "swarm", "repository", "set", location, "--password-secret", "restic");
   }
 
   async inject(kind: Fault["kind"], name: Hostname): Promise<void> {

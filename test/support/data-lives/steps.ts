@@ -30,8 +30,10 @@ export interface Step {
   readonly renews?: boolean;
   /** Command lines of `skep`. VOLUME stands for some volume that is in use. */
   readonly commands?: readonly string[];
+  /** Backs up some volume that is in use, and restores it a moment later. */
+  readonly restores?: boolean;
   readonly fault?: Fault;
-  /** If Skep says that data is left behind, the user runs the command that it names. */
+  /** If Skep says that data is left behind or set aside, the user runs the command that it names. */
   readonly regrets?: boolean;
   /** For examples: the step must succeed, and no warning excuses a missing marker. */
   readonly keepsAll?: boolean;
@@ -107,6 +109,7 @@ function drawStep(random: Random, favourites: readonly Edit[]): Step {
     ...(chance(0.2) && { fault: { kind, host, afterMs: randomInteger(random, 0, 1_500) } }),
     ...(chance(0.4) && { regrets: true }),
   };
+  if (chance(0.1)) return { restores: true, ...common };
   if (chance(0.4)) return { commands: drawCommands(random), ...common };
   return {
     edits: drawEdits(random, favourites, randomInteger(random, 1, 3)),
@@ -133,6 +136,7 @@ function drawCommands(random: Random): string[] {
     ["volume prune --all --cluster --force"],
     [`service rollback -d ${service}`],
     ["volume rm --cluster VOLUME"],
+    [`env set -p ${stack} --wait-timeout 30s STAMP=${randomInteger(random, 1, 9)}`],
   ]);
 }
 
@@ -151,6 +155,8 @@ function drawEdits(random: Random, favourites: readonly Edit[], count: number): 
       { service, replicas: pick(random, [1, 2]) },
       { service, node: pick(random, ["", ...hostnames] as const) },
       { service, writes: pick(random, ["at the start", "all the time", "never"] as const) },
+      { service, isRenamed: random.float() < 0.7 },
+      { service, onlyReads: random.float() < 0.7 },
       { service, changesFiles: random.float() < 0.3 },
       { service: pick(random, ["side", "agent", "job"] as const), isPresent: false },
       { service: "job" },

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../src/base/assert.ts";
 import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
-import { companionsOf } from "../../../../src/platform/manager/data/backups/companions.ts";
+import { companionsOf } from "../../../../src/platform/manager/data/volumes/companions.ts";
 import { findProblems } from "../../../../src/platform/manager/health/problems/find-problems.ts";
 import { VolumeCluster } from "../../../support/volumes/volume-cluster.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { stackLabel } from "../../../../src/api/syntax/stack-label.ts";
 import { must } from "../../../../src/base/assert.ts";
-import { companionsOf } from "../../../../src/platform/manager/data/backups/companions.ts";
+import { companionsOf } from "../../../../src/platform/manager/data/volumes/companions.ts";
 import { orderFor } from "../../../../src/platform/manager/data/volumes/orders.ts";
 import { VolumeCluster, withSpec, withVolumes } from "../../../support/volumes/volume-cluster.ts";
 

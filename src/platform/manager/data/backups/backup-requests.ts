@@ -13,12 +13,12 @@ import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
+import { companionsOf } from "../volumes/companions.ts";
 import { listVolumes } from "../volumes/list-volumes.ts";
 import { noSuchVolume } from "../volumes/remove-volumes.ts";
 import { checkIdle, startTransfer, type TransferContext } from "../volumes/start-transfer.ts";
 import { usersOf } from "../volumes/volume-tasks.ts";
 import { backupObstacle } from "./backup-obstacle.ts";
-import { companionsOf } from "./companions.ts";
 import { dueMsOf, noBackups, reportOf } from "./plan-backup.ts";
 import { restoreTarget } from "./restore-target.ts";
 

@@ -4,9 +4,9 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { refusesBackups } from "../../../../model/backups/backup-labels.ts";
 import { activeCopyOn } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { companionsOf } from "../volumes/companions.ts";
 import type { TransferContext } from "../volumes/start-transfer.ts";
 import { backupObstacle } from "./backup-obstacle.ts";
-import { companionsOf } from "./companions.ts";
 import { failed, noBackups, planBackup, runOf } from "./plan-backup.ts";
 import { markIfUnused, woken } from "./resting.ts";
 

@@ -6,9 +6,9 @@ import { features, hasFeature } from "../../../../model/features/features.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { companionsOf } from "../volumes/companions.ts";
 import { replacementObstacle } from "../volumes/start-transfer.ts";
 import { usersToMove } from "../volumes/volume-group.ts";
-import { companionsOf } from "./companions.ts";
 
 /** An error names the obstacles of so many nodes. */
 const reasonsMax = 5;

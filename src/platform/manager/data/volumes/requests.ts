@@ -1,11 +1,15 @@
+import { isDeepStrictEqual } from "node:util";
 import { ClusterError } from "../../../../base/errors.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { TransferResponse } from "../../../../gen/skep/TransferResponse.ts";
+import type { UseVolumeRequest } from "../../../../gen/skep/UseVolumeRequest.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
+import type { HeldCopy } from "../../../../model/volumes/copies.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { isOlder } from "../../../../model/volumes/generation.ts";
-import type { Transaction } from "../../../../store/store-view.ts";
+import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { undone } from "./advance-transfer.ts";
+import { companionsOf } from "./companions.ts";
 import { isOwnerAway } from "./guests.ts";
 import { isHome } from "./list-volumes.ts";
 import { ownerOf } from "./owner.ts";
@@ -14,6 +18,7 @@ import { chooseCopy, copiesOfRef } from "./remove-volumes.ts";
 import { checkIdle, startTransfer, type TransferContext } from "./start-transfer.ts";
 import { groupOf } from "./volume-group.ts";
 import { putVolume } from "./volume-reconciler.ts";
+import { usersOf } from "./volume-tasks.ts";
 
 // What users ask for. Each function throws NOT_FOUND, INVALID_ARGUMENT or FAILED_PRECONDITION before it changes anything.
 
@@ -54,10 +59,10 @@ export function requestMove(
   return { transferId: moving[0]?.transfer?.id ?? "", volumeIds: moving.map(({ id }) => id) };
 }
 
-/** Makes a copy on the node, or a new and empty one, the volume's home. */
+/** Makes a copy on the node, or a new and empty one, the volume's home. Copies that were replaced together return together. */
 export function requestUse(
   tx: Transaction,
-  { ref, copy, empty }: { readonly ref: string; readonly copy: string; readonly empty: boolean },
+  { ref, copy, empty, alone }: Omit<UseVolumeRequest, "node">,
   node: Node,
   context: TransferContext,
 ): TransferResponse {
@@ -65,11 +70,10 @@ export function requestUse(
     throw new ClusterError("INVALID_ARGUMENT", `volume ${ref}: give either --copy or --empty`);
   }
   const { volume, copies } = copiesOfRef(tx, ref);
-  const started = (plan: Parameters<typeof startTransfer>[2]): TransferResponse => ({
-    transferId: startTransfer(tx, ref, plan, context),
-    volumeIds: [ref],
-  });
-  if (empty) return started({ kind: "TRANSFER_EMPTY", node });
+  if (empty) {
+    const transferId = startTransfer(tx, ref, { kind: "TRANSFER_EMPTY", node }, context);
+    return { transferId, volumeIds: [ref] };
+  }
   const there = copies.filter((held) => held.node.id === node.id);
   if (there.length === 0) {
     throw new ClusterError(
@@ -81,7 +85,29 @@ export function requestUse(
   const held = chooseCopy(ref, there, copy || (older?.copy.id ?? ""));
   if (held !== older && isHome(volume, held) && held.copy.state === "COPY_ACTIVE")
     return nothingToDo;
-  return started({ kind: "TRANSFER_USE", node, copyId: held.copy.id });
+  if (volume.transfer?.kind === "TRANSFER_USE" && volume.transfer.copyId === held.copy.id)
+    return { transferId: volume.transfer.id, volumeIds: [ref] };
+  const all = [{ id: ref, copyId: held.copy.id }, ...(alone ? [] : replacedWith(tx, volume, held))];
+  const transferId = context.newId();
+  for (const { id, copyId } of all)
+    startTransfer(tx, id, { kind: "TRANSFER_USE", node, copyId }, context, transferId);
+  return { transferId, volumeIds: all.map(({ id }) => id) };
+}
+
+// A transfer replaces all its volumes in one entry, so their former copies have the same time.
+function replacedWith(view: StoreView, volume: Volume, { node, copy }: HeldCopy) {
+  const at = volume.replaced.find(({ copyId }) => copyId === copy.id)?.at;
+  const isUnused = (one: Volume) =>
+    usersOf(view, one).length === 0 && ownerOf(view, one) === ownerOf(view, volume);
+  const others = isUnused(volume)
+    ? [...view.all("volume")].filter((one) => one.id !== volume.id && isUnused(one))
+    : companionsOf(view, volume, "written");
+  return others.flatMap(({ id, replaced }) => {
+    const same = replaced.findLast(
+      (one) => one.nodeId === node.id && isDeepStrictEqual(one.at, at),
+    );
+    return same ? { id, copyId: same.copyId } : [];
+  });
 }
 
 // A volume that no service has used gets a record with its first move.

@@ -3,9 +3,9 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
 import { volumeOfUser } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { isGuest, ownUsersOf } from "../volumes/guests.ts";
-import { ownerOf } from "../volumes/owner.ts";
-import { usersToMove } from "../volumes/volume-group.ts";
+import { isGuest, ownUsersOf } from "./guests.ts";
+import { ownerOf } from "./owner.ts";
+import { usersToMove } from "./volume-group.ts";
 
 /** Pure: the other volumes that tasks mount or write together with this one, or with one of those. They may have no home. */
 export function companionsOf(view: StoreView, first: Volume, use: "mounted" | "written"): Volume[] {
