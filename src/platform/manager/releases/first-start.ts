@@ -2,6 +2,7 @@ import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import { hasEnded, isUnassigned } from "../../../manager/orchestrator/task-facts.ts";
 import { wantedPathsOf } from "../../../model/handover/storages.ts";
+import { scheduleOf } from "../../../model/job-schedule.ts";
 import { hasSucceeded, releasesOf } from "../../../model/releases.ts";
 import { isJob } from "../../../model/service-mode.ts";
 import type { StoreView } from "../../../store/store-view.ts";
@@ -49,4 +50,20 @@ export function staysForSetup(view: StoreView, release: Release, step: ReleaseSt
 
 function isFirstDeploy(view: StoreView, { stack }: Release): boolean {
   return !releasesOf(view, stack).some(hasSucceeded);
+}
+
+/** When the last service of the release became ready. A site may need any of them, also without `depends_on`. */
+export function allUpAtMs(view: StoreView, { steps }: Release, nowMs: number): number {
+  const times = steps.map((step) => {
+    if (
+      ["STEP_KEEP", "STEP_RECORD", "STEP_REMOVE"].includes(step.action) ||
+      scheduleOf(step) ||
+      step.damage
+    )
+      return 0;
+    const service = step.begunAt && view.get("service", step.serviceId);
+    const standing = service && judgeService(view, service, nowMs);
+    return standing && standing.ready >= standing.wanted ? standing.upAtMs : nowMs;
+  });
+  return Math.max(...times);
 }

@@ -19,8 +19,8 @@ import { isBroken } from "../standing/broken-slot.ts";
 import { judgeService, type Standing } from "../standing/judge-service.ts";
 import { endText, faultText, titleOf, waitText } from "../standing/texts.ts";
 import { type WantedSlots, wantedSlots } from "../standing/wanted-slots.ts";
-import { patientUntilMs } from "./first-start.ts";
-import { doubtRoutes } from "./judge-routes.ts";
+import { doubtRoutes } from "../traffic/judge-routes.ts";
+import { allUpAtMs, patientUntilMs } from "./first-start.ts";
 import { excusedSlots } from "./release-terms.ts";
 
 export const completion = "service_completed_successfully";
@@ -99,7 +99,12 @@ export function judgeStep(
     runsOnce(release.steps, step) ? completion : "stable",
     wait,
   );
-  const doubt = verdict.kind === "done" && doubtRoutes(view, release, step, service, nowMs);
+  if (verdict.kind !== "done" || !step.routeCheck || release.ignoresTraffic) return verdict;
+  const doubt = doubtRoutes(service, step.routeCheck, {
+    upAtMs: judgeService(view, service, nowMs).upAtMs,
+    allUpAtMs: allUpAtMs(view, release, nowMs),
+    patientUntilMs: patientUntilMs(view, release, step, nowMs),
+  });
   if (!doubt) return verdict;
   const { isFault, untilMs, note } = doubt;
   if (nowMs < untilMs) return { kind: "working", untilMs, note };

@@ -10,8 +10,8 @@ import { timestampMs } from "../../../model/time.ts";
 import type { Decision } from "../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { countedAnswers } from "../traffic/counted-answers.ts";
+import { answerMs, awaitsAnswer } from "../traffic/judge-routes.ts";
 import type { TaskAnswers } from "../traffic/task-answers.ts";
-import { answerMs, awaitsAnswer } from "./judge-routes.ts";
 import { serviceOf } from "./judge-step.ts";
 
 /** The answers are not in the store, and so cause no events. */
