@@ -181,7 +181,7 @@ const rows = {
     since: "0.6.0",
     task: (spec) => renewalIn(spec?.container?.labels) !== "",
   },
-  "shared-copies": { title: "copies of kept data by other services", since: "0.6.0" },
+  "shared-copies": { title: "copies of anonymous volumes by other services", since: "0.6.0" },
   "homes-elsewhere": { title: "warnings of volumes on other nodes", since: "0.6.0" },
   variables: { title: "variables of stacks", since: "0.5.0", table: "variables" },
   "env-files": { title: "stored env files", since: "0.6.0" },

@@ -1,6 +1,4 @@
 import type { DiskUseJson, NodeDiskJson, NodePruneJson } from "../../api/wire/disks.ts";
-import { backoffMs } from "../../base/async/backoff.ts";
-import { sleep } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { DiskOrder } from "../../gen/skep/DiskOrder.ts";
@@ -9,8 +7,7 @@ import type { DiskUse } from "../../gen/skep/DiskUse.ts";
 import { queryFlag } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
-
-const polls = { initialMs: 50, maxMs: 1_000 };
+import { untilComplete } from "./until-complete.ts";
 
 /** Docker's API has no such paths. On a manager they concern all nodes, unless `local` is set. */
 export const diskRoutes: readonly Route[] = [
@@ -66,15 +63,9 @@ async function reportsOf(
       { ...(await node.carryOutDiskOrder(order)), nodeId, hostname: (await node.info()).hostname },
     ];
   }
-  // The leader gives up on each node after some time, so this ends.
-  for (let tries = 1; ; tries += 1) {
-    const { isComplete, reports } = await cluster.checkDisks(order).catch(withWayOut);
-    if (isComplete)
-      return reports.toSorted((a, b) =>
-        a.hostname.localeCompare(b.hostname, "en", { numeric: true }),
-      );
-    await sleep(clock, backoffMs(polls, tries), signal);
-  }
+  const ask = () => cluster.checkDisks(order).catch(withWayOut);
+  const { reports } = await untilComplete(ask, clock, signal);
+  return reports.toSorted((a, b) => a.hostname.localeCompare(b.hostname, "en", { numeric: true }));
 }
 
 function withWayOut(cause: unknown): never {

@@ -2,8 +2,6 @@ import { routeName, routeNameIn } from "../../api/syntax/routes/route-text.ts";
 import { topLimits } from "../../api/syntax/routes/top-limits.ts";
 import type { RequestCountsJson, RouteTopJson } from "../../api/wire/route.ts";
 import { must } from "../../base/assert.ts";
-import { backoffMs } from "../../base/async/backoff.ts";
-import { sleep } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { ListedRoute } from "../../gen/skep/ListedRoute.ts";
@@ -16,8 +14,8 @@ import { queryInteger } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
 import { trafficJson } from "../translate/cluster/metrics.ts";
+import { untilComplete } from "./until-complete.ts";
 
-const polls = { initialMs: 50, maxMs: 500 };
 const nameLengthMax = 600;
 
 /** Answers GET /routes/top. */
@@ -29,23 +27,18 @@ export async function routeTop(
   const listed = await findRoutes(backend.cluster, query.get("name") ?? "");
   const routes = listed.map((one) => ({ serviceId: one.serviceId, route: nameOf(one) }));
   const order = { id: newId(random), routes, seconds };
-  // The leader gives up on each node after some time, so this ends.
-  for (let tries = 1; ; tries += 1) {
-    const { isComplete, top, warnings } = await backend.cluster.getRouteTop(order).catch(explain);
-    if (isComplete) {
-      return ok({
-        Routes: listed.map((one) => ({
-          Route: nameOf(one),
-          ServiceName: one.serviceName,
-          Traffic: one.traffic ? trafficJson(one.traffic) : null,
-        })),
-        Seconds: seconds,
-        ...listsJson(top, limit),
-        Warnings: warnings,
-      } satisfies RouteTopJson);
-    }
-    await sleep(clock, backoffMs(polls, tries), signal);
-  }
+  const ask = () => backend.cluster.getRouteTop(order).catch(explain);
+  const { top, warnings } = await untilComplete(ask, clock, signal);
+  return ok({
+    Routes: listed.map((one) => ({
+      Route: nameOf(one),
+      ServiceName: one.serviceName,
+      Traffic: one.traffic ? trafficJson(one.traffic) : null,
+    })),
+    Seconds: seconds,
+    ...listsJson(top, limit),
+    Warnings: warnings,
+  } satisfies RouteTopJson);
 }
 
 /** Pure: all routes of "HOST", or the one that serves "HOST/PATH". A wildcard's routes serve a host that has none. */

@@ -1,5 +1,3 @@
-import { backoffMs } from "../../base/async/backoff.ts";
-import { sleep } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { CheckedHost } from "../../gen/skep/CheckedHost.ts";
@@ -8,8 +6,7 @@ import { queryFlag } from "../http/query.ts";
 import { ok, type Reply } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { swarmCheckJson } from "../translate/cluster/swarm-check.ts";
-
-const polls = { initialMs: 100, maxMs: 500 };
+import { untilComplete } from "./until-complete.ts";
 
 /** What the loss of each host would cost. Docker's API has no such path. */
 export const swarmCheckRoutes: readonly Route[] = [
@@ -33,12 +30,7 @@ async function examine(
   signal: AbortSignal,
 ): Promise<CheckedHost[]> {
   const request = { orderId: newId(random), nodeIds };
-  // The leader gives up on each node after some time, so this ends.
-  for (let tries = 1; ; tries += 1) {
-    const { isComplete, hosts } = await backend.cluster.checkHosts(request);
-    if (isComplete) return hosts;
-    await sleep(clock, backoffMs(polls, tries), signal);
-  }
+  return (await untilComplete(() => backend.cluster.checkHosts(request), clock, signal)).hosts;
 }
 
 function explain(error: unknown): never {

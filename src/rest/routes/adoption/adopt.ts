@@ -9,6 +9,7 @@ import { queryFlag } from "../../http/query.ts";
 import { type Reply, stream } from "../../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../../http/request.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
+import { untilComplete } from "../until-complete.ts";
 import { createObjects } from "./cluster-objects.ts";
 import { judged } from "./older-versions/left-data.ts";
 import { type AdoptionPlan, itemOf, planAdoption } from "./plan-adoption.ts";
@@ -111,22 +112,21 @@ async function* lines(all: AsyncIterable<AdoptionLineJson>): AsyncGenerator<stri
   }
 }
 
-// The leader gives up on a node that is down or silent, and a node on a copy that stands still, so this ends.
+// A node gives up on a copy that stands still, so this ends.
 async function runRound(
   orders: AdoptionOrderInput[],
   { backend, clock, random }: RestContext,
   signal: AbortSignal,
 ): Promise<AdoptionReport[]> {
   const round = { id: newId(random), orders };
-  for (;;) {
-    const { isComplete, reports } = await backend.cluster.checkAdoption(round).catch((cause) => {
+  const ask = () =>
+    backend.cluster.checkAdoption(round).catch((cause) => {
       if (!isClusterError(cause, "UNIMPLEMENTED")) throw cause;
       const message = "the leader's version of Skep cannot adopt: upgrade the managers first";
       throw new ClusterError("FAILED_PRECONDITION", message, { cause });
     });
-    if (isComplete) return reports.toSorted((a, b) => a.hostname.localeCompare(b.hostname, "en"));
-    await sleep(clock, pollMs, signal);
-  }
+  const { reports } = await untilComplete(ask, clock, signal);
+  return reports.toSorted((a, b) => a.hostname.localeCompare(b.hostname, "en"));
 }
 
 function itemsOf({ hostname, items }: AdoptionReport): AdoptionItemJson[] {
