@@ -26,6 +26,7 @@ describe("the data of a project on real daemons", function () {
   for (const name of [
     "an anonymous volume gets a name",
     "a deploy with a path of the host is retried",
+    "a restore of two volumes is taken back",
   ])
     it(`comes along when ${name}`, () => live(examples[name]));
 

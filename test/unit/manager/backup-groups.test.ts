@@ -92,6 +92,55 @@ describe("the leader's loops with backups", () => {
     assert.deepEqual(await restore(["wal", "other"]), ["data", "wal"]);
   });
 
+  const undoings: [
+    name: string,
+    alone: boolean,
+    meanwhile: () => Promise<unknown>,
+    want: string[],
+  ][] = [
+    ["undo a restore for all its volumes", false, async () => {}, ["data", "wal"]],
+    ["undo it for one volume if the user insists", true, async () => {}, ["data"]],
+    [
+      "undo it for all after their service was removed",
+      false,
+      () => cluster.control.removeService({ ref: "db" }),
+      ["data", "wal"],
+    ],
+    [
+      "leave a volume restored that the task no longer writes",
+      false,
+      () => deploy(mount("data")),
+      ["data"],
+    ],
+  ];
+  for (const [name, alone, meanwhile, want] of undoings) {
+    it(name, async () => {
+      await deploy(mount("data"), mount("wal"), mount("cache", off));
+      const homeOf = (id: string) => must(cluster.view.get("volume", id)?.home, id);
+      const before = new Map(["data", "wal", "cache"].map((id) => [id, homeOf(id).copyId]));
+      const request = {
+        ref: "data",
+        node: homeOf("data").nodeId,
+        copy: homeOf("data").copyId,
+        empty: false,
+        alone,
+      };
+      await cluster.control.useVolume({ ...request, ref: "cache", copy: "", empty: true });
+      await cluster.settle(20_000);
+      await restore(["wal"]);
+      await cluster.settle(20_000);
+      await meanwhile();
+      await cluster.settle(20_000);
+      const { transferId } = await cluster.control.useVolume(request);
+      assert.equal((await cluster.control.useVolume(request)).transferId, transferId);
+      await cluster.settle(20_000);
+      assert.deepEqual(
+        [...before.keys()].filter((id) => homeOf(id).copyId === before.get(id)),
+        want,
+      );
+    });
+  }
+
   it("try a scheduled backup again 30 s after a failure", async () => {
     await deploy(mount("data", { volume: { labels: { "skep.backup": "@yearly" } } }));
     await backUp("data");
