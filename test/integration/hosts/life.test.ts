@@ -171,7 +171,7 @@ describe("the events in the life of a host", function () {
     assert.match(await run(1, `node add ${h(1).url}`, "old"), /no new one is founded/);
     await skep(h(1).daemon, "swarm", "init");
     assert.match(await run(1, "node reboot h1"), /belongs to another swarm or node/);
-    assert.match(await run(1, "node retire h1"), /volume restore rows[\s\S]*Nothing was changed/);
+    assert.match(await run(1, "node retire h1"), /volume backups rows[\s\S]*Nothing was changed/);
     const refused = await run(1, `node add ${h(1).url}`);
     assert.match(refused, /node of another swarm/);
     assert.doesNotMatch(refused, /leave --force/);
