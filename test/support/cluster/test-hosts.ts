@@ -10,13 +10,15 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import type { Socket } from "node:net";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { runCommand, tryCommand } from "../../../src/base/command.ts";
 import { unmount } from "../../../src/base/kernel/linux.ts";
 import { until } from "../until.ts";
 
 // A test host is a network namespace with a link to a switch (a bridge in its own namespace), a state folder and a
-// cgroup. All names contain the process id of the test run, so that the next run can remove what a killed one has left.
+// cgroup. All names contain the process id of the test run, so that another process can remove what a killed one has left.
 
 const prefix = "skt";
 const stateRoot = "/tmp";
@@ -68,14 +70,15 @@ export interface HostOptions {
   readonly ipv6?: boolean;
 }
 
-/**
- * Creates `count` connected hosts. Call `destroy` at the end. The next call removes what a killed test run has left.
- */
+let hasCleaner = false;
+
+/** Creates `count` connected hosts. Call `destroy` at the end. They are also removed if this process fails or is killed. */
 export async function createHosts(
   count: number,
   { ipv6 = false }: HostOptions = {},
 ): Promise<TestNetwork> {
   await removeLeftovers();
+  if (!hasCleaner) startCleaner();
   const base = `${prefix}${process.pid}`;
   const suffix = nextSuffix(base);
   const switchName = `${base}${suffix}-sw`;
@@ -99,13 +102,14 @@ export async function createHosts(
   return network;
 }
 
-/** Removes the hosts of ended test runs. */
-export async function removeLeftovers(): Promise<void> {
+/** Removes the hosts of ended test runs, and those of the process `endedPid`. */
+export async function removeLeftovers(endedPid?: string): Promise<void> {
   const names = [...listFolder("/run/netns"), ...listFolder(stateRoot)];
   const dead = new Set<string>();
   for (const name of names) {
     const match = new RegExp(`^(${prefix}(\\d+)[a-z]*-)`).exec(name);
-    if (match?.[1] !== undefined && !existsSync(`/proc/${match[2]}`)) dead.add(match[1]);
+    if (match?.[1] === undefined) continue;
+    if (match[2] === endedPid || !existsSync(`/proc/${match[2]}`)) dead.add(match[1]);
   }
   for (const start of dead) await destroyAll(start);
 }
@@ -113,6 +117,18 @@ export async function removeLeftovers(): Promise<void> {
 /** The working directory of the host's HAProxy, which exists only while it has one. */
 export function proxyFolderOf({ stateDir }: Pick<TestHost, "stateDir">): string {
   return join("/run/skep-proxy", readText(join(stateDir, "x/instance")).trim() || "none");
+}
+
+// Its input ends with this process, even after SIGKILL. A session of its own keeps it from the signals of this one.
+function startCleaner(): void {
+  hasCleaner = true;
+  const program = fileURLToPath(new URL("remove-hosts-main.js", import.meta.url));
+  const args = ["-c", 'read -r _; exec "$@"', "sh", process.execPath, program, `${process.pid}`];
+  const child = spawn("sh", args, { detached: true, stdio: ["pipe", "ignore", "ignore"] });
+  child.unref();
+  (child.stdin as Socket).unref();
+  // A program that succeeds may leave its hosts on purpose, as the demo can.
+  process.on("exit", (code) => code === 0 && child.kill());
 }
 
 function nextSuffix(base: string): string {
