@@ -115,7 +115,7 @@ export function acceptRelease(
       (action === "STEP_KEEP" ? tx.get("service", serviceId)?.spec : spec) ?? [],
   );
   const removed = removals.map(({ name }) => name);
-  const ofData = checkStackEdit(tx, stack, specs, removed);
+  const ofData = checkStackEdit(tx, stack, specs, removed, request);
   warnings.push(
     ...ofData.warnings,
     ...admitExpiry(tx, given, specs),

@@ -8,6 +8,7 @@ import { stackOfSpec } from "../../../../model/releases.ts";
 import { isJob } from "../../../../model/service-mode.ts";
 import { hasNamedVolumes } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { deletedVolumesOf } from "./deleted-data.ts";
 import { type Edit, nameOf, shortNameOf } from "./edit.ts";
 import { dataChangesOf } from "./left-behind.ts";
 import { checkHeirs, checkOtherStacks, checkStrays } from "./other-writers.ts";
@@ -28,11 +29,13 @@ export function checkStackEdit(
   stack: string,
   requested: readonly ServiceSpec[],
   removed: readonly string[],
+  { isRollback = false } = {},
 ): DataCheck {
   const { warnings, changes } = check(view, { stack, requested, isWhole: true }, removed);
+  const deleted = isRollback ? requested.flatMap((spec) => deletedVolumesOf(view, spec)) : [];
   return {
-    warnings: [...warnings, ...requested.flatMap((spec) => unkeptWarning(view, spec))],
-    changes,
+    warnings: [...warnings, ...deleted, ...requested.flatMap((spec) => unkeptWarning(view, spec))],
+    changes: [...changes, ...deleted],
   };
 }
 
@@ -62,7 +65,10 @@ export function checkRollback(view: StoreView, { previousSpec }: Service): strin
     after: requested,
     isWhole: false,
   };
-  return dataChangesOf(view, edit).map(({ text }) => text);
+  return [
+    ...dataChangesOf(view, edit).map(({ text }) => text),
+    ...requested.flatMap((spec) => deletedVolumesOf(view, spec)),
+  ];
 }
 
 function check(

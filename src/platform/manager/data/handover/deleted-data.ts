@@ -1,0 +1,30 @@
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { dataOwnerNamed, recordsOf } from "../../../../model/kept/records.ts";
+import { copiesOf } from "../../../../model/volumes/copies.ts";
+import { nodesWithoutInventory } from "../../../../model/volumes/home-state.ts";
+import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { nameOf } from "./edit.ts";
+
+/** Pure: a sentence for each volume that has been deleted since the service had the spec to which it rolls back. */
+export function deletedVolumesOf(view: StoreView, spec: ServiceSpec): string[] {
+  if (spec.replicated?.replicas === 0 || nodesWithoutInventory(view.all("node")).length > 0)
+    return [];
+  const service = { id: "", ...dataOwnerNamed(view, nameOf(spec)), spec };
+  const local = namedVolumesOf(taskOfSlot(service, 1)).map(({ name }) => name);
+  return recordsOf(view, service, 1).flatMap(({ source, path, copyFrom }) => {
+    const [name = ""] = source.split("/");
+    if (copyFrom || !local.includes(name) || exists(view, name)) return [];
+    return `service ${nameOf(spec)} gets volume ${name} at ${path}, which has been deleted, so it begins without that data; \`skep volume backups ${name}\` shows whether a backup has it`;
+  });
+}
+
+function exists(view: StoreView, name: string): boolean {
+  const volumes = view.volumesNamed(name);
+  const discarded = volumes.flatMap(({ discardedCopyIds }) => discardedCopyIds);
+  return (
+    volumes.some((one) => one.home || one.transfer || currentUsersOf(one).length > 0) ||
+    copiesOf(view.all("node"), name).some(({ copy }) => !discarded.includes(copy.id))
+  );
+}
