@@ -6,7 +6,7 @@ import {
   matchesLabels,
   parseFilters,
 } from "../http/filters.ts";
-import { notFound, notImplemented } from "../http/http-error.ts";
+import { fromLocal, notFound, notImplemented } from "../http/http-error.ts";
 import { filterByPatterns, matchesPattern } from "../http/patterns.ts";
 import { queryFlag } from "../http/query.ts";
 import { created, empty, ok, type Reply } from "../http/reply.ts";
@@ -14,6 +14,8 @@ import { param, type RestContext, type RestRequest, type Route } from "../http/r
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { volumeJson } from "../translate/node/volume.ts";
 import { ifUnused } from "./if-unused.ts";
+import { setAside } from "./set-aside.ts";
+import { volumeCall } from "./volume-call.ts";
 
 /** /volumes and the paths below it: the volumes of this node */
 export const volumeRoutes: readonly Route[] = [
@@ -61,9 +63,14 @@ async function inspect(request: RestRequest, { backend }: RestContext): Promise<
   return ok(volumeJson(volume));
 }
 
-async function remove(request: RestRequest, { backend }: RestContext): Promise<Reply> {
-  const force = queryFlag(request.query, "force");
-  await backend.node.volumes.remove(param(request, "name"), { force });
+async function remove(request: RestRequest, context: RestContext): Promise<Reply> {
+  const [name, force] = [param(request, "name"), queryFlag(request.query, "force")];
+  try {
+    await context.backend.node.volumes.remove(name, { force });
+  } catch (error) {
+    const isOfService = force && fromLocal(error).reason === "service-data";
+    if (!isOfService || !(await volumeCall(setAside(name, context, request.signal)))) throw error;
+  }
   return empty(204);
 }
 

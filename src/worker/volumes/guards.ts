@@ -1,3 +1,4 @@
+import { because } from "../../api/syntax/reasons/kinds.ts";
 import { policyLabel } from "../../api/syntax/volume-labels.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { checkBackupLabels } from "../../model/backups/backup-labels.ts";
@@ -22,7 +23,8 @@ export function checkRemoval(name: string, { containerIds, services, isHeld }: R
     const whose = `${services.length === 1 ? "service" : "services"} ${services.join(", ")}`;
     message += `; it has the data of ${whose}: remove the service or its mount first, or set the data aside with "skep volume use ${name} NODE --empty"`;
   } else if (isHeld) message += "; it is being moved or backed up: try again later";
-  throw new ClusterError("FAILED_PRECONDITION", message);
+  const isIdle = containerIds.length === 0 && !isHeld;
+  throw new ClusterError("FAILED_PRECONDITION", message, isIdle ? because("service-data") : {});
 }
 
 /** A standalone container that is about to be created or started with a named volume. */

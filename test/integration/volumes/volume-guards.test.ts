@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import { must } from "../../../src/base/assert.ts";
 import {
   docker,
@@ -111,5 +112,49 @@ describe("a node that has the volume of a service", function () {
     await skep(worker, "swarm", "leave");
     await docker(worker, "volume", "rm", "data");
     assert.equal(existsSync(data), false);
+  });
+});
+
+describe("a manager that has the volume of a service", function () {
+  this.timeout(180_000);
+  let cluster: TestCluster;
+  before(async () => {
+    cluster = await TestCluster.create({ managers: 1, images: [{ tag: "writer:1" }] });
+  });
+  after(async () => await cluster?.destroy());
+
+  it("sets the data aside for a forced removal at scale 0, and can bring it back", async () => {
+    const { first } = cluster;
+    const scale = (replicas: number) => skep(first, "service", "scale", `db=${replicas}`);
+    const starts = async () =>
+      (await skep(first, "service", "exec", "db", "cat", "/data/log")).trim().split("\n").length;
+    const stop = async () => {
+      await scale(0);
+      await until("no container", 90_000, async () => (await docker(first, "ps", "-aq")) === "");
+    };
+    await skep(
+      first,
+      ...["service", "create", "--name", "db", "--stop-signal", "KILL", "--update-monitor", "1s"],
+      ...["--mount", "src=data,dst=/data", "writer:1", "sh", "-c", program],
+    );
+    assert.match(failed("rm", await first.docker("volume", "rm", "-f", "data")), /in use/);
+    await stop();
+    assert.match(failed("rm", await first.docker("volume", "rm", "data")), /data of service db/);
+    await scale(1);
+    assert.equal(await starts(), 2);
+
+    await stop();
+    await docker(first, "volume", "rm", "-f", "data");
+    const { Mountpoint } = await getJson<{ Mountpoint: string }>(first, "/volumes/data");
+    assert.equal(existsSync(join(Mountpoint, "log")), false);
+    await scale(1);
+    assert.equal(await starts(), 1);
+
+    await stop();
+    const [volume] = await getJson<ClusterVolumeJson[]>(first, "/swarm/volumes/data");
+    const { ID, Hostname } = must(volume?.StaleCopies[0], "the former data");
+    await skep(first, "volume", "use", "data", Hostname, "--copy", ID);
+    await scale(1);
+    assert.equal(await starts(), 3);
   });
 });

@@ -45,7 +45,9 @@ export type ErrorReason =
   | "no-volume"
   | "out-of-date"
   | "stack-changed"
-  | "in-use";
+  | "in-use"
+  /** No container has the volume, but a service needs its data. */
+  | "service-data";
 
 /** The header of a response that has its ErrorReason. The body stays as Docker's. */
 export const reasonHeader = "skep-reason";

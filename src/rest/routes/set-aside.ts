@@ -1,0 +1,41 @@
+import type { Service } from "../../gen/skep/Service.ts";
+import { HttpError } from "../http/http-error.ts";
+import type { RestContext } from "../http/request.ts";
+import { untilComplete } from "./until-complete.ts";
+
+/**
+ * Stands in for the forced removal of a volume whose services have no tasks, by which tools reset a database. The
+ * volume gets an empty copy, and its data stays as a stale one. Resolves with false if that is not possible here.
+ */
+export async function setAside(
+  name: string,
+  { backend: { cluster, node }, clock }: RestContext,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { manager, nodeId } = node.swarmState();
+  if (!manager) return false;
+  const find = async () =>
+    (await cluster.listVolumes({ ref: "" })).volumes.find(
+      (one) => one.name === name && one.nodeId === nodeId,
+    );
+  const [volume, { services }] = await Promise.all([find(), cluster.listServices({})]);
+  const users = services.filter(({ spec }) =>
+    volume?.users.includes(spec?.annotations?.name ?? ""),
+  );
+  if (volume === undefined || users.length === 0 || !users.every(wantsNoTasks)) return false;
+  const request = { ref: volume.id, node: nodeId, empty: true };
+  const { transferId } = await cluster.useVolume(request);
+  // The leader undoes a transfer whose node fails, so this ends.
+  const look = async () => {
+    const now = await find();
+    return { isComplete: now?.state !== "switching", failure: now?.failure };
+  };
+  const { failure } = await untilComplete(look, clock, signal);
+  if (failure?.transferId === transferId)
+    throw new HttpError(500, `remove ${name}: the volume keeps its data: ${failure.reason}`);
+  return true;
+}
+
+function wantsNoTasks({ spec, stopped }: Service): boolean {
+  return Boolean(stopped) || spec?.replicated?.replicas === 0;
+}
