@@ -31,6 +31,13 @@ export function reservationsOf(task: Pick<Task, "spec">): ResourceAmounts {
   return amountsOf(task.spec?.resources?.reservations);
 }
 
+/** Whether a task reserves more CPU time or memory than another. */
+export function reservesMore(task: Pick<Task, "spec">, other: Pick<Task, "spec">): boolean {
+  if (task.spec === other.spec) return false;
+  const [own, theirs] = [reservationsOf(task), reservationsOf(other)];
+  return own.nanoCpus > theirs.nanoCpus || own.memoryBytes > theirs.memoryBytes;
+}
+
 /** Counts generic resources by their kind. */
 function countGeneric(list: readonly GenericResource[]): ReadonlyMap<string, number> {
   if (list.length === 0) return noGeneric;

@@ -7,6 +7,7 @@ import type { Task } from "../gen/skep/Task.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { hasClaim } from "../model/claim.ts";
 import { hasBinds } from "../model/host-paths/binds.ts";
+import { reservesMore } from "../model/resources.ts";
 import { isTerminal } from "../model/task-state.ts";
 import { toTimestamp } from "../model/time.ts";
 import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
@@ -340,5 +341,6 @@ function makesRoom(event: StoreEvent): boolean {
     return true;
   }
   if (event.object.nodeId === "") return false;
+  if (event.previous && reservesMore(event.previous, event.object)) return true;
   return event.kind === "remove" || isTerminal(event.object.status?.state ?? "NEW");
 }

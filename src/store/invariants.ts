@@ -1,5 +1,6 @@
 import { assert } from "../base/assert.ts";
 import type { Task } from "../gen/skep/Task.ts";
+import { runsAlike } from "../model/specs/same-specs.ts";
 import { atLeast, isLegalTransition, isTerminal } from "../model/task-state.ts";
 
 /**
@@ -22,9 +23,11 @@ export function assertTaskChange(before: Task, after: Task): void {
   const holds = (condition: boolean, rule: string) =>
     assert(condition, `task ${after.id}: ${rule}`);
   const [from, to] = [before.status?.state ?? "NEW", after.status?.state ?? "NEW"];
-  const identity = (task: Task) => `${task.serviceId} ${task.slot} ${task.specVersion?.index}`;
+  const identity = (task: Task) => `${task.serviceId} ${task.slot}`;
   const addresses = (task: Task) => task.networks.flatMap((one) => one.addresses).join();
-  holds(identity(before) === identity(after), "it keeps its service, slot and version");
+  holds(identity(before) === identity(after), "it keeps its service and slot");
+  if (before.specVersion?.index !== after.specVersion?.index)
+    holds(runsAlike(before.spec, after.spec), "it gets no version with another container");
   assertMovesForward(before, after);
   holds(!after.unreachable || atLeast(after.desiredState, "SHUTDOWN"), "unreachable means stopped");
   holds(!atLeast(to, "ASSIGNED") || isTerminal(to) || after.nodeId !== "", "it runs on a node");

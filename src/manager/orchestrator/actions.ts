@@ -18,6 +18,8 @@ export type Action =
       readonly specVersion?: number;
     }
   | { readonly kind: "setDesired"; readonly taskId: string; readonly desired: DesiredState }
+  /** Gives a task that need not be replaced the settings of this version of its service's spec. */
+  | { readonly kind: "updateTask"; readonly taskId: string; readonly specVersion: number }
   /** Stops a task in such a way that it is replaced whatever its restart policy says. */
   | { readonly kind: "interrupt"; readonly taskId: string }
   /** Stops a task of a node that is down in a way that can be undone, or renews what is known of such a task. */

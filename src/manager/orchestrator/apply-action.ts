@@ -3,6 +3,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import { withAutoscaledReplicas } from "../../model/autoscale.ts";
 import { withReason } from "../../model/reasons.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
+import { withSettingsOf } from "../../model/specs/same-specs.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { adopted, givenUp, isUnreachable } from "../../model/unreachable.ts";
@@ -43,6 +44,9 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
       tx.update("task", { ...task, desiredState: action.desired });
       return;
     }
+    case "updateTask":
+      updateTask(tx, action.taskId, action.specVersion);
+      return;
     case "interrupt":
       interrupt(tx, action.taskId);
       return;
@@ -100,6 +104,14 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
     default:
       unreachable(action);
   }
+}
+
+function updateTask(tx: ActionStore, taskId: string, specVersion: number): void {
+  const task = tx.get("task", taskId);
+  const service = task && currentService(tx, { serviceId: task.serviceId, specVersion });
+  if (!task?.spec || service === undefined || hasEnded(task)) return;
+  const spec = withSettingsOf(task.spec, service.spec?.task ?? null);
+  tx.update("task", { ...task, spec, specVersion: service.specVersion });
 }
 
 function interrupt(tx: ActionStore, taskId: string): void {

@@ -3,20 +3,22 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { type Constraint, matchesConstraints, parseConstraint } from "../../model/constraint.ts";
+import { reservesMore } from "../../model/resources.ts";
 import { routedPorts } from "../../model/routes/service-routes.ts";
 import {
   asksTheSame,
   runsAlike,
   sameEndpoint,
   samePlacement,
+  sameSettings,
 } from "../../model/specs/same-specs.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
-import { type NodeLookup, observedState, specVersionOf } from "./task-facts.ts";
+import { isUnassigned, type NodeLookup, observedState, specVersionOf } from "./task-facts.ts";
 
 /**
  * Whether a task must be replaced because it differs from its service's current spec. A change of the placement does
  * not count while the task's node still matches it. A change of the registry credentials does not count once the node
- * has the image.
+ * has the image. A higher reservation counts, because only the scheduler can find room for it.
  */
 export function isTaskDirty(service: Service, task: Task, nodes: NodeLookup): boolean {
   return dirtyTest(service, nodes)(task);
@@ -43,6 +45,7 @@ export function dirtyTest(service: Service, nodes: NodeLookup): (task: Task) => 
     return (
       difference.inOthers ||
       (difference.inPlacement && !placementFits(task)) ||
+      (difference.inSettings && isUnassigned(task)) ||
       (difference.inCredentials && !hasImage(task)) ||
       // Before the allocation a task has no endpoint, and it will get the current one.
       (task.endpoint !== null && !sameEndpoint(service.spec?.endpoint, task.endpoint.spec)) ||
@@ -54,6 +57,7 @@ export function dirtyTest(service: Service, nodes: NodeLookup): (task: Task) => 
 /** The parts in which two task specs differ. */
 interface Difference {
   readonly inPlacement: boolean;
+  readonly inSettings: boolean;
   readonly inCredentials: boolean;
   readonly inOthers: boolean;
 }
@@ -61,9 +65,17 @@ interface Difference {
 function differenceOf(wanted: TaskSpec | null, spec: TaskSpec | null): Difference {
   return {
     inPlacement: !samePlacement(wanted?.placement, spec?.placement),
+    inSettings: !sameSettings(wanted, spec),
     inCredentials: wanted?.container?.registryAuth !== spec?.container?.registryAuth,
-    inOthers: !runsAlike(wanted, spec),
+    inOthers: reservesMore({ spec: wanted }, { spec }) || !runsAlike(wanted, spec),
   };
+}
+
+/** Whether a task that is not dirty has yet to get the placement, restart policy or reservations of its service. */
+export function lacksSettings(service: Service, task: Task): boolean {
+  return (
+    specVersionOf(task) !== specVersionOf(service) && !sameSettings(service.spec?.task, task.spec)
+  );
 }
 
 /** Whether two tasks were created from equal specs, even if the service's version differs. */

@@ -142,11 +142,10 @@ function describeSlot(
 function isDueAgain(service: Service, newest: Task, isDirty: (task: Task) => boolean): boolean {
   if (specVersionOf(newest) === specVersionOf(service)) return false;
   if (isJob(service)) return scheduleOf(service) === undefined;
-  if (
-    observedState(newest) !== "COMPLETE" ||
-    restartPolicyOf(newest.spec).condition === "RESTART_ANY"
-  )
-    return true;
+  const conditions = [newest.spec, service.spec?.task ?? null].map(
+    (spec) => restartPolicyOf(spec).condition,
+  );
+  if (observedState(newest) !== "COMPLETE" || conditions.includes("RESTART_ANY")) return true;
   return (
     isRouted(service.spec) ||
     isDirty(newest) ||

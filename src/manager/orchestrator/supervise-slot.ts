@@ -4,6 +4,7 @@ import { hasCanaryBesideOld } from "../../model/canary.ts";
 import { isBarred } from "../../model/handover/bars.ts";
 import { isUnreachable } from "../../model/unreachable.ts";
 import type { Action } from "./actions.ts";
+import { lacksSettings } from "./dirty.ts";
 import { isPrepared, keepsPlace, planTrial, staysBesideCanary } from "./handover/handover.ts";
 import { createTask, type DecisionContext } from "./new-task.ts";
 import { promotionTimeMs, replacementTimeMs } from "./restart-policy.ts";
@@ -14,6 +15,7 @@ import {
   loseTask,
   type NodeLookup,
   observedState,
+  specVersionOf,
   stopTask,
 } from "./task-facts.ts";
 import { besideUnreachableMs } from "./unreachable/replacement-wait.ts";
@@ -50,7 +52,7 @@ export function superviseSlot(
     // The node of such a task is about to say whether it still runs.
     if (slot.tasks.some((task) => isUnreachable(task) && !isOnDownNode(task, nodes)))
       return actions;
-    const atMs = replacementTimeMs(slot.tasks, service.specVersion?.index ?? 0);
+    const atMs = replacementTimeMs(slot.tasks, specVersionOf(service));
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
     else actions.push(createTask(service, slot.key, "READY", context, slot.tasks));
     return actions;
@@ -66,6 +68,8 @@ export function superviseSlot(
     else if (!isCanary || !staysBesideCanary(old, next)) surplus.push(old);
   }
   actions.push(...surplus.map(stopTask));
+  if (next !== undefined && lacksSettings(service, next))
+    actions.push({ kind: "updateTask", taskId: next.id, specVersion: specVersionOf(service) });
   for (const task of [...slot.clean, ...slot.dirty]) {
     if (task.desiredState !== "READY" || surplus.includes(task)) continue;
     // The next decision sees the mark of an unreachable task, for which this one may have to wait.

@@ -3,27 +3,63 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { backupLabels } from "../../api/syntax/volume-labels.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import { restartPolicyOf } from "../defaults.ts";
 import { normalEndpoint, normalPlacement, normalService, normalTask } from "./normal-form.ts";
+
+type Spec = TaskSpec | null | undefined;
 
 export const sameServiceSpec = comparing(normalService);
 export const sameTaskSpec = comparing(normalTask);
 export const samePlacement = comparing(normalPlacement);
 export const sameEndpoint = comparing(normalEndpoint);
 
-/** Whether a task that runs with one spec serves for the other too, provided that its node does. */
-export const runsAlike = comparing((spec: TaskSpec | null | undefined) => {
+const sameRestart = comparing((restart: TaskSpec["restart"]) =>
+  JSON.stringify(restartPolicyOf({ restart })),
+);
+
+/** Whether both specs give the same container. */
+export const runsAlike = comparing((given: Spec) => {
+  const spec = given && withSettingsOf(given, null);
   const container = spec?.container && {
     ...spec.container,
-    registryAuth: "",
     mounts: spec.container.mounts.map(withLabelsOfTask),
   };
-  return normalTask(spec && { ...spec, placement: null, container: container ?? null });
+  return normalTask(spec && { ...spec, container: container ?? null });
 });
 
+/** Whether a task is placed and restarted alike with both specs. */
+export function sameSettings(a: Spec, b: Spec): boolean {
+  const [one, other] = [a?.resources?.reservations, b?.resources?.reservations];
+  return (
+    (one?.nanoCpus ?? 0) === (other?.nanoCpus ?? 0) &&
+    (one?.memoryBytes ?? 0) === (other?.memoryBytes ?? 0) &&
+    samePlacement(a?.placement, b?.placement) &&
+    sameRestart(a?.restart ?? null, b?.restart ?? null)
+  );
+}
+
 /** Whether a new task would be placed, pulled and run alike with both specs. */
-export function asksTheSame(a: TaskSpec | null | undefined, b: typeof a): boolean {
+export function asksTheSame(a: Spec, b: Spec): boolean {
   const isSameLogin = a?.container?.registryAuth === b?.container?.registryAuth;
-  return isSameLogin && runsAlike(a, b) && samePlacement(a?.placement, b?.placement);
+  return isSameLogin && sameSettings(a, b) && runsAlike(a, b);
+}
+
+/** The spec with all that no container shows from another one: placement, restart policy, reserved amounts and login. */
+export function withSettingsOf(spec: TaskSpec, from: TaskSpec | null): TaskSpec {
+  const { nanoCpus = 0, memoryBytes = 0 } = from?.resources?.reservations ?? {};
+  const { limits = null, reservations } = spec.resources ?? {};
+  const registryAuth = from?.container?.registryAuth ?? "";
+  return {
+    ...spec,
+    container: spec.container && { ...spec.container, registryAuth },
+    placement: from?.placement ?? null,
+    restart: from?.restart ?? null,
+    resources: {
+      ...spec.resources,
+      limits,
+      reservations: { generic: [], pids: 0, ...reservations, nanoCpus, memoryBytes },
+    },
+  };
 }
 
 function comparing<T>(normal: (spec: T) => string): (a: T, b: T) => boolean {

@@ -58,6 +58,22 @@ describe("updates that cannot make things worse", function () {
     return path;
   }
 
+  it("gives a running task another restart policy, which then counts", async () => {
+    await run(`service create -q --name settings ${quick} --reserve-memory 64m ${image}`);
+    const before = await runningIds("settings");
+    await run("service update -q --restart-condition none --reserve-memory 32m settings");
+    assert.deepEqual(await runningIds("settings"), before);
+    const [container] = await cluster.containersOf("settings");
+    process.kill(must(container, "a container").pid, "SIGKILL");
+    const tasks = () => tasksOf(cluster.first, "settings");
+    // A replacement would be created in the entry that gives the task up.
+    await until("the task to be given up", waitMs, async () =>
+      (await tasks()).some(({ DesiredState }) => DesiredState === "shutdown"),
+    );
+    assert.equal((await tasks()).length, 1);
+    await run("service rm settings");
+  });
+
   const places = {
     "spare room": "",
     "a host-mode port": "-p mode=host,published=8081,target=80",

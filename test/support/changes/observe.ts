@@ -10,6 +10,8 @@ export interface SeenService {
   /** Of the task that runs, or else of the spec. The image adds CODE. */
   readonly env: Values;
   readonly labels: Values;
+  /** Those that the restart policy of the running task allows. */
+  readonly restarts: number | undefined;
   readonly newestTask: string;
   readonly spec: string;
   readonly network: string | undefined;
@@ -70,6 +72,7 @@ async function see(
     env: { ...Object.fromEntries(Env.map((text) => text.split("="))), ...(CODE && { CODE }) },
     network: Spec.TaskTemplate.Networks?.[0]?.Target,
     labels: Spec.Labels,
+    restarts: running?.Spec.RestartPolicy?.MaxAttempts,
     newestTask: tasks[0]?.ID ?? "",
     spec: JSON.stringify(Spec),
   };

@@ -74,8 +74,8 @@ export function checkRuns(
     assert.deepEqual({ [name]: seen.env }, { [name]: wanted });
     if (daemons.includes(name))
       assert.deepEqual(
-        [name, seen.labels["commit"], seen.labels["HAND"]],
-        [name, String(asked.commit.label), asked.byHand[`${name} label`]],
+        [name, seen.labels["commit"], seen.restarts, seen.labels["HAND"]],
+        [name, String(asked.commit.label), asked.commit.label + 1, asked.byHand[`${name} label`]],
       );
   }
 }

@@ -31,6 +31,7 @@ export interface Project {
 export interface Commit {
   readonly number: number;
   readonly code: number;
+  /** It goes into a label and the restart policy, which no container shows. */
   readonly label: number;
   readonly defaults: Values;
 }
@@ -82,6 +83,7 @@ export function filesOf(
   const written = Object.entries(services).map(([name, { envFiles, uses, isBuilt }]) => {
     const isJob = name === job || (name === tool && toolKind === "job");
     const labels = { commit: String(commit.label) };
+    const restarts = { max_attempts: commit.label + 1 };
     const service = {
       ...(isBuilt
         ? { build: "app", ...(hasFixedNames && { image: sharedTag }) }
@@ -91,7 +93,9 @@ export function filesOf(
         : ["true"],
       ...(envFiles.length > 0 && { env_file: envFiles }),
       environment: Object.fromEntries(uses.map((one) => [`USED_${one}`, `\${${one}:-none}`])),
-      ...(daemons.includes(name) && { deploy: { labels, update_config: { monitor: "100ms" } } }),
+      ...(daemons.includes(name) && {
+        deploy: { labels, restart_policy: restarts, update_config: { monitor: "100ms" } },
+      }),
       ...(isJob && { deploy: { mode: "replicated-job" } }),
       ...(name === tool && {
         profiles: ["tools"],

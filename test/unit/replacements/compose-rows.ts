@@ -21,7 +21,6 @@ export const composeRows = {
     {shm_size,mem_limit,mem_reservation}: 1g > 2g
     stop_signal: INT > HUP
     stop_grace_period: - > 0s
-    restart: always > on-failure
     {routes,x-routes}: ["a.test:80"] > ["a.test:81"]
     extends: - > other
     volumes_from: - > [other]
@@ -75,10 +74,6 @@ export const composeRows = {
     deploy.resources.reservations.generic_resources[].discrete_resource_spec.kind: a > b | discrete_resource_spec: {kind: a, value: 1}
     deploy.resources.reservations.generic_resources[].discrete_resource_spec.value: 1 > 2 | discrete_resource_spec: {kind: a, value: 1}
     deploy.resources.reservations.generic_resources[].named_resource_spec.{kind,value}: a > b | named_resource_spec: {kind: a, value: a}
-    deploy.restart_policy.condition: any > none
-    deploy.restart_policy.delay: - > 0s
-    deploy.restart_policy.max_attempts: 1 > 2
-    deploy.restart_policy.window: 1s > 2s
     /{networks,volumes,secrets,configs}.NAME.name: x > y
     /{networks,volumes}.NAME.external: false > true
     /volumes.NAME.driver: - > other
@@ -107,6 +102,13 @@ export const composeRows = {
     volumes[].volume.labels: - > {skep.backup: "@daily"} | type: volume, source: a, target: /a
     {gpus,deploy.resources.reservations.devices}[].driver: - > nvidia | capabilities: [gpu]
     {gpus,deploy.resources.reservations.devices}[].capabilities: [gpu] > [gpu, utility] | capabilities: [gpu]
+    restart: always > on-failure
+    deploy.restart_policy.condition: any > none
+    deploy.restart_policy.delay: - > 0s
+    deploy.restart_policy.max_attempts: 1 > 2
+    deploy.restart_policy.window: 1s > 2s
+    deploy.resources.reservations.cpus: 2 > 1
+    deploy.resources.reservations.memory: 2g > 1g
     deploy.mode: - > replicated
     deploy.labels: - > {a: b}
     deploy.placement.constraints: - > [node.role==worker]

@@ -43,6 +43,17 @@ describe("isTaskDirty", () => {
       want: true,
     },
     {
+      name: "another restart policy",
+      spec: { task: aTaskSpec({ restart: { maxAttempts: 2 } }) },
+      want: false,
+    },
+    {
+      name: "another restart policy of a task that waits for its node",
+      spec: { task: aTaskSpec({ restart: { maxAttempts: 2 } }) },
+      task: { status: { state: "PENDING" } },
+      want: true,
+    },
+    {
       name: "new credentials after the image was pulled",
       spec: { task: aTaskSpec({ container: { image, registryAuth: "new" } }) },
       want: false,
