@@ -130,6 +130,9 @@ describe("partitions and lost quorum", function () {
       assert.ok(ms < answerMs, `${what} after ${Math.round(ms)} ms`);
     });
     await Promise.all(answers);
+    const [logs, status] = await Promise.all([alone.skep("logs", "web"), alone.skep("status")]);
+    assert.match(logs.stderr, noLeader);
+    assert.match(status.stdout + status.stderr, /swarm init --force-new-cluster/);
     for (const pid of before.values()) process.kill(pid, 0);
     for (const daemon of [stopped, stoppedToo]) await must(daemon, "a manager").start();
     let refusal = "";
