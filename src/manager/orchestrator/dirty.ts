@@ -3,6 +3,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { type Constraint, matchesConstraints, parseConstraint } from "../../model/constraint.ts";
+import { restartPolicyOf } from "../../model/defaults.ts";
 import { reservesMore } from "../../model/resources.ts";
 import { routedPorts } from "../../model/routes/service-routes.ts";
 import {
@@ -71,11 +72,15 @@ function differenceOf(wanted: TaskSpec | null, spec: TaskSpec | null): Differenc
   };
 }
 
-/** Whether a task that is not dirty has yet to get the placement, restart policy or reservations of its service. */
-export function lacksSettings(service: Service, task: Task): boolean {
-  return (
-    specVersionOf(task) !== specVersionOf(service) && !sameSettings(service.spec?.task, task.spec)
-  );
+/**
+ * Whether a task that is not dirty must get its service's settings and version. A slot whose last task has an earlier
+ * version always gets another one, so a task whose restarts are limited needs the version even if nothing else differs.
+ */
+export function lagsBehind(service: Service, task: Task): boolean {
+  if (specVersionOf(task) === specVersionOf(service) || isUnassigned(task)) return false;
+  const { condition, maxAttempts } = restartPolicyOf(task.spec);
+  const isLimited = condition !== "RESTART_ANY" || maxAttempts > 0;
+  return isLimited || !sameSettings(service.spec?.task, task.spec);
 }
 
 /** Whether two tasks were created from equal specs, even if the service's version differs. */

@@ -4,7 +4,7 @@ import { hasCanaryBesideOld } from "../../model/canary.ts";
 import { isBarred } from "../../model/handover/bars.ts";
 import { isUnreachable } from "../../model/unreachable.ts";
 import type { Action } from "./actions.ts";
-import { lacksSettings } from "./dirty.ts";
+import { lagsBehind } from "./dirty.ts";
 import { isPrepared, keepsPlace, planTrial, staysBesideCanary } from "./handover/handover.ts";
 import { createTask, type DecisionContext } from "./new-task.ts";
 import { promotionTimeMs, replacementTimeMs } from "./restart-policy.ts";
@@ -68,7 +68,7 @@ export function superviseSlot(
     else if (!isCanary || !staysBesideCanary(old, next)) surplus.push(old);
   }
   actions.push(...surplus.map(stopTask));
-  if (next !== undefined && lacksSettings(service, next))
+  if (next !== undefined && lagsBehind(service, next))
     actions.push({ kind: "updateTask", taskId: next.id, specVersion: specVersionOf(service) });
   for (const task of [...slot.clean, ...slot.dirty]) {
     if (task.desiredState !== "READY" || surplus.includes(task)) continue;

@@ -49,6 +49,23 @@ describe("a setting that no container shows", () => {
     });
   }
 
+  for (const [condition, state] of [
+    ["RESTART_NONE", "FAILED"],
+    ["RESTART_NONE", "COMPLETE"],
+    ["RESTART_ON_FAILURE", "COMPLETE"],
+  ] as const) {
+    it(`holds after updates that leave the task alone: ${condition} and ${state}`, async () => {
+      const task = { restart: { condition } };
+      await deploy(task);
+      await deploy(task, "db", 2);
+      await deploy({ ...task, ...on("node.id==none"), container: { image: "db:2" } }, "db", 2);
+      await deploy(task, "db", 2);
+      const started = () => cluster.tasksOf("db").filter(({ status }) => status?.runningAt).length;
+      await end(state);
+      assert.deepEqual([started(), cluster.running("db").length], [2, 1]);
+    });
+  }
+
   it("runs a completed service again only if it now restarts always", async () => {
     await deploy(restarting("RESTART_NONE"));
     await end("COMPLETE");
