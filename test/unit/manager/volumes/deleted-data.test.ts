@@ -8,7 +8,7 @@ import {
 import { VolumeCluster } from "../../../support/volumes/volume-cluster.ts";
 
 const plain = { type: "VOLUME", source: "rows", target: "/data" } as const;
-const deleted = /^service db gets volume rows at \/data, which has been deleted.*backups rows/;
+const deleted = /^service db gets volume rows at \/data, which has been deleted.* that data$/;
 
 describe("a rollback to a volume that was taken from its service", () => {
   let cluster: VolumeCluster;

@@ -16,7 +16,10 @@ export function deletedVolumesOf(view: StoreView, spec: ServiceSpec): string[] {
   return recordsOf(view, service, 1).flatMap(({ source, path, copyFrom }) => {
     const [name = ""] = source.split("/");
     if (copyFrom || !local.includes(name) || exists(view, name)) return [];
-    return `service ${nameOf(spec)} gets volume ${name} at ${path}, which has been deleted, so it begins without that data; \`skep volume backups ${name}\` shows whether a backup has it`;
+    const text = `service ${nameOf(spec)} gets volume ${name} at ${path}, which has been deleted, so it begins without that data`;
+    return view.cluster()?.repository
+      ? `${text}; \`skep volume backups ${name}\` shows whether a backup has it`
+      : text;
   });
 }
 
