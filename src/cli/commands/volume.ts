@@ -139,7 +139,7 @@ async function getLocal(session: Session, name: string): Promise<VolumeJson> {
 
 async function removeLocal(session: Session, name: string, force: boolean): Promise<string> {
   try {
-    await session.client.volumes.remove(name, { force: Number(force) });
+    await session.client.volumes.remove(name, { force: Number(force), onWarning: session.warn });
   } catch (error) {
     if (!hasStatus(error, 404)) throw error;
     if (!force) {
@@ -158,7 +158,7 @@ function addRemovals(volume: Command, open: OpenSession): void {
     .alias("remove")
     .description("Remove volumes and their data")
     .argument("<volume...>")
-    .option("-f, --force", "do not fail when a volume does not exist")
+    .option("-f, --force", "ignore a missing volume, and empty that of a service without tasks")
     .option("--cluster", "remove them from all nodes, unless a service names them")
     .option("--copy <id>", "with --cluster: remove only this stale copy")
     .action(async (names: string[], options: RemoveOptions) => {

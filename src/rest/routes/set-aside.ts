@@ -5,15 +5,16 @@ import { untilComplete } from "./until-complete.ts";
 
 /**
  * Stands in for the forced removal of a volume whose services have no tasks, by which tools reset a database. The
- * volume gets an empty copy, and its data stays as a stale one. Resolves with false if that is not possible here.
+ * volume gets an empty copy, and its data stays as a stale one. Resolves with the warnings for the user, or with
+ * undefined if this is not possible here.
  */
 export async function setAside(
-  name: string,
+  { name, isEmpty }: { readonly name: string; readonly isEmpty: boolean },
   { backend: { cluster, node }, clock }: RestContext,
   signal: AbortSignal,
-): Promise<boolean> {
+): Promise<string[] | undefined> {
   const { manager, nodeId } = node.swarmState();
-  if (!manager) return false;
+  if (!manager) return undefined;
   const find = async () =>
     (await cluster.listVolumes({ ref: "" })).volumes.find(
       (one) => one.name === name && one.nodeId === nodeId,
@@ -22,18 +23,23 @@ export async function setAside(
   const users = services.filter(({ spec }) =>
     volume?.users.includes(spec?.annotations?.name ?? ""),
   );
-  if (volume === undefined || users.length === 0 || !users.every(wantsNoTasks)) return false;
-  const request = { ref: volume.id, node: nodeId, empty: true };
-  const { transferId } = await cluster.useVolume(request);
+  if (volume === undefined || users.length === 0 || !users.every(wantsNoTasks)) return undefined;
+  if (isEmpty) return [];
+  const { transferId } = await cluster.useVolume({ ref: volume.id, node: nodeId, empty: true });
   // The leader undoes a transfer whose node fails, so this ends.
   const look = async () => {
     const now = await find();
-    return { isComplete: now?.state !== "switching", failure: now?.failure };
+    return { ...now, isComplete: now?.state !== "switching" };
   };
-  const { failure } = await untilComplete(look, clock, signal);
+  const { failure, otherCopies = [] } = await untilComplete(look, clock, signal);
   if (failure?.transferId === transferId)
     throw new HttpError(500, `remove ${name}: the volume keeps its data: ${failure.reason}`);
-  return true;
+  return otherCopies
+    .filter(({ id }) => !volume.otherCopies.some((one) => one.id === id))
+    .map(
+      ({ id, hostname }) =>
+        `volume ${name} stays, because a service names it, and is empty now: \`skep volume use ${volume.id} ${hostname} --copy ${id}\` brings its data back`,
+    );
 }
 
 function wantsNoTasks({ spec, stopped }: Service): boolean {

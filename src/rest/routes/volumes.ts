@@ -9,7 +9,7 @@ import {
 import { fromLocal, notFound, notImplemented } from "../http/http-error.ts";
 import { filterByPatterns, matchesPattern } from "../http/patterns.ts";
 import { queryFlag } from "../http/query.ts";
-import { created, empty, ok, type Reply } from "../http/reply.ts";
+import { created, empty, ok, type Reply, withWarnings } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { volumeJson } from "../translate/node/volume.ts";
@@ -67,11 +67,15 @@ async function remove(request: RestRequest, context: RestContext): Promise<Reply
   const [name, force] = [param(request, "name"), queryFlag(request.query, "force")];
   try {
     await context.backend.node.volumes.remove(name, { force });
+    return empty(204);
   } catch (error) {
-    const isOfService = force && fromLocal(error).reason === "service-data";
-    if (!isOfService || !(await volumeCall(setAside(name, context, request.signal)))) throw error;
+    const { reason } = fromLocal(error);
+    if (!force || (reason !== "service-data" && reason !== "service-volume")) throw error;
+    const volume = { name, isEmpty: reason === "service-volume" };
+    const warnings = await volumeCall(setAside(volume, context, request.signal));
+    if (warnings === undefined) throw error;
+    return withWarnings(empty(204), warnings);
   }
-  return empty(204);
 }
 
 async function prune(request: RestRequest, { backend }: RestContext): Promise<Reply> {

@@ -12,10 +12,12 @@ export interface RemovalFacts {
   readonly services: readonly string[];
   /** Whether a transfer or a backup is reading it. */
   readonly isHeld: boolean;
+  readonly isEmpty?: boolean;
 }
 
 /** Throws FAILED_PRECONDITION unless the volume may be removed. */
-export function checkRemoval(name: string, { containerIds, services, isHeld }: RemovalFacts): void {
+export function checkRemoval(name: string, facts: RemovalFacts): void {
+  const { containerIds, services, isHeld } = facts;
   if (containerIds.length === 0 && services.length === 0 && !isHeld) return;
   let message = `remove ${name}: volume is in use`;
   if (containerIds.length > 0) message += ` - [${containerIds.join(", ")}]`;
@@ -23,8 +25,8 @@ export function checkRemoval(name: string, { containerIds, services, isHeld }: R
     const whose = `${services.length === 1 ? "service" : "services"} ${services.join(", ")}`;
     message += `; it has the data of ${whose}: remove the service or its mount first, or set the data aside with "skep volume use ${name} NODE --empty"`;
   } else if (isHeld) message += "; it is being moved or backed up: try again later";
-  const isIdle = containerIds.length === 0 && !isHeld;
-  throw new ClusterError("FAILED_PRECONDITION", message, isIdle ? because("service-data") : {});
+  const reason = because(facts.isEmpty ? "service-volume" : "service-data");
+  throw new ClusterError("FAILED_PRECONDITION", message, services.length > 0 ? reason : {});
 }
 
 /** A standalone container that is about to be created or started with a named volume. */

@@ -172,6 +172,7 @@ export class Volumes {
         containerIds: this.usersOf(name),
         services: needsMount(volume) ? [] : this.homes.neededBy(name, copyId),
         isHeld: copyId !== undefined && this.copies.isHeld(copyId),
+        isEmpty: this.copies.underName(name)?.isEmpty === true,
       });
       await this.#remove({ ...volume, ...defined({ copyId }) }, force);
     });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { stackLabel } from "../../../src/api/syntax/stack-label.ts";
 import type { ClusterVolumeJson } from "../../../src/api/wire/cluster-volume.ts";
 import { must } from "../../../src/base/assert.ts";
 import {
@@ -144,17 +145,38 @@ describe("a manager that has the volume of a service", function () {
     assert.equal(await starts(), 2);
 
     await stop();
-    await docker(first, "volume", "rm", "-f", "data");
+    const { stderr } = await first.skep("volume", "rm", "-f", "data");
     const { Mountpoint } = await getJson<{ Mountpoint: string }>(first, "/volumes/data");
     assert.equal(existsSync(join(Mountpoint, "log")), false);
+    await docker(first, "volume", "rm", "-f", "data");
+    assert.equal(await staleCopies("data"), 1, "a repeated removal changes nothing");
     await scale(1);
     assert.equal(await starts(), 1);
 
     await stop();
-    const [volume] = await getJson<ClusterVolumeJson[]>(first, "/swarm/volumes/data");
-    const { ID, Hostname } = must(volume?.StaleCopies[0], "the former data");
-    await skep(first, "volume", "use", "data", Hostname, "--copy", ID);
+    const [, advice = ""] = /`skep (.*)` brings its data back/.exec(stderr) ?? [];
+    await skep(first, ...advice.split(" "));
     await scale(1);
     assert.equal(await starts(), 3);
   });
+
+  it("does the same for a stopped stack, whose containers are still there", async () => {
+    const { first } = cluster;
+    await skep(
+      first,
+      ...["service", "create", "--name", "shop_db", "--label", `${stackLabel}=shop`],
+      ...["--stop-signal", "KILL", "--update-monitor", "1s", "--mount", "src=rows,dst=/data"],
+      ...["writer:1", "sh", "-c", program],
+    );
+    await skep(first, "stack", "stop", "shop");
+    await docker(first, "volume", "rm", "-f", "rows");
+    assert.equal(await staleCopies("rows"), 1);
+    await skep(first, "stack", "start", "shop");
+    assert.equal(await skep(first, "service", "exec", "shop_db", "cat", "/data/log"), "start\n");
+  });
+
+  async function staleCopies(name: string): Promise<number | undefined> {
+    const [volume] = await getJson<ClusterVolumeJson[]>(cluster.first, `/swarm/volumes/${name}`);
+    return volume?.StaleCopies.length;
+  }
 });

@@ -46,8 +46,10 @@ export type ErrorReason =
   | "out-of-date"
   | "stack-changed"
   | "in-use"
-  /** No container has the volume, but a service needs its data. */
-  | "service-data";
+  /** A service needs the volume, which has data. */
+  | "service-data"
+  /** A service needs the volume, which is empty. */
+  | "service-volume";
 
 /** The header of a response that has its ErrorReason. The body stays as Docker's. */
 export const reasonHeader = "skep-reason";
