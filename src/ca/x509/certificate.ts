@@ -97,8 +97,14 @@ export function readCertificate(pem: string, description: string): X509Certifica
   }
 }
 
-/** The subject's CN, OU and O, in the form that `rpc/roles.ts` reads. */
+/** The subject's CN, OU and O, in the form that `rpc/roles.ts` reads. It is empty if the certificate's key is damaged. */
 export function subjectOf(certificate: X509Certificate): CertificateSubject {
+  // With such a key, the getter throws, but toLegacyObject crashes the process in Node 24.16.
+  try {
+    void certificate.publicKey;
+  } catch {
+    return {};
+  }
   return certificate.toLegacyObject().subject;
 }
 
