@@ -1,6 +1,7 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { haveSameSpec } from "../../../manager/orchestrator/dirty.ts";
+import { mayRestart } from "../../../manager/orchestrator/restart-policy.ts";
 import type { Slot } from "../../../manager/orchestrator/slots.ts";
 import {
   createdAtMs,
@@ -32,6 +33,8 @@ export function isBroken(view: StoreView, service: Service, slot: Slot, nowMs: n
   const ended = slot.tasks.filter((task) => endedByItself(task) && haveSameSpec(task, current));
   const [first, last] = ended.slice(-2);
   if (!first || !last || !hasFailed(first) || !hasFailed(last)) return false;
+  // The slot was given up, and an update or a start has granted it another task.
+  if (!slot.finished && !mayRestart(last, slot.tasks)) return false;
   const lifeMs = Math.max(lifeOf(first), lifeOf(last));
   if (lifeMs > lifeMsMax || createdAtMs(current) - observedAtMs(last) > lifeMsMax) return false;
   return up === undefined || nowMs - (runningAtMs(up) ?? 0) < 2 * lifeMs + marginMs;

@@ -52,6 +52,24 @@ describe("a release into a broken stack", () => {
     assert.equal((await cluster.deploy(shop("bad:2", "web:1"))).state, "RELEASE_FAILED");
   });
 
+  it("waits for a replica that had used up its restarts, and gets another try", async () => {
+    const more = { replicated: { replicas: 2 }, task: { restart: { maxAttempts: 1 } } };
+    await cluster.deploy(shop("good:1", "web:1", more));
+    for (const _ of ["first run", "restart"]) {
+      await cluster.memory.store.update((tx) => {
+        const task = [...tx.all("task")].find(
+          ({ slot, status }) => slot === 2 && status?.state === "RUNNING",
+        );
+        const status = { ...must(task?.status, "a status"), state: "FAILED" } as const;
+        tx.update("task", { ...must(task, "a task"), status });
+      });
+      await cluster.run(10);
+    }
+    assert.equal(cluster.services[1], "worker good:1 [good:1]");
+    const { state, steps } = await cluster.deploy(shop("good:1", "web:1", more));
+    assert.deepEqual([state, steps[0]?.damage], ["RELEASE_DEPLOYED", undefined]);
+  });
+
   it("does not excuse a worker that gets other data", async () => {
     await breakWorker();
     const mounts = [{ type: "BIND", source: "/srv/other", target: "/data" } as const];
