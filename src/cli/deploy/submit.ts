@@ -152,6 +152,7 @@ export async function carryOut(
   if (flags.dryRun) {
     if (!isUnsure) session.print(changes || "no changes");
     if (changes !== "") process.exitCode = changesExitCode;
+    else if (!isUnsure) session.print(`release ${release.Number} would only be recorded`);
     return false;
   }
   const title = `release ${release.Number} of stack ${Stack}${RollbackTo ? `, a rollback to ${RollbackTo}` : ""}`;
