@@ -147,7 +147,9 @@ async function removeLocal(session: Session, name: string, force: boolean): Prom
       throw text === undefined ? error : new Error(text);
     }
   }
-  const remaining = force ? await elsewhereText(session, name, "rm") : undefined;
+  const remaining = force
+    ? await elsewhereText(session, name, "rm", { isForced: true })
+    : undefined;
   if (remaining !== undefined) session.warn(remaining);
   return name;
 }

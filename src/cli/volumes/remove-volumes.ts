@@ -60,7 +60,8 @@ export function parseCopy(text: string | undefined): string | undefined {
 export async function elsewhereText(
   session: Session,
   name: string,
-  verb: string,
+  verb: "rm" | "inspect",
+  { isForced = false } = {},
 ): Promise<string | undefined> {
   try {
     const signal = timeoutSignal(lookupMsMax);
@@ -73,7 +74,15 @@ export async function elsewhereText(
       .filter(({ NodeID }) => NodeID !== self)
       .map(({ Hostname }) => Hostname);
     if (hosts.length === 0) return undefined;
-    return `volume ${name} is not on this node, but on ${hosts.join(", ")}; use "skep volume ${verb} --cluster ${name}"`;
+    // The answer to a forced removal does not tell whether this node had the volume.
+    const where = isForced ? "is still on" : "is not on this node, but on";
+    const text = `volume ${name} ${where} ${hosts.join(", ")}; use "skep volume ${verb} --cluster ${name}"`;
+    const used = verb === "rm" ? volumes.find(({ Users }) => Users.length > 0) : undefined;
+    if (used === undefined) return text;
+    const reset = ["follow", "stay"].includes(used.Policy)
+      ? `, or "skep volume use ${used.ID} ${used.Hostname} --empty" to set its data aside`
+      : "";
+    return `${text} once ${used.Users.join(", ")} no longer has it${reset}`;
   } catch {
     return undefined;
   }

@@ -58,7 +58,10 @@ describe("the commands for the cluster's volumes", function () {
 
   it("refuse wrong input, and name the way out", async () => {
     for (const [line, want] of [
-      ["volume rm shop_db", /not on this node, but on h2; use "skep volume rm --cluster shop_db"/],
+      [
+        "volume rm shop_db",
+        /not on this node, but on h2; use "skep volume rm --cluster shop_db" once .*use shop_db h2 --empty"/,
+      ],
       ["volume inspect shop_db", /not on this node, but on h2/],
       ["volume rm --cluster shop_db", /service shop_db names it/],
       ["volume move shop_db nosuch", /node nosuch not found/],
