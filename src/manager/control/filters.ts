@@ -6,6 +6,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { serviceModeOf } from "../../model/service-mode.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isTaskDirty } from "../orchestrator/dirty.ts";
+import { nodesOf } from "../orchestrator/node-list.ts";
 
 /** Whether id, name and labels match the filters. Without filters everything matches. */
 function matchesCommon(
@@ -86,7 +87,7 @@ const modeNames = {
 function isUpToDate(task: Task, view: StoreView): boolean {
   const service = view.get("service", task.serviceId);
   if (service === undefined) return false;
-  return !isTaskDirty(service, task, { get: (id) => view.get("node", id) });
+  return !isTaskDirty(service, task, nodesOf(view));
 }
 
 function isWatched(task: Task, view: StoreView): boolean {

@@ -14,12 +14,18 @@ import {
   sameSettings,
 } from "../../model/specs/same-specs.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
-import { isUnassigned, type NodeLookup, observedState, specVersionOf } from "./task-facts.ts";
+import {
+  hasEnded,
+  isUnassigned,
+  type NodeLookup,
+  observedState,
+  specVersionOf,
+} from "./task-facts.ts";
 
 /**
- * Whether a task must be replaced because it differs from its service's current spec. A change of the placement does
- * not count while the task's node still matches it. A change of the registry credentials does not count once the node
- * has the image. A higher reservation counts, because only the scheduler can find room for it.
+ * Whether a task must be replaced because it differs from its service's current spec. A change of the placement or
+ * the reservations does not count while the task's node still fits it. A change of the registry credentials does not
+ * count once the node has the image.
  */
 export function isTaskDirty(service: Service, task: Task, nodes: NodeLookup): boolean {
   return dirtyTest(service, nodes)(task);
@@ -47,6 +53,7 @@ export function dirtyTest(service: Service, nodes: NodeLookup): (task: Task) => 
       difference.inOthers ||
       (difference.inPlacement && !placementFits(task)) ||
       (difference.inSettings && isUnassigned(task)) ||
+      (difference.reservesMore && !hasEnded(task) && !nodes.hasRoom?.(task.nodeId, service)) ||
       (difference.inCredentials && !hasImage(task)) ||
       // Before the allocation a task has no endpoint, and it will get the current one.
       (task.endpoint !== null && !sameEndpoint(service.spec?.endpoint, task.endpoint.spec)) ||
@@ -59,6 +66,7 @@ export function dirtyTest(service: Service, nodes: NodeLookup): (task: Task) => 
 interface Difference {
   readonly inPlacement: boolean;
   readonly inSettings: boolean;
+  readonly reservesMore: boolean;
   readonly inCredentials: boolean;
   readonly inOthers: boolean;
 }
@@ -67,8 +75,9 @@ function differenceOf(wanted: TaskSpec | null, spec: TaskSpec | null): Differenc
   return {
     inPlacement: !samePlacement(wanted?.placement, spec?.placement),
     inSettings: !sameSettings(wanted, spec),
+    reservesMore: reservesMore({ spec: wanted }, { spec }),
     inCredentials: wanted?.container?.registryAuth !== spec?.container?.registryAuth,
-    inOthers: reservesMore({ spec: wanted }, { spec }) || !runsAlike(wanted, spec),
+    inOthers: !runsAlike(wanted, spec),
   };
 }
 

@@ -4,6 +4,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { isHeldByPaths } from "../../model/host-paths/path-limit.ts";
 import { isWithItsVolume, volumesOfTask } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { hasRoom } from "./room.ts";
 import type { NodeLookup } from "./task-facts.ts";
 
 /** Nodes that can also be iterated. */
@@ -16,6 +17,8 @@ export function nodesOf(view: StoreView): NodeList {
   return {
     get: (nodeId) => view.get("node", nodeId),
     all: () => view.all("node"),
+    hasRoom: (nodeId, service) =>
+      hasRoom(view.get("node", nodeId), view.tasksOfNode(nodeId), service),
     hasVolumeOf: (task) => staysWithItsData(view, task),
     hasLostVolume: (task) =>
       volumesOfTask(view, task).some(

@@ -1,3 +1,4 @@
+import { reservesMore } from "../../model/resources.ts";
 import { isWithItsVolume } from "../../model/volumes/tracking.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
 import { type Action, earliestWake } from "./actions.ts";
@@ -14,7 +15,10 @@ export const nodeReconciler: Reconciler = {
     // The node may have been removed or changed at the same time as it got the task.
     if (event.table === "task" && event.object.nodeId !== "") {
       const isNew = event.kind === "create" || event.previous?.nodeId !== event.object.nodeId;
-      if (isNew || view.get("node", event.object.nodeId) === undefined) yield event.object.nodeId;
+      // The scheduler may just have given away the room for a higher reservation.
+      const hasGrown = event.previous && reservesMore(event.object, event.previous);
+      if (isNew || hasGrown || view.get("node", event.object.nodeId) === undefined)
+        yield event.object.nodeId;
     }
   },
   *allKeys(view) {

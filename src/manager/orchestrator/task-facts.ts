@@ -1,4 +1,5 @@
 import type { Node } from "../../gen/skep/Node.ts";
+import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { atLeast, isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { timestampMs } from "../../model/time.ts";
@@ -7,6 +8,8 @@ import type { Action } from "./actions.ts";
 /** Access to nodes by id. */
 export interface NodeLookup {
   get(nodeId: string): Node | undefined;
+  /** Whether the node can give its tasks of the service what that reserves now. Without this method, none can. */
+  hasRoom?(nodeId: string, service: Service): boolean;
   /** Whether the task is on the node that has its volume. Without this method, no task is. */
   hasVolumeOf?(task: Task): boolean;
   /** Whether another copy has replaced, or is just replacing, a volume that the task was started with. */

@@ -69,8 +69,8 @@ export const composeRows = {
     deploy.endpoint_mode: vip > dnsrr
     deploy.resources.limits.pids: 8 > 9
     deploy.placement.constraints: - > [node.role==manager]
-    deploy.resources.{limits,reservations}.cpus: 1 > 2
-    deploy.resources.{limits,reservations}.memory: 1g > 2g
+    deploy.resources.limits.cpus: 1 > 2
+    deploy.resources.limits.memory: 1g > 2g
     deploy.resources.reservations.generic_resources[].discrete_resource_spec.kind: a > b | discrete_resource_spec: {kind: a, value: 1}
     deploy.resources.reservations.generic_resources[].discrete_resource_spec.value: 1 > 2 | discrete_resource_spec: {kind: a, value: 1}
     deploy.resources.reservations.generic_resources[].named_resource_spec.{kind,value}: a > b | named_resource_spec: {kind: a, value: a}
@@ -107,8 +107,8 @@ export const composeRows = {
     deploy.restart_policy.delay: - > 0s
     deploy.restart_policy.max_attempts: 1 > 2
     deploy.restart_policy.window: 1s > 2s
-    deploy.resources.reservations.cpus: 2 > 1
-    deploy.resources.reservations.memory: 2g > 1g
+    deploy.resources.reservations.cpus: 1 > 2
+    deploy.resources.reservations.memory: 1g > 2g
     deploy.mode: - > replicated
     deploy.labels: - > {a: b}
     deploy.placement.constraints: - > [node.role==worker]

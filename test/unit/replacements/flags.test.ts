@@ -17,7 +17,7 @@ const rows = {
     force image=db:2 args=a entrypoint=a hostname=a user=a workdir=/a oom-score-adj=1
     tty tty>no-tty init init>no-init read-only read-only>no-read-only privileged privileged>no-privileged
     stop-signal=INT stop-grace-period=0s cap-add=KILL cap-drop=KILL gpus=all pid=host shm-size=1g
-    limit-cpu=1 limit-memory=2g limit-pids=9 reserve-cpu=1 reserve-memory=1g
+    limit-cpu=1 limit-memory=2g limit-pids=9
     health-cmd=true health-interval=1s health-timeout=1s health-retries=1 health-start-period=1s
     health-start-interval=1s no-healthcheck log-driver=local log-opt=max-file=2 endpoint-mode=dnsrr
     config-add=a config-add=a>config-rm=a secret-add=a secret-add=a>secret-rm=a
@@ -35,7 +35,7 @@ const rows = {
   keeps: `
     detach quiet no-resolve-image with-registry-auth label-add=a=b label-add=a=b>label-rm=a label-add=a=b>rollback
     restart-condition=none restart-delay=0s restart-max-attempts=1 restart-window=1s
-    reserve-cpu=2>reserve-cpu=1 reserve-memory=1g>reserve-memory=0
+    reserve-cpu=1 reserve-memory=1g reserve-cpu=2>reserve-cpu=1 reserve-memory=1g>reserve-memory=0
     replicas=2 replicas-max-per-node=1 autoscale=min=1,max=2,cpu=70 rebalance=auto
     constraint-add=node.role==worker constraint-add=node.role==worker>constraint-rm=node.role==worker
     placement-pref-add=spread=node.labels.a placement-pref-add=spread=node.labels.a>placement-pref-rm=spread=node.labels.a

@@ -3,9 +3,10 @@ import { isTaskDirty } from "../../../src/manager/orchestrator/dirty.ts";
 import { readServiceSpec } from "../../../src/rest/translate/services/service-spec.ts";
 import { aNode, aService, aTask } from "../../support/fakes/builders.ts";
 
-const nodes = new Map([["node1", aNode()]]);
+const node = aNode();
+const nodes = { get: () => node, hasRoom: () => true };
 
-/** Whether the leader replaces a task of `before`, which runs on a worker, when its service gets `after`. */
+/** Whether the leader replaces a task of `before`, which runs on a worker with room, when its service gets `after`. */
 export function replaces(before: ServiceSpecJson, after: ServiceSpecJson): boolean {
   const { task, annotations, endpoint } = readServiceSpec(before);
   return isTaskDirty(

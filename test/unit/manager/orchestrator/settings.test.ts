@@ -69,7 +69,7 @@ describe("a setting that no container shows", () => {
   it("runs a completed service again only if it now restarts always", async () => {
     await deploy(restarting("RESTART_NONE"));
     await end("COMPLETE");
-    await deploy({ restart: { condition: "RESTART_ON_FAILURE" } });
+    await deploy({ restart: { condition: "RESTART_ON_FAILURE" }, ...reserving(9) });
     assert.deepEqual(states(), ["COMPLETE"]);
     await deploy(restarting("RESTART_ANY"));
     assert.deepEqual(states(), ["COMPLETE", "RUNNING"]);
@@ -89,10 +89,27 @@ describe("a setting that no container shows", () => {
     assert.deepEqual(states(), ["RUNNING", "RUNNING"]);
   });
 
-  it("replaces the task for a higher reservation", async () => {
-    await deploy(reserving(1));
-    await deploy(reserving(2));
-    assert.deepEqual(states(), ["SHUTDOWN", "RUNNING"]);
+  it("books a higher reservation on a node that has room", async () => {
+    await deploy({ ...reserving(1), ...on("node.id==n1") });
+    await deploy({ ...reserving(4), ...on("node.id==n1") });
+    await deploy({ ...reserving(1), ...on("node.id==n1") }, "web");
+    assert.deepEqual([states(), states("web")], [["RUNNING"], ["PENDING"]]);
+  });
+
+  it("moves a task whose node has no room for a higher reservation", async () => {
+    await deploy({ ...reserving(2), ...on("node.id==n1") }, "web");
+    await deploy({ ...reserving(1), ...on("node.id==n1") });
+    await deploy(reserving(3));
+    assert.deepEqual([states(), states("web")], [["SHUTDOWN", "RUNNING"], ["RUNNING"]]);
+    assert.notDeepEqual(cluster.running("db"), ["n1"]);
+  });
+
+  it("moves only as many replicas as a higher reservation needs", async () => {
+    await deploy({ ...reserving(2), ...on("node.id==n1") }, "db", 2);
+    await deploy(reserving(3), "db", 2);
+    await cluster.settle(30_000);
+    assert.equal(cluster.tasksOf("db").length, 3);
+    assert.equal(new Set(cluster.running("db")).size, 2);
   });
 
   it("spares the task when its node loses a label that the service no longer asks for", async () => {

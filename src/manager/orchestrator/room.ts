@@ -1,0 +1,19 @@
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { amountsOf, reservationsOf } from "../../model/resources.ts";
+import { hasEnded, shouldRun } from "./task-facts.ts";
+
+/** Pure: whether a node can hold its `tasks` if those of the service reserve the CPU time and memory of its present spec. */
+export function hasRoom(node: Node | undefined, tasks: readonly Task[], service: Service): boolean {
+  const wanted = { spec: service.spec?.task ?? null };
+  const reserved = tasks
+    .filter((task) => !hasEnded(task))
+    .map((task) =>
+      reservationsOf(task.serviceId === service.id && shouldRun(task) ? wanted : task),
+    );
+  const offered = amountsOf(node?.description?.resources);
+  return (["nanoCpus", "memoryBytes"] as const).every(
+    (kind) => reserved.reduce((sum, one) => sum + one[kind], 0) <= offered[kind],
+  );
+}
