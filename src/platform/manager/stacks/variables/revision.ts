@@ -11,6 +11,8 @@ export function revisionOf(view: StoreView, stack: string): string {
   const facts = [
     present?.number,
     present?.meta?.createdAt,
+    // A request that changes no service replaces these without a new release.
+    present?.origin?.inputs?.files.map(({ text }) => text),
     releases.flatMap(({ number, byHand }) => (number >= (present?.number ?? 0) && byHand) || []),
     view.get("variables", stack)?.meta?.version?.index,
   ];
