@@ -75,7 +75,7 @@ export class Play {
     if (refusal && !(refusal.test("changed by hand") && this.events.includes("rollback")))
       assert.deepEqual(after.services, before.services, "the work of others was undone");
     this.events.push(action.kind);
-    command.apply(output);
+    command.apply(output.split("the plan is made again").at(-1) ?? "");
     checkRuns(
       this.#scenario.project,
       this.#team.asked,
@@ -99,11 +99,7 @@ export class Play {
       again.exitCode === 0 || again.output.includes("has no variable"),
       "the repeated command fails",
     );
-    if (action.kind !== "preview")
-      this.#team.history.set(after.production.Release, {
-        asked: structuredClone(this.#team.asked),
-        seen: after,
-      });
+    if (action.kind !== "preview") this.#team.noteRelease(after);
   }
 
   async #useDocker({ service, change }: Action & { kind: "docker" }): Promise<void> {

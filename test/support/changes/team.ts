@@ -31,7 +31,7 @@ export interface Command {
 export class Team {
   asked: Asked;
   /** By the numbers of the releases. */
-  readonly history = new Map<number, { asked: Asked; seen: Seen }>();
+  readonly #history = new Map<number, { asked: Asked; seen: Seen }>();
   readonly #ground: Ground;
   readonly #project: Project;
   readonly #stored: Stored = { set: {}, imported: {}, removed: new Set() };
@@ -61,6 +61,13 @@ export class Team {
     const folder = this.#ground.folderOf("owner");
     writeFiles(folder, { "previews.env": "A=for-tests\n" });
     return `env import -p previews ${join(folder, "previews.env")}`;
+  }
+
+  /** Remembers what a rollback to the present release returns to. Changes by hand after its making are no part of it. */
+  noteRelease(seen: Seen): void {
+    const known = this.#history.get(seen.production.Release);
+    const asked = structuredClone({ ...this.asked, ...(known && { byHand: known.asked.byHand }) });
+    this.#history.set(seen.production.Release, { asked, seen });
   }
 
   newValue(): string {
@@ -210,7 +217,7 @@ export class Team {
   }
 
   #rollback(back: number, keeps: boolean): Command | undefined {
-    const [number, release] = [...this.history].at(-1 - back) ?? [];
+    const [number, release] = [...this.#history].at(-1 - back) ?? [];
     if (release === undefined) return undefined;
     return {
       user: "colleague",
