@@ -1,12 +1,12 @@
-import type { ClusterVolumeJson, StaleCopyJson } from "../../api/wire/cluster-volume.ts";
+import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
 import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { problemText, type Session, type WaitFlags } from "../session.ts";
 import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
 import { knowingRestores, knowingVolumes } from "./older-versions/unknown-routes.ts";
-import { getVolumes } from "./volume-calls.ts";
 import { waitForTransfer } from "./wait-for-transfer.ts";
+import { withWayBack } from "./way-back.ts";
 
 export interface RestoreOptions extends WaitFlags {
   readonly all?: boolean;
@@ -31,7 +31,12 @@ export async function restoreVolumes(
   const at = options.at === undefined ? undefined : parseBackupChoice(options.at, session.now());
   if (options.node === "") throw invalid("--node", "", "a node's hostname or ID");
   const query = { at, node: options.node && (await nodeRefOf(session, options.node)) };
-  if (name !== undefined) return await restore(session, name, query, options, new Set());
+  const begun = new Set<string>();
+  const restoreOne = (id: string) =>
+    withWayBack(session, options.into ?? id, options, () =>
+      restore(session, id, query, options, begun),
+    );
+  if (name !== undefined) return await restoreOne(name);
   if (at !== undefined && !at.includes(":")) {
     throw invalid("--at", at, "a time, because an ID names the backup of only one volume");
   }
@@ -41,13 +46,11 @@ export async function restoreVolumes(
     session.print("no volume needs a restore: none is unreachable or lost");
   }
   const problems: string[] = [];
-  const begun = new Set<string>();
   // One after the other, so that each node is chosen with the space that the others have taken.
   for (const { ID } of gone) {
     if (begun.has(ID)) continue;
     if (session.interrupted.aborted) problems.push(`volume ${ID} was not restored`);
-    else
-      await restore(session, ID, query, options, begun).catch((e) => problems.push(problemText(e)));
+    else await restoreOne(ID).catch((e) => problems.push(problemText(e)));
   }
   if (problems.length > 0) throw new Error(problems.join("\n"));
 }
@@ -70,8 +73,6 @@ async function restore(
   const alone = options.alone === true ? 1 : undefined;
   const { into = name } = options;
   const { backups } = session.client;
-  const explains = !options.quiet && !options.detach;
-  const before = explains ? await staleCopiesOf(session, into) : [];
   const started = await (into === name
     ? knowingVolumes(backups.restore(name, { ...query, alone }))
     : knowingRestores(backups.restoreInto(name, into, { ...query, alone })));
@@ -85,18 +86,4 @@ async function restore(
     }
   }
   if (options.detach !== true) await waitForTransfer(session, started, options);
-  if (!explains || session.interrupted.aborted) return;
-  const former = (await staleCopiesOf(session, into)).find(
-    (one) => !before.some((other) => other.ID === one.ID),
-  );
-  if (former)
-    session.print(
-      `the former data is set aside; \`skep volume use ${into} ${former.Hostname} --copy ${former.ID}\` returns to it`,
-    );
-}
-
-// The volume may not exist yet, and no restore may fail for the sake of a hint.
-async function staleCopiesOf(session: Session, id: string): Promise<StaleCopyJson[]> {
-  const volumes = await getVolumes(session, id).catch(() => []);
-  return volumes.find(({ ID }) => ID === id)?.StaleCopies ?? [];
 }

@@ -6,9 +6,10 @@ import { knowingVolumes } from "./older-versions/unknown-routes.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { getVolumes } from "./volume-calls.ts";
 import { progressLine, waitForTransfer } from "./wait-for-transfer.ts";
+import { withWayBack } from "./way-back.ts";
 
 interface TransferOptions extends WaitFlags {
-  readonly copy?: string;
+  readonly copy?: string | undefined;
   readonly empty?: boolean;
   readonly alone?: boolean;
 }
@@ -23,9 +24,11 @@ export function addTransferCommands(volume: Command, open: OpenSession): void {
       .argument("<node>")
       .option("-d, --detach", "do not wait for the result")
       .option("-q, --quiet", "do not show progress")
-      .action((name: string, node: string, options: TransferOptions) =>
-        transfer(open(), verb, name, node, options),
-      );
+      .action(async (name: string, node: string, options: TransferOptions) => {
+        const [session, copy] = [open(), parseCopy(options.copy)];
+        const run = () => transfer(session, verb, name, node, { ...options, copy });
+        await (verb === "use" ? withWayBack(session, name, options, run) : run());
+      });
   add("move", "Move a service's volume and its tasks to another node; its own node cancels a move");
   add(
     "use",
@@ -43,10 +46,9 @@ async function transfer(
   node: string,
   options: TransferOptions,
 ): Promise<void> {
-  const copy = parseCopy(options.copy);
   const query = {
     node: await nodeRefOf(session, node),
-    copy,
+    copy: options.copy,
     empty: options.empty,
     alone: options.alone,
   };

@@ -97,14 +97,9 @@ describe("a node that has the volume of a service", function () {
 
   it("begins without the data by the command that the refusal names", async () => {
     await scale(0);
-    await skep(
-      cluster.first,
-      "volume",
-      "use",
-      "data",
-      worker.host.name.replace(/^.*-/, ""),
-      "--empty",
-    );
+    const node = worker.host.name.replace(/^.*-/, "");
+    const said = await skep(cluster.first, "volume", "use", "data", node, "--empty");
+    assert.match(said, new RegExp(`volume use data ${node} --copy \\w+\` returns to it`));
     await scale(1);
     await untilLog("start");
   });
