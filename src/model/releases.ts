@@ -42,3 +42,8 @@ export function imagesOfRelease({ steps }: Release): string[] {
     ])
     .filter(Boolean);
 }
+
+/** The newest good release that names a commit of git. `releases` are those of one stack, newest first. */
+export function releaseWithCommit(releases: readonly Release[]): Release | undefined {
+  return releases.find((one) => hasSucceeded(one) && one.origin?.gitCommit);
+}

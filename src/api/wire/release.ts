@@ -76,6 +76,7 @@ export interface CheckoutJson {
   readonly Name: string;
   /** In seconds since 1970, or 0. By this and the beginnings of the nearest ancestors, a shallow clone finds that it is behind. */
   readonly CommitTime: number;
+  /** They are those of a later commit if its deploy has changed nothing. */
   readonly Ancestors: readonly string[];
   /** The labels of mounted paths that the file now writes in another way, by that way. */
   readonly PathLabels: Readonly<Record<string, string>>;

@@ -23,10 +23,13 @@ export function undoneCommit(
   const by = `which ${release.User} deployed as release ${release.Number}`;
   if (commit === head && dirty && !isOwn)
     return [{ kind: "commit", text: `may undo uncommitted changes, ${by}` }];
-  if (commit === head || running === "before" || ancestors.some((one) => commit.startsWith(one)))
-    return [];
+  if (commit === head) return [];
   const { Ancestors = [], CommitTime = 0 } = release.Place?.Checkout ?? {};
   const isBehind = running === "after" || Ancestors.some((one) => head.startsWith(one));
+  if (running === "before" || ancestors.some((one) => commit.startsWith(one))) {
+    const text = `undoes the newer commits whose deploy has left release ${release.Number} as it is; ${head.slice(0, 8)} does not contain them, so pull first`;
+    return isBehind ? [{ kind: "commit", text }] : [];
+  }
   const isNewer = isBehind || CommitTime > time;
   // A shallow clone lacks all older commits, and who amends a commit lacks the former one.
   if (!isNewer && (isShallow || isOwn)) return [];

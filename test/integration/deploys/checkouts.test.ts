@@ -162,4 +162,25 @@ describe("deploys from several checkouts", function () {
     assert.match(await bob.skep(deploy), /No changes/);
     assert.match(await bob.skep("stack diff shop 2", 2), /by hand after release 2, by root@/);
   });
+
+  it("refuses a commit whose revert was deployed first, although that changed nothing", async () => {
+    const file = (mode: string) => ({
+      "compose.yaml": `x-skep-on-undo: refuse
+services: { app: { image: skep-test, environment: [MODE=${mode}], deploy: { replicas: 0 } } }`,
+    });
+    const blog = new DeployProject(cluster.first, "blog", file("good"));
+    const deploy = "deploy --resolve-image never";
+    await sh(blog, `git init -q; ${commit}`);
+    await blog.skep(deploy);
+    for (const mode of ["bad", "good"]) {
+      blog.write(file(mode));
+      await sh(blog, commit);
+    }
+    assert.match(await blog.skep(deploy), /No changes/);
+    await sh(blog, "git checkout -q HEAD^");
+    assert.match(await blog.skep(deploy, 1), /undoes the newer commits .* release 1 as it is/);
+    await sh(blog, "git checkout -q -");
+    blog.write(file("edited"));
+    assert.match(await blog.skep(deploy), /Release 2/);
+  });
 });

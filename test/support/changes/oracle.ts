@@ -21,6 +21,8 @@ export interface Stored {
 /** What the team has asked to run. */
 export interface Asked {
   readonly commit: Commit;
+  /** The number of the last commit whose deploy has changed something. */
+  readonly madeBy: number;
   readonly files: EnvFiles;
   readonly stored: Stored;
   /** What Docker's client has added, by "SERVICE label" and "SERVICE variable". */

@@ -47,6 +47,7 @@ export class Team {
     this.#head = { number: 0, code: 0, label: 0, defaults };
     this.asked = {
       commit: this.#head,
+      madeBy: 0,
       files: {},
       stored: structuredClone(this.#stored),
       byHand: {},
@@ -114,9 +115,14 @@ export class Team {
 
   async #commit(edit: "code" | "label" | "defaults"): Promise<void> {
     const number = this.#head.number + 1;
-    const change =
-      edit === "defaults" ? { ...this.#head.defaults, PW0: `default-${number}` } : number;
-    this.#head = { ...this.#head, number, [edit]: change };
+    const { defaults, label } = this.#head;
+    // Each second change of the label reverts the one before.
+    const changes = {
+      code: number,
+      label: 1 - label,
+      defaults: { ...defaults, PW0: `default-${number}` },
+    };
+    this.#head = { ...this.#head, number, [edit]: changes[edit] };
     await this.#ground.commit(filesOf(this.#project, this.#head));
   }
 
@@ -142,16 +148,25 @@ export class Team {
       user,
       line: `deploy --resolve-image never ${this.#fileFlag(user)}${flags}`,
       refusal: () => {
-        if (commit.number < this.asked.commit.number) return /undoes the newer commit/;
+        if (commit.number < this.asked.commit.number && commit.number !== this.asked.madeBy)
+          return /undoes the newer commit/;
         return Object.keys(this.asked.byHand).length > 0 ? /changed by hand/ : undefined;
       },
-      apply: () => {
+      apply: (output) => {
         const files = {
           ...this.asked.files,
           ...(user === "owner" && this.#ownersFiles),
           [trackedFile]: commit.defaults,
         };
-        this.asked = structuredClone({ commit, files, stored: this.#stored, byHand: {} });
+        const isNew = !output.includes("No changes");
+        const number = Math.max(commit.number, isNew ? 0 : this.asked.commit.number);
+        this.asked = structuredClone({
+          commit: { ...commit, number },
+          madeBy: isNew ? commit.number : this.asked.madeBy,
+          files,
+          stored: this.#stored,
+          byHand: {},
+        });
         for (const path of Object.keys(files)) this.asked.files[path] = linesOf(this.asked, path);
       },
     };

@@ -147,6 +147,7 @@ describe("the commit that a deploy would undo", () => {
   } as const;
   for (const [name, lineage, isOwn, count] of [
     ["none if it is contained", { running: "before", time: 1 }, false, 0],
+    ["a later one that has changed nothing", { running: "before", head: "aa" }, false, 1],
     ["one of another branch", {}, false, 1],
     ["none after an amendment", {}, true, 0],
     ["the own newer one", { running: "after" }, true, 1],

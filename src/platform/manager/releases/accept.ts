@@ -24,6 +24,7 @@ import { contentOf, haveSameContent } from "./content.ts";
 import { damageWarnings, withDamage } from "./damage.ts";
 import { assertRelease } from "./invariants.ts";
 import { dropSurplus } from "./kept.ts";
+import { withLaterCommit } from "./later-commit.ts";
 import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
 import { encryptionWarnings, putObjects } from "./put-objects.ts";
 import { withGivenValues } from "./rollback-values.ts";
@@ -138,6 +139,8 @@ export function acceptRelease(
       checkSize(present);
       tx.update("release", present);
     }
+    const confirmed = withLaterCommit(releasesOf(tx, stack), request.origin);
+    if (confirmed !== undefined) tx.update("release", confirmed);
     storeChanged(tx, release, context.nowMs);
     return { release: present, isUnchanged: true, warnings, basis };
   }

@@ -7,7 +7,8 @@ import { privateFiles } from "../../../support/changes/project.ts";
 export const heads = new Map<string, number>();
 
 const isPrivate = (path: string) => privateFiles.includes(basename(path));
-const hashIn = (folder: string) => String(heads.get(folder)).padStart(8, "0").repeat(5);
+const hashOf = (number: number | undefined) => String(number).padStart(8, "0").repeat(5);
+const hashIn = (folder: string) => hashOf(heads.get(folder));
 
 export const gitIgnored: typeof files.gitIgnored = () => isPrivate;
 export const gitWouldIgnore: typeof files.gitWouldIgnore = (_, paths) =>
@@ -26,7 +27,9 @@ export const placeOf: typeof commits.placeOf = async (Folder) => ({
 export const lineageOf: typeof commits.lineageOf = async (folder, running) => ({
   head: hashIn(folder),
   time: 1 + (heads.get(folder) ?? 0),
-  ancestors: [],
+  ancestors: Array.from({ length: heads.get(folder) ?? 0 }, (_, at) =>
+    hashOf(at).slice(0, 12),
+  ).reverse(),
   isShallow: false,
   running: running <= hashIn(folder) ? "before" : "apart",
 });

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { because } from "../../../../api/syntax/reasons/kinds.ts";
 import { ClusterError } from "../../../../base/errors.ts";
-import { hasSucceeded, releasesOf } from "../../../../model/releases.ts";
+import { hasSucceeded, releasesOf, releaseWithCommit } from "../../../../model/releases.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
 /** Pure: a digest of what a client's plan rests on: the present release, the changes by hand since, and the variables. */
@@ -13,6 +13,7 @@ export function revisionOf(view: StoreView, stack: string): string {
     present?.meta?.createdAt,
     // A request that changes no service replaces these without a new release.
     present?.origin?.inputs?.files.map(({ text }) => text),
+    releaseWithCommit(releases)?.origin?.place?.checkout?.ancestors,
     releases.flatMap(({ number, byHand }) => (number >= (present?.number ?? 0) && byHand) || []),
     view.get("variables", stack)?.meta?.version?.index,
   ];
