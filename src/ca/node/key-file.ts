@@ -133,7 +133,7 @@ export class KeyFile {
     const subject = subjectOf(certificate);
     const clusterId = typeof subject.O === "string" ? subject.O : "";
     const peer = parsePeerSubject(subject, clusterId);
-    if (peer instanceof Error) throw new ClusterError("DATA_LOSS", peer.message);
+    if (peer instanceof Error) throw damagedCertificate(this.#path(certificateName), peer);
     for (const root of roots) {
       if (root.checkIssued(root) && !root.verify(root.publicKey)) {
         throw damagedCertificate(this.#path(rootName));
