@@ -1,5 +1,4 @@
 import { readFileSync } from "node:fs";
-import { normalize } from "node:path";
 import { runCommand } from "../../../src/base/command.ts";
 import type { TarEntry } from "./test-image.ts";
 
@@ -7,7 +6,7 @@ import type { TarEntry } from "./test-image.ts";
 export async function layerWithProgram(path: string): Promise<TarEntry[]> {
   const libraries = (await runCommand("ldd", [path])).stdout.match(/\/\S+/g) ?? [];
   return [path, ...libraries].map((one) => ({
-    name: normalize(one).slice(1),
+    name: one.slice(1),
     content: readFileSync(one),
     mode: 0o755,
   }));
