@@ -1,5 +1,5 @@
 import { existsSync, statSync } from "node:fs";
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { runCommand, tryCommand } from "../base/command.ts";
 import { ClusterError } from "../base/errors.ts";
@@ -142,6 +142,8 @@ export class ReusableContainers {
     await this.#parts.table.mutex.run(id, async () => {
       const { rootfs, upper } = this.#exited(id).folders;
       unmount(rootfs);
+      // A copy of the mount in another namespace would keep the files' space, but ends with its mount point.
+      await rmdir(rootfs).catch(() => {});
       await runCommand("find", [upper, "-xdev", "-mindepth", "1", "-delete"], {
         timeoutMs: 3_600_000,
       });
