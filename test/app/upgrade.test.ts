@@ -122,7 +122,11 @@ describe("the shop during an upgrade from 0.2.0", function () {
   it("has kept every container, connection and order", async () => {
     assert.deepEqual(await shopContainers(), containers);
     assert.deepEqual(shop.customers.closeCodes(), []);
-    assert.deepEqual(shop.customers.failures(), []);
+    const failures = shop.customers.failures();
+    if (failures.length > 0) {
+      const log = await skep(must(others[0], "a manager"), "service", "logs", "-t", "shop_web");
+      assert.fail(`${failures.join("\n")}\nThe servers have logged:\n${log}`);
+    }
     await assertAllRows();
   });
 
