@@ -15,6 +15,7 @@ import { ContainerTasks } from "./executor/container-task.ts";
 import { Controllers } from "./executor/controllers.ts";
 import { registryImages } from "./executor/create-task-container.ts";
 import { Executor } from "./executor/executor.ts";
+import { makeRoomFor } from "./executor/make-room.ts";
 import { Restarter } from "./executor/restarter.ts";
 import type { TaskHealth } from "./executor/task-health.ts";
 import { nodeStorage } from "./executor/task-storage.ts";
@@ -66,6 +67,7 @@ export class NodeTasks {
       log,
       killsOf: (taskId) => core.runtime.find(containerIdOf(taskId))?.oomKills ?? 0,
       explainFault: (error) => core.pressure.explain(error),
+      makeRoom: (task, signal) => makeRoomFor(task, core, signal),
       onStatus: (taskId, status) => this.#statusChanged(taskId, status),
       onRemoved: (taskId) => this.#logFailure(store.removeStatus(taskId)),
     });

@@ -60,8 +60,10 @@ export function afterTrial(
   // The task keeps its own reason, on which its claim rests.
   const own = task.status && withReason(task.status, reasonOf(task));
   const noted = isNoted && own ? { ...task, trial, status: { ...own, message } } : task;
+  // On a disk that the old task has filled, a trial can get no further.
+  if (status.state === "READY" || reason?.kind === "needs-disk")
+    return { ...noted, trial: { ...trial, passed: true } };
   if (!atLeast(status.state, "READY")) return isNoted ? noted : undefined;
-  if (status.state === "READY") return { ...noted, trial: { ...trial, passed: true } };
   // A node that shuts down stops its copies. The orchestrator then asks for another trial.
   if (status.state === "SHUTDOWN") return { ...noted, trial: { ...trial, nodeId: "" } };
   const applied = { appliedBy: managerId, appliedAt: toTimestamp(nowMs), runningAt: null };

@@ -32,6 +32,8 @@ export interface TaskRunnerDeps {
   readonly killsOf?: (taskId: string) => number;
   /** Returns the text for an error that is this node's fault, and undefined for others. */
   readonly explainFault?: (error: unknown) => Promise<string | undefined>;
+  /** Called after such a fault. Resolves with whether it has freed disk space for another try. */
+  readonly makeRoom?: (task: Task, signal: AbortSignal) => Promise<boolean>;
   /** Called for each new status, in order. */
   readonly onStatus: (taskId: string, status: TaskStatus) => void;
 }
@@ -235,6 +237,10 @@ export class TaskRunner implements RunningTask {
     }
     const early = state === "ACCEPTED" || state === "PREPARING" || state === "READY";
     const fault = early ? await this.#deps.explainFault?.(error) : undefined;
+    if (fault !== undefined) {
+      const hasRoom = await this.#deps.makeRoom?.(this.#task, signal).catch(() => false);
+      if (hasRoom || signal.aborted) return;
+    }
     if (!(await this.#stopFailed(signal))) return;
     if (fault !== undefined)
       this.#setStatus("REJECTED", nodeFaultMessage, fault, { reason: { kind: "node-fault" } });

@@ -45,12 +45,23 @@ export function judgePressure(
   return [...worst.values()];
 }
 
+/** Pure: how much of a resource that is used up must be freed until it is not even low; undefined if it is not used up. */
+export function neededToRecover(reading: Reading): number | undefined {
+  if (!shortageOf(reading, undefined)?.isUsedUp) return undefined;
+  return lowMarkOf(reading.resource, reading.total) - reading.free;
+}
+
+function lowMarkOf(resource: Resource, total: number): number {
+  const { share, low } = marks[resource];
+  return Math.floor(Math.min(low, total * share));
+}
+
 function shortageOf(
   { resource, place, total, free }: Reading,
   last: Shortage | undefined,
 ): Shortage | undefined {
-  const { noun, share, low, usedUp } = marks[resource];
-  const lowMark = Math.floor(Math.min(low, total * share));
+  const { noun, usedUp } = marks[resource];
+  const lowMark = lowMarkOf(resource, total);
   if (free < Math.min(usedUp, lowMark / 2) * (last?.isUsedUp ? recoveryFactor : 1)) {
     return { resource, isUsedUp: true, message: `the node is out of ${noun} ${place}` };
   }

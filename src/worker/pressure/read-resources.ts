@@ -13,15 +13,7 @@ export interface ResourcePlaces {
 /** Reads how much is left of everything that a new container needs. */
 export async function readResources(places: ResourcePlaces): Promise<Reading[]> {
   const readings: Reading[] = [];
-  for (const folder of places.folders) {
-    const disk = await statfs(folder).catch(() => undefined);
-    if (disk === undefined) continue;
-    const place = `at ${folder}`;
-    readings.push(
-      { resource: "disk", place, total: disk.blocks * disk.bsize, free: disk.bavail * disk.bsize },
-      { resource: "inodes", place, total: disk.files, free: disk.ffree },
-    );
-  }
+  for (const folder of places.folders) readings.push(...(await readDisk(folder)));
   for (const resource of ["memory", "pids"] as const) {
     const supplies = await readSupplies(resource, places.cgroupVersion, places.cgroupParent);
     for (const { cgroup, total, free } of supplies) {
@@ -30,4 +22,15 @@ export async function readResources(places: ResourcePlaces): Promise<Reading[]> 
     }
   }
   return readings;
+}
+
+/** The space and the inodes of a folder's disk; nothing if the folder is missing. */
+export async function readDisk(folder: string): Promise<Reading[]> {
+  const disk = await statfs(folder).catch(() => undefined);
+  if (disk === undefined) return [];
+  const place = `at ${folder}`;
+  return [
+    { resource: "disk", place, total: disk.blocks * disk.bsize, free: disk.bavail * disk.bsize },
+    { resource: "inodes", place, total: disk.files, free: disk.ffree },
+  ];
 }

@@ -19,6 +19,8 @@ export type TaskReasonKind =
   | "health-check"
   /** It did not become healthy in the time of its check. This stays while it runs, and after its end. */
   | "slow-start"
+  /** It cannot be prepared until the task that it replaces has ended, whose files fill the disk. */
+  | "needs-disk"
   /** Its node waits for something else, such as a mount or a listening port. */
   | "node-wait"
   /** Its node has rejected it for a fault of its own, such as a full disk. */

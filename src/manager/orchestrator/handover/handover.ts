@@ -1,6 +1,7 @@
 import type { Task } from "../../../gen/skep/Task.ts";
 import { hasClaim } from "../../../model/claim.ts";
 import { needsAddressOf } from "../../../model/networks/full-subnets.ts";
+import { reasonOf } from "../../../model/reasons.ts";
 import { atLeast } from "../../../model/task-state.ts";
 import { trialIdOf } from "../../../model/trial.ts";
 import type { Action } from "../actions.ts";
@@ -9,14 +10,14 @@ import { isUnassigned, observedState, specVersionOf } from "../task-facts.ts";
 /**
  * Whether a slot's old task keeps running although it has a successor. It runs until the successor is prepared, or with
  * start-first until the successor runs. If it holds a resource that the successor needs, it runs until the successor
- * has passed its trial (decision 0033).
+ * has passed its trial (decision 0033). One whose files leave no room to prepare the successor stops at once.
  */
 export function keepsPlace(old: Task, next: Task, startFirst: boolean): boolean {
   if (old.desiredState !== "RUNNING") return false;
   // After a rollback, the task of the undone spec is the younger one. It must not block a place that it does not use.
   if (specVersionOf(old) > specVersionOf(next) && observedState(old) !== "RUNNING") return false;
   if (needsPlaceOf(old, next, startFirst)) return !isUnassigned(old) && !next.trial?.passed;
-  if (!isPrepared(next)) return true;
+  if (!isPrepared(next)) return reasonOf(next)?.kind !== "needs-disk" || old.nodeId !== next.nodeId;
   return overlaps(next, startFirst) && !isUnassigned(old) && observedState(next) !== "RUNNING";
 }
 

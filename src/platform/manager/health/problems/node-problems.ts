@@ -34,11 +34,10 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
   }
   const shortages = shortagesOf(node).map(({ message }) => message);
   if (shortages.length === 0) return [];
-  // A restart would wait for room for the new task before it stops the old one.
   const cure = shortagesOf(node).some(
     ({ resource, isUsedUp }) => isUsedUp && /disk|inodes/i.test(resource),
   )
-    ? '; "skep system df --verbose" shows what takes the space: if it is a running task, scale its service to 0 and back'
+    ? '; "skep system df --verbose" shows what takes the space: if it is a running task, restart its service'
     : "";
   const text = `node ${name} is under pressure: ${shortages.join("; ")}${cure}`;
   return [problemOf(subject, "node-pressure", text)];

@@ -1,0 +1,61 @@
+import { type Clock, sleep } from "../../base/clock.ts";
+import { tryCommand } from "../../base/command.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { containerIdOf } from "../../model/task-name.ts";
+import { isTerminal } from "../../model/task-state.ts";
+import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
+import { neededToRecover } from "../pressure/judge-pressure.ts";
+import { readDisk } from "../pressure/read-resources.ts";
+import type { Executor } from "./executor.ts";
+
+const pollMs = 250;
+const measureTimeoutMs = 600_000;
+const note = "waiting for the end of the previous task, whose files fill the disk";
+
+export interface MakeRoomDeps {
+  readonly runtime: Pick<ContainerRuntime, "find" | "reusable">;
+  readonly tasks: Executor["states"];
+  readonly onWait: Executor["waitsFor"];
+  readonly clock: Clock;
+}
+
+/**
+ * An old task runs until its successor is prepared, which is never if it has filled the disk outside its volumes. This
+ * has the leader stop such a task, and deletes those files. Resolves with false if there is none.
+ */
+export async function makeRoomFor(
+  next: Task,
+  deps: MakeRoomDeps,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { runtime, tasks, onWait, clock } = deps;
+  for (const old of tasks().filter(({ task }) => sharesSlot(task, next))) {
+    const id = containerIdOf(old.task.id);
+    if (!runtime.find(id) || !(await fillsDisk(runtime.reusable.layersOf(id).upper))) continue;
+    onWait(next.id, note, { kind: "needs-disk" });
+    while (!isTerminal(old.status.state)) await sleep(clock, pollMs, signal);
+    await runtime.reusable.discardFiles(id);
+    onWait(next.id, "");
+    return true;
+  }
+  return false;
+}
+
+/** Pure: whether two tasks of this node replace each other. */
+export function sharesSlot(one: Task, other: Task): boolean {
+  if (one.id === other.id || one.serviceId === "") return false;
+  return one.serviceId === other.serviceId && one.slot === other.slot;
+}
+
+async function fillsDisk(folder: string): Promise<boolean> {
+  let fills = false;
+  for (const reading of await readDisk(folder)) {
+    const needed = neededToRecover(reading);
+    if (needed === undefined) continue;
+    const args = ["-sx", reading.resource === "inodes" ? "--inodes" : "-B1", "--", folder];
+    const { stdout } = await tryCommand("du", args, { timeoutMs: measureTimeoutMs });
+    fills = Number.parseInt(stdout, 10) >= needed;
+    if (!fills) break;
+  }
+  return fills;
+}
