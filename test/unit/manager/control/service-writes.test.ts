@@ -1,0 +1,69 @@
+import { must } from "../../../../src/base/assert.ts";
+import type { TaskSpecInput } from "../../../../src/gen/skep/TaskSpec.ts";
+import { limitWarnings } from "../../../../src/manager/control/limit-warnings.ts";
+import { resolveReferences } from "../../../../src/manager/control/service-references.ts";
+import { writeUpdate } from "../../../../src/manager/control/write-service.ts";
+import { aNetwork, aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
+import { aHost, stateWith } from "../../../support/fakes/states.ts";
+import { having, refused, table } from "../../../support/tables.ts";
+
+table(
+  "the references of a service",
+  (task: TaskSpecInput) =>
+    resolveReferences(
+      stateWith({ network: [aNetwork()] }),
+      aServiceSpec({ task }),
+    ).task?.networks.map(({ target }) => target),
+  {
+    "become ids": [{ networks: [{ target: "backend" }] }, ["network1"]],
+    "keep the host's network": [{ networks: [{ target: "host" }] }, ["host"]],
+    "may not name a network twice": [
+      { networks: [{ target: "backend" }, { target: "network1" }] },
+      refused(/more than once/),
+    ],
+    "are listed by name or id if missing": [
+      { container: { secrets: [{ secretId: "1", secretName: "a" }, { secretId: "2" }] } },
+      refused(/secrets not found: a, 2$/),
+    ],
+  },
+);
+
+table(
+  "the warnings about a memory limit",
+  (lacking: string[]) =>
+    limitWarnings(
+      stateWith({
+        node: lacking.map((name, n) => aHost(n, { lackingControllers: { names: [name] } })),
+      }),
+      aServiceSpec({ task: { resources: { limits: { memoryBytes: 1 } } } }),
+    ),
+  {
+    "ignore other controllers": [["cpu"], []],
+    "name the node that discards it": [["cpu", "memory"], having([/on host1, where/])],
+    "count nodes beyond the third": [
+      Array(5).fill("memory"),
+      having([/host0, host1, host2 and 2 more,/]),
+    ],
+  },
+);
+
+table(
+  "the iteration of a scheduled job",
+  (forceUpdate: number) => {
+    const job = {
+      replicatedJob: {},
+      annotations: { name: "web", labels: { "skep.schedule": "0 * * * *" } },
+    };
+    const stored = aService({ spec: aServiceSpec(job), jobStatus: { jobIteration: { index: 4 } } });
+    const tx = stateWith({ service: [stored] });
+    const spec = aServiceSpec({ ...job, task: aTaskSpec({ forceUpdate }) });
+    writeUpdate(
+      tx,
+      must(tx.get("service", stored.id), "the job"),
+      { spec, registryAuthFrom: "" },
+      { admissions: [], nowMs: 0 },
+    );
+    return tx.get("service", stored.id)?.jobStatus?.jobIteration?.index;
+  },
+  { "stays in a plain update": [0, 4], "advances in a forced one": [1, 5] },
+);

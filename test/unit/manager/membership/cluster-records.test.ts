@@ -1,0 +1,107 @@
+import { featureRecorder } from "../../../../src/manager/features/record-features.ts";
+import { electionRecorder } from "../../../../src/manager/membership/election-recorder.ts";
+import { newRaftId } from "../../../../src/manager/membership/raft-membership.ts";
+import {
+  effectiveRole,
+  formerRaftIds,
+  recordRemoved,
+} from "../../../../src/manager/membership/removed-members.ts";
+import type { StoreEvent } from "../../../../src/store/objects.ts";
+import { aCluster, aNetwork, aNode } from "../../../support/fakes/builders.ts";
+import { aHost, type State, stateWith } from "../../../support/fakes/states.ts";
+import { having, partOf, table } from "../../../support/tables.ts";
+import { decided } from "../reconciler-steps.ts";
+
+const ipv6 = { network: [aNetwork({ spec: { ipv6Enabled: true } })] };
+const oldManager = aNode({ role: "MANAGER" });
+
+table(
+  "a feature in use is recorded",
+  (given: State) => decided(featureRecorder, "", { ...ipv6, ...given }).cluster()?.features,
+  {
+    "when all managers have it": [{}, ["ipv6"]],
+    "only once": [{ cluster: [aCluster({ features: ["ipv6"] })] }, ["ipv6"]],
+    "not while one lacks it": [{ node: [oldManager] }, []],
+    "not before the cluster exists": [{ cluster: [] }, undefined],
+  },
+);
+
+table("features are reviewed", (event: StoreEvent) => featureRecorder.keysOf(event, stateWith()), {
+  "when an old manager changes": [
+    { table: "node", kind: "update", previous: oldManager, object: aHost(1) },
+    ["features"],
+  ],
+  "not when a worker does": [
+    { table: "node", kind: "update", previous: aNode(), object: aHost(1) },
+    [],
+  ],
+  "not when a node joins": [{ table: "node", kind: "create", object: aHost(1) }, []],
+});
+
+const members = [1, 2].map((raftId) => ({ raftId, nodeId: `node${raftId}`, address: "" }));
+
+table(
+  "frequent elections",
+  ([leaders, given]: [number[], State]) => {
+    const lostTerms = leaders.map((raftId, term) => ({ raftId, term, ageMs: 0 }));
+    return decided(
+      electionRecorder({ status: () => partOf({ members, lostTerms }) }),
+      "",
+      given,
+      1e9,
+    ).cluster()?.frequentElections;
+  },
+  {
+    "name the nodes that are still members": [
+      [[2, 1, 7], {}],
+      having({ elections: [{ nodeId: "node2" }, { nodeId: "node1" }, { nodeId: "" }] }),
+    ],
+    "begin at three": [[[1, 2], {}], undefined],
+    "are forgotten after a calm time": [
+      [[], { cluster: [aCluster({ frequentElections: { elections: [{ term: 1 }] } })] }],
+      undefined,
+    ],
+    "are not recorded before the cluster exists": [[[1, 2, 1], { cluster: [] }], undefined],
+  },
+);
+
+table(
+  "a new Raft id",
+  (draws: number[]) => {
+    const left = [...draws];
+    return newRaftId(
+      new Set([5]),
+      partOf({ bytes: () => Buffer.from([0, 0, 0, 0, 0, left.shift() ?? 9]) }),
+    );
+  },
+  { "is never zero": [[0, 7], 7], "is never used again": [[5, 7], 7] },
+);
+
+const removed = (nodeId: string, raftId = 3) =>
+  stateWith({ node: [aHost(3)], cluster: [aCluster({ removedRaftIds: [{ nodeId, raftId }] })] });
+
+table(
+  "a worker with a manager's certificate",
+  (nodeId: string) =>
+    effectiveRole(removed(nodeId), members, partOf({ nodeId: "node3", role: "manager" }), () => 0),
+  {
+    "loses its rights when it leaves Raft": ["node3", "worker"],
+    "keeps them when another leaves": ["node4", "manager"],
+  },
+);
+
+table(
+  "the former Raft ids of a node",
+  (raftId: number) => formerRaftIds(removed("node3", raftId).cluster(), "node3"),
+  { "are those on record": [3, [3]], "omit an unknown one": [0, []] },
+);
+
+table(
+  "a removed member is recorded again",
+  (dropped: boolean) => {
+    const tx = removed("node3");
+    recordRemoved(tx, [{ nodeId: "node3", raftId: 3, dropped }]);
+    return tx.cluster()?.removedRaftIds.length;
+  },
+  { "when it is left behind": [true, 2], "not otherwise": [false, 1] },
+);

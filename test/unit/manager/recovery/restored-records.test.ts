@@ -1,0 +1,41 @@
+import { takeOver } from "../../../../src/manager/recovery/take-over.ts";
+import { aCluster, aNode } from "../../../support/fakes/builders.ts";
+import { aVolume, down, type State, stateWith } from "../../../support/fakes/states.ts";
+import { having, table } from "../../../support/tables.ts";
+
+table(
+  "a restore",
+  (given: State) => {
+    const tx = stateWith(given);
+    takeOver(tx, { nodeId: "new", raftId: 9, address: "10.77.0.9:2377", certificatePem: "" });
+    return {
+      cluster: tx.cluster(),
+      node: tx.get("node", "node1"),
+      volume: tx.get("volume", "data"),
+      expiries: [...tx.all("expiry")],
+    };
+  },
+  {
+    "leaves behind a demoted node that is still in Raft": [
+      { node: [aNode({ managerStatus: { raftId: 1 } })] },
+      having({ node: { ...down, managerStatus: null } }),
+    ],
+    "keeps a worker": [{ node: [aNode()] }, having({ node: { status: { state: "READY_NODE" } } })],
+    "expects a backup of a volume without a home": [
+      { volume: [aVolume({ home: null })] },
+      having({ volume: { mayHaveBackup: true } }),
+    ],
+    "leaves other volumes alone": [
+      { volume: [aVolume()] },
+      having({ volume: { mayHaveBackup: aVolume().mayHaveBackup } }),
+    ],
+    "makes a backup due": [
+      { cluster: [aCluster({ repository: { status: { backupAt: { seconds: 1 } } } })] },
+      having({ cluster: { repository: { status: { backupAt: null } } } }),
+    ],
+    "begins each lifetime anew, and drops other expiries": [
+      { expiry: [{ id: "a", lifetimeMs: 5, at: { seconds: 1 }, isEnding: true }, { id: "b" }] },
+      having({ expiries: [{ id: "a", at: null, isEnding: false }] }),
+    ],
+  },
+);
