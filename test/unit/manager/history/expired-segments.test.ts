@@ -1,0 +1,19 @@
+import { planExpiry } from "../../../../src/platform/manager/monitoring/history/record/plan-expiry.ts";
+import type { TableLimits } from "../../../../src/platform/manager/monitoring/history/record/tables.ts";
+import { partOf, table } from "../../../support/tables.ts";
+
+table(
+  "the segments that are deleted",
+  ([length, recordedMs, nowMs]: [number, number, number]) =>
+    planExpiry(
+      Array.from({ length }, (_, at) => ({ startMs: at * 10, recordedMs, bytes: 1 })),
+      partOf<TableLimits>({ segmentMs: 10, keepMs: 20, bytesMax: 100 }),
+      nowMs,
+    ).map(({ startMs }) => startMs),
+  {
+    "are those that the others make unnecessary": [[3, 10, 30], [0]],
+    "exclude the recent past": [[3, 10, 25], []],
+    "are none if little was recorded": [[18, 0, 900], []],
+    "include the oldest of too many empty ones": [[19, 0, 900], [0]],
+  },
+);
