@@ -1,0 +1,22 @@
+import {
+  claimIn,
+  groupOf,
+  type PacketKind,
+  packetOf,
+} from "../../../src/platform/worker/floating/packets.ts";
+import { table } from "../../support/tables.ts";
+
+const [ip, mac] = ["2001:db8::1234:5678", "02:00:00:00:00:01"];
+const packet = () => packetOf("announcement", ip, mac);
+
+table("the multicast group", (kind: PacketKind) => groupOf(kind, ip).toString("hex"), {
+  "of an announcement has all nodes": ["announcement", /^ff020{27}1$/],
+  "of a probe is the solicited-node address": ["probe", /^ff020{19}1ff345678$/],
+});
+
+table("a neighbour advertisement", (given: Buffer) => claimIn(given, ip), {
+  "announces an address": [packet(), { mac, isAnnouncement: true }],
+  "is an answer if it is solicited": [packet().fill(0x40, 4, 5), { mac, isAnnouncement: false }],
+  "claims nothing if it is cut off": [packet().subarray(0, 31), undefined],
+  "claims nothing with another option": [packet().fill(1, 24, 25), undefined],
+});

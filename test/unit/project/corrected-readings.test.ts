@@ -1,0 +1,69 @@
+import { noContext } from "../../../src/project/meaning/draft.ts";
+import { reportCorrections } from "../../../src/project/meaning/older-versions/changed-values.ts";
+import { readStack } from "../../../src/project/meaning/read-stack.ts";
+import { type Correction, Problems } from "../../../src/project/problems.ts";
+import type { StackFile } from "../../../src/project/schema/stack-model.ts";
+import { having, partOf, table } from "../../support/tables.ts";
+import { deployed } from "./meaning/read-up.ts";
+
+const location = { file: "f", line: 1, column: 1 };
+const data = Buffer.from("new");
+
+table(
+  "a value that older clients read differently",
+  ([Env, given, key = {}]: [string[], Partial<Correction>?, StackFile?]) => {
+    const problems = new Problems(true);
+    problems.corrections.push({
+      location,
+      name: "A",
+      value: "new",
+      former: "old",
+      doubt: "it is cut",
+      ...given,
+    });
+    reportCorrections(
+      partOf({
+        services: [{ fields: { environment: { UNSET: null } } }],
+        secrets: { key },
+        configs: {},
+      }),
+      { ...noContext, stack: "s", ...deployed({ Env }) },
+      problems,
+    );
+    return (["errors", "warnings"] as const).filter((kind) => problems[kind].length > 0);
+  },
+  {
+    "must not replace the one that runs": [[["A=old"]], ["errors"]],
+    "is settled once it runs": [[["A=new", "B=old"]], []],
+    "is settled as a part of another text": [[["URL=/new"]], []],
+    "is unclear if both readings are such parts": [[["URL=/new/old"]], ["warnings"]],
+    "is unclear if its service has a third value": [[["A=third"], { service: "a" }], ["warnings"]],
+    "cannot be checked in a secret": [[["A=new"], { doubt: undefined }, { data }], ["warnings"]],
+    "does not concern a secret from a file": [[["A=new"], {}, { data, file: "/p/key" }], []],
+  },
+);
+
+table(
+  "the default of a variable",
+  (word: string) => {
+    const text = `services: {a: {image: x, user: '\${A:-${word}}'}}`;
+    return readStack(
+      [{ file: "f", text }],
+      "/p",
+      () => undefined,
+      { readBytes: () => undefined },
+      "up",
+    ).problems;
+  },
+  {
+    "needs no correction if it is plain": ["ann", having({ corrections: [], warnings: [] })],
+    "is in doubt if it loses a dollar sign": [
+      "pa$word",
+      having({ corrections: [{ value: "pa", former: "pa$word", doubt: /no longer kept/ }] }),
+    ],
+    "keeps the older reading if Compose refuses it": [
+      "a${!",
+      having({ corrections: [], errors: [], warnings: [{ message: /Compose refuses a default/ }] }),
+    ],
+  },
+);

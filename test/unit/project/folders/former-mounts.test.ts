@@ -1,0 +1,184 @@
+import { type Disk, emptyScan } from "../../../../src/project/folders/disk.ts";
+import type { Memory } from "../../../../src/project/folders/memory.ts";
+import { planFolders } from "../../../../src/project/folders/plan-folders.ts";
+import {
+  bindPaths,
+  choiceText,
+  formerBinds,
+  type Source,
+} from "../../../../src/project/folders/sources.ts";
+import type { Kind } from "../../../../src/project/schema/project-paths.ts";
+import { having, partOf, refused, table } from "../../../support/tables.ts";
+import { aFolder, aMemory, aSource, boundTo, knownAs, volumeAt } from "./sample-folders.ts";
+
+interface Given extends Partial<Memory> {
+  readonly writes?: string[];
+  readonly reads?: string[];
+  readonly types?: Record<string, ReturnType<Disk["typeOf"]>>;
+  readonly choices?: Record<string, Kind>;
+}
+
+/** A scan finds files, and reports the paths that it must leave out as ignored. */
+function plan({ writes = [], reads = [], types = {}, choices = {}, ...memory }: Given) {
+  const all = [...writes, ...reads];
+  const volumes = all.map((source) => ({ type: "bind" as const, source, target: "/m" }));
+  const below = (top: string) => all.filter((path) => path.startsWith(top));
+  return planFolders(
+    "s",
+    partOf({ volumes: {}, services: [{ name: "web", fields: { volumes } }] }),
+    {
+      folder: "/p",
+      own: below("/p/"),
+      ofHome: below("/home/"),
+      inHome: new Map(),
+      writable: writes,
+      choices: new Map(Object.entries(choices)),
+    },
+    aMemory(memory),
+    {
+      typeOf: (path) => types[path] ?? "folder",
+      scan: (_, { covered }) => ({
+        ...emptyScan([aFolder("")]),
+        hasFiles: true,
+        ignored: [...covered.keys()],
+      }),
+      read: () => [],
+    },
+  );
+}
+
+const [outer, inner, home] = ["/p/a", "/p/a/b", "/home/ann/a"];
+const idle = volumeAt(outer, false);
+
+table(
+  "a volume whose folder no service names",
+  (given: Given) => plan(given).some(({ volume }) => volume?.name === "old"),
+  {
+    "stays for a folder below it": [{ ...volumeAt(outer), reads: [inner] }, true],
+    "stays for a folder above it": [{ ...volumeAt(inner), reads: [outer] }, true],
+    "does not stay for another folder": [{ ...volumeAt(outer), writes: ["/p/c"] }, false],
+    "returns for a writer": [{ ...idle, writes: [inner] }, true],
+    "returns for a folder that the project lacks": [
+      { ...idle, reads: [inner], types: { [inner]: "missing" } },
+      true,
+    ],
+    "does not return for a reader of the project's files": [{ ...idle, reads: [inner] }, false],
+  },
+);
+
+table(
+  "the files of a folder",
+  (given: Given) => plan({ writes: [outer, inner], ...given })[0]?.leftOut,
+  {
+    "include those of a mount in the same volume": [{}, undefined],
+    "include those that also travel with the release": [
+      { choices: { [inner]: "release" } },
+      undefined,
+    ],
+    "leave out data": [{ choices: { [inner]: "volume" } }, "./a/b"],
+    "leave out another volume": [volumeAt(inner), "./a/b"],
+  },
+);
+
+table(
+  "a written file in a written folder",
+  ([service, target]: [string, string]) =>
+    plan({
+      writes: [outer, inner],
+      types: { [inner]: "file" },
+      writtenFiles: [{ service, target }],
+    })[1]?.kind,
+  {
+    "travels as before the removal of its service": [["s_web", "/m"], "release"],
+    "lies in the volume if another service's file has travelled": [
+      ["s_db", "/m"],
+      "volume-with-files",
+    ],
+    "lies in the volume if another path has travelled": [["s_web", "/n"], "volume-with-files"],
+  },
+);
+
+const bind = (warning?: RegExp) => having([{ kind: "bind", warning }]);
+const bound = { ...boundTo("/srv/a"), writes: [outer] };
+
+table("a bind mount", plan, {
+  "stays without a word": [bound, bind()],
+  "of a file warns that changes do not arrive": [
+    { ...bound, types: { [outer]: "file" } },
+    bind(/stays the path \/srv\/a .*: release/),
+  ],
+  "names the volume that had its data": [
+    { ...bound, ...idle, ...knownAs("volume") },
+    bind(/in the volume old/),
+  ],
+  "names no volume that was never mounted": [{ ...bound, ...idle }, bind()],
+  "with data does not become a volume unasked": [
+    { ...boundTo("/srv/x"), writes: [outer] },
+    refused(/s_web has its data in \/srv\/x/),
+  ],
+  "may give way to read-only files": [
+    { ...boundTo("/srv/x"), reads: [outer] },
+    having([{ kind: "release" }]),
+  ],
+  "in the home folder needs a choice": [
+    { writes: [home] },
+    refused(/outside the project.*volume-with-files/),
+  ],
+  "needs none if it runs already": [{ ...boundTo(home), writes: [home] }, bind()],
+  "needs none if this machine lacks the path": [
+    { writes: [home], types: { [home]: "missing" } },
+    bind(),
+  ],
+});
+
+const removed = { isRunning: false };
+
+table(
+  "a former bind mount",
+  ([memory, source = aSource()]: [Partial<Memory>, Source?]) =>
+    formerBinds(source, aMemory(memory)).length > 0,
+  {
+    "counts after its service is renamed": [[boundTo("/srv/a", { service: "s_db" })], true],
+    "of another service and path does not count": [[boundTo("/srv/x", { service: "s_db" })], false],
+    "counts after its service is removed": [[boundTo("/srv/a", removed)], true],
+    "of another path does not count then": [[boundTo("/srv/x", removed)], false],
+    "does not count once a volume has followed it": [
+      [{ ...boundTo("/srv/a", removed), ...knownAs("volume") }],
+      false,
+    ],
+    "of the whole project may have any name": [
+      [boundTo("/srv/x", removed), aSource("", { shown: "." })],
+      true,
+    ],
+    "in another user's home is known by its label": [
+      [boundTo(home, removed), aSource("a", { isOwn: false, shown: "~/a", label: home })],
+      true,
+    ],
+  },
+);
+
+table(
+  "the paths on the nodes",
+  ([name, memory]: [string, Partial<Memory>?]) => [
+    ...bindPaths(
+      [aSource(name), aSource("a/b")],
+      aMemory({ ...boundTo("/srv/a/b"), ...memory }),
+    ).values(),
+  ],
+  {
+    "include a folder above a bind mount": [["a"], ["/srv/a/b", "/srv/a"]],
+    "include no folder beside it": [["c"], ["/srv/a/b"]],
+    "include no mounted volume": [
+      ["a", { ...knownAs("volume"), ...volumeAt(outer) }],
+      ["/srv/a/b"],
+    ],
+    "do not depend on other volumes": [
+      ["a", { ...knownAs("volume"), ...volumeAt("/p/c") }],
+      ["/srv/a/b", "/srv/a"],
+    ],
+  },
+);
+
+table("the line for a choice", (shown: string) => choiceText({ shown }, "bind"), {
+  "quotes a path with a comma": ["./a,b", '`x-skep-mounts: {"./a,b": bind}`'],
+});
