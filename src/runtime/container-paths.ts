@@ -47,7 +47,6 @@ export class FolderLayout {
       upper: join(data, "upper"),
       work: join(data, "work"),
       etc: join(data, "etc"),
-      persist: join(data, "persist"),
       log: join(data, "container.log"),
       config: join(bundle, "config.json"),
       rootfs: join(bundle, "rootfs"),
@@ -72,7 +71,6 @@ export interface ContainerPaths {
   readonly upper: string;
   readonly work: string;
   readonly etc: string;
-  readonly persist: string;
   readonly log: string;
   readonly config: string;
   readonly rootfs: string;

@@ -245,7 +245,6 @@ export class ReusableContainers {
       }
     }
     await removeRunFolders(folders);
-    await rm(folders.persist, { recursive: true, force: true });
   }
 
   #exited(id: string): Container {

@@ -33,7 +33,8 @@ export function conmonArgs(options: ConmonOptions): string[] {
     ...["--runtime-arg", "--root", "--runtime-arg", options.runcRoot],
     ...["--bundle", folders.bundle, "--container-pidfile", folders.pidFile],
     ...["--conmon-pidfile", folders.conmonPidFile],
-    ...["--exit-dir", options.exitsFolder, "--persist-dir", folders.persist],
+    // conmon reports no exit code if it cannot write to the second folder, so that must not be on the data root.
+    ...["--exit-dir", options.exitsFolder, "--persist-dir", folders.bundle],
     ...["--log-path", `k8s-file:${folders.log}`, "--log-size-max", String(options.logMaxBytes)],
     ...["--log-level", "error", "--full-attach", "--no-sync-log"],
     ...(options.tty ? ["--terminal"] : []),

@@ -55,9 +55,7 @@ export async function makeContainer(
   deps: MakerDeps,
 ): Promise<ContainerRecord> {
   await deps.beforeRun?.(spec);
-  await Promise.all(
-    [folders.bundle, folders.etc, folders.persist].map((path) => mkdir(path, { recursive: true })),
-  );
+  await Promise.all([folders.bundle, folders.etc].map((path) => mkdir(path, { recursive: true })));
   await mountRootfs(spec.layerPaths, folders);
   await checkRootfs(folders.rootfs);
   await addStandardFiles(folders.rootfs);

@@ -60,7 +60,5 @@ async function isConmonOrProcessAlive({ conmon, process }: ContainerRecord): Pro
 
 /** Whether conmon has reported that the kernel's OOM killer killed a process of the container. */
 async function wasOomKilled(folders: ContainerPaths): Promise<boolean> {
-  return (
-    (await exists(join(folders.persist, "oom"))) || (await exists(join(folders.bundle, "oom")))
-  );
+  return await exists(join(folders.bundle, "oom"));
 }
