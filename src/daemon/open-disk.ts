@@ -46,6 +46,7 @@ export function openDisk(
   const collector = new Collector(config.collector, deps);
   return {
     collector,
-    carryOutDiskOrder: (order) => carryOutDiskOrder(order, { ...deps, collector, state, node }),
+    carryOutDiskOrder: (order) =>
+      carryOutDiskOrder(order, { ...deps, collector, state, node, usage: runtime.usage }),
   };
 }

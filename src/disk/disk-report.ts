@@ -12,6 +12,7 @@ import type { StoredImage } from "../image/image-index.ts";
 import { isSpare } from "../image/spare-images.ts";
 import { emptyDiskReport, largestMax } from "../model/disk-report.ts";
 import type { LocalNode } from "../rest/backend.ts";
+import type { ContainerUsage } from "../runtime/container/container-usage.ts";
 import { FolderLayout } from "../runtime/container-paths.ts";
 import type { Collector, CollectorDeps } from "./collector.ts";
 import { imagesOfContainers, unneededImages } from "./unneeded-images.ts";
@@ -20,6 +21,7 @@ export interface DiskReportDeps extends CollectorDeps {
   readonly collector: Collector;
   readonly state: Readonly<Record<"root" | "images" | "containers" | "volumes", string>>;
   readonly node: Pick<LocalNode, "containers" | "volumes">;
+  readonly usage: Pick<ContainerUsage, "deletedBytes">;
 }
 
 interface Measured {
@@ -120,10 +122,12 @@ async function measureImages(deps: DiskReportDeps): Promise<Measured> {
 }
 
 // The folder of a container has its changed files and its logs.
-async function measureContainers({ node, state }: DiskReportDeps): Promise<Measured> {
+async function measureContainers({ node, state, usage }: DiskReportDeps): Promise<Measured> {
   const all = await node.containers.list();
   const { containers } = new FolderLayout(state.containers, "");
   const sizes = await diskBytes(await pathsIn(containers));
+  for (const [path, bytes] of sizes)
+    sizes.set(path, bytes + (await usage.deletedBytes(basename(path))));
   const active = all.filter(({ state }) => state === "running" || state === "paused").length;
   return {
     use: { count: all.length, active, bytes: sum(sizes), reclaimableBytes: 0 },

@@ -2,6 +2,7 @@ import { type CounterReader, counterReader } from "../cgroups/counters.ts";
 import { type ContainerStats, cgroupReader, readStats } from "../cgroups/stats.ts";
 import { listProcesses, type ProcessRow } from "../cgroups/top.ts";
 import type { ContainerTable } from "./container-table.ts";
+import { deletedFileBytes } from "./deleted-files.ts";
 import type { MakerDeps } from "./make-container.ts";
 
 /** Reads from their cgroups what running containers use. */
@@ -28,6 +29,12 @@ export class ContainerUsage {
     if (info?.state !== "running") return undefined;
     const pid = this.#table.get(id).spec.hostNetwork === true ? 0 : info.pid;
     return counterReader(this.#deps.host.cgroupVersion, this.#table.cgroupOf(id), pid);
+  }
+
+  /** See `deletedFileBytes`; 0 unless the container runs. */
+  async deletedBytes(id: string): Promise<number> {
+    const processes = await this.top(id).catch(() => []);
+    return await deletedFileBytes(processes.map(({ pid }) => pid));
   }
 
   /** The running processes of the container. */

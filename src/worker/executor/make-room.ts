@@ -13,7 +13,7 @@ const measureTimeoutMs = 600_000;
 const note = "waiting for the end of the previous task, whose files fill the disk";
 
 export interface MakeRoomDeps {
-  readonly runtime: Pick<ContainerRuntime, "find" | "reusable">;
+  readonly runtime: Pick<ContainerRuntime, "find" | "reusable" | "usage">;
   readonly tasks: Executor["states"];
   readonly onWait: Executor["waitsFor"];
   readonly clock: Clock;
@@ -31,7 +31,7 @@ export async function makeRoomFor(
   const { runtime, tasks, onWait, clock } = deps;
   for (const old of tasks().filter(({ task }) => sharesSlot(task, next))) {
     const id = containerIdOf(old.task.id);
-    if (!runtime.find(id) || !(await fillsDisk(runtime.reusable.layersOf(id).upper))) continue;
+    if (!runtime.find(id) || !(await fillsDisk(id, runtime))) continue;
     onWait(next.id, note, { kind: "needs-disk" });
     while (!isTerminal(old.status.state)) await sleep(clock, pollMs, signal);
     await runtime.reusable.discardFiles(id);
@@ -47,14 +47,16 @@ export function sharesSlot(one: Task, other: Task): boolean {
   return one.serviceId === other.serviceId && one.slot === other.slot;
 }
 
-async function fillsDisk(folder: string): Promise<boolean> {
+async function fillsDisk(id: string, runtime: MakeRoomDeps["runtime"]): Promise<boolean> {
+  const folder = runtime.reusable.layersOf(id).upper;
   let fills = false;
   for (const reading of await readDisk(folder)) {
     const needed = neededToRecover(reading);
     if (needed === undefined) continue;
     const args = ["-sx", reading.resource === "inodes" ? "--inodes" : "-B1", "--", folder];
     const { stdout } = await tryCommand("du", args, { timeoutMs: measureTimeoutMs });
-    fills = Number.parseInt(stdout, 10) >= needed;
+    const unseen = reading.resource === "disk" ? await runtime.usage.deletedBytes(id) : 0;
+    fills = Number.parseInt(stdout, 10) + unseen >= needed;
     if (!fills) break;
   }
   return fills;

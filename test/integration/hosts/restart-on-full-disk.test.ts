@@ -75,6 +75,20 @@ describe("a restart of the task that has filled the only host's disk", function 
     await until("the room", patienceMs, () => freeShare() > 0.4).finally(() => holder.kill());
   });
 
+  it("frees it of a deleted file that is still open, which system df counts", async () => {
+    await fill("exec 3>/junk; rm /junk; cat /dev/zero >&3", []);
+    assert.match(await skep(daemon, "system", "df", "--verbose"), /filler\S+ +1\d\dMB/);
+    await skep(daemon, "service", "restart", "filler");
+    await until("the room", patienceMs, () => freeShare() > 0.4);
+  });
+
+  it("is not made for a job that ends well on the full disk", async () => {
+    const create = "service create -d --name filler --mode replicated-job skep-test:latest sh -c";
+    await skep(daemon, ...create.split(" "), "cat /dev/zero >/junk; true");
+    await untilTasks(daemon, "filler", 1, ({ Status }) => Status.State === "complete");
+    assert.equal((await untilTasks(daemon, "filler", 1, () => true)).length, 1);
+  });
+
   it("leaves the task running if its volume has the files, since no other could start", async () => {
     await fill(keepFull("/data/junk"), ["--mount=source=data,target=/data"]);
     const [old] = await untilTasks(daemon, "filler", 1);
