@@ -1,8 +1,13 @@
 import type { Network } from "../../../src/gen/skep/Network.ts";
 import { checkNetwork } from "../../../src/manager/network-check/check-network.ts";
 import { judgePaths } from "../../../src/manager/network-check/judge-paths.ts";
-import { type Outcome, type Path, pathsByNodes } from "../../../src/manager/network-check/paths.ts";
-import { trialId } from "../../../src/manager/network-check/plan-orders.ts";
+import {
+  type Outcome,
+  type Path,
+  pathsByNodes,
+  summaryOf,
+} from "../../../src/manager/network-check/paths.ts";
+import { planOrders, trialId } from "../../../src/manager/network-check/plan-orders.ts";
 import { aNetwork } from "../../support/fakes/builders.ts";
 import { aHost, down, stateWith } from "../../support/fakes/states.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
@@ -42,6 +47,30 @@ table("the diagnosis of two nodes", (paths: Path[]) => judgePaths(paths, 4789), 
   "does not blame a route over which other containers answer": [
     [over(undefined, { wrongRoute: "eth1" }), over(aNetwork(), lost, {})],
     having([{ kind: "container", remedy: /--data-path-from/ }]),
+  ],
+  "names a single silent container": [
+    [over(aNetwork(), lost, {})],
+    having([{ problem: /from host2 \(10.77.0.2\)\.$/ }]),
+  ],
+  "counts several": [
+    [over(aNetwork(), lost, lost, {})],
+    having([{ problem: /2 probes between host1 and host2 failed/ }]),
+  ],
+  "blames neither NAT nor checksums within a node": [
+    [{ ...over(aNetwork(), lost, lost, { tcpFails: true }), nodes: [aHost(1), aHost(1)] }],
+    having([{ problem: /within host1/, remedy: /restart them\.$/ }]),
+  ],
+  "does not blame checksums on a lossy path": [
+    [over(aNetwork(), { received: 3, tcpFails: true })],
+    having([{ kind: "loss" }]),
+  ],
+  "explains a silent overlay by the hosts' route": [
+    [over(aNetwork(), lost), over(undefined, { wrongRoute: "eth1" })],
+    having([{ kind: "route" }]),
+  ],
+  "finds the hosts' low MTU beside a working overlay": [
+    [over(aNetwork(), {}), over(undefined, { pathMtu: 1400 })],
+    having([{ kind: "mtu" }]),
   ],
   "does not suspect NAT in the tunnel": [
     [over(encrypted, lost, {})],
@@ -87,3 +116,27 @@ describe("a check of the network", () => {
     ])(() => problems.map(({ problem }) => problem));
   });
 });
+
+table(
+  "the probes of both directions",
+  (outcomes: Outcome[]) => pathsByNodes(outcomes).flat().map(summaryOf),
+  {
+    "form one path, whose MTU may be unknown": [
+      [probe({}), probe({ from: member(2), to: member(1) })],
+      having([{ probes: 2, pathMtu: 0 }]),
+    ],
+  },
+);
+
+table(
+  "a node sets up the trial network",
+  (id: string) =>
+    planOrders(
+      new Map([["node1", [probe({ from: { ...member(1), network: aNetwork({ id }) } })]]]),
+      4789,
+    ).get("node1")?.trial,
+  {
+    "for probes on it": [trialId, having({ port: 4789 })],
+    "for no others": ["network1", null],
+  },
+);

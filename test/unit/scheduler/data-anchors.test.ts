@@ -255,6 +255,26 @@ table(
       [{}, { serviceAnnotations: { name: "db" } }],
       undefined,
     ],
+    "waits for a writer that stops, even as a global task": [
+      [{ node: [aHost(1)] }, { slot: 0, nodeId: "node2" }],
+      /which is stopping$/,
+    ],
+    "waits as a replica that has claimed a node": [[{}, { nodeId: "node2" }], isDead],
+    "waits for no writer that has ended": [[after(binder, stopped)], undefined],
+    "waits for no unassigned task": [[after(binder, { status: { state: "PENDING" } })], undefined],
+    "waits for no service that keeps the folder": [[{ service: [taker, binder] }], undefined],
+    "waits for one that is being removed": [
+      [{ service: [taker, { ...binder, pendingDelete: true }] }],
+      isDead,
+    ],
+    "waits for one that has yielded it": [
+      [{ service: [taker, { ...binder, handover: { yielded: ["/srv"] } }] }],
+      isDead,
+    ],
+    "is not held back over another folder": [
+      [{ service: [{ ...taker, handover: { yielded: ["/log"], heldBackBy: "db" } }] }],
+      undefined,
+    ],
     "waits for no removed node": [[{ node: [] }], undefined],
     "waits for no writer of other data": [[after(db, stopping)], undefined],
     "names the service that holds it back": [

@@ -54,6 +54,7 @@ table(
       ?.id,
   {
     "has had a node": [[{ id: "a" }, { id: "b", status: { state: "PENDING" } }], "a"],
+    "is never the task itself": [[{ id: "new" }], undefined],
     "goes by id among those of one instant": [[{ id: "b" }, { id: "c" }, { id: "a" }], "c"],
   },
 );

@@ -84,6 +84,13 @@ table(
       [[idle(1, holding("sha256:2")), idle(2, holding(digest))]],
       "node2",
     ],
+    "not there against a spread preference": [
+      [
+        [idle(1, zone("a")), idle(2, { ...zone("b"), ...holding(digest) })],
+        { spread: { descriptor: "engine.labels.zone" } },
+      ],
+      "node1",
+    ],
     "not there if that has more replicas": [
       [
         [
@@ -96,6 +103,10 @@ table(
     "not there among more than 100 nodes": [
       [[...Array.from({ length: 100 }, (_, at) => idle(at + 1)), idle(200, holding(digest))]],
       "node1",
+    ],
+    "away from a node on which it keeps failing": [
+      [[nodeInfoOf(aHost(1), Array(5).fill(aTask({ status: { state: "FAILED" } }))), idle(2)]],
+      "node2",
     ],
     "to the emptiest value of an engine label": [
       [zones, { spread: { descriptor: "engine.labels.zone" } }],

@@ -4,6 +4,7 @@ import {
   endsConnections,
   type Health,
   initialHealth,
+  isInDoubt,
   missesMax,
   nextHealth,
   type Verdict,
@@ -19,6 +20,13 @@ table(
     "not if it need not answer": [[{ silences: missesMax + 25 }], false],
     "when the MTU has shrunk": [[{ verdict: "low-mtu", misses: missesMax + 2, answers: 1 }], true],
     "not if that was always low": [[{ verdict: "low-mtu", misses: missesMax + 2 }], false],
+    "not again while the MTU stays low": [
+      [{ verdict: "low-mtu", misses: missesMax + 3, answers: 1 }],
+      false,
+    ],
+    "not as soon as it falls silent": [[{ verdict: "silent", silences: missesMax }], false],
+    "not after 24 silent rounds": [[{ verdict: "silent", silences: missesMax + 24 }], false],
+    "after 25": [[{ verdict: "silent", silences: missesMax + 25 }, false], true],
     "repeatedly while a silent one is in use": [
       [{ verdict: "silent", silences: missesMax + 50 }],
       true,
@@ -69,5 +77,65 @@ table(
     "not its own address": [[{ taskId: "" }], undefined],
     "no task of another network": [[{ networkId: "other" }], undefined],
     "nothing on a local network": [[{}, { localSpec: {} }], undefined],
+  },
+);
+
+type Rounds = [result: Verdict, count: number][];
+const healthAfter = (rounds: Rounds, mustAnswer = true) =>
+  rounds
+    .flatMap(([result, count]) => Array<Verdict>(count).fill(result))
+    .reduce((health, result) => nextHealth(health, result, mustAnswer), initialHealth);
+const answered = (count: number): Rounds[0] => ["open", count];
+const missed = (count: number): Rounds[0] => ["silent", count];
+
+table("the verdict on a path", (rounds: Rounds) => healthAfter(rounds).verdict, {
+  "outlasts four losses": [[missed(4)], "open"],
+  "changes with the fifth": [[missed(5)], "silent"],
+  "counts only losses in a row": [[missed(4), answered(1), missed(4)], "open"],
+  "names a low MTU if small packets pass": [[["low-mtu", 5]], "low-mtu"],
+  "opens with the first answer ever": [[missed(5), answered(1)], "open"],
+  "does not reopen with two answers": [[answered(1), missed(5), answered(2)], "silent"],
+  "reopens with three": [[answered(1), missed(5), answered(3)], "open"],
+});
+
+table(
+  "the silence of a target that need not answer",
+  (count: number) => healthAfter([answered(count), missed(5)], false).verdict,
+  {
+    "means nothing after nine answers": [9, "open"],
+    "counts after ten": [10, "silent"],
+  },
+);
+
+table("the leader hears", (rounds: Rounds) => healthAfter(rounds).reported, {
+  "nothing four rounds after a path broke": [[answered(1), missed(missesMax + 4)], "open"],
+  "of it after five": [[answered(1), missed(missesMax + 5)], "silent"],
+  "nothing of a new path after 14": [[missed(missesMax + 14)], "open"],
+  "nothing nine rounds after a recovery": [[missed(20), answered(1 + 9)], "silent"],
+  "of it after ten": [[missed(20), answered(1 + 10)], "open"],
+});
+
+table(
+  "the next round follows at once",
+  (given: Partial<Health>) => isInDoubt({ ...initialHealth, ...given }),
+  {
+    "after a loss": [{ misses: 1 }, true],
+    "not after an answer": [{}, false],
+    "not after the last quick round": [{ misses: missesMax }, false],
+    "not on a broken path": [{ misses: 1, verdict: "silent" }, false],
+  },
+);
+
+table(
+  "the connections to a silent task end after two rounds",
+  ([answers, hasOthers]: [number, boolean]) =>
+    endsConnections(
+      { ...initialHealth, verdict: "silent", silences: missesMax + 2, answers },
+      { isUsed: true, hasOthers },
+    ),
+  {
+    "if other tasks can take over": [[1, true], true],
+    "not if it is the last": [[1, false], false],
+    "not if it has never answered": [[0, true], false],
   },
 );

@@ -2,7 +2,14 @@ import type { EndpointAssignment } from "../../../src/gen/skep/EndpointAssignmen
 import type { NetworkAssignment } from "../../../src/gen/skep/NetworkAssignment.ts";
 import type { ServiceAssignment } from "../../../src/gen/skep/ServiceAssignment.ts";
 import { planNetworkState } from "../../../src/worker/executor/network-state.ts";
-import { type CheckFacts, planChecks } from "../../../src/worker/paths/plan-checks.ts";
+import type { Verdict } from "../../../src/worker/paths/health.ts";
+import {
+  type CheckFacts,
+  planChecks,
+  switchesEncryption,
+} from "../../../src/worker/paths/plan-checks.ts";
+import type { UsableSet } from "../../../src/worker/paths/usable-set.ts";
+import { usableSet } from "../../../src/worker/paths/usable-set.ts";
 import { having, type Parts, partOf, table } from "../../support/tables.ts";
 
 const anEndpoint = (id: string, given: Parts<EndpointAssignment> = {}) =>
@@ -56,6 +63,31 @@ table(
       [[task, host], ingress],
       having([{ targets: [{ ip: "10.0.1.9" }, { ip: "10.0.1.2" }], covers: [{ id: "t" }] }]),
     ],
+    "with packets that fit the peer's MTU beside VXLAN": [
+      [[task]],
+      having([{ targets: [{ mtuMax: 1450 }] }]),
+    ],
+    "only targets that must answer, if there are any": [
+      [[anEndpoint("old", { probeMtu: 0 }), task]],
+      having([{ mustAnswer: true, targets: [{}] }]),
+    ],
+    "other targets otherwise": [
+      [[anEndpoint("old", { probeMtu: 0 })]],
+      having([{ mustAnswer: false, targets: [{ mtuMax: Number.POSITIVE_INFINITY }] }]),
+    ],
+    "no task that is starting": [
+      [[anEndpoint("new", { serving: false }), task]],
+      having([{ targets: [{}], covers: [{ id: "t" }, { id: "new" }] }]),
+    ],
+    "a task that the leader has lost": [
+      [[anEndpoint("t", { serving: false, servesIfReachable: true })]],
+      having([{ kind: "path" }, { kind: "task" }]),
+    ],
+    "each task while there is no leader": [
+      [[task], {}, { isAlone: true }],
+      having([{ kind: "path" }, { kind: "task" }]),
+    ],
+    "no host in place of a missing one": [[[host], ingress, { missingNodes: ["node3"] }], []],
     "no standalone container": [[[anEndpoint("t", { serviceId: "" })]], []],
     "nothing on a local network": [[[task], { localSpec: {} }], []],
     "nothing on an unknown network": [[[anEndpoint("t", { networkId: "gone" })]], []],
@@ -107,6 +139,17 @@ table(
         ],
       }),
     ],
+    "only the addresses on a plain network": [
+      setOf([anEndpoint("t", { address6: "fd00::2/64" })]),
+      having({
+        networks: [{ encrypted: undefined }, {}],
+        endpoints: [{ address6: "fd00::2/64", isBehindLowMtu: undefined, forwarding: undefined }],
+      }),
+    ],
+    "no MTU that is a fraction": [
+      setOf([], { driverOptions: { "com.docker.network.driver.mtu": "1400.5" } }),
+      having({ networks: [{ mtu: undefined }, {}] }),
+    ],
     "both ends of a tunnel": [
       setOf([anEndpoint("t", { peer: { port: 2 } })], {
         driverOptions: { encrypted: "" },
@@ -118,4 +161,63 @@ table(
       }),
     ],
   },
+);
+
+table(
+  "a network switches its kind of path",
+  (driverOptions: Record<string, string>) =>
+    switchesEncryption(partOf(setOf([])), partOf(setOf([], { driverOptions }))),
+  {
+    "when it gets encrypted": [{ encrypted: "" }, true],
+    "not with other options": [{ other: "" }, false],
+  },
+);
+
+table(
+  "of two tasks",
+  ([a, b, given = {}]: [Verdict, Verdict, Parts<EndpointAssignment>?]) => {
+    const set = usableSet(partOf(setOf([anEndpoint("a"), anEndpoint("b", given)])), ({ id }) =>
+      id === "a" ? a : b,
+    );
+    return {
+      used: [...set.endpoint.values()].flatMap(({ id, serving }) => (serving ? id : [])),
+      silent: [...(set.silent ?? [])],
+    };
+  },
+  {
+    "a silent one gets no traffic": [["silent", "open"], { used: ["b"], silent: ["a"] }],
+    "one behind a low MTU is worse than an open one": [
+      ["low-mtu", "open"],
+      { used: ["b"], silent: [] },
+    ],
+    "it is better than a silent one": [["low-mtu", "silent"], { used: ["a"], silent: ["b"] }],
+    "one that only the leader has lost is used": [
+      ["open", "open", { serving: false, servesIfReachable: true }],
+      { used: ["a", "b"], silent: [] },
+    ],
+  },
+);
+
+table(
+  "a peer's verdict passes to its next task",
+  (probeMtu: number) => {
+    const keysWith = (id: string) =>
+      [
+        ...planChecks(
+          setOf([anEndpoint("own", { nodeId: "node1" }), anEndpoint(id, { probeMtu })]),
+          { nodeId: "node1", isAlone: false, missingNodes: [], hasFault: () => false },
+        ).keys(),
+      ].join();
+    return keysWith("a") === keysWith("b");
+  },
+  { "if its tasks must answer": [1500, true], "not otherwise": [0, false] },
+);
+
+table(
+  "the usable set is the given one",
+  (verdict: Verdict) => {
+    const set = partOf<UsableSet>(setOf([task]));
+    return usableSet(set, () => verdict) === set;
+  },
+  { "while all paths are open": ["open", true], "not otherwise": ["silent", false] },
 );

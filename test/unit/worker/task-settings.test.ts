@@ -66,6 +66,10 @@ table("the container of a task", plan, {
     having({ args: ["ls"] }),
   ],
   "needs a command then": [option("entrypoint", "none"), refused(/has no command/)],
+  "runs its command under its own name, without a terminal": [
+    {},
+    having({ isIdle: undefined, user: "", hostname: /^(?!host1$)/, env: [/^PATH=/, /^HOSTNAME=/] }),
+  ],
   "takes an init and an OOM score": [
     { init: "true", oomScoreAdj: 5 },
     having({ init: true, oomScoreAdj: 5 }),
@@ -157,6 +161,11 @@ table(
       ],
       having({ hostOptions: { seccomp: { defaultAction: "SCMP_ACT_LOG" } } }),
     ],
+    "include the host's users if it is privileged": [
+      [{ labels: { [privilegeLabels.privileged]: "true" } }],
+      having({ privileged: true, hostOptions: { hostUsers: true } }),
+    ],
+    "are none by default": [[{}], {}],
     "name the reserved GPU": [[gpu, "GPU", "1"], having({ hostOptions: { gpus: ["1"] } })],
     "ignore other resources": [[gpu, "SSD", "1"], having({ hostOptions: { gpus: 1 } })],
     "ignore a GPU that the node lacks": [[gpu, "GPU", "7"], having({ hostOptions: { gpus: 1 } })],

@@ -4,11 +4,15 @@ import type { ServiceAssignment } from "../../../src/gen/skep/ServiceAssignment.
 import type { Shortage } from "../../../src/gen/skep/Shortage.ts";
 import type { Task } from "../../../src/gen/skep/Task.ts";
 import { olderCall } from "../../../src/worker/agent/older-versions/orders.ts";
+import { isPassing } from "../../../src/worker/agent/reporter.ts";
+import { forwardingOf } from "../../../src/worker/executor/forwarding.ts";
+import { type HealthStatus, nextProbeDelayMs } from "../../../src/worker/executor/health-check.ts";
 import { journalText } from "../../../src/worker/executor/journal-text.ts";
 import { hostsFile } from "../../../src/worker/executor/name-files.ts";
 import { nextTaskStep } from "../../../src/worker/executor/next-task-step.ts";
 import { stopDelayMs } from "../../../src/worker/executor/stop-delay.ts";
 import { usableSet } from "../../../src/worker/paths/usable-set.ts";
+import type { Resource } from "../../../src/worker/pressure/judge-pressure.ts";
 import { judgePressure } from "../../../src/worker/pressure/judge-pressure.ts";
 import { explainNodeFault } from "../../../src/worker/pressure/node-fault.ts";
 import { openSubpath } from "../../../src/worker/volumes/subpath.ts";
@@ -150,5 +154,76 @@ table(
     "may be a folder": ["a", true],
     "may be a file": ["a/b", false],
     "must exist": ["c", refused(/create it in the volume first/)],
+  },
+);
+
+table(
+  "a low resource names its mark",
+  (resource: Resource) =>
+    judgePressure(
+      [{ resource, place: "here", total: 2 ** 40, free: resource === "pids" ? 500 : 2 ** 27 }],
+      [],
+    )[0]?.message,
+  {
+    "as a size for a disk": ["disk", /needs 1 ?GiB/],
+    "as a size for memory": ["memory", /needs 256 ?MiB/],
+    "as a count for process ids": ["pids", /needs 1000 to/],
+  },
+);
+
+table(
+  "process ids just above the low mark",
+  (before: Shortage[]) =>
+    judgePressure([{ resource: "pids", place: "here", total: 1e6, free: 1100 }], before).length,
+  {
+    "begin no shortage": [[], 0],
+    "end none": [usedUp("pids"), 1],
+  },
+);
+
+table(
+  "an obscure error is explained",
+  (shortages: Shortage[]) => explainNodeFault(new Error("failed"), shortages),
+  {
+    "only by what is used up": [
+      [
+        { resource: "memory", isUsedUp: false, message: "low" },
+        { resource: "disk", isUsedUp: true, message: "full" },
+      ],
+      "full; failed",
+    ],
+  },
+);
+
+table("the report of a task may wait", (state: Task["desiredState"]) => isPassing(state, aTask()), {
+  "when it is accepted": ["ACCEPTED", true],
+  "when it starts": ["STARTING", true],
+  "not when it fails": ["FAILED", false],
+});
+
+table(
+  "within the start period, a container is probed",
+  (status: HealthStatus) =>
+    nextProbeDelayMs(
+      { status, failingStreak: 0 },
+      0,
+      partOf({ startPeriodMs: 60, startIntervalMs: 5, intervalMs: 30 }),
+    ),
+  {
+    "at the start interval": ["starting", 5],
+    "at the regular one once it is healthy": ["healthy", 30],
+  },
+);
+
+table(
+  "a stopped replica forwards",
+  (slot: number) =>
+    forwardingOf(
+      anEndpoint({ slot, nodeId: "node1" }),
+      [1, 2].map((n) => anEndpoint({ slot: n, nodeId: "node2", address: `10.0.1.${n}/24` })),
+    ).to,
+  {
+    "to its successor on another node": [1, ["10.0.1.1"]],
+    "to all others without one": [3, ["10.0.1.1", "10.0.1.2"]],
   },
 );

@@ -1,10 +1,16 @@
 import type { EndpointInput } from "../../../../src/gen/skep/Endpoint.ts";
+import type { NetworkInput } from "../../../../src/gen/skep/Network.ts";
 import type { PortConfigInput } from "../../../../src/gen/skep/PortConfig.ts";
-import { allocateEndpoint } from "../../../../src/manager/allocator/allocate-service.ts";
+import {
+  allocateEndpoint,
+  usesIngress,
+} from "../../../../src/manager/allocator/allocate-service.ts";
+import { allocationsIn } from "../../../../src/manager/allocator/allocations.ts";
 import { Ledger } from "../../../../src/manager/allocator/ledger.ts";
-import { aNetwork } from "../../../support/fakes/builders.ts";
-import { aNamedService } from "../../../support/fakes/states.ts";
-import { partOf, table } from "../../../support/tables.ts";
+import { isIngress } from "../../../../src/manager/allocator/pass-networks.ts";
+import { aNetwork, aNode, aService } from "../../../support/fakes/builders.ts";
+import { aNamedService, aRoutedService, stateWith } from "../../../support/fakes/states.ts";
+import { having, partOf, table } from "../../../support/tables.ts";
 
 const networks = [
   aNetwork({ id: "dual", spec: { ipv6Enabled: true } }),
@@ -62,6 +68,26 @@ table(
       /^10.0.0.2\/24,dual6/,
     ],
     "needs its networks": [{ targets: ["gone"] }, /does not exist/],
+    "gets the port that it names, and an ingress address": [
+      { ports: [{ ...port, publishedPort: 8080 }] },
+      "mesh4 8080",
+    ],
+    "waits if another has that port": [
+      { ports: [{ ...port, publishedPort: 30_009 }] },
+      /in use by another/,
+    ],
+    "needs neither in host mode": [
+      { ports: [{ publishMode: "HOST", publishedPort: 30_009 }] },
+      " 30009",
+    ],
+    "leaves the choice of a host port to the node": [
+      { ports: [{ ...port, publishMode: "HOST" }] },
+      " 0",
+    ],
+    "takes no address from another network": [
+      { endpoint: { virtualIps: [{ networkId: "dual", address: "10.0.0.2/24" }] } },
+      "mesh4 30000",
+    ],
     "needs a free port": [{ ports: [{ ...port, targetPort: 81 }] }, /are in use/],
     "keeps its port beside that of UDP": [
       { ...had({}), ports: [port, { ...port, protocol: "UDP", publishedPort: 30_001 }] },
@@ -72,6 +98,7 @@ table(
       /30000$/,
     ],
     "keeps none that another has": [had({ publishedPort: 30_009 }), /30000$/],
+    "keeps none of another target": [had({ targetPort: 81 }), /30000$/],
     "keeps none of the host": [had({ publishMode: "HOST" }), /30000$/],
     "keeps none of another protocol": [had({ protocol: "UDP" }), /30000$/],
     "keeps none below the range": [had({ publishedPort: 80 }), /30000$/],
@@ -99,3 +126,44 @@ table(
     "is free after a change of the number": [{ value: 81 }, true],
   },
 );
+
+const attachments = [{ networkId: "n", addresses: ["10.0.1.2/24"] }];
+const ports: PortConfigInput[] = [
+  port,
+  { ...port, publishedPort: 80 },
+  { publishMode: "HOST", publishedPort: 81 },
+];
+
+table(
+  "the allocations",
+  ([kind, id]: ["node" | "service" | "task", string]) =>
+    allocationsIn(
+      stateWith({ node: [aNode({ attachments })], service: [aService({ endpoint: { ports } })] }),
+      kind,
+      id,
+    ),
+  {
+    "of a service are its published ingress ports": [
+      ["service", "service1"],
+      having([{ kind: "port", value: 80 }]),
+    ],
+    "of a node are its addresses": [
+      ["node", "node1"],
+      having([{ kind: "address", networkId: "n" }]),
+    ],
+    "of a removed service are free": [["service", "gone"], []],
+    "of a removed node are free": [["node", "gone"], []],
+    "of a removed task are free": [["task", "gone"], []],
+  },
+);
+
+table("a service uses the ingress network", usesIngress, {
+  "for a route": [aRoutedService("web", "example.com:80"), true],
+  "not without routes or ports": [aService(), false],
+});
+
+table("the routing mesh uses", (given: NetworkInput) => isIngress(aNetwork(given)), {
+  "the ingress network": [{ spec: { ingress: true } }, true],
+  "none that is being removed": [{ spec: { ingress: true }, pendingDelete: true }, false],
+  "no other network": [{}, false],
+});

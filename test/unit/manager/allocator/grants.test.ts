@@ -18,12 +18,16 @@ import {
   allocateAttachments,
   awaitsAllocation,
 } from "../../../../src/manager/allocator/allocate-task.ts";
-import { hiddenRouteText } from "../../../../src/manager/allocator/hidden-routes.ts";
+import {
+  hiddenRouteText,
+  hiddenRouteWarnings,
+} from "../../../../src/manager/allocator/hidden-routes.ts";
 import { Ledger } from "../../../../src/manager/allocator/ledger.ts";
 import { routesOfNodes } from "../../../../src/model/networks/node-routes.ts";
 import { aCluster, aNetwork, aService, aTask } from "../../../support/fakes/builders.ts";
-import { aHost, stateWith } from "../../../support/fakes/states.ts";
+import { aHost, aRoutedService, stateWith } from "../../../support/fakes/states.ts";
 import { having, table } from "../../../support/tables.ts";
+import { aTaskOf } from "../volumes/mounting-services.ts";
 
 const withSubnets = (ipv6Enabled: boolean, ...configs: IpamConfigInput[]) => ({
   ipv6Enabled,
@@ -60,6 +64,22 @@ table(
     "gets the next subnet if it names none": [
       [withSubnets(false, {})],
       subnets({ subnet: "10.0.2.0/24", gateway: "10.0.2.1" }),
+    ],
+    "has the cluster's subnet size": [
+      [{ ingress: true }, { subnetSize: 26 }],
+      subnets({ subnet: "10.0.0.0/26" }),
+    ],
+    "gets the pool's last large subnet for ingress": [
+      [{ ingress: true }],
+      subnets({ subnet: "10.255.0.0/16" }),
+    ],
+    "avoids the first manager's routes until nodes report theirs": [
+      [{}, { firstRoutes: { subnets: ["10.0.2.0/24"] } }],
+      subnets({ subnet: "10.1.0.0/24" }),
+    ],
+    "is called by its name in a refusal": [
+      [{ annotations: { name: "front" }, ...withSubnets(false, { subnet: "10.0.0.0/16" }) }],
+      having({ refused: /^network front:/ }),
     ],
     "keeps its gateway": [
       [withSubnets(false, { subnet: "10.9.0.0/24", gateway: "10.9.0.9" })],
@@ -117,6 +137,11 @@ table(
     ],
     "are left to the node on a bridge": [[on("local")], having({ given: [{ addresses: [] }] })],
     "are none on the host's network": [[on("host")], { given: [] }],
+    "are none without networks or ports": [[{}, aService()], { given: [] }],
+    "include the ingress network for a route": [
+      [{ ...aTaskOf(aRoutedService("web", "example.com:80")), ...on("local") }, aService(), dual],
+      having({ given: [{ networkId: "local" }, { networkId: "network1" }] }),
+    ],
     "need the network": [[on("gone")], { refused: "network gone does not exist" }],
     "need an ingress network for ports": [
       [{}, published],
@@ -146,6 +171,10 @@ table(
     "needs an ingress network for ports": [
       published,
       having({ refused: /create one with --ingress/ }),
+    ],
+    "has no virtual address with DNS round robin": [
+      aService({ spec: { task: on("network1").spec, endpoint: { mode: "DNSRR" } } }),
+      having({ given: { virtualIps: [] } }),
     ],
     "needs its networks": [
       aService({ spec: { task: on("gone").spec } }),
@@ -188,5 +217,18 @@ table(
     ],
     "needs an overlap": [[dual, "192.168.0.0/24"], ""],
     "is only for overlays": [[bridge, "10.0.1.0/25"], ""],
+  },
+);
+
+table(
+  "a service is warned of a hidden route",
+  (targets: string[]) =>
+    hiddenRouteWarnings(
+      stateWith({ network: [dual], node: [aHost(1, { routes: { subnets: ["10.0.1.0/25"] } })] }),
+      aService({ spec: { task: on(...targets).spec } }),
+    ).length,
+  {
+    "on its own network": [["network1"], 1],
+    "on no other": [[], 0],
   },
 );

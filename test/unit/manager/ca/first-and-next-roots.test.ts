@@ -4,11 +4,13 @@ import { createRootCa } from "../../../../src/ca/issuing/root-ca.ts";
 import { readCertificate } from "../../../../src/ca/x509/certificate.ts";
 import { issuerInfo } from "../../../../src/ca/x509/trust.ts";
 import type { Node } from "../../../../src/gen/skep/Node.ts";
+import type { NodeCertificateInput } from "../../../../src/gen/skep/NodeCertificate.ts";
 import type { RootCaInput } from "../../../../src/gen/skep/RootCa.ts";
 import { rotationReconciler } from "../../../../src/manager/ca/ca-rotation.ts";
 import { updateRoot } from "../../../../src/manager/ca/ca-update.ts";
 import { type ClusterInit, makeCluster } from "../../../../src/manager/cluster-init.ts";
-import { aCluster, aNode } from "../../../support/fakes/builders.ts";
+import type { StoreEvent } from "../../../../src/store/objects.ts";
+import { aCluster, aNode, aTask } from "../../../support/fakes/builders.ts";
 import { aHost, type State, stateWith } from "../../../support/fakes/states.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 import { having, refused, table } from "../../../support/tables.ts";
@@ -122,6 +124,10 @@ table(
       aHost(1, { tlsInfo: { ...moved, certIssuerSubject: empty } }),
       waits,
     ],
+    "waits for one whose issuer has another key": [
+      aHost(1, { tlsInfo: { ...moved, certIssuerPublicKey: empty } }),
+      waits,
+    ],
     "waits for one that reports no certificate": [
       aNode({ certificate: { state: "ISSUANCE_ISSUED" } }),
       waits,
@@ -145,5 +151,42 @@ table(
       own.caCert,
     ],
     "if it had ended before": [[rotatingTo(null), rotatingTo(null)], own.caCert],
+  },
+);
+
+table(
+  "a rotation is looked at",
+  ([rotation, event]: [typeof own | null, StoreEvent?]) => {
+    const view = stateWith(rotatingTo(rotation));
+    return [...(event ? reconciler.keysOf(event, view) : reconciler.allKeys(view))].length > 0;
+  },
+  {
+    "when the cluster changes": [
+      [next, { table: "cluster", kind: "update", object: aCluster() }],
+      true,
+    ],
+    "not when a task does": [[next, { table: "task", kind: "update", object: aTask() }], false],
+    "not after its end": [[null, { table: "node", kind: "update", object: aNode() }], false],
+    "by a new leader": [[next], true],
+    "by no leader after its end": [[null], false],
+  },
+);
+
+table(
+  "during a rotation, a node",
+  (certificate: NodeCertificateInput) =>
+    reconciler.reconcile(stateWith({ ...rotatingTo(next), node: [aNode({ certificate })] }), "", {
+      nowMs,
+      newId: () => "",
+    }),
+  {
+    "is not asked twice": [{ state: "ISSUANCE_ROTATE" }, { changes: [] }],
+    "has 20 s to report its new certificate": [
+      {
+        state: "ISSUANCE_ISSUED",
+        certificate: Buffer.from(init({ spec: { ca: signing(next) } }).identity.certificatePem),
+      },
+      { changes: [], wakeAtMs: nowMs + 20_000 },
+    ],
   },
 );

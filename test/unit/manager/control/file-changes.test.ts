@@ -9,6 +9,7 @@ import { earlierVersionWarnings } from "../../../../src/manager/control/service-
 import { aNode, aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
 import { aFile, aNamedService, type State, stateWith } from "../../../support/fakes/states.ts";
 import { having, partOf, refused, table } from "../../../support/tables.ts";
+import { ofShop } from "../volumes/mounting-services.ts";
 
 const [current, earlier] = [
   aFile("key", "a"),
@@ -36,6 +37,10 @@ table(
   },
   {
     "none if it is unused": [["key", {}], []],
+    "those of other names": [
+      ["key", { secret: [current, aFile("other")] }],
+      [["id-other", undefined]],
+    ],
     "the current one if an earlier one is named": [["old", {}], [["id-key", undefined]]],
     "the one that a rollback needs, as an earlier version": [
       ["key", leaving("id-key")],
@@ -100,5 +105,26 @@ table(
   {
     "say how to spread it": [{ secret: [current, earlier] }, having([/skep secret update key/])],
     "say that the name is gone": [{ secret: [earlier] }, having([/removed secret key/])],
+  },
+);
+
+table(
+  "a deploy changes the content of a config",
+  (deployedStack: string) => {
+    const tx = stateWith({
+      config: [{ id: "c", spec: { annotations: { name: "key", labels: ofShop } } }],
+    });
+    const update = partOf<FileUpdate>({
+      table: "config",
+      stored: must(tx.get("config", "c"), "the config"),
+      wanted: current.spec,
+    });
+    return changeFile(tx, update, partOf<ContentChange>({ deployedStack }), [
+      { changeContent: () => ({ id: "next" }) },
+    ]).id;
+  },
+  {
+    "of its own stack": ["shop", "next"],
+    "of no other": ["blog", refused(/key does not belong to stack blog/)],
   },
 );

@@ -1,16 +1,18 @@
 import assert from "node:assert/strict";
 import { createRootCa } from "../../../../src/ca/issuing/root-ca.ts";
+import type { ClusterInput } from "../../../../src/gen/skep/Cluster.ts";
 import type { Node } from "../../../../src/gen/skep/Node.ts";
 import type { NodeSpecInput } from "../../../../src/gen/skep/NodeSpec.ts";
 import type { Volume } from "../../../../src/gen/skep/Volume.ts";
-import { clusterMethods } from "../../../../src/manager/control/clusters.ts";
+import { clusterMethods, withoutKeys } from "../../../../src/manager/control/clusters.ts";
 import { nodeMethods } from "../../../../src/manager/control/nodes.ts";
 import { aCluster, aNode } from "../../../support/fakes/builders.ts";
 import { FakeClock } from "../../../support/fakes/fake-clock.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
-import { aHost, aVolume, down } from "../../../support/fakes/states.ts";
+import { aHolder, aHost, aVolume, down } from "../../../support/fakes/states.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
-import { partOf } from "../../../support/tables.ts";
+import { having, partOf, table } from "../../../support/tables.ts";
+import { usedBy } from "../volumes/mounting-services.ts";
 
 const unused = { readBarrier: async () => {}, random: seededRandom(1) };
 
@@ -108,3 +110,75 @@ function aManager(n: number): Node {
     { spec: { desiredRole: "MANAGER" }, managerStatus: { raftId: n, reachability: "REACHABLE" } },
   );
 }
+
+describe("the removal of a node while a service needs a volume", () => {
+  function remove(ref: string, other: Node) {
+    const { store, seed, clock } = createMemoryStore();
+    seed("node", aHolder(1, [{}], down), other);
+    seed("volume", aVolume(usedBy("db")));
+    return nodeMethods({ ...unused, store, clock }).removeNode({ ref, force: false });
+  }
+
+  it("is refused if others have only other copies", () =>
+    assert.rejects(remove("node1", aHolder(2)), /db names: bring/));
+
+  it("is allowed once its host has joined again", () =>
+    assert.doesNotReject(remove("node1", aHolder(2, [{ id: "copy1" }]))));
+});
+
+describe("the label of a drain that stops blocked tasks", () => {
+  const annotations = { labels: { "skep.drain": "stop-blocked" } };
+  const rows = [
+    ["lasts during the drain", "DRAIN", "stop-blocked"],
+    ["ends with it", "ACTIVE", undefined],
+  ] as const;
+  for (const [name, availability, want] of rows)
+    it(name, async () => {
+      const { store, seed, clock } = createMemoryStore();
+      seed("node", aHost(1, {}, { spec: { annotations, availability: "DRAIN" } }));
+      const { spec } = aNode({ spec: { annotations, availability } });
+      const { node } = await nodeMethods({ ...unused, store, clock }).updateNode(
+        partOf({ nodeId: "node1", version: { index: 1 }, spec }),
+      );
+      assert.equal(node?.spec?.annotations?.labels["skep.drain"], want);
+    });
+});
+
+const [key, noKey] = [Buffer.from("key"), Buffer.alloc(0)];
+
+table("the cluster in a response", (given: ClusterInput) => withoutKeys(aCluster(given)), {
+  "lacks the webhook": [{ webhook: {} }, having({ webhook: null })],
+  "lacks the repository's password": [
+    { repository: { id: "r", nodePassword: "p" } },
+    having({ repository: { id: "r", nodePassword: "" } }),
+  ],
+  "lacks the key of the ACME account": [
+    { acme: { accountKey: "k" } },
+    having({ acme: { accountKey: "", binding: undefined } }),
+  ],
+  "lacks the key of the sites' CA": [{ siteCa: { key: "k" } }, having({ siteCa: { key: "" } })],
+  "lacks the signing key": [
+    { spec: { ca: { signingCaKey: key } } },
+    having({ spec: { ca: { signingCaKey: noKey } } }),
+  ],
+  "lacks the root's key": [
+    { rootCa: { caKey: key } },
+    having({ rootCa: { caKey: noKey, rotation: null } }),
+  ],
+  "gains no settings": [{}, aCluster()],
+});
+
+describe("the removal of a node without the home of a volume", () => {
+  it("is allowed, and blocks its certificates until the last expires", async () => {
+    const { store, seed, clock } = createMemoryStore();
+    const certificate = {
+      certificate: Buffer.from(createRootCa(clock.now()).certificatePem),
+      allEndedAt: { seconds: 9e9 },
+    };
+    seed("cluster", aCluster());
+    seed("node", aHost(2, {}, { ...down, certificate }));
+    seed("volume", aVolume(usedBy("db")));
+    await nodeMethods({ ...unused, store, clock }).removeNode({ ref: "node2", force: false });
+    assert.equal(store.view().cluster()?.blacklistedCertificates[0]?.expiry?.seconds, 9e9);
+  });
+});

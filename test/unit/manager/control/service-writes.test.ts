@@ -1,11 +1,13 @@
 import { must } from "../../../../src/base/assert.ts";
+import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskSpecInput } from "../../../../src/gen/skep/TaskSpec.ts";
 import { limitWarnings } from "../../../../src/manager/control/limit-warnings.ts";
 import { resolveReferences } from "../../../../src/manager/control/service-references.ts";
 import { writeUpdate } from "../../../../src/manager/control/write-service.ts";
 import { aNetwork, aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
-import { aHost, stateWith } from "../../../support/fakes/states.ts";
-import { having, refused, table } from "../../../support/tables.ts";
+import { aFile, aHost, stateWith } from "../../../support/fakes/states.ts";
+import { accepted, having, refused, table } from "../../../support/tables.ts";
 
 table(
   "the references of a service",
@@ -66,4 +68,77 @@ table(
     return tx.get("service", stored.id)?.jobStatus?.jobIteration?.index;
   },
   { "stays in a plain update": [0, 4], "advances in a forced one": [1, 5] },
+);
+
+const withAuth = (registryAuth: string) =>
+  aServiceSpec({ task: { container: { image: "web:1", registryAuth } } });
+const withSecret = (secretName: string, name = "file") =>
+  aServiceSpec({
+    task: { container: { secrets: [{ secretId: "id-key", secretName, file: { name } }] } },
+  });
+
+table(
+  "the update of a service",
+  ([given, spec]: [ServiceInput, ServiceSpec | null]) => {
+    const tx = stateWith({ service: [aService(given)], secret: [aFile("key", "\0")] });
+    writeUpdate(
+      tx,
+      must(tx.get("service", "service1"), "the service"),
+      { spec, registryAuthFrom: "" },
+      { admissions: [], nowMs: 0 },
+    );
+    return tx.get("service", "service1");
+  },
+  {
+    "keeps credentials that are not sent again": [
+      [{ spec: withAuth("old") }, withAuth("")],
+      having({ spec: { task: { container: { registryAuth: "old" } } } }),
+    ],
+    "takes new ones": [
+      [{ spec: withAuth("old") }, withAuth("new")],
+      having({ spec: { task: { container: { registryAuth: "new" } } } }),
+    ],
+    "starts no run of a job": [[{}, aServiceSpec()], having({ jobStatus: null })],
+    "may keep its published port": [
+      [
+        { endpoint: { ports: [{ publishedPort: 80 }] } },
+        aServiceSpec({ endpoint: { ports: [{ publishedPort: 80 }] } }),
+      ],
+      accepted,
+    ],
+    "may not misname a secret": [[{}, withSecret("other")], refused(/is that of the secret key/)],
+    "may keep such a name": [[{ spec: withSecret("other") }, withSecret("other")], accepted],
+    "may roll back to it": [[{ previousSpec: withSecret("other") }, null], accepted],
+    "may not make a variable of a binary secret": [
+      [{}, withSecret("key", "env:KEY")],
+      refused(/cannot be the variable KEY/),
+    ],
+  },
+);
+
+table(
+  "an admission",
+  (spec: ServiceSpec | null) => {
+    const tx = stateWith({ service: [aService({ previousSpec: aServiceSpec() })] });
+    return writeUpdate(
+      tx,
+      must(tx.get("service", "service1"), "the service"),
+      { spec, registryAuthFrom: "" },
+      {
+        nowMs: 0,
+        admissions: [
+          {
+            adjust: (_view, wanted) => ({ spec: wanted, warnings: ["adjusted"] }),
+            record: (_tx, _service, { isRollback }) => ({
+              warnings: [isRollback ? "rollback" : "update"],
+            }),
+          },
+        ],
+      },
+    );
+  },
+  {
+    "adjusts and records an update": [aServiceSpec(), ["adjusted", "update"]],
+    "only records a rollback": [null, ["rollback"]],
+  },
 );

@@ -1,3 +1,4 @@
+import { createRootCa } from "../../../../src/ca/issuing/root-ca.ts";
 import type { Assignment } from "../../../../src/gen/skep/Assignment.ts";
 import type { NetworkInput } from "../../../../src/gen/skep/Network.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
@@ -7,14 +8,32 @@ import {
   endpointsOfTask,
   isAllocated,
   isAssigned,
+  isOnIngress,
   isOnlyProgress,
   networkItem,
   sameItem,
   serviceItem,
 } from "../../../../src/manager/dispatcher/assignment-items.ts";
-import { aNetwork, aNode, aService, aTask } from "../../../support/fakes/builders.ts";
-import { aHost, down } from "../../../support/fakes/states.ts";
+import { changeOf, interestsOf } from "../../../../src/manager/dispatcher/assignments.ts";
+import { displacedAmong } from "../../../../src/manager/dispatcher/older-versions/displaced-tasks.ts";
+import {
+  lacksAddress,
+  withForwarding,
+} from "../../../../src/manager/dispatcher/plan-forwarding.ts";
+import { aliasesOfServices } from "../../../../src/manager/dispatcher/service-names.ts";
+import { sessionFacts } from "../../../../src/manager/dispatcher/session-message.ts";
+import { networkSenders, taskSources } from "../../../../src/manager/dispatcher/vxlan-senders.ts";
+import { aCluster, aNetwork, aNode, aService, aTask } from "../../../support/fakes/builders.ts";
+import type { State } from "../../../support/fakes/states.ts";
+import {
+  aHost,
+  aNamedService,
+  aRoutedService,
+  down,
+  stateWith,
+} from "../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../support/tables.ts";
+import { aTaskOf, pending } from "../volumes/mounting-services.ts";
 
 table("a task is assigned", (given: TaskInput) => isAssigned(aTask(given)), {
   "with a node": [{}, true],
@@ -24,6 +43,7 @@ table("a task is assigned", (given: TaskInput) => isAssigned(aTask(given)), {
 table("nodes can join", (given: NetworkInput) => isAllocated(aNetwork(given)), {
   "an allocated overlay": [{}, true],
   "no overlay without a subnet": [{ ipam: null }, false],
+  "no overlay without a VNI": [{ vni: 0 }, false],
   "a bridge at once": [{ vni: 0, ipam: null, spec: { driver: { name: "bridge" } } }, true],
 });
 
@@ -64,6 +84,7 @@ table(
     endpointsOfNode(aHost(1, { proxy: { takesPassed: true } }, { attachments, ...given })),
   {
     "offer it": [{}, having([{ id: "a/node1", hasProxy: true }])],
+    "do not after it is turned off": [{ description: {} }, having([{ hasProxy: undefined }])],
     "do not while it is down": [down, having([{ hasProxy: undefined }])],
   },
 );
@@ -86,5 +107,188 @@ table("a node already has", ([a, b]: [Assignment, Assignment]) => sameItem(a, b)
   "no secret of another": [[file("secret", 1), file("secret", 2)], false],
   "a config of the same version": [[file("config", 1), file("config", 1)], true],
   "no config of another": [[file("config", 1), file("config", 2)], false],
+  "a task of which only the version differs": [
+    [
+      { item: "task", task: aTask() },
+      { item: "task", task: aTask({ meta: { version: { index: 2 } } }) },
+    ],
+    true,
+  ],
   "no item of another kind": [[{ item: "task", task: aTask() }, file("config", 1)], false],
 });
+
+const routed = aRoutedService("web", "example.com:80");
+const failed = { status: { state: "FAILED" } } as const;
+
+table(
+  "the endpoint of a task with a route",
+  ([given, ...ingress]: [TaskInput, ...string[]]) =>
+    endpointsOfTask(
+      aTaskOf(routed, {
+        spec: { container: { hostname: "front" } },
+        networks: [{ ...attachments[0], aliases: ["www"] }],
+        ...given,
+      }),
+      aNode(),
+      new Set(ingress),
+    )[0],
+  {
+    "has its names": [
+      [{}],
+      having({
+        aliases: ["www"],
+        hostname: "front",
+        routed: undefined,
+        servesIfReachable: undefined,
+      }),
+    ],
+    "has the route's port on the ingress network": [[{}, "a"], having({ routed: { ports: [80] } })],
+    "begins only with the assignment": [[pending], undefined],
+    "ends with the task": [[failed], undefined],
+    "stays without names while it forwards": [
+      [{ ...failed, forwarding: {} }],
+      having({ aliases: [], hostname: "" }),
+    ],
+  },
+);
+
+table("a service is on the ingress network", isOnIngress, {
+  "with a route": [routed, true],
+  "not without routes or ports": [aService(), false],
+});
+
+table(
+  "a plain overlay network",
+  (id: string) => networkItem(aNetwork({ id }), aNode({ attachments }), 0),
+  {
+    "comes with the node's address": [
+      "a",
+      having({ nodeAddress: "10.0.1.2/24", ipam: undefined, localSpec: undefined }),
+    ],
+    "has no address of another network": ["c", having({ nodeAddress: "" })],
+  },
+);
+
+table(
+  "a node gets the secrets of a task",
+  (given: TaskInput) => [
+    ...interestsOf([aTask({ spec: { container: { secrets: [{ secretId: "s" }] } }, ...given })], [])
+      .secrets,
+  ],
+  {
+    "while that runs": [{}, ["s"]],
+    "not while it only forwards": [{ ...failed, forwarding: {} }, []],
+  },
+);
+
+table(
+  "a node that has a secret is sent",
+  (after: Assignment | undefined) => changeOf("secret/s", file("secret", 1), after)?.action,
+  {
+    "its removal": [undefined, "ASSIGNMENT_REMOVE"],
+    "nothing for the same version": [file("secret", 1), undefined],
+  },
+);
+
+table(
+  "the other addresses of a node",
+  (given: NodeInput) => taskSources(aNode({ status: { addr: "10.88.0.1" }, ...given })),
+  {
+    "go with its tasks": [{}, { sources: { addresses: ["10.88.0.1"] } }],
+    "do not if it has an endpoint itself": [{ attachments }, {}],
+  },
+);
+
+table(
+  "a task has lost its address",
+  ([given, node]: [TaskInput, NodeInput]) => {
+    const task = [aTask({ networks: attachments, ...given })];
+    return displacedAmong(stateWith({ task, node: [aNode(node)] }), task).length > 0;
+  },
+  {
+    "if it has ended and a node has that": [[failed, { attachments }], true],
+    "not if nobody has it": [[failed, {}], false],
+    "not while it runs": [[{}, {}], false],
+  },
+);
+
+table(
+  "the senders of VXLAN packets",
+  (text: string) =>
+    networkSenders(
+      aCluster({ spec: { annotations: { labels: { "skep.data-path-from": text } } } }),
+    ),
+  {
+    "are not listed if all may send": ["any", {}],
+    "are an empty list if only nodes may": ["nodes", { senders: { addresses: [] } }],
+  },
+);
+
+const caCert = Buffer.from(createRootCa(1_700_000_000_000).certificatePem);
+const updating = aService({
+  spec: { task: { container: { image: "web:2" } } },
+  updateStatus: { state: "UPDATING" },
+});
+
+table(
+  "a session tells a node",
+  (given: State) =>
+    sessionFacts(
+      stateWith({ node: [aHost(1, { images: {} })], task: [aTask()], ...given }),
+      "node1",
+      [],
+    ),
+  {
+    "the root certificate": [
+      { cluster: [aCluster({ rootCa: { caCert } })] },
+      having({ rootCa: caCert, upcomingImages: undefined }),
+    ],
+    "the image of an update": [
+      { service: [updating] },
+      having({ upcomingImages: [{ reference: "web:2" }] }),
+    ],
+    "no image if it reports none": [
+      { service: [updating], node: [aHost(1)] },
+      having({ upcomingImages: undefined }),
+    ],
+  },
+);
+
+table(
+  "a task forwards for an unaware node",
+  (pendingDelete: boolean) =>
+    withForwarding(
+      stateWith({ service: [aService({ pendingDelete })], node: [aHost(2, {}, { attachments })] }),
+      aTask({ networks: attachments }),
+      ["node2"],
+    ).forwarding,
+  {
+    "while its service stays": [false, { nodeIds: ["node2"] }],
+    "not during its removal": [true, undefined],
+  },
+);
+
+table(
+  "a task with an error lacks an address",
+  (state: "NEW" | "PENDING") => lacksAddress(aTask({ status: { state, err: "full" } })),
+  {
+    "before its allocation": ["NEW", true],
+    "not after it": ["PENDING", false],
+  },
+);
+
+table(
+  "an alias belongs to the service web",
+  (alias: string) =>
+    aliasesOfServices(
+      stateWith({
+        service: [aNamedService("web", { task: { networks: [{ target: "network1" }] } })],
+      }),
+      aNetwork(),
+      [alias],
+    ).length > 0,
+  {
+    "with the network's name": ["web.backend", true],
+    "not with another domain": ["web.example", false],
+  },
+);

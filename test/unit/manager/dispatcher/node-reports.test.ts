@@ -13,6 +13,8 @@ import {
 } from "../../../../src/manager/dispatcher/check-description.ts";
 import {
   afterLeaderChange,
+  afterMissedHeartbeats,
+  leaveMessage,
   registered,
   withHostAnswers,
 } from "../../../../src/manager/dispatcher/node-states.ts";
@@ -23,6 +25,7 @@ import { aNetwork, aNode, aTask } from "../../../support/fakes/builders.ts";
 import { createBareStore } from "../../../support/fakes/memory-proposer.ts";
 import { aHost, down, stateWith } from "../../../support/fakes/states.ts";
 import { accepted, having, refused, table } from "../../../support/tables.ts";
+import { reconnecting } from "../volumes/mounting-services.ts";
 
 const path = { nodeId: "node2", isEncrypted: false, sinceMs: 1 };
 const on = (networkId: string) => ({ attachments: [{ networkId }] });
@@ -86,6 +89,7 @@ table(
   "after a change of leader",
   (state: NodeStatus["state"]) => afterLeaderChange(aNode({ status: { state } })).status?.state,
   {
+    "a ready node is unknown": ["READY_NODE", "UNKNOWN"],
     "a disconnected node is unknown": ["DISCONNECTED", "UNKNOWN"],
     "one that is down stays so": ["DOWN", "DOWN"],
   },
@@ -170,3 +174,57 @@ describe("an unreachable task", () => {
       assert.equal(store.view().get("task", "task1")?.unreachable?.isReported, want);
     });
 });
+
+const shuttingDown = { description: { shuttingDown: true } };
+
+table(
+  "a new session is a return",
+  (given: NodeInput) => registered(aNode(given), "10.0.0.2", 9).status?.returnedAtMs,
+  {
+    "if the node was down": [down, 9],
+    "not if it was up": [{}, undefined],
+  },
+);
+
+table("a node that closes its session", (given: NodeInput) => leaveMessage(aNode(given)), {
+  "has left": [{}, /has left/],
+  "was shut down if it said so": [shuttingDown, /shut down/],
+});
+
+table(
+  "a node without heartbeats",
+  ([given, answers]: [NodeInput, boolean]) => afterMissedHeartbeats(aNode(given), answers).status,
+  {
+    "is down": [
+      [{}, false],
+      having({ state: "DOWN", message: "heartbeat failure", hostAnswers: undefined }),
+    ],
+    "may have a host that still serves": [[{}, true], having({ hostAnswers: true })],
+    "has none after a shutdown": [[shuttingDown, true], having({ hostAnswers: undefined })],
+    "may never have reached this leader": [
+      [reconnecting, false],
+      having({ message: /"unknown" state/ }),
+    ],
+  },
+);
+
+table(
+  "a trial of a task with a claim",
+  ([trialId, nodeId]: [string, string]) =>
+    afterTrial(
+      aTask({
+        status: { state: "PENDING", reason: { kind: "claim" } },
+        trial: { id: "t", nodeId: "node1", pull: "pulling" },
+      }),
+      { trialId, nodeId, status: aStatus({ state: "READY" }) },
+      { managerId: "m", nowMs: 0 },
+    )?.status,
+  {
+    "shows the claim again after a pull": [
+      ["t", "node1"],
+      having({ message: /task that it replaces/, reason: { kind: "claim" } }),
+    ],
+    "ignores reports on an earlier one": [["old", "node1"], undefined],
+    "ignores other nodes": [["t", "node2"], undefined],
+  },
+);

@@ -1,16 +1,32 @@
-import { featureRecorder } from "../../../../src/manager/features/record-features.ts";
+import type { Cluster } from "../../../../src/gen/skep/Cluster.ts";
+import type { ServiceSpec } from "../../../../src/gen/skep/ServiceSpec.ts";
+import { changeNode } from "../../../../src/manager/common/change-node.ts";
+import { admitCluster, requireServiceFeatures } from "../../../../src/manager/features/admit.ts";
+import {
+  featureRecorder,
+  recordFeature,
+} from "../../../../src/manager/features/record-features.ts";
 import { electionRecorder } from "../../../../src/manager/membership/election-recorder.ts";
+import { leaderAddressOf } from "../../../../src/manager/membership/raft-control.ts";
 import { newRaftId } from "../../../../src/manager/membership/raft-membership.ts";
 import {
   effectiveRole,
   formerRaftIds,
   recordRemoved,
+  refusalOf,
 } from "../../../../src/manager/membership/removed-members.ts";
 import type { StoreEvent } from "../../../../src/store/objects.ts";
-import { aCluster, aNetwork, aNode } from "../../../support/fakes/builders.ts";
-import { aHost, type State, stateWith } from "../../../support/fakes/states.ts";
-import { having, partOf, table } from "../../../support/tables.ts";
+import { aCluster, aNetwork, aNode, aServiceSpec } from "../../../support/fakes/builders.ts";
+import {
+  aHost,
+  aRoutedService,
+  aVolume,
+  type State,
+  stateWith,
+} from "../../../support/fakes/states.ts";
+import { accepted, having, partOf, refused, table } from "../../../support/tables.ts";
 import { decided } from "../reconciler-steps.ts";
+import { specIn } from "../volumes/mounting-services.ts";
 
 const ipv6 = { network: [aNetwork({ spec: { ipv6Enabled: true } })] };
 const oldManager = aNode({ role: "MANAGER" });
@@ -21,6 +37,7 @@ table(
   {
     "when all managers have it": [{}, ["ipv6"]],
     "only once": [{ cluster: [aCluster({ features: ["ipv6"] })] }, ["ipv6"]],
+    "when its table has an object": [{ network: [], volume: [aVolume()] }, ["volumes"]],
     "not while one lacks it": [{ node: [oldManager] }, []],
     "not before the cluster exists": [{ cluster: [] }, undefined],
   },
@@ -104,4 +121,100 @@ table(
     return tx.cluster()?.removedRaftIds.length;
   },
   { "when it is left behind": [true, 2], "not otherwise": [false, 1] },
+);
+
+table(
+  "a further removal is recorded",
+  ([nodeId, raftId]: [string, number]) => {
+    const tx = removed("node3");
+    const before = tx.cluster();
+    recordRemoved(tx, [{ nodeId, raftId, dropped: false }]);
+    return tx.cluster() !== before;
+  },
+  {
+    "for another Raft id of the node": [["node3", 4], true],
+    "for another node without a known id": [["node4", 0], true],
+    "not for the same node without one": [["node3", 0], false],
+  },
+);
+
+table(
+  "a node with a valid certificate",
+  (nodeId: string) =>
+    refusalOf(
+      stateWith({ cluster: [aCluster({ blacklistedCertificates: [{ nodeId: "gone" }] })] }),
+      partOf({ nodeId }),
+    ),
+  {
+    "is refused after its removal": ["gone", /was removed from the cluster/],
+    "may connect otherwise": ["node1", undefined],
+  },
+);
+
+table(
+  "the leader's address",
+  (leaderId: number) =>
+    leaderAddressOf(
+      partOf({
+        status: () =>
+          partOf({
+            leaderId,
+            members: members.map((one) => ({ ...one, address: `${one.nodeId}:2377` })),
+          }),
+      }),
+    ),
+  {
+    "is that of its member": [2, "node2:2377"],
+    "is unknown during an election": [0, undefined],
+  },
+);
+
+table(
+  "a transaction records a feature",
+  (given: State) => {
+    const tx = stateWith(given);
+    recordFeature(tx, "ipv6");
+    return tx.cluster()?.features;
+  },
+  {
+    "at its first use": [{}, ["ipv6"]],
+    "only once": [{ cluster: [aCluster({ features: ["ipv6"] })] }, ["ipv6"]],
+    "not before the cluster exists": [{ cluster: [] }, undefined],
+  },
+);
+
+const hooked = aCluster({ webhook: {} });
+const routed = specIn(aRoutedService("web", "example.com:80"));
+
+table(
+  "with an old manager, a setting of the swarm",
+  (before: Cluster) => admitCluster(stateWith({ node: [oldManager] }), hooked, before),
+  {
+    "may not be added": [aCluster(), refused(/host1/)],
+    "may stay": [hooked, accepted],
+  },
+);
+
+table(
+  "with an old manager, a route",
+  (before: ServiceSpec) =>
+    requireServiceFeatures(stateWith({ node: [oldManager] }), routed, before),
+  {
+    "may not be added": [aServiceSpec(), refused(/host1/)],
+    "may stay": [routed, accepted],
+  },
+);
+
+table(
+  "nothing is written",
+  (id: string) => {
+    const tx = stateWith({ node: [aNode()] });
+    const before = tx.get("node", id);
+    changeNode(tx, id, (node) => ({ ...node }));
+    return tx.get("node", id) === before;
+  },
+  {
+    "for a node that stays the same": ["node1", true],
+    "for one that is gone": ["gone", true],
+  },
 );

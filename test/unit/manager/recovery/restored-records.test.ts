@@ -1,7 +1,9 @@
+import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
 import { takeOver } from "../../../../src/manager/recovery/take-over.ts";
 import { aCluster, aNode } from "../../../support/fakes/builders.ts";
 import { aVolume, down, type State, stateWith } from "../../../support/fakes/states.ts";
 import { having, table } from "../../../support/tables.ts";
+import { drained } from "../volumes/mounting-services.ts";
 
 table(
   "a restore",
@@ -29,6 +31,7 @@ table(
       { volume: [aVolume()] },
       having({ volume: { mayHaveBackup: aVolume().mayHaveBackup } }),
     ],
+    "adds no settings": [{}, having({ cluster: { floating: undefined, repository: undefined } })],
     "makes a backup due": [
       { cluster: [aCluster({ repository: { status: { backupAt: { seconds: 1 } } } })] },
       having({ cluster: { repository: { status: { backupAt: null } } } }),
@@ -36,6 +39,21 @@ table(
     "begins each lifetime anew, and drops other expiries": [
       { expiry: [{ id: "a", lifetimeMs: 5, at: { seconds: 1 }, isEnding: true }, { id: "b" }] },
       having({ expiries: [{ id: "a", at: null, isEnding: false }] }),
+    ],
+  },
+);
+
+table(
+  "the survivor of a forced new cluster",
+  (given: NodeInput) => {
+    const tx = stateWith({ node: [aNode(given)] });
+    takeOver(tx, { nodeId: "node1", raftId: 9, address: "10.77.0.1:2377", certificatePem: "" });
+    return tx.get("node", "node1")?.spec;
+  },
+  {
+    "shall be a manager, and keeps its availability": [
+      drained,
+      having({ desiredRole: "MANAGER", availability: "DRAIN" }),
     ],
   },
 );

@@ -4,7 +4,7 @@ import type {
 } from "../../../../src/model/containers/container-config.ts";
 import { checkConfig, discardedLimits } from "../../../../src/worker/containers/check-config.ts";
 import type { ContainerNetworks } from "../../../../src/worker/containers/container-networks.ts";
-import { sandboxRequest } from "../../../../src/worker/containers/launch-network.ts";
+import { planPorts, sandboxRequest } from "../../../../src/worker/containers/launch-network.ts";
 import { linkedEnv } from "../../../../src/worker/containers/links.ts";
 import { planLaunch } from "../../../../src/worker/containers/plan-launch.ts";
 import { resolveConfig } from "../../../../src/worker/containers/resolve-config.ts";
@@ -54,6 +54,8 @@ table(
       accepted,
     ],
     "may have all limits": [limited(all), accepted],
+    "may reserve memory without a limit": [limited({ memoryReservationBytes: 8 * mib }), accepted],
+    "may have unlimited swap": [limited({ ...all, memorySwapBytes: -1 }), accepted],
     "may have a quota": [limited({ cpuPeriodUs: 1_000, cpuQuotaUs: 1_000 }), accepted],
     "may limit its retries": [{ restart: { name: "on-failure", retriesMax: 2 } }, accepted],
     "may use the host's network": [{ ...at(""), networkMode: "host" }, accepted],
@@ -236,5 +238,69 @@ table(
     ],
     "need the default network": [["back", { phase: "running" }], refused(/default network/)],
     "need a running target": [["back", {}], refused(/non running/)],
+  },
+);
+
+table(
+  "a container in a sandbox",
+  (given: Partial<ContainerConfig>) =>
+    planLaunch({
+      record: aRecord(given),
+      layerPaths: [],
+      mounts: [],
+      network: partOf({ namespacePath: "/ns" }),
+    }),
+  {
+    "joins its namespace": [{}, having({ networkNamespacePath: "/ns" })],
+    "may set network sysctls, and gets no others": [
+      { sysctls: { "net.core.somaxconn": "9" } },
+      having({ sysctls: { "net.core.somaxconn": "9", "kernel.domainname": undefined } }),
+    ],
+  },
+);
+
+table(
+  "--publish-all beside a binding of port 80",
+  (exposedPorts: string[]) =>
+    planPorts(
+      aConfig({
+        publishAllPorts: true,
+        exposedPorts,
+        portBindings: [{ containerPort: 80, protocol: "tcp", hostIp: "", hostPort: 8080 }],
+      }),
+    ),
+  {
+    "adds only the other ports": [
+      ["80/tcp", "81/tcp"],
+      having([{ hostPort: 8080 }, { containerPort: 81, hostPort: 0 }]),
+    ],
+  },
+);
+
+table(
+  "a setting that neither container nor image has",
+  (blank: Partial<typeof ofImage>) =>
+    resolveConfig(
+      aConfig(blank),
+      partOf({
+        ...ofImage,
+        ...blank,
+        entrypoint: [],
+        cmd: ["sh"],
+        env: [],
+        volumes: [],
+        exposedPorts: [],
+      }),
+      "id",
+    ),
+  {
+    "stays empty": [
+      { user: "", workingDir: "", stopSignal: "" },
+      having({ user: "", workingDir: "", stopSignal: "" }),
+    ],
+    "stays zero in a health check": [
+      { healthcheck: health(0) },
+      having({ healthcheck: health(0) }),
+    ],
   },
 );
