@@ -1,17 +1,20 @@
 import { ClusterError } from "../../../../src/base/errors.ts";
 import type { CreateReleaseRequestInput } from "../../../../src/gen/skep/CreateReleaseRequest.ts";
+import type { NetworkSpecInput } from "../../../../src/gen/skep/NetworkSpec.ts";
 import type { ReleaseInput } from "../../../../src/gen/skep/Release.ts";
+import type { Service } from "../../../../src/gen/skep/Service.ts";
 import { releaseWrites } from "../../../../src/platform/manager/control/release-writes.ts";
 import { acceptRelease } from "../../../../src/platform/manager/releases/accept.ts";
 import type { Writes } from "../../../../src/platform/manager/releases/writes.ts";
+import { aNetwork } from "../../../support/fakes/builders.ts";
 import {
   aNamedService,
   aRoutedService,
   type State,
   stateWith,
 } from "../../../support/fakes/states.ts";
-import { having, refused, table } from "../../../support/tables.ts";
-import { nowMs } from "../problems/tasks.ts";
+import { accepted, having, refused, table } from "../../../support/tables.ts";
+import { ago, nowMs } from "../problems/tasks.ts";
 import { aRelease, aRequest, aStep, deployed, ofStack } from "./shop-releases.ts";
 
 const [web, db] = [aNamedService("shop_web"), aNamedService("shop_db")];
@@ -109,6 +112,166 @@ table(
     "do not make way for a programming error": [
       ["shop_site", new TypeError("a bug")],
       refused(/a bug/),
+    ],
+  },
+);
+
+const running = (earlier: ReleaseInput = {}): State => ({
+  service: [web, db],
+  release: [aRelease(1, { ...deployed, steps: stepsWith(), ...earlier })],
+});
+const withId = (requestId: string) => ({ origin: { requestId } });
+const stray = { service: [aNamedService("shop_old")] };
+const onlyWeb = { services: [aStep(web)] };
+const key = (text: string) => ({ ...ofStack("key"), data: Buffer.from(text) });
+const withKey = {
+  ...running({ files: [{ table: "secret", name: "key", id: "v1" }] }),
+  secret: [{ id: "v1", spec: key("a") }],
+};
+const outsider = aNamedService("blog_web", {
+  task: {
+    container: {
+      image: "web:1",
+      secrets: [{ secretId: "v1", secretName: "key", file: { name: "key" } }],
+    },
+  },
+});
+const shared = { ...withKey, service: [web, db, outsider] };
+const plainNet = { ...ofStack("shop_net"), driver: { name: "overlay" } };
+const safeNet = { ...plainNet, driver: { name: "overlay", options: { encrypted: "" } } };
+const withNet = (spec: NetworkSpecInput) => ({
+  ...running({ networks: [{ id: "network1", name: "shop_net", spec: plainNet }] }),
+  network: [aNetwork({ spec })],
+});
+const unchanged = having({ isUnchanged: true, warnings: [] });
+const second = having({ release: { number: 2, ignoresTraffic: undefined }, warnings: [] });
+
+table(
+  "a request for a release",
+  ([request, given]: [CreateReleaseRequestInput, State]) => accept(request, given),
+  {
+    "gets the same answer when it is repeated": [
+      [withId("a"), { release: [aRelease(1, { ...withId("a"), warnings: { texts: ["mind"] } })] }],
+      having({ release: { number: 1 }, warnings: ["mind"] }),
+    ],
+    "is refused while another is under way": [
+      [withId("b"), { release: [aRelease(1, withId("a"))] }],
+      refused(/is being deployed/),
+    ],
+    "has its warnings stored for a repetition": [
+      [{ ...onlyWeb, ...withId("a") }, stray],
+      having({ first: { warnings: { texts: [/shop_old/] } } }),
+    ],
+    "has none stored without an id": [[onlyWeb, stray], having({ first: { warnings: undefined } })],
+    "has no empty list stored": [
+      [{ ...onlyWeb, ...withId("a") }, {}],
+      having({ first: { warnings: undefined } }),
+    ],
+    "is a release after a failed one": [[{}, running({ state: "RELEASE_FAILED" })], second],
+    "is a release if it starts a stopped service": [
+      [{}, { ...running(), service: [web, { ...db, stopped: true }] }],
+      second,
+    ],
+    "changes nothing with the same secret": [[{ secrets: [key("a")] }, shared], unchanged],
+    "names the other users of a changed secret": [
+      [{ secrets: [key("b")] }, shared],
+      having({
+        warnings: [/blog_web also uses/],
+        release: { files: [{ outcome: "changed", beforeId: "v1" }] },
+      }),
+    ],
+    "restores a secret that was changed by hand": [
+      [
+        { isRollback: true, rollbackTo: 1 },
+        {
+          ...withKey,
+          secret: [
+            { id: "v1", spec: key("a"), superseded: ago(1) },
+            { id: "v2", spec: key("b") },
+          ],
+        },
+      ],
+      having({
+        isUnchanged: false,
+        release: { files: [{ id: "v1", outcome: "changed", beforeId: "v2" }] },
+      }),
+    ],
+    "changes nothing with the same network": [[network, withNet(plainNet)], unchanged],
+    "is a release if it encrypts a network": [
+      [{ networks: [safeNet] }, withNet(plainNet)],
+      having({
+        release: {
+          number: 2,
+          networks: [{ getsEncrypted: true, spec: { annotations: { name: "shop_net" } } }],
+        },
+      }),
+    ],
+    "does not encrypt it twice": [[{ networks: [safeNet] }, withNet(safeNet)], unchanged],
+    "does not decrypt it": [[network, withNet(safeNet)], unchanged],
+    "says so in a rollback": [
+      [{ isRollback: true, rollbackTo: 1 }, withNet(safeNet)],
+      having({ warnings: [/stays encrypted/] }),
+    ],
+    "rolls back silently with a plain network": [
+      [{ isRollback: true, rollbackTo: 1 }, withNet(plainNet)],
+      unchanged,
+    ],
+    "does not take over the network of another stack": [
+      [
+        { ...onlyWeb, networks: [safeNet] },
+        { network: [aNetwork({ spec: { ...safeNet, ...ofStack("shop_net", "blog") } })] },
+      ],
+      having({ release: { networks: [{ spec: null }] } }),
+    ],
+    "names the service that would be refused": [
+      [{ services: [aStep(aNamedService("shop_web", { task: { container: {} } }))] }, {}],
+      refused(/shop_web would be refused/),
+    ],
+    "needs a service": [[{ services: [] }, {}], refused(/needs a service/)],
+    "may have a dependency": [
+      [
+        {
+          services: [
+            aStep(db),
+            aStep(web, { dependsOn: [{ service: db.id, condition: "service_started" }] }),
+          ],
+        },
+        running(),
+      ],
+      second,
+    ],
+    "must list that first": [
+      [{ services: [aStep(web, { dependsOn: [{ service: db.id }] })] }, {}],
+      refused(/must come before/),
+    ],
+    "cannot return to a failed release": [
+      [{ isRollback: true, rollbackTo: 1 }, running({ state: "RELEASE_FAILED" })],
+      refused(/has failed/),
+    ],
+  },
+);
+
+const edited = (service: Service) => ({ ...service, specVersion: { index: 9 } });
+
+table(
+  "a deploy after its dry run",
+  (since: State) => {
+    const request = {
+      ...network,
+      services: [aStep(aNamedService(web.id, { replicated: { replicas: 2 } })), aStep(db)],
+    };
+    const { basis } = accept(request, withNet(plainNet));
+    return accept({ ...request, basis }, { ...withNet(plainNet), ...since });
+  },
+  {
+    "ignores an edit of a service that it keeps": [{ service: [web, edited(db)] }, accepted],
+    "is refused after an edit of one that it changes": [
+      { service: [edited(web), db] },
+      refused(/changed a moment ago/),
+    ],
+    "is refused if a network was replaced": [
+      { network: [aNetwork({ id: "other", spec: plainNet })] },
+      refused(/changed a moment ago/),
     ],
   },
 );

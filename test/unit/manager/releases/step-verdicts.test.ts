@@ -1,10 +1,15 @@
 import { must } from "../../../../src/base/assert.ts";
 import type { ReleaseInput } from "../../../../src/gen/skep/Release.ts";
+import type { ReleaseFailureInput } from "../../../../src/gen/skep/ReleaseFailure.ts";
 import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
 import type { Service, ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
-import { judgeGoal, type Wait } from "../../../../src/platform/manager/releases/judge-step.ts";
+import {
+  completion,
+  judgeGoal,
+  type Wait,
+} from "../../../../src/platform/manager/releases/judge-step.ts";
 import { nextMove } from "../../../../src/platform/manager/releases/next-move.ts";
 import { checkRoutes } from "../../../../src/platform/manager/releases/route-checks.ts";
 import type { Probe } from "../../../../src/platform/manager/traffic/task-answers.ts";
@@ -169,5 +174,75 @@ table(
     "exclude one that fails": [[500], ["a.test"]],
     "are none during an outage": [[200, { outage: ago(1) }], []],
     "are none if the last task is stopping": [[200, {}, { desiredState: "SHUTDOWN" }], []],
+  },
+);
+
+const on = (condition: string) => ({ dependsOn: [{ service: web.id, condition }] });
+const afterEnd = { ...dependant, ...on(completion) };
+const free = { name: "free", action: "STEP_CREATE" } as const;
+const removal = { name: "old", serviceId: "old", action: "STEP_REMOVE" } as const;
+const begins = (...names: string[]) =>
+  having({ kind: "begin", steps: names.map((name) => ({ name })) });
+const waits = having({ kind: "wait" });
+
+table(
+  "the order of steps",
+  ([steps, given]: [ReleaseStepInput[], ReleaseInput?]) =>
+    nextMove(aRelease(2, { steps, ...given }), viewOf(web, []), nowMs),
+  {
+    "lets an independent one begin at once": [[[aStep(web), free, dependant]], begins("free")],
+    "begins equal ones together": [
+      [[free, { ...free, name: "peer" }, removal]],
+      begins("free", "peer"),
+    ],
+    "holds a removal back until all others are done": [[[aStep(web), removal]], waits],
+    "ends after the removal": [[[{ ...removal, begunAt: ago(1) }]], { kind: "end" }],
+    "passes over an unchanged service": [
+      [[aStep(web, { action: "STEP_KEEP", begunAt: null })]],
+      { kind: "end" },
+    ],
+    "inherits the dependencies of an unchanged service": [
+      [[aStep(web), { ...dependant, action: "STEP_KEEP" }, free]],
+      waits,
+    ],
+    "inherits none of a changed one": [
+      [[aStep(web), { ...dependant, begunAt: ago(1) }, free]],
+      begins("free"),
+    ],
+    "does not wait for a spec that is only recorded": [
+      [[aStep(web, { action: "STEP_RECORD" })]],
+      { kind: "end" },
+    ],
+    "does not let a dependant wait for that": [
+      [[aStep(web, { action: "STEP_RECORD" }), dependant]],
+      begins("app"),
+    ],
+    "waits for a migration": [[[aStep(web), afterEnd]], waits],
+    "waits for none in a rollback": [[[aStep(web), afterEnd], { rollbackTo: 1 }], begins("app")],
+  },
+);
+
+table(
+  "the way back from a failure",
+  ([step, failure]: [ReleaseStepInput, ReleaseFailureInput?]) =>
+    nextMove(
+      aRelease(2, {
+        state: "RELEASE_UNDOING",
+        failure: { at: ago(0), ...failure },
+        steps: [aStep(web, step)],
+      }),
+      viewOf(web, []),
+      nowMs,
+    ).kind,
+  {
+    "waits for no log if no task is to blame": [[{}], "undo"],
+    "waits for a log for ten seconds at most": [[{}, { taskId: "t", at: ago(10) }], "undo"],
+    "undoes an update before the log is read": [
+      [{ action: "STEP_UPDATE" }, { taskId: "t" }],
+      "undo",
+    ],
+    "does not end before it is read": [[{ undoneAt: ago(0) }, { taskId: "t" }], "wait"],
+    "undoes no step twice": [[{ undoneAt: ago(0) }], "end"],
+    "undoes none that has not begun": [[{ begunAt: null }], "end"],
   },
 );
