@@ -49,6 +49,27 @@ table(
       risk(/serves no routes/, /--label-add edge=true host2/),
     ],
     "exclude it if there are no sites": [{ address: {}, spec: selecting }, []],
+    "exclude one that moves to a proxy": [{ address: {}, sites: ["a.test"] }, []],
+    "say why no other node takes one": [
+      { address: {}, others: [aHost(2, {}, down)] },
+      risk(/to go to \(.+\)$/),
+    ],
+    "include its own if DNS has that": [
+      { own: { status: { state: "DOWN", addr: ip } }, sites: ["a.test"] },
+      risk(/no answer at 10.77.0.100/, /address add ADDRESS/),
+    ],
+    "advise a floating one that exists": [
+      {
+        own: { status: { state: "DOWN", addr: ip } },
+        address: { ip: "10.77.0.9", nodeId: "node2" },
+        sites: ["a.test"],
+      },
+      risk(/no answer at/, /^point DNS at 10.77.0.9/),
+    ],
+    "may include one that no node knows": [
+      { sites: ["a.test"] },
+      risk(/if DNS sends them to this host/),
+    ],
     "include that of the only proxy": [
       { own: edge, spec: selecting, others: [], sites: ["a.test"] },
       risk(/no other node serves routes/, /^add a host/),

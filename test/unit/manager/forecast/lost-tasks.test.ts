@@ -116,6 +116,18 @@ table(
     risksOf(given, { kind: "replaced" }, [partOf<ImageRisk>({ services })]).pauses,
   {
     "is avoided by a second replica": [[{}], advises(/scale web=2/)],
+    "lasts until the new task has started": [
+      [{}],
+      having([{ risk: { text: /pauses until .*: its only running task is here/ } }]),
+    ],
+    "is avoided by spreading its tasks": [
+      [{ task: [aTask(), aTask({ id: "task2", slot: 2 })] }],
+      having([{ risk: { text: /all its 2 tasks/, remedy: /service rebalance web/ } }]),
+    ],
+    "does not happen if it runs elsewhere too": [
+      [{ service: [aNamedService("db")], task: [aTask({ serviceId: "db" })] }],
+      [],
+    ],
     "is avoided by the autoscaler's minimum": [
       [serviceWith({ annotations: { labels: { "skep.autoscale": "max=3,cpu=50%" } } })],
       advises(/min=2/),
@@ -183,6 +195,11 @@ table(
     ),
   {
     "is to activate a node": [[[], drained], /--availability active host2/],
+    "is any new host if the other is down": [[[], down], /^add a host with "[^"]+"$/],
+    "does not change a label that the node has": [
+      [["node.labels.a==b"], { spec: { annotations: { labels: { a: "c" } } } }],
+      /--constraint-rm/,
+    ],
     "is a new host if that would not fit": [
       [["node.labels.a==b"], drained],
       /^add a host that meets its constraints/,
@@ -220,3 +237,34 @@ table(
     ],
   },
 );
+
+table(
+  "the loss of a manager",
+  ([own, ...others]: [Node, ...Node[]]) =>
+    quorumRisk(stateWith({ node: [own, ...others] }), own)?.risk?.text,
+  {
+    "stops a swarm with one": [[manager(1)], /its only manager/],
+    "costs the quorum of two": [[manager(1), manager(2)], /1 of 2 managers left and 2 needed/],
+    "leaves the quorum of three": [[manager(1), manager(2), manager(3)], undefined],
+    "changes nothing if it is unreachable": [
+      [manager(1, "UNREACHABLE"), manager(2), manager(3)],
+      undefined,
+    ],
+  },
+);
+
+table("a service that loses its only task", (fate: Fate) => risksOf({}, fate), {
+  "lacks none after a replacement": [{ kind: "replaced" }, having({ unplaced: [] })],
+  "stays down without a restart": [
+    { kind: "not-restarted" },
+    having({ pauses: [{ risk: { text: /stays down/, remedy: /--restart-condition/ } }] }),
+  ],
+  "needs a host if no node fits": [
+    partOf<Fate>({ kind: "unplaced", successor: aTask(), why: {} }),
+    having({ unplaced: advises(/^add a host/) }),
+  ],
+  "needs a share if a path holds it": [
+    partOf<Fate>({ kind: "unplaced", why: { heldBy: "host-path" } }),
+    having({ unplaced: advises(/on a share/) }),
+  ],
+});

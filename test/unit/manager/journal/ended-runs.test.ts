@@ -59,6 +59,25 @@ table(
   },
   {
     "has the node and duration of a job": [[job, [completes(ofJob)]], tookMs(30_000)],
+    "waits for all completions": [
+      [
+        { ...job, spec: aServiceSpec({ replicatedJob: { totalCompletions: 2 } }) },
+        [completes(ofJob)],
+      ],
+      [],
+    ],
+    "counts from the start of a job that was stopped": [
+      [aService({ ...job, startedAt: ago(7) }), [completes(ofJob)]],
+      tookMs(7_000),
+    ],
+    "is missing for another write of a running job": [
+      [job, [{ ...restart, object: job }], [aTask(ofJob)]],
+      [],
+    ],
+    "is missing for a task that was told to stop": [
+      [aService(), [completes({ ...once, desiredState: "SHUTDOWN" })]],
+      [],
+    ],
     "is not repeated when the completed task is shut down": [
       [job, [completes(ofJob, "COMPLETE")]],
       [],
