@@ -50,6 +50,11 @@ table(
     "is one of at most 16": [[{}, listing(...Array(16).fill(other))], refused(/at most 16/)],
     "is not that of an absent node": [[{}, absent(other.ip)], refused(/node host1 has it/)],
     "may have floated there": [[{}, absent(ip)], accepted],
+    "is no host name": [[{ ip: "a.test" }], refused(/cannot be a floating address/)],
+    "is left to the probes if a ready node lists it": [
+      [{}, { node: [aHost(1, { addresses: { ips: [ip] } })] }],
+      accepted,
+    ],
   },
 );
 

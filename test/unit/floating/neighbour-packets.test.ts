@@ -19,4 +19,14 @@ table("a neighbour advertisement", (given: Buffer) => claimIn(given, ip), {
   "is an answer if it is solicited": [packet().fill(0x40, 4, 5), { mac, isAnnouncement: false }],
   "claims nothing if it is cut off": [packet().subarray(0, 31), undefined],
   "claims nothing with another option": [packet().fill(1, 24, 25), undefined],
+  "claims nothing with another type": [packet().fill(135, 0, 1), undefined],
 });
+
+table(
+  "the type, flags and option of RFC 4861",
+  (kind: PacketKind) => [0, 4, 24].map((at) => packetOf(kind, ip, mac)[at]),
+  {
+    "make a probe a solicitation with its source": ["probe", [135, 0, 1]],
+    "make an announcement override caches with its target": ["announcement", [136, 0x20, 2]],
+  },
+);

@@ -56,5 +56,25 @@ table(
       [{ task: aTaskSpecMounting("") }, {}, [aTask()]],
       having({ nodeId: "" }),
     ],
+    "gives its arguments to the service's entrypoint": [
+      [{ task: { container: { image: "db:1", command: ["init"], args: ["serve"] } } }],
+      having({ spec: { container: { command: ["init"], args: ["ls"] } } }),
+    ],
+    "obeys the service's constraints": [
+      [{ task: aTaskSpec({ placement: { constraints: ["node.role==worker"] } }) }],
+      having({ spec: { placement: { constraints: ["node.role==worker"] } } }),
+    ],
+    "is bound to the node of its own slot": [
+      [
+        { task: bind, replicated: { replicas: 2 } },
+        { oneOff: { slot: 2 } },
+        [aTask({ spec: bind }), aTask({ id: "task2", spec: bind, slot: 2, nodeId: "node2" })],
+      ],
+      having({ nodeId: "node2", spec: { placement: null } }),
+    ],
+    "gets no limit of processes and no reservation of its own": [
+      [{ task: aTaskSpec({ resources: { limits: { nanoCpus: 1e9 } } }) }],
+      having({ spec: { resources: { limits: { pids: 0 }, reservations: null } } }),
+    ],
   },
 );

@@ -1,6 +1,6 @@
 import { composeServiceLabel } from "../../../src/api/syntax/compose-labels.ts";
 import { keptVolumeName } from "../../../src/api/syntax/kept-volume.ts";
-import { folderLabel } from "../../../src/api/syntax/project-files/marks.ts";
+import { fileLabel, folderLabel } from "../../../src/api/syntax/project-files/marks.ts";
 import { suffixOfPath } from "../../../src/api/syntax/project-files/path-names.ts";
 import { stackLabel } from "../../../src/api/syntax/stack-label.ts";
 import type {
@@ -63,6 +63,11 @@ table(
       [["/var/far/a", "/opt/b"], "BASE=../../var/far"],
       ["../../var/far/a"],
     ],
+    "include one beside another that stays a bind mount": [
+      [[data], "x-skep-mounts: {./logs: bind}"],
+      ["./data"],
+    ],
+    "omit a far one if only the parent is written": [[["/var/far"], "BASE=.."], []],
   },
 );
 
@@ -123,6 +128,24 @@ table(
       [keptVolumeName("shop", "db", "/data")],
     ],
     "renames no named volume": [withVolume("rows"), []],
+    "takes no volume of another project": [
+      {
+        containers,
+        copies: [copy("blog_data", { [stackLabel]: "blog", [folderLabel]: "./data" })],
+      },
+      ["shop_data"],
+    ],
+    "copies an old folder that is named like settings": [
+      {
+        containers: [mounting({ Source: settings }, {}, 6)],
+        paths: new Map<string, PathFacts>([[settings, { type: "folder", changedAtMs: 0 }]]),
+      },
+      having([/^shop_app/]),
+    ],
+    "passes over an anonymous volume that Docker does not list": [
+      { ...withVolume("a".repeat(64)), volumes: withVolume("rows").volumes },
+      [],
+    ],
   },
 );
 
@@ -156,3 +179,20 @@ describe("the survey of Docker's swarm", () => {
     ])(() => items);
   });
 });
+
+table(
+  "whether an adopted volume is marked as a file",
+  (Source: string) =>
+    unnamedVolumes({
+      project: "shop",
+      containers: [mounting({ Source })],
+      volumes: [],
+      copies: [],
+      text: undefined,
+      paths,
+    })[0]?.Labels?.[fileLabel],
+  {
+    "for a file": [settings, "true"],
+    "for a folder": [data, undefined],
+  },
+);

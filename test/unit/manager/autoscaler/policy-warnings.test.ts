@@ -6,7 +6,7 @@ import {
   planScale,
   type ScaleContext,
 } from "../../../../src/platform/manager/monitoring/autoscaler/scale-service.ts";
-import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
+import { aCluster, aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 import { stateWith } from "../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../support/tables.ts";
 
@@ -25,6 +25,7 @@ table(
   {
     "may be half of it": ["50%", []],
     "gets a warning if the tolerance exceeds it": ["99%", having([/memory will never scale/])],
+    "may be a size below it": ["512M", []],
   },
 );
 
@@ -54,5 +55,20 @@ table(
     "while it runs": [{}, true],
     "once it shall stop": [{ desiredState: "SHUTDOWN" }, false],
     "once it has failed": [{ status: { state: "FAILED" } }, false],
+  },
+);
+
+table(
+  "a policy with a query",
+  (labels: Record<string, string>) =>
+    admitSpec(
+      stateWith({ cluster: [aCluster({ spec: { annotations: { labels } } })] }),
+      aServiceSpec({
+        annotations: { labels: { "skep.autoscale": "max=3,query-target=5,query=up" } },
+      }),
+    ).warnings,
+  {
+    "gets a warning without a server": [{}, having([/prometheus/i])],
+    "gets none with one": [{ "skep.autoscale.prometheus": "http://metrics.test" }, []],
   },
 );

@@ -16,9 +16,13 @@ describe("the result of a query to Prometheus", () => {
     "with several series": [vector("1", "2"), /returns 2 series/],
     "without a number": [vector(null), /returns NaN/],
     "below zero": [vector("-1"), /returns -1/],
+    "for infinity": [vector("+Inf"), /returns Infinity/],
+    "from another kind of server": [{}, /no query result/],
   } as const;
 
   it("is the number of its only series", async () => assert.equal(await query(vector("2.5")), 2.5));
+  it("may be a scalar", async () =>
+    assert.equal(await query({ data: { resultType: "scalar", result: [0, "3"] } }), 3));
   for (const [name, [body, message]] of Object.entries(refusals))
     it(`is refused ${name}`, () => assert.rejects(query(body), message));
 });

@@ -63,3 +63,12 @@ table("the address of a name server", (text: string) => targetOf(text), {
   "may have a port": ["[2001:db8::1]:5353", { host: "2001:db8::1", port: 5353 }],
   "has no port beyond 65535": ["192.0.2.1:65536", undefined],
 });
+
+table(
+  "the status 429 of an authority",
+  (problem: object) => failureOf("ca.test", 429, problem, undefined).message,
+  {
+    "is a rate limit without a document": [{}, /limits this swarm's requests: HTTP status 429$/],
+    "has the type in place of a missing detail": [{ type: "slowDown" }, /: slowDown$/],
+  },
+);

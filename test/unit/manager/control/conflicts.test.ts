@@ -3,6 +3,7 @@ import { must } from "../../../../src/base/assert.ts";
 import type { NetworkInput } from "../../../../src/gen/skep/Network.ts";
 import type { Node } from "../../../../src/gen/skep/Node.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
+import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import { Ledger } from "../../../../src/manager/allocator/ledger.ts";
 import { addressValue } from "../../../../src/manager/allocator/network-pools.ts";
 import type { FileTable } from "../../../../src/manager/common/file-references.ts";
@@ -14,13 +15,22 @@ import { admitNetwork } from "../../../../src/manager/features/admit.ts";
 import { admissions } from "../../../../src/platform/manager/control/admissions.ts";
 import { dryRun } from "../../../../src/platform/manager/control/dry-run.ts";
 import { volumeMethods } from "../../../../src/platform/manager/control/volumes.ts";
-import { aCluster, aNetwork, aNode, aServiceSpec } from "../../../support/fakes/builders.ts";
+import {
+  aCluster,
+  aNetwork,
+  aNode,
+  aService,
+  aServiceSpec,
+  aTask,
+  aTaskSpec,
+} from "../../../support/fakes/builders.ts";
 import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import {
   aFile,
   aHolder,
   aHost,
   aNamedService,
+  aRoutedService,
   aVolume,
   stateWith,
 } from "../../../support/fakes/states.ts";
@@ -153,6 +163,21 @@ table(
       { task: {} },
       having({ refusal: /^(?!Cannot read).*container/i }),
     ],
+    "places no task of a refused service": [
+      { annotations: { name: "no name" } },
+      having({ refusal: /name/, tasks: [] }),
+    ],
+    "accepts a secret that does not exist yet": [
+      {
+        task: {
+          container: {
+            image: "web:1",
+            secrets: [{ secretName: "key", file: { name: "key", uid: "0", gid: "0" } }],
+          },
+        },
+      },
+      having({ refusal: "" }),
+    ],
   },
 );
 
@@ -173,3 +198,56 @@ describe("the prune of volumes", () => {
       );
     });
 });
+
+const attached = (target: string) => aTaskSpec({ networks: [{ target }] });
+
+table(
+  "the dry run of an unchanged service that names its network",
+  (given: TaskInput) =>
+    dryRun(
+      stateWith({
+        node: [aNode()],
+        network: [aNetwork()],
+        service: [aService({ spec: aServiceSpec({ task: attached("network1") }) })],
+        task: [aTask({ spec: attached("network1"), ...given })],
+      }),
+      {
+        services: [aServiceSpec({ task: attached("backend") })],
+        removedServiceIds: [],
+        secrets: [],
+      },
+      { nowMs: 0, newId: () => "new" },
+    ).services[0]?.tasks,
+  {
+    "keeps a task that runs": [{}, having([{ kept: true }])],
+    "replaces one that is being removed": [{ desiredState: "REMOVE" }, having([{ kept: false }])],
+  },
+);
+
+table(
+  "a file with the name of a served certificate",
+  (kind: FileTable) =>
+    removeFile(
+      stateWith({
+        service: [aRoutedService("web", "a.test:80")],
+        config: [aFile("site")],
+        secret: [
+          {
+            id: "s",
+            spec: { annotations: { name: "site", labels: { "skep.certificate": "true" } } },
+          },
+        ],
+        certificate: [{ id: "a.test", served: { issuer: "ISSUER_SECRET", origin: "site" } }],
+      }),
+      kind,
+      "site",
+      { admissions, nowMs: 0 },
+    ),
+  {
+    "cannot be removed if it is the secret": [
+      "secret",
+      refused(/in use as the certificate of a.test/),
+    ],
+    "can if it is a config": ["config", accepted],
+  },
+);

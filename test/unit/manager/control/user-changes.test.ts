@@ -1,6 +1,10 @@
 import { parsePublicKey } from "../../../../src/api/syntax/users/public-keys.ts";
+import type { ChangeUserRequest } from "../../../../src/gen/skep/ChangeUserRequest.ts";
 import type { Users } from "../../../../src/gen/skep/Users.ts";
-import { withUser } from "../../../../src/platform/manager/control/users/change-users.ts";
+import {
+  withoutUser,
+  withUser,
+} from "../../../../src/platform/manager/control/users/change-users.ts";
 import { anSshKey } from "../../../support/fakes/ssh-keys.ts";
 import { accepted, having, refused, table } from "../../../support/tables.ts";
 
@@ -45,3 +49,42 @@ table(
     "refuses an empty name": ["", refused(/has no key/)],
   },
 );
+
+const laptop = `${anSshKey(3).split(" ", 2).join(" ")} laptop`;
+const two = withUser(withUser(nobody, request), { ...request, name: "cy", keys: [laptop] });
+const named = (...names: string[]) => having(names.map((name) => ({ name })));
+
+table(
+  "a user who is added beside others",
+  (given: Partial<ChangeUserRequest>) => withUser(two, { ...request, ...given }).users,
+  {
+    "is sorted in by name": [{ name: "bob", keys: [anSshKey(4)] }, named("ann", "bob", "cy")],
+    "may exist in the same form": [{}, two.users],
+    "may not exist with other keys": [{ keys: [] }, refused(/user ann exists/)],
+    "needs a key of their own": [{ name: "bob", keys: [laptop] }, refused(/user cy has this key/)],
+    "has at most 20 keys": [{ keys: Array(21).fill(laptop) }, refused(/at most 20 keys/)],
+  },
+);
+
+table(
+  "the update of a user",
+  (given: Partial<ChangeUserRequest>) =>
+    withUser(two, { ...request, name: "cy", isNew: false, rights: [], keys: [], ...given })
+      .users[1],
+  {
+    "keeps what it does not name": [{}, two.users[1]],
+    "creates nobody": [{ name: "bob" }, refused(/has no user bob/)],
+    "grants and revokes": [
+      { granted: ["deploy=shop"], revoked: ["read"] },
+      having({ rights: ["deploy=shop"] }),
+    ],
+    "revokes no right that is absent": [{ revoked: ["deploy=shop"] }, refused(/has no right/)],
+    "leaves at least one right": [{ revoked: ["read"] }, refused(/needs a right/)],
+    "removes a key by its name": [{ removedKeys: ["laptop"] }, having({ keys: [] })],
+  },
+);
+
+table("the removal of a user", (name: string) => withoutUser(two, name).users, {
+  "spares the others": ["cy", named("ann")],
+  "refuses an unknown name": ["bob", refused(/has no user bob/)],
+});

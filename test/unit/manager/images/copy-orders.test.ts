@@ -5,11 +5,15 @@ import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import { copyReconciler } from "../../../../src/platform/manager/images/copy-reconciler.ts";
 import { Holdings } from "../../../../src/platform/manager/images/holdings.ts";
+import { pullLogin } from "../../../../src/platform/manager/images/pull-login.ts";
 import {
   imageRecorder,
   markImages,
 } from "../../../../src/platform/manager/images/saved/record-images.ts";
-import { planFirstCopy } from "../../../../src/platform/manager/images/second-copies.ts";
+import {
+  planCopies,
+  planFirstCopy,
+} from "../../../../src/platform/manager/images/second-copies.ts";
 import type { StoreEvent } from "../../../../src/store/objects.ts";
 import { aCluster, aService, aServiceSpec } from "../../../support/fakes/builders.ts";
 import { aNamedService, down, type State, stateWith } from "../../../support/fakes/states.ts";
@@ -133,5 +137,87 @@ table(
   {
     "changes only those": [["b"], ["IMAGE_UNSAVED", "IMAGE_SAVED"]],
     "writes nothing for unknown ones": [["c"], "no write"],
+  },
+);
+
+const ordered = (atMs: number, given: NodeInput = {}) =>
+  node("w1", [], { imageOrders: [{ image: id, reference: id, atMs }], ...given });
+
+table(
+  "the nodes that fetch a second copy",
+  ([nodes, given]: [NodeInput[], State?]) =>
+    planCopies(
+      { view: stateWith({ node: [holder, ...nodes], ...given }), holdings: new Holdings(), nowMs },
+      { reference: id, name: id, architecture: "amd64", isPulled: true },
+      [runs(id)],
+    ).nodeIds,
+  {
+    "are managers first": [[[node("a1"), node("m2")]], ["m2"]],
+    "stay while the order is new": [[[ordered(nowMs), node("m2")]], ["w1"]],
+    "get help after a while, even beside a task": [
+      [[ordered(0), node("m2")], fetching("PREPARING")],
+      ["w1", "m2"],
+    ],
+    "get no order twice": [[[ordered(0)]], ["w1"]],
+    "are replaced when they are down": [[[ordered(nowMs, down), node("w2")]], ["w2"]],
+    "count no copy of another architecture": [
+      [[node("w1"), node("w2", [{ id, architecture: "arm64" }])]],
+      ["w1"],
+    ],
+  },
+);
+
+table(
+  "the next look at the copies of an image",
+  ([nodes, isLent]: [NodeInput[], boolean]) =>
+    copyReconciler({ find: () => (isLent ? "login" : "") }).reconcile(
+      stateWith({ node: nodes, service: [runs(id)] }),
+      id,
+      { nowMs, newId: () => "" },
+    ).wakeAtMs,
+  {
+    "is due while only a lent login can get it": [[[], true], nowMs + 120_000],
+    "is needless without a login": [[[], false], undefined],
+    "is needless once the only node has it": [[[holder], true], undefined],
+  },
+);
+
+table(
+  "whether the list of saved images is planned anew",
+  (event: Parts<StoreEvent>) =>
+    [
+      ...imageRecorder().keysOf(
+        partOf<StoreEvent>(event),
+        stateWith({ cluster: [aCluster({ repository: {} })] }),
+      ),
+    ].length > 0,
+  {
+    "for a release": [{ table: "release" }, true],
+    "for a network": [{ table: "network" }, false],
+  },
+);
+
+table(
+  "the login for a copy, if constraints exclude the node",
+  (nodeId: string) =>
+    pullLogin(
+      stateWith({
+        node: [node(nodeId, [], { imageOrders: [other] })],
+        service: [
+          aNamedService("web", {
+            task: {
+              container: { image: "other", registryAuth: "login" },
+              placement: { constraints: ["node.hostname==db"] },
+            },
+          }),
+        ],
+      }),
+      { find: () => "" },
+      nodeId,
+      "other",
+    ),
+  {
+    "goes to a manager": ["m1", "login"],
+    "goes to no worker": ["w1", ""],
   },
 );

@@ -68,5 +68,18 @@ table(
       having(known),
     ],
     "is tried without one": [{ image: { saveError: "x" } }, standsIn],
+    "is awaited beside a holder while it is readable": [
+      { isRead: false, located: known },
+      refused(/still being read/),
+    ],
+    "leaves the trust in a known digest alone": [{}, having({ isUntrusted: false })],
+    "gives a forgotten tag the trust that was saved": [
+      { located: { digest: "" }, image: { tag: "web" } },
+      having({ isUntrusted: true, tag: { name: "web" } }),
+    ],
+    "offers nothing for another name": [
+      { located: { digest: "" }, image: { reference: "db" } },
+      stays,
+    ],
   },
 );

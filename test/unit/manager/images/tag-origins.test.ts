@@ -10,7 +10,7 @@ import {
   pulledHoldings,
 } from "../../../../src/platform/manager/images/pulled-images.ts";
 import { resolveTag } from "../../../../src/platform/manager/images/resolve-tag.ts";
-import { tagClaims } from "../../../../src/platform/manager/images/tag-claims.ts";
+import { tagClaims, tagsOnNodes } from "../../../../src/platform/manager/images/tag-claims.ts";
 import { conflictOf } from "../../../../src/platform/manager/images/tag-conflicts.ts";
 import { described } from "../../../../src/platform/manager/images/tag-records.ts";
 import { aCluster, aNode } from "../../../support/fakes/builders.ts";
@@ -57,6 +57,7 @@ table(
     "gets none from an untrusted backup": [[[], saved({ isTrusted: false })], unknown],
     "gets none from that of another image": [[[], saved({ id: "b" })], unknown],
     "gets none from that of another tag": [[[], saved({ tag: "app:2" })], unknown],
+    "gets no trust from a manager's other image": [[[node("m1", [made("b", 1)])]], unknown],
   },
 );
 
@@ -80,6 +81,10 @@ table(
     ],
     "passes over a node without tags": [[node("w1")], having({ keys: [], changes: [] })],
     "passes over a removed node": [[], having({ changes: [] })],
+    "does not take a copy for a build": [
+      [node("w1", [copied("a", 5)])],
+      having({ record: { makerId: "", wasTrusted: true } }),
+    ],
   },
 );
 
@@ -175,6 +180,10 @@ table(
       ["app:1", ["m1", "b"], ["w1", "c", true]],
       having({ ids: ["b"], conflict: /on manager m1.*give it another tag/ }),
     ],
+    "needs another name for a worker's build if it is official": [
+      ["app:1", ["w1", "b"]],
+      having({ conflict: /give it another tag/ }),
+    ],
   },
 );
 
@@ -185,5 +194,46 @@ table(
     "include a pulled one": [ofRegistry, 1],
     "include a pushed one": [making("a", "app:1", 1, true), 1],
     "exclude one that was only built": [made("a", 1), 0],
+  },
+);
+
+table(
+  "the conflict about a tag",
+  (nodes: Node[]) => {
+    const context = contextOf(nodes);
+    return conflictOf(context, "app:1", tagClaims(context, "app:1"));
+  },
+  {
+    "does not arise from a worker's build alone": [[node("w1", [made("a", 1)])], undefined],
+    "does not arise from a worker's pull": [[node("w1", [pulled("a", 1)])], undefined],
+    "does not arise from a trusted worker": [
+      [node("m1", [pulled("a", 1)]), node("t1", [made("b", 2)])],
+      undefined,
+    ],
+    "ends with a manager's later build": [
+      [node("m1", [made("a", 2)]), node("w1", [made("b", 1)])],
+      undefined,
+    ],
+    "names a manager's pull": [
+      [node("m1", [pulled("a", 1)]), node("w1", [made("b", 2)])],
+      /manager m1 has pulled/,
+    ],
+    "offers trust against a manager's earlier build": [
+      [node("m1", [made("a", 1)]), node("w1", [made("b", 2)]), node("w2", [pulled("c", 3)])],
+      /on manager m1.*=trust w1/,
+    ],
+  },
+);
+
+table(
+  "the digests under a tag",
+  (nodes: Node[]) => tagsOnNodes(contextOf(nodes), "app:1").map(({ digest }) => digest),
+  {
+    "take only the id of a worker's copy": [[node("w1", [copied("a", 1, "d")])], ["a"]],
+    "believe a manager's copy": [[node("m1", [copied("a", 1, "d")])], ["d"]],
+    "begin with a build in a tie, and go on by node": [
+      [node("w2", [pulled("b", 1)]), node("w3", [made("c", 1)]), node("w1", [pulled("a", 1)])],
+      ["c", "a", "b"],
+    ],
   },
 );

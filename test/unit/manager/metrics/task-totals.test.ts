@@ -1,16 +1,23 @@
 import type { Failure } from "../../../../src/gen/skep/Failure.ts";
 import type { HostUsage } from "../../../../src/gen/skep/HostUsage.ts";
+import type { KillSeriesInput } from "../../../../src/gen/skep/KillSeries.ts";
 import type { ResourcesInput } from "../../../../src/gen/skep/Resources.ts";
 import type { Service } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
+import type { TaskStatusInput } from "../../../../src/gen/skep/TaskStatus.ts";
 import type { Traffic } from "../../../../src/gen/skep/Traffic.ts";
 import type { Usage } from "../../../../src/gen/skep/Usage.ts";
 import {
   failureOf,
+  isNews,
   withFailure,
 } from "../../../../src/platform/manager/failures/failure-records.ts";
-import { currentKills } from "../../../../src/platform/manager/monitoring/metrics/current-kills.ts";
+import { causeOf, hasFailed } from "../../../../src/platform/manager/failures/task-failure.ts";
+import {
+  currentKills,
+  killsToStore,
+} from "../../../../src/platform/manager/monitoring/metrics/current-kills.ts";
 import {
   causesRestart,
   Restarts,
@@ -33,9 +40,11 @@ import {
 import {
   aNamedService,
   aRoutedService,
+  down,
   type State,
   stateWith,
 } from "../../../support/fakes/states.ts";
+import { aUsage } from "../../../support/fakes/usage.ts";
 import { having, partOf, table } from "../../../support/tables.ts";
 import { ago, exit1, nowMs, task } from "../problems/tasks.ts";
 
@@ -152,6 +161,15 @@ table("the kills for memory", (tasks: Task[]) => currentKills(aService(), tasks,
     [killed(1, { spec: aTaskSpec({ resources: { limits: { memoryBytes: 9 } } }) })],
     having({ series: null }),
   ],
+  "share a count at the same time": [
+    [killed(1), killed(1, { id: "other" })],
+    having({ recent: [{ count: 2 }] }),
+  ],
+  "have two counts ten minutes apart": [
+    [killed(601), killed(1)],
+    having({ recent: [{ count: 1 }, { count: 1 }] }),
+  ],
+  "do not include other failures": [[crashed(1)], having({ recent: [] })],
 });
 
 table(
@@ -173,5 +191,131 @@ table(
     ],
     "are no longer watched without the route": [[aNamedService("web")], { changes: [] }],
     "are no longer watched without the service": [[], { changes: [] }],
+  },
+);
+
+const series = { image: "registry.test/web:1", limitBytes: 0, count: 2, atMs: nowMs };
+
+table(
+  "a stored series of kills",
+  (given: KillSeriesInput) =>
+    currentKills(aService({ failures: { kills: { series: { ...series, ...given } } } }), [], nowMs)
+      .series,
+  {
+    "goes on": [{}, series],
+    "ends with its image": [{ image: "web:0" }, null],
+    "ends after an hour": [{ atMs: nowMs - 3_600_000 }, null],
+  },
+);
+
+table(
+  "the stored kills",
+  (id: string) =>
+    killsToStore({ counted: { a: 1, b: 2 }, recent: [], series: null }, (one) => one === id),
+  {
+    "remember only a task that may return": [
+      "b",
+      having({ kills: { counted: { a: undefined, b: 2 } } }),
+    ],
+    "vanish with the last one": ["c", {}],
+  },
+);
+
+const failure = failureOf(crashed(1_000), stateWith());
+
+table(
+  "whether a further failure is news",
+  (given: Partial<Failure>) => isNews(withFailure([], failure), { ...failure, ...given }),
+  {
+    "with the same cause": [{}, false],
+    "with another cause": [{ cause: "other" }, true],
+    "after ten quiet minutes": [{ at: failureOf(crashed(1), stateWith()).at }, true],
+  },
+);
+
+table(
+  "the kills in the record of a failure",
+  (one: Task) => failureOf(one, stateWith()).memoryKills,
+  {
+    "are counted": [killed(1), 1],
+    "are left out without any": [crashed(1), undefined],
+  },
+);
+
+table(
+  "the restarts of a task's slot",
+  (given: TaskInput) => {
+    const restarts = new Restarts();
+    for (const slot of [0, 1]) restarts.add(aTask({ slot }), 0);
+    return restarts.ofSlot(aTask(given));
+  },
+  {
+    "follow it to another node": [{ nodeId: "node2" }, 1],
+    "are not those of another slot": [{ slot: 2 }, 0],
+    "are those of its node in a global service": [{ slot: 0 }, 1],
+    "are not those of another node": [{ slot: 0, nodeId: "node2" }, 0],
+  },
+);
+
+const measured = { service: [site], node: [aNode()], task: [limited(1, { nanoCpus: 1e9 })] };
+
+table(
+  "the totals of tasks, their node and their service",
+  ([given, known]: [State, Partial<TallySource>?]) => {
+    const view = stateWith({ ...measured, ...given });
+    const rows: Totals[] = [];
+    const add = (_object: unknown, totals: Totals) => rows.push(totals);
+    const source = {
+      store: { view: () => view },
+      restarts: new Restarts(),
+      usageOf: () => aUsage(),
+      throttlingOf: () => 0.25,
+      hostOf: () => partOf<HostUsage>({}),
+      trafficOf: () => traffic,
+      recentKillsOf: () => [],
+      ...known,
+    };
+    Array.from(
+      tally(source, { serviceId: "", nodeId: "" }, { task: add, node: add, service: add }),
+    );
+    return rows;
+  },
+  {
+    "have what was measured": [
+      [{}],
+      having([{ traffic, memoryKills: undefined }, { host: {} }, { traffic }]),
+    ],
+    "have no traffic without a route": [
+      [{ service: [aService()] }],
+      having([{ traffic: undefined }, {}, { traffic: undefined }]),
+    ],
+    "have nothing of a node that is down": [
+      [{ node: [aNode(down)] }],
+      having([{ host: undefined }, { runningTasks: 0 }]),
+    ],
+    "leave out a failed task": [[{ task: [crashed(1)] }], having([{}, { runningTasks: 0 }])],
+    "have no throttling on an old node": [
+      [{}, { hostOf: () => undefined }],
+      having([{ throttled: undefined }, {}, {}]),
+    ],
+    "add nothing for a task without measurements": [
+      [
+        { task: [aTask(), limited(2, { nanoCpus: 1e9 })] },
+        { usageOf: (id) => (id === "task1" ? aUsage() : null) },
+      ],
+      having([{}, {}, {}, { usage: aUsage(), throttled: undefined, measuredTasks: 1 }]),
+    ],
+  },
+);
+
+table(
+  "a task without an error text",
+  (status: TaskStatusInput) => [hasFailed(aTask({ status })), causeOf(aTask({ status }))],
+  {
+    "has its message as the cause of a rejection": [
+      { state: "REJECTED", message: "preparing" },
+      [true, "preparing"],
+    ],
+    "has a general cause without one": [{ state: "FAILED" }, [true, "it has failed"]],
   },
 );

@@ -27,5 +27,8 @@ table(
     "change to another node": [[{ ...right, a: 1 }], wrong({ a: 1 })],
     "are sorted by node": [[{ ...right, b: 1, c: 1, a: 1 }], wrong({ a: 1, b: 1, c: 1 })],
     "are those further from the last agreed time in a tie": [[{ a: -5, b: 0 }], wrong({ a: -5 })],
+    "stay while only a minority is heard": [[{ a: 3 }, 2], undefined],
+    "gain a further node": [[{ ...right, b: 1, c: 1 }], wrong({ b: 1, c: 1 })],
+    "are those that a majority contradicts": [[{ a: 5, b: 5, c: 0 }], wrong({ c: -5 })],
   },
 );

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { must } from "../../../../src/base/assert.ts";
 import type { ContentChange } from "../../../../src/gen/skep/ContentChange.ts";
+import type { HandEdit } from "../../../../src/gen/skep/HandEdit.ts";
 import { changeContent } from "../../../../src/platform/manager/control/file-rollout.ts";
 import { completeObject } from "../../../../src/store/object-codecs.ts";
 import { aServiceSpec } from "../../../support/fakes/builders.ts";
 import { aFile, aNamedService, stateWith } from "../../../support/fakes/states.ts";
-import { having, table } from "../../../support/tables.ts";
-
+import { having, partOf, table } from "../../../support/tables.ts";
 import { named, ReleaseCluster, step } from "./release-cluster.ts";
 
 const taskWith = (secretId: string) => ({
@@ -72,3 +72,50 @@ describe("a release that changes the secret of an outside service", () => {
     });
   }
 });
+
+table(
+  "the new content of a config",
+  (text: string) => {
+    const stored = completeObject("config", {
+      id: "id-a",
+      spec: {
+        annotations: { name: "a", labels: { "com.docker.stack.namespace": "shop" } },
+        data: Buffer.from("old"),
+      },
+    });
+    const configs = ["a", "b"].map((name) => ({
+      configId: `id-${name}`,
+      configName: name,
+      file: { name },
+    }));
+    const tx = stateWith({
+      config: [stored, aFile("b")],
+      service: [aNamedService("web", { task: { container: { configs } } })],
+      release: [{ id: "r", stack: "shop", number: 1, files: [{ name: "a" }] }],
+    });
+    const wanted = { ...must(stored.spec, "the spec"), data: Buffer.from(text) };
+    changeContent(
+      tx,
+      {
+        table: "config",
+        stored,
+        wanted,
+        byHand: partOf<HandEdit>({ fields: ["content"] }),
+        nowMs: 0,
+        newId: () => "next",
+      },
+      { deployedStack: "", isLimited: false, serviceIds: [] },
+    );
+    return {
+      ids: tx.get("service", "web")?.spec?.task?.container?.configs.map(({ configId }) => configId),
+      notes: tx.get("release", "r")?.byHand?.changes.length ?? 0,
+    };
+  },
+  {
+    "replaces only that config, and is noted as a change by hand": [
+      "new",
+      { ids: ["next", "id-b"], notes: 1 },
+    ],
+    "leaves no trace if it is the same": ["old", { ids: ["id-a", "id-b"], notes: 0 }],
+  },
+);

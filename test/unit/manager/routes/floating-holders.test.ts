@@ -127,3 +127,23 @@ describe("the check of a new address", () => {
     });
   }
 });
+
+table(
+  "an address that has moved from node3 to a connected node",
+  (node: Node[]) =>
+    planAddresses(
+      stateWith({ cluster: holding({ formerNodeId: "node3" }), node }),
+      () => "connected",
+    )[0],
+  {
+    "waits until that holds it": [
+      [host(0), host(1)],
+      having({ nodeId: "node1", isSettled: false }),
+    ],
+    "is settled then": [[host(1, held)], having({ isSettled: true, formerNodeId: "" })],
+    "remembers its last holder if it moves on before": [
+      [host(1, { obstacle: "no link" }), host(2)],
+      having({ nodeId: "node2", formerNodeId: "node3" }),
+    ],
+  },
+);

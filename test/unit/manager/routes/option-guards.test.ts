@@ -49,6 +49,12 @@ table(
       ["c.test:80,hsts", routed("other", `${there};${back}`)],
       accepted,
     ],
+    "need recent proxies to compress": [["a.test:80,compress", old()], refused(/host1/)],
+    "ignore an old proxy if the service did compress": [
+      ["a.test:80,compress", { ...old(), ...routed("web", "b.test:80,compress") }],
+      accepted,
+    ],
+    "ignore a node without a proxy": [[there, { node: [aHost(1, { features: [] })] }], accepted],
   },
 );
 
@@ -127,6 +133,15 @@ table(
     "count many nodes": [
       { node: [1, 2, 3, 4, 5, 6].map((n) => aHost(n, { proxy: { problems: ["broken"] } })) },
       /host5 and 1 more: broken$/,
+    ],
+    "name compression": [routed("web", "a.test:80,compress"), /ignores rate and compress/],
+    "spare a recent node": [
+      { node: [aHost(1)], ...routed("web", "a.test:80,hsts,compress,slow=1s") },
+      "",
+    ],
+    "are only one for a node without routes": [
+      { node: [aHost(1, { features: [], hostname: "" })], ...routed("web", there) },
+      /^routes on node1: [^,]* has no routes: upgrade it$/,
     ],
   },
 );

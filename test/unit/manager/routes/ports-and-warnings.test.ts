@@ -1,4 +1,5 @@
 import type { RouteAssignment } from "../../../../src/gen/skep/RouteAssignment.ts";
+import type { Service } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import { checkRouteClaims } from "../../../../src/platform/manager/routes/claims.ts";
 import { listRoutes } from "../../../../src/platform/manager/routes/list-routes.ts";
@@ -56,6 +57,11 @@ table(
       accepted,
     ],
     "is refused beside the service's own route": [[{ service: [] }, routed("a.test:80")], taken],
+    "is free for UDP": [
+      [{}, { endpoint: { ports: [{ publishedPort: 80, protocol: "UDP" }] } }],
+      accepted,
+    ],
+    "is free while no proxy runs": [[{ node: [] }], accepted],
   },
 );
 
@@ -111,6 +117,7 @@ table(
       ],
       having([/^routes on host1: .*ignores --route-trusted-proxies/]),
     ],
+    "do not name the service itself": [[{}, { service: [aRoutedService("web", "a.test:80")] }], []],
   },
 );
 
@@ -145,5 +152,17 @@ table(
       ["web"],
     ],
     "are none for other settings": [{ table: "cluster", object: {}, previous: {} }, []],
+  },
+);
+
+table(
+  "the list without routes",
+  (service: Service) => listRoutes(stateWith({ node: [proxy], service: [service] }), 0),
+  {
+    "has no proxies": [aNamedService("db"), having({ proxies: [] })],
+    "follows the removal of the last site": [
+      { ...site, pendingDelete: true },
+      having({ routes: [] }),
+    ],
   },
 );

@@ -49,6 +49,7 @@ table("the frontends of a proxy", sectionsWith, {
     "http,https",
   ],
   "prefer a host to a wildcard": [[/wildcards.map\) if !{ var\(txn.site\)/], "http,https"],
+  "do not share a socket": [[/@3"/], "http"],
 });
 
 const extras = {
@@ -109,6 +110,10 @@ table(
     "prefers the page of the maintenance": [
       "own.test:80,error-page=page",
       having({ maintenance: { html: "soon" }, lines: /!{ src ::1 }$/ }),
+    ],
+    "has a default page for maintenance": [
+      "closed.test:80",
+      having({ maintenance: { html: /maintenance/i } }),
     ],
   },
 );

@@ -9,6 +9,7 @@ import {
   accessLogLine,
   accessLogRules,
 } from "../../../../src/platform/worker/proxy/plans/access-log.ts";
+import { planCommands } from "../../../../src/platform/worker/proxy/plans/commands.ts";
 import { configFile, planFiles } from "../../../../src/platform/worker/proxy/plans/config.ts";
 import { freshContent, nextContent } from "../../../../src/platform/worker/proxy/plans/content.ts";
 import { unreachedServices } from "../../../../src/platform/worker/proxy/plans/sites.ts";
@@ -155,6 +156,7 @@ table(
     "include a serving task": [{}, 1],
     "include no task that does not serve": [{ serving: false }, 0],
     "include no endpoint without routes": [{ routed: undefined }, 0],
+    "include no task with another port": [{ routed: { ports: [81] } }, 0],
   },
 );
 
@@ -195,5 +197,33 @@ table(
         [/daddr { 10.0.0.2 } accept$/, ...rejected],
       ]),
     ],
+  },
+);
+
+table(
+  "a new task of a route",
+  (route: RouteInput) => {
+    const [before, after] = [
+      wanted({ routes: [route], task: { serving: false } }),
+      wanted({ routes: [route] }),
+    ];
+    return planCommands(before.content, after.content).map(({ text }) => text);
+  },
+  {
+    "is added and enabled in one line": [{}, having([/^add server [^;]*;enable server/])],
+    "gets a cookie if the route is sticky": [
+      { isSticky: true },
+      having([/;enable dynamic-cookie/]),
+    ],
+  },
+);
+
+table(
+  "the backends for two routes to one port",
+  (route: RouteInput) => wanted({ routes: [{}, { path: "/b", ...route }] }).sites.backends.size,
+  {
+    "are one with the same options": [{}, 1],
+    "are two if one has HTTP/2": [{ isHttp2: true }, 2],
+    "are two if one is sticky": [{ isSticky: true }, 2],
   },
 );

@@ -43,6 +43,10 @@ table(
       ["200 -- 0 0 0 0 0", "/reset/aBcDeFgHiJkLmNoP"],
       having({ path: "GET /reset/*" }),
     ],
+    "hides a long name with three digits, but no short one": [
+      ["200 -- 0 0 0 0 0", "/h264/order123"],
+      having({ path: "GET /h264/*" }),
+    ],
   },
 );
 
