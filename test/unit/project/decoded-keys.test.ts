@@ -110,3 +110,68 @@ table("reserved GPUs", (count: string) => settingsOfKeys({}, [{ count }]), {
   "have a count": ["2", { gpus: "2" }],
   "are all for -1": ["-1", { gpus: "all" }],
 });
+
+table("an override", (files: string[]) => fields(...files), {
+  "replaces a health check's command": [
+    ["healthcheck: {test: [CMD, a]}", "healthcheck: {test: [CMD, b]}"],
+    having({ healthcheck: { test: ["CMD", "b"] } }),
+  ],
+  "replaces a list with !override": [
+    ["cap_add: [KILL]", "cap_add: !override [CHOWN]"],
+    having({ cap_add: ["CHOWN"] }),
+  ],
+  "removes a list with !reset": [
+    ["cap_add: [KILL]", "cap_add: !reset []"],
+    having({ cap_add: undefined }),
+  ],
+  "adds an item once": [
+    ["cap_add: [KILL]", "cap_add: [CHOWN, CHOWN]"],
+    having({ cap_add: ["KILL", "CHOWN"] }),
+  ],
+  "changes nothing without a value": [["user: a", "user: null"], having({ user: "a" })],
+  "drops the options of another log driver": [
+    ["logging: {driver: local, options: {max-size: 1m}}", "logging: {driver: none}"],
+    having({ logging: { options: undefined } }),
+  ],
+  "keeps those of the same one": [
+    ["logging: {driver: local, options: {max-size: 1m}}", "logging: {driver: local}"],
+    having({ logging: { options: { "max-size": "1m" } } }),
+  ],
+  "replaces the target of a published port": [
+    ["ports: ['80:1']", "ports: ['80:2']"],
+    having({ ports: [{ target: 2 }] }),
+  ],
+  "replaces values of the wrong type": [
+    ["cap_add: 1, deploy: 1", "cap_add: [KILL], deploy: {replicas: 2}"],
+    having({ cap_add: ["KILL"], deploy: { replicas: 2 } }),
+  ],
+  "needs the right type itself": [
+    ["cap_add: [KILL]", "cap_add: {}"],
+    refused(/ services\.a\.cap_add must be/),
+  ],
+});
+
+table("a mistake in a service", (keys: string) => read(fileOf(keys)).errors.join(), {
+  "gets a hint for two letters of a long key": ["imgae: x", /did you mean image/],
+  "gets none for two letters of a short key": ["usre: x", /has no key usre$/],
+  "names the bounds of a number": ["ports: [{target: 70000}]", /to 65535/],
+  "may be a circle of extends": ["extends: a", /a extends itself/],
+  "may be a missing base": ["extends: b", /no service b to extend/],
+  "may be the missing file of a base": [
+    "extends: {service: b, file: gone.yml}",
+    /^(?!.*no service b).*gone\.yml/,
+  ],
+});
+
+table("a top-level object", (section: string) => read(`${fileOf("")}\n${section}`), {
+  "needs a source as a secret": ["secrets: {k: {}}", fails(/one of file or environment/)],
+  "needs a source as a config": ["configs: {k: {}}", fails(/one of file, environment or content/)],
+  "needs enable_ipv6 for such a subnet": [
+    "networks: {n: {ipam: {config: [{subnet: 'fd00::/64'}]}}}",
+    warns(/only with enable_ipv6/),
+  ],
+  "uses the subnet with that key": [
+    "networks: {n: {enable_ipv6: true, ipam: {config: [{subnet: 'fd00::/64'}]}}}",
+    warns(),
+  ],
+});

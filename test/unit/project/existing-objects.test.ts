@@ -186,3 +186,24 @@ table(
     ],
   },
 );
+
+table(
+  "the default network of a stack",
+  ([keys, given]: [string, Parts<NetworkJson>]) =>
+    plan(`networks: {default: {${keys}}}`, { networks: [{ ...network, ...given }] }),
+  {
+    "is created beside another one": [
+      ["driver_opts: {encrypted: 'true'}", { Name: "other", Internal: true }],
+      having({ networks: [{ Name: "s_default" }], toEncrypt: undefined, warnings: [] }),
+    ],
+    "stays a bridge": [["", { Driver: "bridge" }], having({ warnings: [/stays a bridge/] })],
+    "gets no warning for the same options": [
+      ["driver_opts: {a: b, encrypted: 'true'}", { Options: { a: "b", encrypted: "true" } }],
+      having({ warnings: [] }),
+    ],
+    "gets one for another value of a label": [
+      ["labels: {a: b}", { Labels: { ...Labels, a: "c" } }],
+      having({ warnings: [/different: labels/] }),
+    ],
+  },
+);

@@ -112,3 +112,26 @@ table(
     "is not compared with a file of another kind": [[".env", "A=c"], []],
   },
 );
+
+table(
+  "a checkout's own env file, against a release without inputs,",
+  ([Kind, Path, keys]: [string, string, string]) =>
+    differingFiles(
+      sourceOf(keys),
+      [{ Kind, Path, Text: "H=1", Owner: "ann" }],
+      releaseOf("environment: {H: old}"),
+      context,
+    ).flatMap(({ names }) => names),
+  {
+    "differs as the file of a service": [["env", "here.env", "env_file: here.env"], ["H"]],
+    "differs as an --env-file": [["dotenv", "prod.env", "environment: {H: $H}"], ["H"]],
+  },
+);
+
+table(
+  "a checkout that has its .env",
+  (keys: string) => inferFiles(sourceOf(keys), false, releaseOf("user: ann"), context),
+  {
+    "takes no value from the release": ["user: $A", nothing],
+  },
+);

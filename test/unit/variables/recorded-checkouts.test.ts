@@ -147,3 +147,147 @@ table("the notes of a deploy", read, {
   ],
   "do not warn of the same files": [{ former: dotenvOf("COMPOSE_FILE=f.yml") }, silent],
 });
+
+const withEnvFile = (text: string) => ({
+  keys: "env_file: a.env",
+  checkout: { readText: () => text },
+  former,
+});
+
+table("the owner of an env file", read, {
+  "changes with its values": [
+    withEnvFile("A=2"),
+    having({
+      replaced: [{ path: "a.env", owner: "bob", names: ["A"] }],
+      inputs: { Files: [{}, { Owner: "ann" }] },
+    }),
+  ],
+  "stays with the same values": [withEnvFile("A=1"), records({ Owner: "bob" })],
+  "stays if a stored value overrides the difference": [
+    { ...withEnvFile("A=2"), stored: { A: "3" } },
+    records({ Owner: "bob" }),
+  ],
+  "is not asked if unknown": [
+    { dotenv: "A=2", former: dotenvOf("A=1", "") },
+    having({ replaced: [] }),
+  ],
+  "is not asked about an unused variable": [
+    { dotenv: "B=2", former: dotenvOf("B=1") },
+    having({ replaced: [] }),
+  ],
+  "is not asked about a variable that is new": [
+    { dotenv: "A=2", former: dotenvOf("") },
+    having({ replaced: [] }),
+  ],
+  "is asked about one that the last release used": [
+    {
+      dotenv: "A=2",
+      former: [{ Kind: "compose", Path: "f.yml", Text: "$A", Owner: "" }, ...dotenvOf("")],
+    },
+    having({ replaced: [{ names: ["A"] }] }),
+  ],
+  "is found after the compose file has moved": [
+    { former, keys: "env_file: ../a.env", checkout: { folderInRepository: "sub" } },
+    records({ Path: "../a.env", Owner: "bob" }),
+  ],
+});
+
+table("the variables that a release records", read, {
+  "are the used ones, the recorded ones and Compose's": [
+    { dotenv: "A=1\nB=1\nC=1\nCOMPOSE_X=1", former: dotenvOf("B=1") },
+    records({ Text: "A=1\nB=1\nCOMPOSE_X=1\n" }),
+  ],
+  "are the cluster's if the checkout has no .env": [
+    { former: dotenvOf("A=1") },
+    records({ Text: "A=1\n", Owner: "bob" }),
+  ],
+  "are none for an empty .env": [{ dotenv: "" }, records({ Text: "" })],
+  "keep several files apart": [
+    {
+      dotenv: "",
+      checkout: {
+        envFiles: [
+          { file: "/p/a", text: "A=1" },
+          { file: "/p/b", text: "A=2" },
+        ],
+      },
+    },
+    records({ Kind: "dotenv" }, { Path: "a" }, { Path: "b" }),
+  ],
+  "include the files of inactive services": [
+    {
+      keys: "env_file: a.env",
+      rest: "  b: {image: x, profiles: [p]}",
+      former: [...former, { Kind: "env", Path: "b.env", Text: "", Owner: "" }],
+    },
+    records({ Path: "a.env" }, { Path: "b.env" }),
+  ],
+  "are public only if the file spells them out": [
+    { stored: { A: "image", B: "hunter2" } },
+    having({ inputs: { PublicNames: ["A"] } }),
+  ],
+  "hide the value of a secret": [
+    {
+      keys: "secrets: [k]",
+      rest: "secrets: {k: {environment: A}}\nvolumes: {v: {name: $B}}",
+      shell: { A: "hunter2", B: "disk" },
+    },
+    having({ inputs: { Shell: { A: hiddenValue, B: "disk" } } }),
+  ],
+});
+
+table("the origin of a deploy's values", read, {
+  "is named if a stored one differs": [
+    { dotenv: "A=1\nB=1", stored: { A: "2", B: "1" } },
+    having({ lines: [/override A of \.env/], warnings: [] }),
+  ],
+  "is named for a missing env file": [
+    { keys: "env_file: a.env", former },
+    having({ lines: [/has no a\.env, so the stack keeps its values of A/] }),
+  ],
+  "is not a missing file whose values are stored": [
+    { keys: "env_file: a.env", former, stored: { A: "2" } },
+    having({ lines: [] }),
+  ],
+  "is .env after a deploy with --env-file": [
+    {
+      keys: "env_file: a.env",
+      former: [...former, { Kind: "dotenv", Path: "prod", Text: "B=1", Owner: "" }],
+    },
+    having({ lines: [/has no \.env/, /has no a\.env/] }),
+  ],
+  "is not the shell for an unused variable": [
+    { stored: { B: "1" }, shell: { B: "2" } },
+    having({ warnings: [] }),
+  ],
+  "must exist": [
+    { keys: "env_file: a.env" },
+    having({ problems: { errors: [{ kind: "missing-file" }] } }),
+  ],
+  "may be the stored variables alone": [
+    { keys: "env_file: a.env", stored: { A: "1" } },
+    having({ problems: { errors: [] } }),
+  ],
+});
+
+const envTexts: ValuesJson = { "/p/web.env": "WEB=0", "/p/db.env": "DB=0", "/p/.env": "" };
+
+table(
+  "the stored variables that reach a service",
+  (file: string) =>
+    read({
+      keys: `user: $USED, env_file: [${file}]`,
+      rest: "  db: {image: x, env_file: db.env}",
+      stored: { WEB: "1", DB: "1", USED: "1", FREE: "1" },
+      checkout: { readText: (path) => envTexts[path] },
+    }).model.services[0]?.fields.environment,
+  {
+    "are those of its file, and those that nothing names": ["web.env", { WEB: "1", FREE: "1" }],
+    "include those of the compose file with .env": [".env", { WEB: "1", USED: "1", FREE: "1" }],
+    "are all if its file is missing": ["gone.env", { WEB: "1", DB: "1", USED: "1", FREE: "1" }],
+    "do not grow by a missing optional file": [
+      "web.env, {path: gone.env, required: false}",
+      { WEB: "1", FREE: "1" },
+    ],
+  },
+);

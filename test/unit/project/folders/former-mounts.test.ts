@@ -9,7 +9,15 @@ import {
 } from "../../../../src/project/folders/sources.ts";
 import type { Kind } from "../../../../src/project/schema/project-paths.ts";
 import { having, partOf, refused, table } from "../../../support/tables.ts";
-import { aFolder, aMemory, aSource, boundTo, knownAs, volumeAt } from "./sample-folders.ts";
+import {
+  aFolder,
+  aMemory,
+  archived,
+  aSource,
+  boundTo,
+  knownAs,
+  volumeAt,
+} from "./sample-folders.ts";
 
 interface Given extends Partial<Memory> {
   readonly writes?: string[];
@@ -182,3 +190,98 @@ table(
 table("the line for a choice", (shown: string) => choiceText({ shown }, "bind"), {
   "quotes a path with a comma": ["./a,b", '`x-skep-mounts: {"./a,b": bind}`'],
 });
+
+table(
+  "a path without a recorded type",
+  (given: Given) =>
+    plan({ writes: ["/p/a.json"], choices: { "/p/a.json": "volume" }, ...given })[0]?.isFile,
+  {
+    "is a file by its name if it is missing": [{ types: { "/p/a.json": "missing" } }, true],
+    "is a file by its name in the editor": [{ types: { "/p/a.json": "unknown" } }, true],
+    "is a folder if the disk says so": [{}, false],
+  },
+);
+
+table(
+  "the volumes of a project's paths",
+  (given: Given) => plan(given).map(({ volume }) => volume?.root.path),
+  {
+    "stay when nothing writes them any more": [{ reads: [outer], ...volumeAt(outer) }, [outer]],
+    "are planned once each": [{ writes: [outer, inner], ...volumeAt(outer) }, [outer, outer]],
+    "leave out a read-only file": [
+      { writes: [outer], reads: [inner], types: { [inner]: "file" } },
+      [outer, undefined],
+    ],
+    "leave out a file that has travelled": [
+      { writes: [outer], types: { [outer]: "empty file" }, ...archived({ travels: true }) },
+      [undefined],
+    ],
+    "include a missing folder that is now written": [
+      {
+        writes: [outer],
+        types: { [outer]: "missing" },
+        ...archived({ travels: true, wasMissing: true }),
+      },
+      [outer],
+    ],
+    "leave out a read-only path whose volume is gone": [
+      { reads: [outer], ...knownAs("volume") },
+      [undefined],
+    ],
+  },
+);
+
+const bindsQuietly = having([{ kind: "bind", warning: undefined }]);
+
+table("the advice on a bind mount", plan, {
+  "is none after a choice": [{ reads: [home], choices: { [home]: "bind" } }, bindsQuietly],
+  "is none for a system path": [
+    { reads: ["/etc/a"] },
+    having([{ warning: undefined, source: { shown: "/etc/a" } }]),
+  ],
+  "is none in the same checkout": [
+    { reads: [outer], ...boundTo(outer), ...knownAs("volume") },
+    bindsQuietly,
+  ],
+  "tells another checkout that its changes do not arrive": [
+    { reads: [outer], ...boundTo("/q/a") },
+    having([{ warning: /do not arrive/ }]),
+  ],
+});
+
+const chosenBind = aSource("a", { choice: "bind", label: "/q/a" });
+
+table(
+  "the sources that the nodes provide",
+  ([sources, memory]: [Source[], Partial<Memory>?]) => [
+    ...bindPaths(sources, aMemory(memory)).values(),
+  ],
+  {
+    "include a folder below a written one": [[[chosenBind, aSource("a/b")]], [outer, inner]],
+    "exclude one with another choice": [
+      [[chosenBind, aSource("a/b", { choice: "volume" })]],
+      [outer],
+    ],
+    "exclude one below a read-only one": [
+      [[{ ...chosenBind, isWritten: false }, aSource("a/b")]],
+      [outer],
+    ],
+    "exclude one below a foreign one": [
+      [[{ ...chosenBind, isOwn: false }, aSource("a/b")]],
+      ["/q/a"],
+    ],
+    "exclude a foreign one that is sent by choice": [
+      [[aSource("a", { isOwn: false, choice: "release" })]],
+      [],
+    ],
+    "exclude a foreign one that was sent before": [
+      [[aSource("a", { isOwn: false })], archived()],
+      [],
+    ],
+    "include one whose target has changed": [
+      [[aSource()], boundTo(outer, { target: "/n" })],
+      [outer],
+    ],
+    "exclude a namesake at another target": [[[aSource()], boundTo("/q/a", { target: "/n" })], []],
+  },
+);

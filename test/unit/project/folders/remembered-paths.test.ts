@@ -137,3 +137,55 @@ table("below the root", (path: string) => isBelow(path, "/"), {
   "is any other path": ["/a", true],
   "is not the root itself": ["/", false],
 });
+
+const marked = (stack: string) => ({
+  "com.docker.stack.namespace": stack,
+  [folderLabel]: "./a",
+  [sourceLabel]: "./a",
+  [kindLabel]: "volume",
+});
+const restored = { Name: "v", Labels: {}, Policy: "follow" as const, Users: [] };
+
+table(
+  "a volume of the cluster",
+  (facts: Parts<StackFacts>) =>
+    memoryOf("s", paths, partOf({ running: [], earlier: [], secrets: [], volumes: [], ...facts })),
+  {
+    "can be claimed after a restore": [
+      { volumes: [restored] },
+      having({ unclaimedNames: new Set(["v"]), takenNames: new Set(), writtenFiles: [] }),
+    ],
+    "cannot be claimed without a policy": [
+      { volumes: [{ Name: "v", Labels: {}, Users: [] }] },
+      having({ unclaimedNames: new Set() }),
+    ],
+    "holds no folder if another stack owns it": [
+      { volumes: [{ Name: "v", Labels: marked("t") }] },
+      having({ volumes: new Map() }),
+    ],
+    "is known from a running service": [
+      {
+        running: [
+          {
+            TaskTemplate: {
+              ContainerSpec: {
+                Mounts: [{ Type: "volume", Source: "v", VolumeOptions: { Labels: marked("s") } }],
+              },
+            },
+          },
+        ],
+      },
+      having({ volumes: new Map([["/p/app/a", { name: "v", isMounted: true }]]) }),
+    ],
+  },
+);
+
+table(
+  "the labels that a release records",
+  (known: string[]) =>
+    pathLabels({ ...paths, inHome: new Map(), own: ["/p/app/b", "/p/app/a"] }, known, {}).recorded,
+  {
+    "are none while the paths stay": [["./a"], {}],
+    "keep the label after the compose file has moved up": [["../a"], { "./a": "../a" }],
+  },
+);

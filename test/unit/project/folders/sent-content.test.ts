@@ -3,7 +3,7 @@ import { type Disk, emptyScan, type Scan } from "../../../../src/project/folders
 import { firstDoubtful, isDatabaseFile } from "../../../../src/project/folders/local-data.ts";
 import type { Memory } from "../../../../src/project/folders/memory.ts";
 import type { Kind } from "../../../../src/project/schema/project-paths.ts";
-import { having, table } from "../../../support/tables.ts";
+import { having, partOf, table } from "../../../support/tables.ts";
 import { aFolder, aMemory, anEntry, archived, aSource, knownAs } from "./sample-folders.ts";
 
 interface Given extends Partial<Surroundings & Memory & Scan> {
@@ -174,5 +174,128 @@ table(
     "is a dump": ["dump.sql", true],
     "is a log": ["app.log", true],
     "is not a setup script": ["db/init.sql", false],
+  },
+);
+
+table(
+  "a folder that was adopted from Docker",
+  (given: Given) => content({ ...files, isFromDocker: true, hasServerData: true, ...given }),
+  {
+    "gets the project's files": [{}, having({ kind: "volume-with-files", entries })],
+    "gets nothing if the checkout lacks it": [{ type: "missing" }, { kind: "import" }],
+    "gets nothing that may be data": [
+      { doubtful: "/p/a/x" },
+      sendsNothing("import", { warning: /counts as data/ }),
+    ],
+    "gets nothing that is too large": [
+      { problem: "too large" },
+      sendsNothing("import", { warning: /counts as data/ }),
+    ],
+    "keeps the kind of an earlier deploy": [was("import"), sendsNothing("import")],
+  },
+);
+
+table("the first deploy of a written path", content, {
+  "refuses a socket": [{ type: "special" }, refusal(/no file or folder that could be sent/)],
+  "names a database": [{ databases }, refusal(/^\.\/a\/db looks like a database/)],
+  "names a doubtful file": [{ doubtful: "/p/a/x" }, refusal(/no git repository/)],
+  "offers to send ignored files": [
+    { ignored },
+    refusal(/^git ignores.*sends them with each deploy/s),
+  ],
+  "warns of an ignored file beside others": [
+    { ...files, ignored },
+    having({ warning: /git ignores \.\/a\/key/ }),
+  ],
+  "has no warning if all is sent": [files, having({ entries, warning: undefined })],
+  "sends empty subfolders": [{ entries, hasFolders: true }, having({ kind: "volume-with-files" })],
+  "keeps the mode of a world-writable folder": [
+    { entries: [aFolder("", { mode: 0o777 })] },
+    having({ access: /777/ }),
+  ],
+  "keeps the mode of an empty file": [
+    { entries: [anEntry("", { mode: 0o600 })] },
+    having({ access: /600/ }),
+  ],
+  "makes a volume of an empty scan": [{}, sendsNothing("volume")],
+  "makes a volume of a missing folder": [{ type: "missing" }, sendsNothing("volume")],
+  "refuses a missing file": [{ type: "missing", name: "a.conf" }, refusal(/no such file/)],
+  "lets a missing file begin empty by choice": [
+    { type: "missing", name: "a.conf", choice: "volume" },
+    sendsNothing("volume"),
+  ],
+  "needs no folder for an empty volume": [
+    { type: "unknown", choice: "volume" },
+    sendsNothing("volume"),
+  ],
+  "ignores the files of an empty volume": [{ ...files, choice: "volume" }, sendsNothing("volume")],
+  "forgets the kind of a deleted volume": [
+    { ...files, ...knownAs("import") },
+    having({ kind: "volume-with-files" }),
+  ],
+});
+
+table(
+  "a later deploy of a written folder",
+  (given: Given) => content({ ...files, ...was("volume-with-files"), ...given }),
+  {
+    "repeats no warning": [{ ignored }, having({ warning: undefined })],
+    "refuses what may be data": [{ doubtful: "/p/a/x" }, refusal(/may be data/)],
+    "sends files after an import by choice": [
+      { ...was("import"), choice: "volume-with-files" },
+      having({ entries }),
+    ],
+  },
+);
+
+table("a read-only path", (given: Given) => content({ isInVolume: false, ...given }), {
+  "is refused if it is too large": [{ problem: "too large" }, refusal(/too large/)],
+  "is refused if it is a missing file": [
+    { type: "missing", name: "a.conf" },
+    refusal(/no such file/),
+  ],
+  "stays empty while it is missing": [
+    { type: "missing", ...archived({ travels: true, wasMissing: true }) },
+    having({ isMissing: true }),
+  ],
+});
+
+table(
+  "the name and header of a database",
+  ([name, size]: [string, number]) => isDatabaseFile(name, size, () => Buffer.from("text")),
+  {
+    "are known by the extension": [["dump.rdb", 1], true],
+    "include a .db file that is no zone": [["a.db", 1], true],
+    "exclude an empty file": [["dump.rdb", 0], false],
+    "exclude thumbnails": [["Thumbs.db", 1], false],
+    "exclude text that fills a page": [["a", 512], false],
+  },
+);
+
+table(
+  "the first doubtful file",
+  (paths: string[]) => firstDoubtful(paths, (path) => path.endsWith(".png")),
+  {
+    "comes after settings and placeholders": [["data/a.conf", "data/.gitkeep", "data/a"], "data/a"],
+    "is no plain text": [["notes"], undefined],
+    "is no picture beside code": [["a.png", "a.js"], undefined],
+  },
+);
+
+table(
+  "what git ignores is scanned",
+  (choice: Kind | undefined) =>
+    contentOf(
+      aSource("a", { choice }),
+      partOf({ isInVolume: true }),
+      aMemory(),
+      partOf({
+        typeOf: () => "folder",
+        scan: (_, { withIgnored }) => emptyScan(withIgnored ? entries : []),
+      }),
+    ).entries,
+  {
+    "after a choice": ["volume-with-files", entries],
+    "not by default": [undefined, undefined],
   },
 );
