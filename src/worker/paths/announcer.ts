@@ -4,7 +4,12 @@ import type { Logger } from "../../base/log.ts";
 import { reportedPathsMax } from "../../model/networks/path-verdicts.ts";
 import type { AnnouncingLink } from "../../overlay/probes/announcing-link.ts";
 import type { AssignmentSet } from "../agent/assignment-set.ts";
-import { type Announcements, type Pair, planAnnouncements } from "./plan-announcements.ts";
+import {
+  type Announcements,
+  keepsNodeMacs,
+  type Pair,
+  planAnnouncements,
+} from "./plan-announcements.ts";
 
 const roundMs = 500;
 /** A pair is announced in so many first rounds, in which its network may still be set up. */
@@ -66,7 +71,8 @@ export class Announcer {
   async #round(): Promise<void> {
     const { assigned, nodeId, log } = this.#deps;
     for (const [id, rounds] of this.#absent) {
-      if (rounds === 0) this.#absent.delete(id);
+      const hasReturned = Number.isFinite(rounds);
+      if (rounds === 0 || (hasReturned && !keepsNodeMacs(assigned(), id))) this.#absent.delete(id);
       else this.#absent.set(id, rounds - 1);
     }
     const plans = planAnnouncements(assigned(), nodeId, this.#absent);

@@ -49,6 +49,14 @@ export function planAnnouncements(
   return plans;
 }
 
+/**
+ * Pure: whether the node is known to forward the frames for announced addresses. One that was downgraded deletes those
+ * entries, and no longer reports data paths either.
+ */
+export function keepsNodeMacs(set: Pick<AssignmentSet, "endpoint">, nodeId: string): boolean {
+  return [...set.endpoint.values()].some((one) => one.nodeId === nodeId && one.probeMtu);
+}
+
 function pairOf(from: EndpointAssignment, to: EndpointAssignment): [string, Pair] {
   return [`${from.taskId}/${to.taskId}`, { source: neighbourOf(from), target: neighbourOf(to) }];
 }
