@@ -44,6 +44,7 @@ export const needs: Readonly<Record<string, readonly string[]>> = {
     "unit/daemon/needed-ports",
     "unit/runtime/log-reader",
     "unit/runtime/record-exit",
+    "unit/worker/containers/file-listings",
     "unit/worker/volumes/compare-folders",
     "unit/worker/volumes/volumes",
   ],
