@@ -54,7 +54,9 @@ describe("a cluster of 0.5.0 with each kind of data", function () {
       assert.ok(failure === undefined, [...story, failure].join("\n"));
     };
     const running = async () => new Set((await ground.containers()).map(({ id }) => id));
+    life.toleratesFalseAlarms = true;
     await live(withOldVersion);
+    life.toleratesFalseAlarms = false;
     const before = await running();
     for (const daemon of ground.workers.toSpliced(1, 0, ground.manager)) {
       await daemon.restartAs(projectRoot);

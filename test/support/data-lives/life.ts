@@ -20,6 +20,8 @@ export interface Outcome {
 
 /** Plays the user and the programs of one project. */
 export class Life {
+  /** For a leader of 0.5.0, which may call a VOLUME missing while its data moves into a mount. */
+  toleratesFalseAlarms = false;
   readonly #ground: Ground;
   readonly #oracle = new MarkerOracle();
   readonly #story: string[] = [];
@@ -167,7 +169,8 @@ export class Life {
     const { isOk, output } = await ground.skep(line);
     this.#story.push(`$ skep ${line}`, output);
     this.#events.push(`${/^\w+( \w+)?/.exec(line)?.[0]} ${isOk ? "succeeds" : "fails"}`);
-    if (output.includes("is missing on node")) throw new Error("a false alarm of lost data");
+    if (!this.toleratesFalseAlarms && output.includes("is missing on node"))
+      throw new Error("a false alarm of lost data");
     await fault;
     await untilAtRest(ground, "some may wait");
     const after = await ground.containers();
