@@ -37,7 +37,7 @@ export function nodeProblems(view: StoreView, node: Node): Problem[] {
   const cure = shortagesOf(node).some(
     ({ resource, isUsedUp }) => isUsedUp && /disk|inodes/i.test(resource),
   )
-    ? '; "skep system df --verbose" shows what takes the space: if it is a running task, restart its service'
+    ? '; "skep system df --verbose" shows what takes the space: if it is a running task, restart only its service, or scale that to 0 and back'
     : "";
   const text = `node ${name} is under pressure: ${shortages.join("; ")}${cure}`;
   return [problemOf(subject, "node-pressure", text)];
