@@ -13,7 +13,7 @@ interface HasAnnotations {
  */
 export function withFreedName<Spec extends HasAnnotations | null>(object: Named<Spec>): Spec {
   const { spec } = object;
-  if (spec === null || spec.annotations === null) return spec;
+  if (!spec?.annotations) return spec;
   const name = `${spec.annotations.name}.removed.${object.id}`;
   return { ...spec, annotations: { ...spec.annotations, name } };
 }

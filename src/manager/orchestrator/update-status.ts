@@ -40,8 +40,7 @@ export function isRollback(service: Service): boolean {
 
 /** When the current update started; 0 when that is unknown. */
 export function startedAtMs(service: Service): number {
-  const startedAt = service.updateStatus?.startedAt;
-  return startedAt ? timestampMs(startedAt) : 0;
+  return timestampMs(service.updateStatus?.startedAt);
 }
 
 /** What an update waits for, and what a gate must remember across elections. */

@@ -16,7 +16,7 @@ describe("checkDisks", () => {
     const { store, seed } = createMemoryStore();
     const clock = new FakeClock();
     seed("node", ...["fast", "old", "slow"].map((id) => aNode({ id })));
-    seed("node", aNode({ id: "down", status: { state: "DOWN" } }));
+    seed("node", aNode({ id: "down", description: null, status: { state: "DOWN" } }));
     const orders = new NodeRpc(clock, () => {});
     return { clock, orders, check: (one: DiskOrder) => checkDisks(one, store.view(), orders) };
   }
@@ -39,15 +39,14 @@ describe("checkDisks", () => {
     clock.advance(20_000);
     assert.equal(check(order).isComplete, false);
     orders.report("slow", { orderId: "o", kind: "disk", isAtWork: false, disk: emptyDiskReport });
-    assert.deepEqual(
-      Object.fromEntries(check(order).reports.map(({ nodeId, error }) => [nodeId, error])),
-      {
-        fast: "",
-        slow: "",
-        old: "it does not answer, or runs an older version of Skep",
-        down: "it is down",
-      },
-    );
+    const { reports } = check(order);
+    assert.deepEqual(new Set(reports.map(({ hostname }) => hostname)), new Set(["host1", "down"]));
+    assert.deepEqual(Object.fromEntries(reports.map(({ nodeId, error }) => [nodeId, error])), {
+      fast: "",
+      slow: "",
+      old: "it does not answer, or runs an older version of Skep",
+      down: "it is down",
+    });
     assert.deepEqual(orders.ordersFor("down"), []);
   });
 

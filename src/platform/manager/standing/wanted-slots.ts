@@ -26,7 +26,7 @@ export interface WantedSlots {
 export function wantedSlots(view: StoreView, service: Service): WantedSlots {
   const nodes = nodesOf(view);
   const all = view.tasksOfService(service.id);
-  const tasks = isJob(service) ? ofIteration(service, all).current : all;
+  const tasks = ofIteration(service, all).current;
   const slots = slotsOf(service, tasks, nodes, slotKeysOf(service));
   if (!isGlobal(service) && !isGlobalJob(service)) {
     const { replicated, replicatedJob } = service.spec ?? {};

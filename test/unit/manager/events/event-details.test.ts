@@ -17,11 +17,15 @@ const scaled = aService({ autoscale: { changes: [{ reason: "cpu" }] } });
 
 table(
   "the event of a service names the autoscaler's reason",
-  (previous: Service) =>
-    describeEvent({ table: "service", kind: "update", previous, object: scaled }, 0)?.attributes[
+  ([previous, object]: [Service, Service]) =>
+    describeEvent({ table: "service", kind: "update", previous, object }, 0)?.attributes[
       "autoscale.reason"
     ],
-  { "when that has scaled it": [aService(), "cpu"], "not at later changes": [scaled, undefined] },
+  {
+    "when that has scaled it": [[aService(), scaled], "cpu"],
+    "not at later changes": [[scaled, scaled], undefined],
+    "not when it is turned off": [[scaled, aService()], undefined],
+  },
 );
 
 const failing = (records: FailureInput[], given: ServiceInput = {}) =>

@@ -121,3 +121,18 @@ table(
     ],
   },
 );
+
+table(
+  "a network in the spec of a release",
+  (target: string) =>
+    withObjectIds(
+      stateWith({ network: [aNetwork({ id: "host1" })] }),
+      aServiceSpec({ task: { networks: [{ target }] } }),
+      aRelease(1),
+      false,
+    ).task?.networks[0]?.target,
+  {
+    "gets its id": ["backend", "host1"],
+    "stays the host's, although an id begins with that word": ["host", "host"],
+  },
+);

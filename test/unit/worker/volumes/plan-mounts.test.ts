@@ -55,7 +55,12 @@ describe("planMounts", () => {
           source: "/a",
           target: "/b",
           consistency: "delegated",
-          bind: { propagation: "rslave", nonRecursive: true, createMountpoint: true },
+          bind: {
+            propagation: "rslave",
+            nonRecursive: true,
+            createMountpoint: true,
+            submounts: "writable",
+          },
         },
       ],
       want: [
@@ -66,6 +71,7 @@ describe("planMounts", () => {
           readOnly: false,
           options: ["bind", "rslave"],
           createSource: true,
+          submounts: "writable",
         },
       ],
     },

@@ -141,8 +141,8 @@ export async function makeFolder(path: string): Promise<void> {
   }
 }
 
-// LevelDB has no codes that tell damage from a full or read-only disk.
-function ignoreDamage(error: unknown): undefined {
+/** Throws all other errors. LevelDB has no codes that tell damage from a full or read-only disk. */
+export function ignoreDamage(error: unknown): undefined {
   const damage = /corruption|does not exist|no such file|invalid argument|a directory|no files/i;
   if (damage.test(errorMessage(error))) return undefined;
   throw error;
