@@ -1,5 +1,6 @@
 import type { IpFamily } from "../base/cidr.ts";
 import { macOf, parseSubnet } from "../base/ip.ts";
+import { addBridgeLine } from "../network/kernel/bridges.ts";
 import { filterLldpLine } from "../network/walls/source-rules.ts";
 import { readBridgeOptions } from "./bridge-options.ts";
 import { interfaceAddress, type LocalEndpoint, type LocalNetwork } from "./local-state.ts";
@@ -20,10 +21,8 @@ export function planBridge(network: LocalNetwork, exists: boolean): readonly str
   const { bridge, subnet, gateway, options } = network;
   const { mtu } = readBridgeOptions(options);
   return [
-    ...(exists ? [] : [`link add ${bridge} type bridge mcast_snooping 0`]),
+    ...(exists ? [] : [addBridgeLine(bridge, gateway)]),
     `addr replace ${gateway}/${parseSubnet(subnet).prefix} dev ${bridge}`,
-    // Without a fixed MAC address a bridge takes that of one of its ports, and containers lose their gateway when that
-    // port is removed.
     `link set ${bridge} address ${macOf(gateway)} mtu ${mtu} up`,
     filterLldpLine(bridge),
   ];

@@ -4,6 +4,7 @@ import { writeFileAtomic } from "../../base/atomic-file.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { macOf, parseSubnet, subnetOf } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
+import { addBridgeLine } from "../../network/kernel/bridges.ts";
 import { ipBatch, listJson, setSysctls } from "../../network/kernel/commands.ts";
 import {
   listRoutes,
@@ -78,9 +79,8 @@ export class EgressBridge {
       const saved = (await this.#remembered()) || (current === "" ? "" : subnetOf(current));
       this.#subnet = chooseEgressSubnet(saved, await this.readRoutes()) || saved || "172.18.0.0/16";
     }
-    if (link === undefined) {
-      await ipBatch(undefined, [`link add ${names.bridge} type bridge mcast_snooping 0`]);
-    }
+    if (link === undefined)
+      await ipBatch(undefined, [addBridgeLine(names.bridge, bridgeGateway(this.#subnet))]);
     await this.#show(link);
     await this.review();
   }
@@ -133,8 +133,6 @@ export class EgressBridge {
     await ipBatch(undefined, [
       ...old.map((one) => `addr del ${one} dev ${names.bridge}`),
       `addr replace ${address} dev ${names.bridge}`,
-      // Without a fixed MAC address a bridge takes that of one of its ports, and all sandboxes lose their gateway
-      // when that port is removed.
       `link set ${names.bridge} address ${macOf(gateway)} up`,
       filterLldpLine(names.bridge),
     ]);

@@ -100,7 +100,7 @@ describe("links of local networks", () => {
     ];
     assert.deepEqual(planBridge(network, true), mended);
     assert.deepEqual(planBridge(network, false), [
-      "link add br-app type bridge mcast_snooping 0",
+      "link add br-app address 02:42:ac:14:00:01 type bridge mcast_snooping 0",
       ...mended,
     ]);
   });
