@@ -18,7 +18,7 @@ export async function backUpVolume(
   if (detach === true) return session.print(name);
   const progress = new Progress(session);
   const pause = pacedPause(session.interrupted, pollMs);
-  for (;;) {
+  do {
     const status = await patiently(session, () => session.client.backups.status(name));
     const { Pending, Last, Running } = status;
     if (!Pending.includes(ID)) {
@@ -33,13 +33,10 @@ export async function backUpVolume(
       return;
     }
     if (quiet !== true) progress.show([`volume ${name}: ${runningText(Running)}`]);
-    if (!(await pause())) {
-      session.print(
-        `\nOperation continuing in background.\nUse \`skep volume backups ${name}\` to check progress.`,
-      );
-      return;
-    }
-  }
+  } while (await pause());
+  session.print(
+    `\nOperation continuing in background.\nUse \`skep volume backups ${name}\` to check progress.`,
+  );
 }
 
 /** Pure: a time of the API in whole seconds, as `--at` takes it. */

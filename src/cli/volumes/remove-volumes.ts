@@ -1,4 +1,4 @@
-import type { RemovedCopiesJson } from "../../api/wire/cluster-volume.ts";
+import { isTracked, type RemovedCopiesJson } from "../../api/wire/cluster-volume.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
@@ -79,7 +79,7 @@ export async function elsewhereText(
     const text = `volume ${name} ${where} ${hosts.join(", ")}; use "skep volume ${verb} --cluster ${name}"`;
     const used = verb === "rm" ? volumes.find(({ Users }) => Users.length > 0) : undefined;
     if (used === undefined) return text;
-    const reset = ["follow", "stay"].includes(used.Policy)
+    const reset = isTracked(used)
       ? `, or "skep volume use ${used.ID} ${used.Hostname} --empty" to set its data aside`
       : "";
     return `${text} once ${used.Users.join(", ")} no longer has it${reset}`;

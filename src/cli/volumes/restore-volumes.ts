@@ -1,4 +1,4 @@
-import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
+import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume.ts";
 import { invalid } from "../../project/values/values.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { problemText, type Session, type WaitFlags } from "../session.ts";
@@ -56,8 +56,9 @@ export async function restoreVolumes(
 }
 
 // A volume that a user has removed has no node any more. One without a copy to choose from waits for its backup.
-function hasLostItsData({ State, Policy, NodeID, StaleCopies }: ClusterVolumeJson): boolean {
-  if (!["follow", "stay"].includes(Policy)) return false;
+function hasLostItsData(volume: ClusterVolumeJson): boolean {
+  const { State, NodeID, StaleCopies } = volume;
+  if (!isTracked(volume)) return false;
   if (State === "undecided") return StaleCopies.length === 0;
   return ["unreachable", "lost"].includes(State) && NodeID !== "";
 }

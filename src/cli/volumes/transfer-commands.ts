@@ -46,12 +46,8 @@ async function transfer(
   node: string,
   options: TransferOptions,
 ): Promise<void> {
-  const query = {
-    node: await nodeRefOf(session, node),
-    copy: options.copy,
-    empty: options.empty,
-    alone: options.alone,
-  };
+  const { copy, empty, alone } = options;
+  const query = { node: await nodeRefOf(session, node), copy, empty, alone };
   const started = await knowingVolumes(session.client.clusterVolumes[verb](name, query));
   if (started.TransferID === "") {
     if (options.quiet === true) return;

@@ -24,20 +24,17 @@ export async function waitForTransfer(
   const read = async () => (await Promise.all(Volumes.map((id) => getVolumes(session, id)))).flat();
   let target: string | undefined;
   const pause = pacedPause(session.interrupted, pollMs);
-  for (;;) {
+  do {
     const volumes = (await patiently(session, read)).filter(({ ID }) => Volumes.includes(ID));
     target ??= volumes.find(({ Transfer }) => Transfer?.ID === TransferID)?.Transfer?.Hostname;
     const outcome = transferOutcome(TransferID, target, volumes);
     if (typeof outcome !== "string") throw new Error(outcome.failed);
     if (options.quiet !== true) progress.show(volumes.map(progressLine));
     if (outcome === "done") return;
-    if (!(await pause())) {
-      session.print(
-        "\nOperation continuing in background.\nUse `skep volume ls --cluster` to check progress.",
-      );
-      return;
-    }
-  }
+  } while (await pause());
+  session.print(
+    "\nOperation continuing in background.\nUse `skep volume ls --cluster` to check progress.",
+  );
 }
 
 /** Pure: how far a transfer is. `target` is its node, if the transfer was seen while it lasted. */

@@ -86,7 +86,7 @@ export function keptVolumesOf(
   task: TaskOfSlot,
   found: readonly FoundData[] = findData(view, service),
 ): KeptVolume[] {
-  const { spec, slot, serviceId, serviceAnnotations } = task;
+  const { spec, slot } = task;
   const keeper = keeperOf(task);
   // Replicas that were added without a deploy share the `- /data` of the first.
   const sharedMountOf = ({ name, path, movedTo }: FoundData) =>
@@ -100,7 +100,7 @@ export function keptVolumesOf(
     .filter((one) => namesKept(keeper, one))
     .map(targetOf);
   const paths = [...keptPathsOf(spec, [...(ofImage ?? []), ...guessed]), ...namedPaths];
-  const named = namedVolumesOf({ spec, slot, serviceId, serviceAnnotations });
+  const named = namedVolumesOf({ ...task, kept: null });
   const tasks = view.tasksOfSlot(service.id, slot);
   const plain = { slot, isSource: false, isRetry: false };
   return ofSlot.flatMap((data) => {
@@ -113,22 +113,13 @@ export function keptVolumesOf(
     if (named.some((one) => one.name === name)) return [];
     // That task may have newer data, which its node reports after its upgrade.
     if (!record?.home && tasks.some((one) => runsOnOlderNode(view, one))) return [];
-    const at = (path: string) => ({
-      ...plain,
-      name,
-      path,
-      labels: keptLabelsOf(view, service.spec, path),
-      heir,
-    });
     const taker = takerOf(task, name);
-    if (taker === undefined)
-      return kept || (isUnsure && mayBeOwn(data, task)) ? at(kept ?? "") : [];
-    if (service.kept?.superseded.includes(name)) return [];
-    return {
-      ...at(targetOf(taker)),
-      isSource: true,
-      isRetry: hasOnlyFailed(view, keeper.stack, taker),
-    };
+    if (taker && service.kept?.superseded.includes(name)) return [];
+    if (!taker && !kept && !(isUnsure && mayBeOwn(data, task))) return [];
+    const path = taker ? targetOf(taker) : (kept ?? "");
+    const volume = { ...plain, name, path, labels: keptLabelsOf(view, service.spec, path), heir };
+    if (!taker) return volume;
+    return { ...volume, isSource: true, isRetry: hasOnlyFailed(view, keeper.stack, taker) };
   });
 }
 

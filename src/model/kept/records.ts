@@ -10,8 +10,7 @@ import { desiredReplicas } from "../service-mode.ts";
 import { copiesOf } from "../volumes/copies.ts";
 import { taskOfSlot } from "../volumes/task-volumes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
-import type { DataOwner } from "./kept-volumes.ts";
-import { findData, keptVolumesOf } from "./kept-volumes.ts";
+import { type DataOwner, findData, keptVolumesOf } from "./kept-volumes.ts";
 
 /** Which data one slot of a service has at one path. */
 export interface DataRecord {

@@ -13,8 +13,7 @@ import { releasesOf, stackOfSpec } from "../releases.ts";
 import { isGlobal } from "../service-mode.ts";
 import { namedVolumesOf } from "../volumes/task-volumes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
-import type { DataOwner, FoundData } from "./kept-volumes.ts";
-import { keptVolumesOf, takerOf } from "./kept-volumes.ts";
+import { type DataOwner, type FoundData, keptVolumesOf, takerOf } from "./kept-volumes.ts";
 import { dataOwnerNamed, recordsOf } from "./records.ts";
 
 // A release may give the new mount of a service to another one first, such as its migration. Then that one's task makes

@@ -1,3 +1,4 @@
+import { groupBy } from "../../base/lists.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { VolumeCopy } from "../../gen/skep/VolumeCopy.ts";
 import type { VolumeInventory } from "../../gen/skep/VolumeInventory.ts";
@@ -19,7 +20,7 @@ export function inventoryOf(node: Node | undefined): VolumeInventory | undefined
 export function copiesOn(node: Node | undefined, name: string): readonly VolumeCopy[] {
   const inventory = inventoryOf(node);
   if (inventory === undefined) return [];
-  const index = indexes.get(inventory) ?? byName(inventory.copies);
+  const index = indexes.get(inventory) ?? groupBy(inventory.copies, ({ name }) => name);
   indexes.set(inventory, index);
   return index.get(name) ?? [];
 }
@@ -46,6 +47,11 @@ export function copiesOf(nodes: Iterable<Node>, name: string): HeldCopy[] {
   );
 }
 
+/** The copies that containers get if they name the volume. */
+export function activeCopiesOf(nodes: Iterable<Node>, name: string): HeldCopy[] {
+  return copiesOf(nodes, name).filter(({ copy }) => copy.state === "COPY_ACTIVE");
+}
+
 /** Whether the node is down or was removed. */
 export function isDown(node: Node | undefined): boolean {
   return node === undefined || node.status?.state === "DOWN";
@@ -54,10 +60,4 @@ export function isDown(node: Node | undefined): boolean {
 /** How messages name a node. */
 export function hostnameOf(node: Node): string {
   return node.description?.hostname || node.id;
-}
-
-function byName(copies: readonly VolumeCopy[]): Map<string, VolumeCopy[]> {
-  const index = new Map<string, VolumeCopy[]>();
-  for (const copy of copies) index.set(copy.name, [...(index.get(copy.name) ?? []), copy]);
-  return index;
 }

@@ -1,5 +1,5 @@
 import { stackLabel } from "../../api/syntax/stack-label.ts";
-import { namedVolumesOf, type TaskOfSlot } from "./task-volumes.ts";
+import { type TaskOfSlot, volumeNamed } from "./task-volumes.ts";
 
 /** The stack of a task's service; "" for none. */
 export function stackOfTask({ serviceAnnotations }: TaskOfSlot): string {
@@ -16,6 +16,6 @@ export function isGuestOf(guest: TaskOfSlot, other: TaskOfSlot, name: string): b
 function claimOf(task: TaskOfSlot, name: string): number {
   const stack = stackOfTask(task);
   if (stack === "") return 1;
-  const label = namedVolumesOf(task).find((one) => one.name === name)?.labels[stackLabel];
+  const label = volumeNamed(task, name)?.labels[stackLabel];
   return 2 * Number(label === stack) + Number(name.startsWith(`${stack}_`));
 }

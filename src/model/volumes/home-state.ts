@@ -4,7 +4,14 @@ import type { Volume } from "../../gen/skep/Volume.ts";
 import type { VolumeCopy } from "../../gen/skep/VolumeCopy.ts";
 import type { VolumeHome } from "../../gen/skep/VolumeHome.ts";
 import { allows } from "./allowed-nodes.ts";
-import { activeCopyOn, copiesOf, type HeldCopy, inventoryOf, isDown } from "./copies.ts";
+import {
+  activeCopiesOf,
+  activeCopyOn,
+  copiesOn,
+  type HeldCopy,
+  inventoryOf,
+  isDown,
+} from "./copies.ts";
 import { isOlder } from "./generation.ts";
 import type { VolumeView } from "./volume-view.ts";
 
@@ -50,9 +57,15 @@ export function homeStateOf(view: VolumeView, name: string, home: VolumeHome): H
   if (inventoryOf(node) === undefined) {
     return home.isNew ? { kind: "activating" } : { kind: "ready", node, copy };
   }
-  const isThere = copiesOf([node], name).some((held) => held.copy.id === home.copyId);
+  const isThere = copiesOn(node, name).some(({ id }) => id === home.copyId);
   const isRemoved = inventoryOf(node)?.removedCopyIds.includes(home.copyId) && !isThere;
   return { kind: (home.isNew && isThere) || isRemoved ? "activating" : "lost" };
+}
+
+/** Pure: the home's copy, if its node is up and has reported it, and tasks can use it. */
+export function soundCopyOf(view: VolumeView, { name, home }: Volume): VolumeCopy | undefined {
+  const state = home && homeStateOf(view, name, home);
+  return state?.kind === "ready" ? state.copy : undefined;
 }
 
 /** Pure: which of the existing copies becomes the home. `spec` is that of a task that needs the volume. */
@@ -60,9 +73,7 @@ export function choiceOf(view: VolumeView, volume: Volume, spec: TaskSpec | null
   const nodes = [...view.all("node")];
   const taken = new Set(view.volumesNamed(volume.name).map(({ home }) => home?.nodeId));
   const leaving = new Set([...volume.discardedCopyIds, ...volume.replaced.map((r) => r.copyId)]);
-  const active = copiesOf(nodes, volume.name).filter(
-    ({ node, copy }) => copy.state === "COPY_ACTIVE" && !taken.has(node.id),
-  );
+  const active = activeCopiesOf(nodes, volume.name).filter(({ node }) => !taken.has(node.id));
   if (active.some(({ node, copy }) => leaving.has(copy.id) && !isDown(node))) {
     return { kind: "clearing" };
   }

@@ -8,9 +8,9 @@ import { amountsOf } from "../resources.ts";
 import { desiredReplicas } from "../service-mode.ts";
 import { atLeast } from "../task-state.ts";
 import { allows } from "./allowed-nodes.ts";
-import { activeCopyOn, copiesOf } from "./copies.ts";
+import { activeCopiesOf, activeCopyOn } from "./copies.ts";
 import { isGivingUp, mountsVolume } from "./giving-up.ts";
-import { namedVolumesOf } from "./task-volumes.ts";
+import { volumeNamed } from "./task-volumes.ts";
 import type { VolumeView } from "./volume-view.ts";
 
 /** A service, which may not be stored yet. */
@@ -58,9 +58,7 @@ export function splitReasonOf(
     withData.find((one) => !hasOthers(one) || isGivingUp(view, service, name));
   if (hasDataElsewhere(view, service, name, volume?.home?.nodeId)) return "split already";
   if (withData.length > 0) return volume === undefined ? "constraints" : undefined;
-  const filled = copiesOf(view.all("node"), name).filter(
-    ({ copy }) => copy.state === "COPY_ACTIVE" && !copy.isEmpty,
-  );
+  const filled = activeCopiesOf(view.all("node"), name).filter(({ copy }) => !copy.isEmpty);
   if (filled.length > 1) return "split already";
   // One replica gives its volume a home, even if the autoscaler may add more.
   if (!service.isReleased && desiredReplicas(service) > 1) return "new";
@@ -117,7 +115,7 @@ function hasDataElsewhere(
       (task) =>
         ![homeNodeId, ""].includes(task.nodeId) &&
         atLeast(task.status?.state ?? "NEW", "ASSIGNED") &&
-        namedVolumesOf(task).some((volume) => volume.name === name) &&
+        volumeNamed(task, name) &&
         (mayStillRun(task) || hasOwnCopy(view, task.nodeId, name)),
     );
 }

@@ -6,6 +6,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { isOfCompose, takerAt, targetOf } from "../mounts/kept-paths.ts";
 import { type PlaceholderContext, placeholderFiller, templateLimits } from "../placeholder.ts";
+import { hasPluginOrDevice } from "./external-mount.ts";
 
 /** A named volume of the local driver without a device, whose name is the same for each task of a slot. */
 export interface NamedVolume {
@@ -34,9 +35,24 @@ export function hasNamedVolumes(spec: TaskSpec | null | undefined): boolean {
 /** The named volumes of a task. Names that depend on the node or on the task's id are left out. */
 export function namedVolumesOf(task: TaskOfSlot): readonly NamedVolume[] {
   if (!hasNamedVolumes(task.spec)) return none;
-  const volumes = known.get(task) ?? findVolumes(task);
+  const volumes = known.get(task) ?? findVolumes(task, task.spec?.container?.mounts ?? []);
   known.set(task, volumes);
   return volumes;
+}
+
+/** The task's volume with this name, if it has one. */
+export function volumeNamed(task: TaskOfSlot, name: string): NamedVolume | undefined {
+  return namedVolumesOf(task).find((one) => one.name === name);
+}
+
+/** The names of the volumes that a task may write. */
+export function writtenNamesOf(task: TaskOfSlot): string[] {
+  return namedVolumesOf(task).flatMap(({ name, isWritable }) => (isWritable ? name : []));
+}
+
+/** The volume that one mount gives a task, whatever else the task mounts or keeps. */
+export function volumeOfMount(task: TaskOfSlot, mount: Mount): NamedVolume | undefined {
+  return findVolumes({ ...task, kept: null }, [mount])[0];
 }
 
 /** Stands for the task that the service would create in a slot. */
@@ -72,24 +88,16 @@ export function nameTestsOf(
   };
 }
 
-function isNamedAndLocal({ type, source, volume }: Mount): boolean {
-  const driver = volume?.driver ?? "";
-  return (
-    type === "VOLUME" &&
-    source !== "" &&
-    (driver === "" || driver === "local") &&
-    volume?.driverOptions["device"] === undefined
-  );
+function isNamedAndLocal(mount: Mount): boolean {
+  return mount.type === "VOLUME" && mount.source !== "" && !hasPluginOrDevice(mount);
 }
 
-function findVolumes(task: TaskOfSlot): NamedVolume[] {
+function findVolumes(task: TaskOfSlot, mounts: readonly Mount[]): NamedVolume[] {
   const volumes = new Map<string, NamedVolume>();
   const [fill, fillOther] = [fillerOf(task, "a"), fillerOf(task, "b")];
-  const [fillLabel, fillNext] = [
-    fillerOf(task, ""),
-    fillerOf({ ...task, slot: task.slot + 1 }, "a"),
-  ];
-  for (const mount of (task.spec?.container?.mounts ?? []).filter(isNamedAndLocal)) {
+  const fillLabel = fillerOf(task, "");
+  const fillNext = fillerOf({ ...task, slot: task.slot + 1 }, "a");
+  for (const mount of mounts.filter(isNamedAndLocal)) {
     const name = fill(mount.source);
     if (name === "" || name !== fillOther(mount.source) || hasMoved(task, mount)) continue;
     const labels = Object.entries(mount.volume?.labels ?? {}).map(

@@ -4,7 +4,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { policyOf } from "../mounts/volume-policy.ts";
 import { isGlobal, isGlobalJob } from "../service-mode.ts";
-import { copiesOf } from "./copies.ts";
+import { activeCopiesOf, copiesOf } from "./copies.ts";
 import { splitReasonOf, type VolumeService } from "./sharing.ts";
 import { type NamedVolume, namedVolumesOf, type TaskOfSlot } from "./task-volumes.ts";
 import type { VolumeView } from "./volume-view.ts";
@@ -63,13 +63,8 @@ export function isWithItsVolume(view: VolumeView, task: Task): boolean {
 }
 
 /** The labels that the volume was created with on its nodes. A copy that chooses a policy counts first. */
-export function ownLabelsOf(
-  view: Pick<VolumeView, "all">,
-  name: string,
-): Readonly<Record<string, string>> {
-  const labels = copiesOf(view.all("node"), name)
-    .filter(({ copy }) => copy.state === "COPY_ACTIVE")
-    .map(({ copy }) => copy.labels);
+export function ownLabelsOf(view: Pick<VolumeView, "all">, name: string): Volume["labels"] {
+  const labels = activeCopiesOf(view.all("node"), name).map(({ copy }) => copy.labels);
   return labels.find((one) => policyLabel in one) ?? labels[0] ?? {};
 }
 

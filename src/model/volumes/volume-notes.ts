@@ -2,26 +2,17 @@ import { noteOn } from "../../api/syntax/volume-note.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Volume } from "../../gen/skep/Volume.ts";
 import { type HeldCopy, hostnameOf } from "./copies.ts";
-import type { Choice } from "./home-state.ts";
+import type { Choice, HomeState } from "./home-state.ts";
 import type { VolumeView } from "./volume-view.ts";
 
 // The sentences that tell users why a task waits for its volume, and what they can do.
 
-/** For a home that is down or was removed. */
-export function unreachableNote(view: VolumeView, volume: Volume): string {
-  const node = view.get("node", volume.home?.nodeId ?? "");
-  // Another copy would lack what the task is still writing.
-  if (node?.status?.hostAnswers)
-    return `${whereIs(volume)}, which is down, but its host answers, so its tasks may still write: start skepd there, or repair its link to the managers. Only if the data is gone, ${otherCopyWays(volume)}`;
-  const isRemoved = node === undefined;
-  const [state, remedy] = isRemoved
-    ? ["was removed", "let that host join again"]
-    : ["is down", "bring the node back"];
-  return `${whereIs(volume)}, which ${state}: ${remedy}, ${otherCopyWays(volume)}`;
-}
-
-/** For a home whose node no longer has the copy. */
-export function lostNote(volume: Volume): string {
+/** Why tasks cannot use a home; "" if they can, or soon will. */
+export function faultNote(view: VolumeView, volume: Volume, state: HomeState): string {
+  if (state.kind === "ready" || state.kind === "activating") return "";
+  if (state.kind === "unreachable") return unreachableNote(view, volume);
+  if (state.kind === "outdated") return outdatedNote(volume);
+  if (state.kind === "unfinished") return unfinishedNote(volume.id, state);
   const start = `${noteOn(volume.id)} is missing on node ${volume.home?.hostname}`;
   return `${start}: check the node's disk, ${otherCopyWays(volume)}`;
 }
@@ -71,6 +62,18 @@ export function listOf(nodes: readonly Node[]): string {
 /** The start of a sentence about a volume with a home. */
 export function whereIs({ id, home }: Volume): string {
   return `${noteOn(id)} is on node ${home?.hostname}`;
+}
+
+function unreachableNote(view: VolumeView, volume: Volume): string {
+  const node = view.get("node", volume.home?.nodeId ?? "");
+  // Another copy would lack what the task is still writing.
+  if (node?.status?.hostAnswers)
+    return `${whereIs(volume)}, which is down, but its host answers, so its tasks may still write: start skepd there, or repair its link to the managers. Only if the data is gone, ${otherCopyWays(volume)}`;
+  const isRemoved = node === undefined;
+  const [state, remedy] = isRemoved
+    ? ["was removed", "let that host join again"]
+    : ["is down", "bring the node back"];
+  return `${whereIs(volume)}, which ${state}: ${remedy}, ${otherCopyWays(volume)}`;
 }
 
 function otherCopyWays(volume: Volume): string {

@@ -12,16 +12,9 @@ import { timestampMs } from "../../model/time.ts";
 import { isGuestOf } from "../../model/volumes/guest-task.ts";
 import { choiceOf, homeStateOf } from "../../model/volumes/home-state.ts";
 import { isSingle } from "../../model/volumes/sharing.ts";
-import { namedVolumesOf } from "../../model/volumes/task-volumes.ts";
+import { namedVolumesOf, writtenNamesOf } from "../../model/volumes/task-volumes.ts";
 import { dataVolumesOf, trackedVolumesOf, volumesOfTask } from "../../model/volumes/tracking.ts";
-import {
-  lostNote,
-  outdatedNote,
-  undecidedNote,
-  unfinishedNote,
-  unreachableNote,
-  whereIs,
-} from "../../model/volumes/volume-notes.ts";
+import { faultNote, undecidedNote, whereIs } from "../../model/volumes/volume-notes.ts";
 import type { VolumeView } from "../../model/volumes/volume-view.ts";
 import type { Pin } from "../filters/pin.ts";
 
@@ -105,34 +98,19 @@ function anchorAt(view: VolumeView, volume: Volume, task: Task, last: Task | und
     if (choice.kind !== "free") {
       return { kind: "wait", explanation: undecidedNote(volume, choice) ?? "" };
     }
-    return {
-      kind: "free",
-      preferred: choice.empty.length === 1 ? (choice.empty[0]?.node.id ?? "") : "",
-    };
+    const only = choice.empty.length === 1 ? choice.empty[0] : undefined;
+    return { kind: "free", preferred: only?.node.id ?? "" };
   }
   const state = homeStateOf(view, volume.name, home);
-  switch (state.kind) {
-    case "unreachable":
-      return { kind: "wait", explanation: unreachableNote(view, volume) };
-    case "lost":
-      return { kind: "wait", explanation: lostNote(volume) };
-    case "outdated":
-      return { kind: "wait", explanation: outdatedNote(volume) };
-    case "unfinished":
-      return { kind: "wait", explanation: unfinishedNote(volume.id, state) };
-    case "activating":
-      return briefWait;
-    case "ready": {
-      const isReplacement = last?.nodeId === home.nodeId;
-      const constraints = [last, task].map((one) => one?.spec?.placement?.constraints ?? []);
-      const pin = {
-        nodeId: home.nodeId,
-        waivesAvailability: isReplacement,
-        waivesConstraints: isReplacement && isDeepStrictEqual(constraints[0], constraints[1]),
-      };
-      return { kind: "home", pin, volume };
-    }
-  }
+  if (state.kind !== "ready") return { kind: "wait", explanation: faultNote(view, volume, state) };
+  const isReplacement = last?.nodeId === home.nodeId;
+  const constraints = [last, task].map((one) => one?.spec?.placement?.constraints ?? []);
+  const pin = {
+    nodeId: home.nodeId,
+    waivesAvailability: isReplacement,
+    waivesConstraints: isReplacement && isDeepStrictEqual(constraints[0], constraints[1]),
+  };
+  return { kind: "home", pin, volume };
 }
 
 /** The home of a split volume, for the first slot of a new service; "" otherwise. */
@@ -154,14 +132,12 @@ export function lastPlaced(view: VolumeView, task: Task): Task | undefined {
 
 /** The tasks of a node that are being stopped, and may still write to a volume of `task`. */
 export function stoppingWriters(view: VolumeView, nodeId: string, task: Task): Task[] {
-  const written = (one: Task): string[] =>
-    namedVolumesOf(one).flatMap(({ name, isWritable }) => (isWritable ? name : []));
-  const names = written(task);
+  const names = writtenNamesOf(task);
   return view
     .tasksOfNode(nodeId)
     .filter((one) => atLeast(one.desiredState, "SHUTDOWN") && mayStillRun(one))
     .filter((one) => atLeast(one.status?.state ?? "NEW", "ASSIGNED"))
     .filter((one) =>
-      written(one).some((name) => names.includes(name) && !isGuestOf(one, task, name)),
+      writtenNamesOf(one).some((name) => names.includes(name) && !isGuestOf(one, task, name)),
     );
 }

@@ -53,28 +53,16 @@ export function dataAnchorOf(view: VolumeView, task: Task): DataAnchor {
   const usable = nodes ?? all.filter((node) => allows(task.spec, node));
   const last = usable.find(({ id }) => id === lastTask?.nodeId);
   const written = last && lastTask ? writtenOn(last, lastTask, task) : undefined;
-  if (
-    last &&
-    written &&
-    !isKeptApart(service) &&
-    !isDown(last) &&
-    last.spec?.availability !== "DRAIN"
-  ) {
-    return {
-      kind: "path",
-      pin: pinTo(last),
-      note: `${noteOnPath(written)} has its data on node ${hostnameOf(last)}`,
-    };
+  const mayStay = !isDown(last) && last?.spec?.availability !== "DRAIN";
+  if (last && written && mayStay && !isKeptApart(service)) {
+    const where = `${noteOnPath(written)} has its data on node ${hostnameOf(last)}`;
+    return { kind: "path", pin: pinTo(last), note: where };
   }
   const own = written ? last : usable.find(({ id }) => id === anchor.preferred);
   const preferred = (own && takesTasks(own) ? own : meetingPlace(view, task, usable))?.id ?? "";
   if (nodes === undefined) return { kind: "free", preferred };
-  return {
-    kind: "some",
-    preferred,
-    note,
-    excluded: all.flatMap(({ id }) => (excludes(limit, id) ? id : [])),
-  };
+  const excluded = all.flatMap(({ id }) => (excludes(limit, id) ? id : []));
+  return { kind: "some", preferred, note, excluded };
 }
 
 /** Records the folders that keep the task's service on the node, in the entry that assigns the task. */
@@ -116,10 +104,8 @@ function meetingPlace(view: VolumeView, task: Task, usable: readonly Node[]): No
   const versionOf = (node: Node) =>
     view
       .tasksOfNode(node.id)
-      .reduce(
-        (most, one) => (writes(one, node) ? Math.max(most, one.meta?.version?.index ?? 0) : most),
-        0,
-      );
+      .filter((one) => writes(one, node))
+      .reduce((most, { meta }) => Math.max(most, meta?.version?.index ?? 0), 0);
   const ranked = nodes.map((node) => ({ node, version: versionOf(node) }));
   return ranked.sort((a, b) => b.version - a.version || (a.node.id < b.node.id ? -1 : 1))[0]?.node;
 }

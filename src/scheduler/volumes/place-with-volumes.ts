@@ -3,7 +3,7 @@ import { hasClaim } from "../../model/claim.ts";
 import { platformAdvice } from "../../model/platform.ts";
 import { whereIs } from "../../model/volumes/volume-notes.ts";
 import type { VolumeView } from "../../model/volumes/volume-view.ts";
-import type { Pin, PinnedTask } from "../filters/pin.ts";
+import type { PinnedTask } from "../filters/pin.ts";
 import { groupKeyOf } from "../node-info.ts";
 import type { Placements, SchedulingPass } from "../scheduling-pass.ts";
 import { keepsFailing } from "../spread.ts";
@@ -13,7 +13,7 @@ const pathRemedy =
   "change the node or the service, or copy the path to another node and constrain the service to that";
 
 /** Places tasks. It yields results, and undefined where it may be paused. */
-export type PlaceSteps = (batch: readonly Task[]) => Generator<Placements | undefined>;
+export type PlaceSteps = (batch: readonly Task[]) => Iterable<Placements | undefined>;
 
 /** Places tasks that may have named volumes or bind mounts, one by one. `place` is what places all other tasks. */
 export function* placeWithVolumes(
@@ -37,14 +37,11 @@ export function* placeWithVolumes(
         platformAdvice(task.spec, view().all("node")) ||
         volume.obstacle ||
         `change that node or the service, or use "skep volume move ${volume.id} NODE"`;
-      yield explained(yield* placeAt(task, pin, place), "volume", whereIs(volume), remedy);
+      const placed = yield* placeOne({ ...task, pin }, place);
+      yield explained(placed, "volume", whereIs(volume), remedy);
     } else if (anchor.kind === "path") {
-      yield explained(
-        yield* placeAt(task, anchor.pin, place),
-        "host-path",
-        anchor.note,
-        pathRemedy,
-      );
+      const placed = yield* placeOne({ ...task, pin: anchor.pin }, place);
+      yield explained(placed, "host-path", anchor.note, pathRemedy);
     } else if (anchor.kind === "some") {
       const placed =
         (yield* placeAtPreferred(pass, task, anchor.preferred, place)) ??
@@ -72,13 +69,8 @@ function* placeAtPreferred(
   // Only a task whose predecessor stops first anyway may wait for that one's place.
   if (task.desiredState !== "READY") return undefined;
   const pin = { nodeId, waivesAvailability: false, waivesConstraints: false };
-  const placed = yield* placeAt(task, pin, place);
+  const placed = yield* placeOne({ ...task, pin }, place);
   return placed.unplaced.every(({ claim }) => claim !== undefined) ? placed : undefined;
-}
-
-function* placeAt(task: Task, pin: Pin, place: PlaceSteps): Generator<undefined, Placements> {
-  const pinned: PinnedTask = { ...task, pin };
-  return yield* placeOne(pinned, place);
 }
 
 // Like a pin, these constraints are not stored.
@@ -89,7 +81,7 @@ function keptFrom(task: Task, nodeIds: readonly string[]): Task {
   return { ...task, spec: spec && { ...spec, placement: { ...placement, constraints } } };
 }
 
-function* placeOne(task: Task, place: PlaceSteps): Generator<undefined, Placements> {
+function* placeOne(task: PinnedTask, place: PlaceSteps): Generator<undefined, Placements> {
   const results: Placements[] = [];
   for (const placed of place([task])) {
     if (placed === undefined) yield;

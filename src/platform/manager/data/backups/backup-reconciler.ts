@@ -18,8 +18,7 @@ export const backupReconciler: Reconciler = {
       const nodeIds = [event.object, event.previous].map((one) => one?.home?.nodeId);
       return [event.object.id, ...keysOf(view, ({ home }) => nodeIds.includes(home?.nodeId))];
     }
-    if (event.table === "service") return keysOf(view, () => true);
-    if (event.table === "cluster") return keysOf(view, () => true);
+    if (event.table === "service" || event.table === "cluster") return keysOf(view, () => true);
     if (event.table !== "node") return [];
     const { id } = event.object;
     return keysOf(view, ({ home, backups }) => home?.nodeId === id || backups?.run?.nodeId === id);

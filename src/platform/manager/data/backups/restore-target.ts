@@ -1,4 +1,5 @@
 import { ClusterError } from "../../../../base/errors.ts";
+import { groupBy } from "../../../../base/lists.ts";
 import { formatBytes } from "../../../../base/size.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
@@ -64,15 +65,10 @@ function liveNodeOf(view: StoreView): (volume: Volume) => Node[] {
 
 // Nodes with fewer volumes come first, so that restoring a whole cluster spreads them.
 function bestFirst(view: StoreView): Node[] {
-  const counts = new Map<Node, number>();
-  for (const node of [...view.all("volume")].flatMap(liveNodeOf(view))) {
-    counts.set(node, (counts.get(node) ?? 0) + 1);
-  }
+  const homes = groupBy([...view.all("volume")].flatMap(liveNodeOf(view)), ({ id }) => id);
+  const count = ({ id }: Node) => homes.get(id)?.length ?? 0;
   const free = (node: Node) => inventoryOf(node)?.freeBytes ?? 0;
   return [...view.all("node")]
     .filter((node) => !isDown(node))
-    .sort(
-      (a, b) =>
-        (counts.get(a) ?? 0) - (counts.get(b) ?? 0) || free(b) - free(a) || (a.id < b.id ? -1 : 1),
-    );
+    .sort((a, b) => count(a) - count(b) || free(b) - free(a) || (a.id < b.id ? -1 : 1));
 }

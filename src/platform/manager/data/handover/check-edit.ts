@@ -57,18 +57,11 @@ export function checkServiceEdit(view: StoreView, spec: ServiceSpec): string[] {
 
 /** Pure: the warnings for `service rollback`, which is never refused. */
 export function checkRollback(view: StoreView, { previousSpec }: Service): string[] {
-  const requested = previousSpec ? [previousSpec] : [];
-  const edit = {
-    stack: stackOfSpec(previousSpec),
-    requested,
-    before: [],
-    after: requested,
-    isWhole: false,
-  };
-  return [
-    ...dataChangesOf(view, edit).map(({ text }) => text),
-    ...requested.flatMap((spec) => deletedVolumesOf(view, spec)),
-  ];
+  if (!previousSpec) return [];
+  const [stack, requested] = [stackOfSpec(previousSpec), [previousSpec]];
+  const edit = { stack, requested, before: [], after: requested, isWhole: false };
+  const changes = dataChangesOf(view, edit).map(({ text }) => text);
+  return [...changes, ...deletedVolumesOf(view, previousSpec)];
 }
 
 function check(

@@ -2,7 +2,7 @@ import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { dataOwnerNamed, recordsOf } from "../../../../model/kept/records.ts";
 import { copiesOf } from "../../../../model/volumes/copies.ts";
 import { nodesWithoutInventory } from "../../../../model/volumes/home-state.ts";
-import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import { taskOfSlot, volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { nameOf } from "./edit.ts";
@@ -12,10 +12,10 @@ export function deletedVolumesOf(view: StoreView, spec: ServiceSpec): string[] {
   if (spec.replicated?.replicas === 0 || nodesWithoutInventory(view.all("node")).length > 0)
     return [];
   const service = { id: "", ...dataOwnerNamed(view, nameOf(spec)), spec };
-  const local = namedVolumesOf(taskOfSlot(service, 1)).map(({ name }) => name);
+  const task = taskOfSlot(service, 1);
   return recordsOf(view, service, 1).flatMap(({ source, path, copyFrom }) => {
     const [name = ""] = source.split("/");
-    if (copyFrom || !local.includes(name) || exists(view, name)) return [];
+    if (copyFrom || !volumeNamed(task, name) || exists(view, name)) return [];
     const text = `service ${nameOf(spec)} gets volume ${name} at ${path}, which has been deleted, so it begins without that data`;
     return view.cluster()?.repository
       ? `${text}; \`skep volume backups ${name}\` shows whether a backup has it`

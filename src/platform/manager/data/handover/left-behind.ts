@@ -22,8 +22,7 @@ import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { copiesOn } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import type { Use } from "./edit.ts";
-import { type Edit, gainedUses, nameOf, usesOf } from "./edit.ts";
+import { type Edit, gainedUses, nameOf, type Use, usesOf } from "./edit.ts";
 
 /** What an edit does to the data of one path. */
 export interface DataChange {
@@ -127,13 +126,8 @@ function hasVolumeAt(view: StoreView, { task }: ServiceSpec, path: string): bool
 // A service that only reads a volume of its stack may have written it earlier.
 function isLastUse({ stack, after }: Edit, { source }: DataRecord): boolean {
   const mounts = after.flatMap(({ task }) => task?.container?.mounts ?? []);
-  return (
-    source.startsWith(`${stack}_`) &&
-    !overlapsAny(
-      source,
-      mounts.map((one) => one.source),
-    )
-  );
+  const sources = mounts.map((one) => one.source);
+  return source.startsWith(`${stack}_`) && !overlapsAny(source, sources);
 }
 
 // Other replicas do not wait for the copy, and neither does a service that brings data of its own.
@@ -150,9 +144,8 @@ function pairsOf(view: StoreView, edit: Edit, spec: ServiceSpec, gained: readonl
   const old = own ?? renamedService(view, edit, spec);
   if (old === undefined || sameServiceSpec(old.spec, spec)) return [];
   // A volume that goes to another service no longer stands in for a VOLUME.
-  const given = gained.flatMap(({ path }) =>
-    overlapsAny(path, pathsOf(writerOf(old.spec))) ? path : [],
-  );
+  const had = pathsOf(writerOf(old.spec));
+  const given = gained.map(({ path }) => path).filter((path) => overlapsAny(path, had));
   const yielded = [...(own?.handover?.yielded ?? []), ...given];
   const next = { id: "", ...own, spec, handover: { yielded, awaitedServiceIds: [] } };
   return [...new Set([old, next].flatMap((one) => recordedSlotsOf(view, one)))].map((slot) => ({
@@ -224,11 +217,7 @@ function wayBack(
     ? `\`skep stack rollback ${stack} --to ${release.number}\` returns to it`
     : "to keep using it, mount it as before";
   const isFile = keptFilesOf(old.spec?.task ?? null).includes(record.path);
-  const isPart =
-    record.source.includes("/") ||
-    overlapsAny(
-      record.source,
-      after.map(({ source }) => source),
-    );
+  const sources = after.map(({ source }) => source);
+  const isPart = record.source.includes("/") || overlapsAny(record.source, sources);
   return isFile || isPart ? way : `${way}, or mount a volume with \`name: ${record.source}\` there`;
 }

@@ -54,12 +54,8 @@ export function takeOver(
     if (!spec?.container?.mounts.length || !mayStillRun(task)) continue;
     if (serviceId === "" || serviceId === taker.id || awaited.has(serviceId)) continue;
     const concerned = taker.handover?.awaitedServiceIds.includes(serviceId) ? all : paths;
-    if (
-      pathsOf(task).some(
-        (path) => overlapsAny(path, concerned) && !isBesideOwner(tx, task, taker, path),
-      )
-    )
-      awaited.add(serviceId);
+    const written = pathsOf(task).filter((path) => overlapsAny(path, concerned));
+    if (written.some((path) => !isBesideOwner(tx, task, taker, path))) awaited.add(serviceId);
   }
   const awaitedServiceIds = [...awaited].filter((id) => isLeaving(tx.get("service", id)));
   const yielded = (taker.handover?.yielded ?? []).filter((path) => !overlapsAny(path, paths));

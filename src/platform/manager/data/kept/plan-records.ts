@@ -11,7 +11,7 @@ import { keptVolumesOf, takerOf } from "../../../../model/kept/kept-volumes.ts";
 import { allNodesCopy, partnersOf } from "../../../../model/kept/shared-copies.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { mountsVolume } from "../../../../model/volumes/giving-up.ts";
-import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import { taskOfSlot, volumeOfMount } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { hostnamesMax, nothingKept } from "./plan-kept.ts";
 
@@ -21,16 +21,13 @@ export function planRecords(view: StoreView, service: Service | undefined): Volu
   const [kept, partners] = [service.kept ?? nothingKept, partnersOf(view, service.spec)];
   if (!service.kept && partners.length === 0) return [];
   const name = service.spec?.annotations?.name;
+  const withHeirs = (owner: DataOwner, volumes: readonly KeptVolume[]) =>
+    volumes.flatMap((one) => withHeir(view, owner, one) ?? []);
+  const ofPartner = (one: DataOwner) =>
+    withHeirs(one, keptVolumesOf(view, one, taskOfSlot(one, 1)));
   // An older manager would forget where the data has gone.
   const leaving = isFeatureAvailable(view, "kept-state")
-    ? [
-        ...kept.volumes.flatMap((one) => withHeir(view, service, one) ?? []),
-        ...partners.flatMap((partner) =>
-          keptVolumesOf(view, partner, taskOfSlot(partner, 1)).flatMap(
-            (one) => withHeir(view, partner, one) ?? [],
-          ),
-        ),
-      ]
+    ? [...withHeirs(service, kept.volumes), ...partners.flatMap(ofPartner)]
     : [];
   return [...view.all("volume")].flatMap((volume) => {
     const before = volume.kept ?? nothingKept;
@@ -41,15 +38,12 @@ export function planRecords(view: StoreView, service: Service | undefined): Volu
     const isHeir = ({ heir }: KeptVolume) => user !== undefined && heir?.name === volume.name;
     const others = leaving.filter(({ heir }) => heir?.name !== volume.name).map((one) => one.name);
     // An item keeps its place when it is replaced, so that two services with one volume do not take turns for ever.
+    const volumes = lastOfEach([...before.volumes, ...leaving.filter(isHeir)], (one) => one.name);
+    const slots = lastOfEach([...before.hostnames, ...hostnames], ({ slot }) => slot);
     const after: Kept = {
       superseded: [],
-      volumes: lastOfEach([...before.volumes, ...leaving.filter(isHeir)], (one) => one.name).filter(
-        (one) => !others.includes(one.name),
-      ),
-      hostnames: lastOfEach([...before.hostnames, ...hostnames], ({ slot }) => slot).slice(
-        0,
-        hostnamesMax,
-      ),
+      volumes: volumes.filter((one) => !others.includes(one.name)),
+      hostnames: slots.slice(0, hostnamesMax),
     };
     return isDeepStrictEqual(before, after) ? [] : { ...volume, kept: after };
   });
@@ -59,9 +53,8 @@ export function planRecords(view: StoreView, service: Service | undefined): Volu
 function withHeir(view: StoreView, service: DataOwner, kept: KeptVolume): KeptVolume | undefined {
   const task = taskOfSlot({ id: service.id, spec: service.spec }, kept.slot);
   const mount = takerOf(task, kept.name);
-  if (mount === undefined || !task.spec?.container) return undefined;
-  const spec = { ...task.spec, container: { ...task.spec.container, mounts: [mount] } };
-  const [named] = namedVolumesOf({ ...task, spec });
+  if (mount === undefined) return undefined;
+  const named = volumeOfMount(task, mount);
   const stack = stackOfSpec(service.spec);
   if (named?.labels[stackLabel] !== stack || isNeededByName(view, service, kept)) return undefined;
   // A rollback would give such a volume back to the service that has had it.

@@ -1,4 +1,5 @@
-import { ClusterError } from "../../../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
+import { lastOfEach } from "../../../../base/lists.ts";
 import type { Snapshot } from "../../../../base/restic/output.ts";
 
 /** The tag of the cluster's snapshots. Each has one file. */
@@ -68,9 +69,7 @@ export function chooseSnapshot(
   prefix: string,
 ): ClusterSnapshot {
   const matching = snapshots.filter(({ id }) => id.startsWith(prefix));
-  const latest = [
-    ...new Map(matching.map((one) => [prefix === "" ? one.host : one.id, one])).values(),
-  ];
+  const latest = lastOfEach(matching, ({ host, id }) => (prefix === "" ? host : id));
   const [only] = latest;
   if (only === undefined) {
     const text =
@@ -91,8 +90,5 @@ export function chooseSnapshot(
     prefix === ""
       ? "several swarms have backups in the repository"
       : `several backups begin with ${prefix}`;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
-    `${problem}: choose with --snapshot among ${choices.join(", ")}`,
-  );
+  throw invalidArgument(`${problem}: choose with --snapshot among ${choices.join(", ")}`);
 }

@@ -9,9 +9,8 @@ import type { StoreView } from "../../../../store/store-view.ts";
 import { evictedOn, guestTasksOn } from "./guests.ts";
 import { lackOf, placementObstacle, sourceObstacle, targetObstacle } from "./obstacles.ts";
 import { type GroupPlan, isOwnersMove, mustMove, usersToPlace } from "./plan-move.ts";
-import { isLive } from "./users.ts";
 import { groupOf } from "./volume-group.ts";
-import { tasksAtHome } from "./volume-tasks.ts";
+import { isLive, tasksAtHome } from "./volume-tasks.ts";
 
 /** A failure counts as the first one again when the last one is older than this. */
 const failuresForgottenMs = 60 * 60_000;

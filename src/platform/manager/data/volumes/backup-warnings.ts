@@ -3,7 +3,11 @@ import { backupLabels, policyLabel } from "../../../../api/syntax/volume-labels.
 import type { Service } from "../../../../gen/skep/Service.ts";
 import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
-import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import {
+  namedVolumesOf,
+  taskOfSlot,
+  volumeOfMount,
+} from "../../../../model/volumes/task-volumes.ts";
 import { ownLabelsOf, trackedVolumesOf } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
@@ -38,11 +42,7 @@ function schedulesOf(view: StoreView, service: Planned): { start: string; isKept
   const task = taskOfSlot({ id: service.id, spec: service.spec }, 1);
   const mounts = task.spec?.container?.mounts ?? [];
   return mounts.flatMap((mount) => {
-    const spec = task.spec?.container && {
-      ...task.spec,
-      container: { ...task.spec.container, mounts: [mount] },
-    };
-    const [named] = namedVolumesOf({ ...task, spec: spec ?? null });
+    const named = volumeOfMount(task, mount);
     const own = named ? ownLabelsOf(view, named.name) : {};
     // A stack's volume keeps the labels of its first mount on its node, also when the file no longer has them.
     if (!hasBackupSchedule({ ...(stackLabel in own ? {} : own), ...mount.volume?.labels }))

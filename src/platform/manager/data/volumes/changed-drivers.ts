@@ -8,7 +8,7 @@ import { mayStillRun } from "../../../../model/may-still-run.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { type HeldCopy, hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
 import { hasOtherOptions } from "../../../../model/volumes/other-options.ts";
-import { namedVolumesOf, nameTestsOf } from "../../../../model/volumes/task-volumes.ts";
+import { nameTestsOf, volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
 /**
@@ -28,16 +28,13 @@ export function checkChangedDrivers(
     if (earlier.some((one) => isSameStorage(one, mount))) continue;
     if (wanted.isPlain && earlier.length === 0) continue;
     const isNamed = nameTestOf(mount.source);
-    for (const node of view.all("node")) {
-      if (!allows(service.spec?.task, node)) continue;
-      for (const copy of inventoryOf(node)?.copies ?? []) {
-        const why = isNamed(copy.name) && objection(view, { node, copy }, mount, earlier[0]);
-        if (!why) continue;
-        throw new ClusterError(
-          "FAILED_PRECONDITION",
-          `service ${service.spec?.annotations?.name}: the driver or options of volume ${copy.name} cannot be changed, because on node ${hostnameOf(node)} ${why}`,
-        );
-      }
+    for (const { node, copy } of reachableCopies(view, service.spec)) {
+      const why = isNamed(copy.name) && objection(view, { node, copy }, mount, earlier[0]);
+      if (!why) continue;
+      throw new ClusterError(
+        "FAILED_PRECONDITION",
+        `service ${service.spec?.annotations?.name}: the driver or options of volume ${copy.name} cannot be changed, because on node ${hostnameOf(node)} ${why}`,
+      );
     }
   }
 }
@@ -68,6 +65,13 @@ export function isSameStorage(a: Mount, b: Mount): boolean {
   return a.source === b.source && isDeepStrictEqual(storageOf(a), storageOf(b));
 }
 
+/** All copies on the nodes that the spec's constraints allow. */
+export function reachableCopies(view: StoreView, spec: ServiceSpec | null): HeldCopy[] {
+  return [...view.all("node")]
+    .filter((node) => allows(spec?.task, node))
+    .flatMap((node) => inventoryOf(node)?.copies.map((copy) => ({ node, copy })) ?? []);
+}
+
 const rename = "give the new volume another name";
 
 function objection(
@@ -85,7 +89,7 @@ function objection(
     if (wanted.plugin !== undefined) return `it has the driver local: ${rename}, or run ${remove}`;
     const isInUse = view
       .tasksOfNode(node.id)
-      .some((task) => mayStillRun(task) && namedVolumesOf(task).some((v) => v.name === copy.name));
+      .some((task) => mayStillRun(task) && volumeNamed(task, copy.name));
     return isInUse || copy.containers.length > 0
       ? `it is in use, and may get data at any time: ${rename}, or first scale its services to 0 and remove its containers`
       : undefined;

@@ -1,6 +1,6 @@
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
-import { namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
+import { namedVolumesOf, writtenNamesOf } from "../../../../model/volumes/task-volumes.ts";
 import { volumeOfUser } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { isGuest, ownUsersOf } from "./guests.ts";
@@ -12,9 +12,8 @@ export function companionsOf(view: StoreView, first: Volume, use: "mounted" | "w
   const found = new Map([[first.id, first]]);
   for (const volume of found.values()) {
     for (const { next, service } of usersToMove(view, volume)) {
-      const names = namedVolumesOf(next).flatMap(({ name, isWritable }) =>
-        isWritable || use === "mounted" ? name : [],
-      );
+      const names =
+        use === "written" ? writtenNamesOf(next) : namedVolumesOf(next).map(({ name }) => name);
       for (const name of names.includes(volume.name) ? names : []) {
         const other = volumeOfUser(view, service.spec?.annotations?.name ?? "", name);
         if (other === undefined || found.has(other.id)) continue;

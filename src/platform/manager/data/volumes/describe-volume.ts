@@ -4,14 +4,7 @@ import type { TransferInfo } from "../../../../gen/skep/TransferInfo.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { choiceOf, homeStateOf } from "../../../../model/volumes/home-state.ts";
-import {
-  lostNote,
-  outdatedNote,
-  undecidedNote,
-  unfinishedNote,
-  unreachableNote,
-  whereIs,
-} from "../../../../model/volumes/volume-notes.ts";
+import { faultNote, undecidedNote, whereIs } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { reportOf, waitsForJob } from "./advance-transfer.ts";
 import { sizeOf } from "./obstacles.ts";
@@ -41,25 +34,15 @@ export function conditionOf(view: StoreView, volume: Volume): Condition {
       : { state: "lost", note: `${noteOn(id)} was removed, and only old copies are left` };
   }
   const state = homeStateOf(view, name, home);
-  switch (state.kind) {
-    case "unreachable":
-      return { state: "unreachable", note: unreachableNote(view, volume) };
-    case "lost":
-      return { state: "lost", note: lostNote(volume) };
-    case "outdated":
-      return { state: "outdated", note: outdatedNote(volume) };
-    case "unfinished":
-      return { state: "unfinished", note: unfinishedNote(id, state) };
-    case "activating":
-      return { state: "switching", note: `${noteOn(id)} is changing on node ${home.hostname}` };
-    case "ready": {
-      const start = `${whereIs(volume)} and must move`;
-      if (obstacle !== "") return { state: "blocked", note: `${start}, but ${obstacle}` };
-      const isRetried = failure !== null && mustMove(view, groupOf(view, volume));
-      const note = isRetried ? `${start}, which is tried again after: ${failure.reason}` : "";
-      return { state: "ready", note };
-    }
+  if (state.kind === "activating") {
+    return { state: "switching", note: `${noteOn(id)} is changing on node ${home.hostname}` };
   }
+  if (state.kind !== "ready") return { state: state.kind, note: faultNote(view, volume, state) };
+  const start = `${whereIs(volume)} and must move`;
+  if (obstacle !== "") return { state: "blocked", note: `${start}, but ${obstacle}` };
+  const isRetried = failure !== null && mustMove(view, groupOf(view, volume));
+  const note = isRetried ? `${start}, which is tried again after: ${failure.reason}` : "";
+  return { state: "ready", note };
 }
 
 /** Pure: how far the volume's transfer has come. */
@@ -70,14 +53,8 @@ export function transferInfoOf(view: StoreView, volume: Volume): TransferInfo | 
   const report = reportOf(volume, node);
   const totalBytes = report?.totalBytes || (kind === "TRANSFER_MOVE" ? sizeOf(view, volume) : 0);
   const copiedBytes = report?.isDone ? totalBytes : Math.min(report?.copiedBytes ?? 0, totalBytes);
-  return {
-    id,
-    kind,
-    stage,
-    toHostname: node ? hostnameOf(node) : toNodeId,
-    copiedBytes,
-    totalBytes,
-  };
+  const toHostname = node ? hostnameOf(node) : toNodeId;
+  return { id, kind, stage, toHostname, copiedBytes, totalBytes };
 }
 
 function transferCondition(view: StoreView, volume: Volume, transfer: TransferInfo): Condition {

@@ -1,8 +1,8 @@
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
-import { homeStateOf } from "../../../../model/volumes/home-state.ts";
-import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import { soundCopyOf } from "../../../../model/volumes/home-state.ts";
+import { taskOfSlot, volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
 /**
@@ -14,9 +14,7 @@ export function originalOf(view: StoreView, service: Service, own: Volume): Volu
   if (others.length === 0 || own.users.length > 1 || own.replaced.length > 0) return undefined;
   const isAllowed = ({ home }: Volume) =>
     allows(service.spec?.task, view.get("node", home?.nodeId ?? ""));
-  const mount = namedVolumesOf(taskOfSlot(service, own.users[0]?.slot || 1)).find(
-    ({ name }) => name === own.name,
-  );
+  const mount = volumeNamed(taskOfSlot(service, own.users[0]?.slot || 1), own.name);
   // The first writer of a name may just not have begun to write.
   const isFirstWriter = own.id === own.name && mount?.isWritable && isAllowed(own);
   if (mount === undefined || isFirstWriter || contentOf(view, own) !== "empty") return undefined;
@@ -26,11 +24,8 @@ export function originalOf(view: StoreView, service: Service, own: Volume): Volu
   return more.length === 0 ? original : undefined;
 }
 
-function contentOf(
-  view: StoreView,
-  { name, home, transfer }: Volume,
-): "empty" | "data" | "unknown" {
-  const state = home && homeStateOf(view, name, home);
-  if (transfer !== null || state?.kind !== "ready" || state.copy === undefined) return "unknown";
-  return state.copy.isEmpty ? "empty" : "data";
+function contentOf(view: StoreView, volume: Volume): "empty" | "data" | "unknown" {
+  const copy = soundCopyOf(view, volume);
+  if (volume.transfer !== null || copy === undefined) return "unknown";
+  return copy.isEmpty ? "empty" : "data";
 }

@@ -8,7 +8,7 @@ import { hasBackupSchedule } from "../../../../model/backups/backup-labels.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { stackOfTask } from "../../../../model/volumes/guest-task.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
-import { namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
+import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { ownerOf } from "./owner.ts";
 import { mountLabels, tasksNaming, type User, usersOf } from "./volume-tasks.ts";
@@ -51,12 +51,9 @@ export function evictedOn(view: StoreView, volume: Volume, nodeId: string): Task
 /** Pure: the labels of a volume. While its owner does not mount it, it keeps the last ones, so that its backups go on. */
 export function labelsOf(view: StoreView, volume: Volume): Labels {
   const mounted = ownUsersOf(view, volume)
-    .flatMap(({ next }) => namedVolumesOf(next))
-    .filter(({ name }) => name === volume.name);
-  const all =
-    mounted.length === 0
-      ? [volume.labels]
-      : [volume.ownLabels, ...mounted.map(({ labels }) => labels)];
+    .flatMap(({ next }) => volumeNamed(next, volume.name) ?? [])
+    .map(({ labels }) => labels);
+  const all = mounted.length === 0 ? [volume.labels] : [volume.ownLabels, ...mounted];
   const stack = declaredOwnerOf(volume);
   if (stack !== "") all.push({ [stackLabel]: stack });
   return usersOf(view, volume)

@@ -21,7 +21,7 @@ import { unfinishedNote, whereIs } from "../../../../model/volumes/volume-notes.
 import type { StoreView } from "../../../../store/store-view.ts";
 import { type Condition, conditionOf, transferInfoOf } from "./describe-volume.ts";
 import { expiryMsOf } from "./settle-volume.ts";
-import { isLive } from "./users.ts";
+import { isLive } from "./volume-tasks.ts";
 
 /** The names of the services that name each volume, whether the cluster keeps it with their tasks or not. */
 export type ServicesByVolume = ReadonlyMap<string, ReadonlySet<string>>;

@@ -4,28 +4,26 @@ import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { createTask } from "../../../../manager/orchestrator/new-task.ts";
-import { isUnassigned } from "../../../../manager/orchestrator/task-facts.ts";
 import { features } from "../../../../model/features/features.ts";
 import { excludes, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
 import { policyOf } from "../../../../model/mounts/volume-policy.ts";
 import { diskFaultIn, shortagesOf } from "../../../../model/pressure.ts";
 import { desiredReplicas } from "../../../../model/service-mode.ts";
-import { activeCopyOn, hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
+import {
+  activeCopyOn,
+  copiesOn,
+  hostnameOf,
+  inventoryOf,
+} from "../../../../model/volumes/copies.ts";
 import { homeStateOf } from "../../../../model/volumes/home-state.ts";
 import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
-import {
-  lostNote,
-  outdatedNote,
-  unfinishedNote,
-  unreachableNote,
-} from "../../../../model/volumes/volume-notes.ts";
+import { faultNote } from "../../../../model/volumes/volume-notes.ts";
 import { isUp, takesTasks } from "../../../../scheduler/filters/ready.ts";
 import { nodeInfoOf } from "../../../../scheduler/node-info.ts";
 import { schedule } from "../../../../scheduler/schedule.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { guestTasksOn } from "./guests.ts";
-import { isLive } from "./users.ts";
-import { tasksNaming, tasksOf, type User } from "./volume-tasks.ts";
+import { isLive, isPlaced, tasksNaming, tasksOf, type User } from "./volume-tasks.ts";
 
 // Why volumes cannot go to a node. Each function is pure, and returns a clause for users, or "" if nothing is in the way.
 
@@ -39,11 +37,8 @@ export function sourceObstacle(view: StoreView, volume: Volume): string {
   if (policyOf(labels) === "stay") return `volume ${id} has the label ${policyLabel}=stay`;
   if (home === null) return `volume ${id} has no data yet`;
   const state = homeStateOf(view, name, home);
-  if (state.kind === "unreachable") return unreachableNote(view, volume);
-  if (state.kind === "lost") return lostNote(volume);
-  if (state.kind === "outdated") return outdatedNote(volume);
-  if (state.kind === "unfinished") return unfinishedNote(id, state);
   if (state.kind === "activating") return `volume ${id} is just arriving on node ${home.hostname}`;
+  if (state.kind !== "ready") return faultNote(view, volume, state);
   const lack = lackOf(state.node, "rsync");
   if (lack !== "") return lack;
   if (inventoryOf(state.node)?.address === "") {
@@ -67,9 +62,7 @@ export function targetObstacle(view: StoreView, volumes: readonly Volume[], node
       .filter(({ id }) => id !== volume.id)
       .find(({ home, transfer }) => home?.nodeId === node.id || transfer?.toNodeId === node.id);
     if (other !== undefined) return `node ${host} has volume ${other.id}, with the same name`;
-    const isExternal = inventoryOf(node)?.copies.some(
-      ({ name, state }) => name === volume.name && state === "COPY_EXTERNAL",
-    );
+    const isExternal = copiesOn(node, volume.name).some(({ state }) => state === "COPY_EXTERNAL");
     if (isExternal) return `node ${host} has a volume ${volume.name} with a device or plugin`;
     const user = otherUserOn(view, node, volume);
     if (user !== "") return user;
@@ -128,7 +121,7 @@ export function sizeOf(view: StoreView, { name, home }: Volume): number {
 
 // Replicas that have no room on the present node need none on the next.
 function replicasOf(view: StoreView, user: User): number {
-  const placed = tasksOf(view, user).filter((task) => isLive(task) && !isUnassigned(task));
+  const placed = tasksOf(view, user).filter(isPlaced);
   const slots = new Set(placed.map(({ slot }) => slot)).size;
   return Math.max(1, Math.min(slots, desiredReplicas(user.service)));
 }

@@ -1,12 +1,11 @@
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import type { Mount } from "../../../../gen/skep/Mount.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
-import { allows } from "../../../../model/volumes/allowed-nodes.ts";
-import { type HeldCopy, hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
+import { type HeldCopy, hostnameOf } from "../../../../model/volumes/copies.ts";
 import { optionsDigestOf } from "../../../../model/volumes/other-options.ts";
 import { nameTestsOf } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { isSameStorage, namedMountsOf, storageOf } from "./changed-drivers.ts";
+import { isSameStorage, namedMountsOf, reachableCopies, storageOf } from "./changed-drivers.ts";
 
 /**
  * Pure: warns if a node has a volume of the spec on a device or plugin that the user may not know of. `view` does not
@@ -15,11 +14,7 @@ import { isSameStorage, namedMountsOf, storageOf } from "./changed-drivers.ts";
 export function optionWarnings(view: StoreView, service: Pick<Service, "id" | "spec">): string[] {
   const mounts = namedMountsOf(service.spec);
   if (mounts.length === 0) return [];
-  const copies = [...view.all("node")]
-    .filter((node) => allows(service.spec?.task, node))
-    .flatMap((node) =>
-      (inventoryOf(node)?.copies ?? []).flatMap((copy) => (copy.storage ? { node, copy } : [])),
-    );
+  const copies = reachableCopies(view, service.spec).filter(({ copy }) => copy.storage);
   const [nameTestOf, before] = [nameTestsOf(service), view.get("service", service.id)];
   const warnings = mounts.flatMap((mount) => {
     const isNamed = nameTestOf(mount.source);

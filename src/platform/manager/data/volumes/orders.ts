@@ -115,7 +115,7 @@ export const volumeAssignments: AssignmentPart = {
   includes: () => true,
   keys: (view) => [...view.all("volume")].map(({ id }) => `volume/${id}` as const),
   apply: (event, view) =>
-    [...reorderedVolumes(event, view)].map((id) => ({ scope: "all", key: `volume/${id}` })),
+    reorderedVolumes(event, view).map((id) => ({ scope: "all", key: `volume/${id}` })),
   itemOf(key, nodeId, view) {
     const { kind, id } = splitKey(key);
     const volume = kind === "volume" && assignmentFor(view, id, nodeId);

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Clock, sleep } from "../../../../base/clock.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { invalidArgument } from "../../../../base/errors.ts";
 import { newId } from "../../../../base/ids.ts";
 import type { Random } from "../../../../base/random.ts";
 import type { FoundPath } from "../../../../gen/skep/FoundPath.ts";
@@ -67,10 +67,7 @@ export class PathQuestions {
     const { store, clock, random } = this.#deps;
     const wrong = paths.find((path) => !path.startsWith("/") || path.includes("\0"));
     if (wrong !== undefined) {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
-        `${JSON.stringify(wrong.slice(0, 200))} is no absolute path`,
-      );
+      throw invalidArgument(`${JSON.stringify(wrong.slice(0, 200))} is no absolute path`);
     }
     if (paths.length === 0) return [];
     const startMs = clock.monotonic();

@@ -1,4 +1,5 @@
 import { backoffMs } from "../../../../base/async/backoff.ts";
+import { byText } from "../../../../base/lists.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { isUnassigned } from "../../../../manager/orchestrator/task-facts.ts";
@@ -7,6 +8,7 @@ import { timestampMs } from "../../../../model/time.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { isGivingUp } from "../../../../model/volumes/giving-up.ts";
 import { homeStateOf } from "../../../../model/volumes/home-state.ts";
+import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import { batchActionsMax } from "../../../../store/store.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { isOwnerAway } from "./guests.ts";
@@ -20,9 +22,8 @@ import {
 } from "./obstacles.ts";
 import { ownerOf } from "./owner.ts";
 import { type TransferContext, withTransfer } from "./start-transfer.ts";
-import { isLive } from "./users.ts";
 import { groupOf, mountedAsGuest, usersToMoveAll } from "./volume-group.ts";
-import { names, tasksOf, type User } from "./volume-tasks.ts";
+import { isLive, tasksOf, type User } from "./volume-tasks.ts";
 
 /** What the leader does about the volumes of one group. */
 export interface GroupPlan {
@@ -64,12 +65,12 @@ export function planMove(
     const text = `its move has failed ${failure.count} times and will be tried again: ${failure.reason}`;
     return blockedBy(failure.count > 1 ? text : "", retryAtMs);
   }
-  const trials = byPreference(view, group).map((node) => ({
-    node,
-    obstacle: ownerObstacle(view, group, node) || moveObstacle(view, group, node, false),
-  }));
-  const target = trials.find(({ obstacle }) => obstacle === "")?.node;
-  if (target === undefined) return blockedBy(summaryOf(trials), nowMs + lookAgainMs);
+  const nodes = byPreference(view, group);
+  const obstacles = nodes.map(
+    (node) => ownerObstacle(view, group, node) || moveObstacle(view, group, node, false),
+  );
+  const target = nodes.find((_, at) => obstacles[at] === "");
+  if (target === undefined) return blockedBy(summaryOf(obstacles), nowMs + lookAgainMs);
   if (isBusy(view, group)) return blockedBy("", nowMs + lookAgainMs);
   return { volumes: moved(group, target, false, context) };
 }
@@ -79,14 +80,14 @@ export function drainObstacle(view: StoreView, volume: Volume): string {
   const group = groupOf(view, volume);
   const isAtRest = group.every((one) => one.transfer === null && isSettled(view, one));
   if (!isAtRest || mountedAsGuest(view, group).length > 0) return "";
-  const trials: { obstacle: string }[] = [];
+  const obstacles: string[] = [];
   for (const node of view.all("node")) {
     if (node.id === volume.home?.nodeId) continue;
     const obstacle = moveObstacle(view, group, node, false);
     if (obstacle === "") return "";
-    trials.push({ obstacle });
+    obstacles.push(obstacle);
   }
-  return summaryOf(trials);
+  return summaryOf(obstacles);
 }
 
 /** Pure: the group with a move of those volumes that are not on the node yet. */
@@ -154,7 +155,8 @@ export function isOwnersMove(
 export function usersToPlace(view: StoreView, group: readonly Volume[]): User[] {
   const present = usersToMoveAll(view, group).filter(
     ({ service, next }) =>
-      group.some(({ name }) => names(next, name)) || view.tasksOfService(service.id).some(isLive),
+      group.some(({ name }) => volumeNamed(next, name)) ||
+      view.tasksOfService(service.id).some(isLive),
   );
   const staying = present.filter(({ service }) =>
     group.some(({ name }) => !isGivingUp(view, service, name)),
@@ -231,10 +233,8 @@ function isBusy(view: StoreView, group: readonly Volume[]): boolean {
   return new Set(leaving).size >= movesPerNodeMax;
 }
 
-function summaryOf(trials: readonly { readonly obstacle: string }[]): string {
-  const reasons = [...new Set(trials.map(({ obstacle }) => obstacle))].sort((a, b) =>
-    a < b ? -1 : 1,
-  );
+function summaryOf(obstacles: readonly string[]): string {
+  const reasons = [...new Set(obstacles)].sort(byText);
   if (reasons.length === 0) return "no node can take it: the swarm has no other node";
   const rest = reasons.length > reasonsMax ? `; and ${reasons.length - reasonsMax} more` : "";
   return `no node can take it: ${reasons.slice(0, reasonsMax).join("; ")}${rest}`;

@@ -50,6 +50,7 @@ export function pinForPreview(
 ): { readonly tasks: PinnedTask[]; readonly unplaced: Unplaced[] } {
   const pass = new SchedulingPass(nowMs);
   for (const _ of pass.addNodes(nodes.toSorted((a, b) => (a.node.id < b.node.id ? -1 : 1))));
+  const place = (batch: readonly Task[]) => [placeBatch(pass, batch)];
   const unplaced: Unplaced[] = [];
   const pinned = tasks.flatMap((given): PinnedTask[] => {
     const kept = scratch.get("task", given.id)?.kept;
@@ -65,14 +66,7 @@ export function pinForPreview(
       (isBrief ? volumes.find(({ home }) => home !== null)?.home?.nodeId : undefined);
     if (known !== undefined) return [pinTo(task, known)];
     if (isBrief) return [task];
-    const steps = placeWithVolumes(
-      () => scratch,
-      pass,
-      [task],
-      function* (batch) {
-        yield placeBatch(pass, batch);
-      },
-    );
+    const steps = placeWithVolumes(() => scratch, pass, [task], place);
     const results = [...steps].filter((placed) => placed !== undefined);
     unplaced.push(...results.flatMap((placed) => placed.unplaced));
     const [assignment] = results.flatMap((placed) => placed.assignments);

@@ -1,8 +1,9 @@
 import { because } from "../../../../api/syntax/reasons/kinds.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
 import type { RemovedCopy } from "../../../../gen/skep/RemovedCopy.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { type HeldCopy, hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
+import { soundCopyOf } from "../../../../model/volumes/home-state.ts";
 import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
@@ -13,7 +14,6 @@ import {
   sortCopies,
   volumeNames,
 } from "./list-volumes.ts";
-import { isHomeSound } from "./settle-volume.ts";
 import { checkIdle } from "./start-transfer.ts";
 import { tasksNaming } from "./volume-tasks.ts";
 
@@ -38,7 +38,7 @@ export function planRemoval(view: StoreView, ref: string, copyRef: string): Remo
   const held = chooseCopy(ref, copies, copyRef);
   if (isHome(volume, held)) throw refuse(`copy ${copyRef} is its valid one, so leave out --copy`);
   const isLast =
-    !isHomeSound(view, volume) && copies.filter((one) => !isHome(volume, one)).length === 1;
+    !soundCopyOf(view, volume) && copies.filter((one) => !isHome(volume, one)).length === 1;
   const reason = isLast ? needOf(view, volume, [held], services) : useOf(view, held);
   if (reason !== "") throw refuse(reason);
   return removalOf(volume, [held]);
@@ -59,7 +59,7 @@ export function planPrune(view: StoreView, all: boolean): Removal[] {
       return removalOf({ ...volume, home: null, hadHome: false, users: [] }, copies);
     }
     const old = copies.filter((held) => held.copy.state === "COPY_ASIDE" && !isHome(volume, held));
-    return old.length > 0 && isHomeSound(view, volume) ? removalOf(volume, old) : [];
+    return old.length > 0 && soundCopyOf(view, volume) ? removalOf(volume, old) : [];
   });
 }
 
@@ -80,15 +80,11 @@ export function chooseCopy(ref: string, copies: readonly HeldCopy[], copyRef: st
   const [held, ...more] = copies.filter(({ copy }) => copy.id.startsWith(copyRef));
   if (held !== undefined && more.length === 0) return held;
   const known = copies.map(({ node, copy }) => `${copy.id} on ${hostnameOf(node)}`).join(", ");
-  throw held === undefined
-    ? new ClusterError(
-        "NOT_FOUND",
-        `volume ${ref} has no copy ${copyRef.slice(0, 64)}; it has ${known || "none"}`,
-      )
-    : new ClusterError(
-        "INVALID_ARGUMENT",
-        `volume ${ref} has several copies: choose one of ${known} with --copy`,
-      );
+  if (held === undefined) {
+    const text = `volume ${ref} has no copy ${copyRef.slice(0, 64)}; it has ${known || "none"}`;
+    throw new ClusterError("NOT_FOUND", text);
+  }
+  throw invalidArgument(`volume ${ref} has several copies: choose one of ${known} with --copy`);
 }
 
 function findCopies(view: StoreView, ref: string, services: ServicesByVolume) {
@@ -108,11 +104,8 @@ function needOf(
   copies: readonly HeldCopy[],
   services: ServicesByVolume,
 ): string {
-  const elsewhere = new Set(
-    view
-      .volumesNamed(volume.name)
-      .flatMap((one) => (one.id === volume.id ? [] : currentUsersOf(one))),
-  );
+  const others = view.volumesNamed(volume.name).filter(({ id }) => id !== volume.id);
+  const elsewhere = new Set(others.flatMap(currentUsersOf));
   const naming = [...(services.get(volume.name) ?? [])].filter((name) => !elsewhere.has(name));
   const [service] = [...currentUsersOf(volume), ...naming];
   if (service !== undefined) return `service ${service} names it, so remove or change that first`;
@@ -130,14 +123,9 @@ function useOf(view: StoreView, { node, copy }: HeldCopy): string {
 
 function removalOf(volume: Volume, copies: readonly HeldCopy[]): Removal {
   const ids = copies.map(({ copy }) => copy.id);
+  const replaced = volume.home ? volume.replaced.filter(({ copyId }) => !ids.includes(copyId)) : [];
   return {
-    volume: {
-      ...volume,
-      replaced: volume.replaced.filter(
-        ({ copyId }) => volume.home !== null && !ids.includes(copyId),
-      ),
-      discardedCopyIds: [...volume.discardedCopyIds, ...ids],
-    },
+    volume: { ...volume, replaced, discardedCopyIds: [...volume.discardedCopyIds, ...ids] },
     copies: copies.map(({ node, copy }) => ({
       volume: volume.id,
       copyId: copy.id,

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { ClusterError } from "../../../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { TransferResponse } from "../../../../gen/skep/TransferResponse.ts";
 import type { UseVolumeRequest } from "../../../../gen/skep/UseVolumeRequest.ts";
@@ -67,7 +67,7 @@ export function requestUse(
   context: TransferContext,
 ): TransferResponse {
   if (empty && copy !== "") {
-    throw new ClusterError("INVALID_ARGUMENT", `volume ${ref}: give either --copy or --empty`);
+    throw invalidArgument(`volume ${ref}: give either --copy or --empty`);
   }
   const { volume, copies } = copiesOfRef(tx, ref);
   if (empty) {

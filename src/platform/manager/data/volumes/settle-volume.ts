@@ -14,14 +14,14 @@ import {
 import { isOlder } from "../../../../model/volumes/generation.ts";
 import {
   choiceOf,
-  homeStateOf,
   nodesWithoutInventory,
+  soundCopyOf,
 } from "../../../../model/volumes/home-state.ts";
+import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { labelsOf } from "./guests.ts";
 import { withOwner } from "./owner.ts";
-import { isLive } from "./users.ts";
-import { names, tasksAtHome, tasksOf, usersOf } from "./volume-tasks.ts";
+import { isLive, tasksAtHome, tasksOf, usersOf } from "./volume-tasks.ts";
 
 /** How long the copy that a move has left behind is kept. */
 export const oldCopyKeptMs = 7 * 24 * 60 * 60 * 1000;
@@ -29,10 +29,8 @@ export const oldCopyKeptMs = 7 * 24 * 60 * 60 * 1000;
 /** Pure: the volume after what its nodes have reported; undefined when there is nothing left to remember. */
 export function settleVolume(view: StoreView, stored: Volume): Volume | undefined {
   const owned = withOwner(view, stored);
-  const volume = withCopiesTidied(
-    view,
-    withHome(view, { ...owned, labels: labelsOf(view, owned) }),
-  );
+  const labelled = { ...owned, labels: labelsOf(view, owned) };
+  const volume = withCopiesTidied(view, withHome(view, labelled));
   const isNeeded =
     volume.home !== null ||
     volume.transfer !== null ||
@@ -46,12 +44,6 @@ export function settleVolume(view: StoreView, stored: Volume): Volume | undefine
 /** When the copy is deleted; undefined if it stays until the user removes it. */
 export function expiryMsOf({ at, expires }: ReplacedCopy): number | undefined {
   return expires ? timestampMs(at) + oldCopyKeptMs : undefined;
-}
-
-/** Whether the home's node is up and has reported the copy. */
-export function isHomeSound(view: StoreView, { name, home }: Volume): boolean {
-  const state = home && homeStateOf(view, name, home);
-  return state?.kind === "ready" && state.copy !== undefined;
 }
 
 function withHome(view: StoreView, volume: Volume): Volume {
@@ -81,7 +73,7 @@ function adoptedHome(view: StoreView, volume: Volume): VolumeHome | null {
   const users = usersOf(view, volume);
   const live = users
     .flatMap((user) => tasksOf(view, user))
-    .filter((task) => isLive(task) && names(task, volume.name));
+    .filter((task) => isLive(task) && volumeNamed(task, volume.name));
   // The node of a live task becomes the home when the volume's users are planned.
   if (users.length === 0 || volume.transfer !== null || !live.every(isUnassigned)) return null;
   // During an upgrade more copies may turn up, so the choice is put off until a task needs it.
@@ -105,7 +97,7 @@ function firstHome(view: StoreView, volume: Volume, home: VolumeHome): VolumeHom
     tasksAtHome(view, volume).length > 0 ||
     view
       .tasksOfNode(home.nodeId)
-      .some((task) => task.status?.runningAt && names(task, volume.name));
+      .some((task) => task.status?.runningAt && volumeNamed(task, volume.name));
   return mayHaveData ? home : null;
 }
 
@@ -117,7 +109,7 @@ function withCopiesTidied(view: StoreView, volume: Volume): Volume {
   const known = volume.replaced.filter(
     ({ copyId, nodeId }) => held.has(copyId) || inventoryOf(view.get("node", nodeId)) === undefined,
   );
-  const mayExpire = volume.transfer === null && isHomeSound(view, volume);
+  const mayExpire = volume.transfer === null && soundCopyOf(view, volume) !== undefined;
   const expired = known.filter(
     (one) =>
       mayExpire && held.has(one.copyId) && (expiryMsOf(one) ?? Infinity) <= confirmedMs(view),

@@ -55,12 +55,9 @@ export function separateVolumes(view: StoreView, service: VolumeService): string
 }
 
 function unseenCopies(view: StoreView, service: VolumeService): string[] {
-  const unknown = trackedVolumesOf(view, service, taskOfSlot(service, 1)).filter(
-    ({ name }) => view.volumesNamed(name).length === 0,
-  );
-  return unknown.flatMap(({ name }) => {
+  return trackedVolumesOf(view, service, taskOfSlot(service, 1)).flatMap(({ name }) => {
     const nodes = nodesWithoutInventory(view.all("node"));
-    if (nodes.length === 0) return [];
+    if (nodes.length === 0 || view.volumesNamed(name).length > 0) return [];
     return `Skep on ${listOf(nodes)} is too old to report its volumes: if volume ${name} has data there, the task may start without it`;
   });
 }

@@ -6,7 +6,7 @@ import { hasNamedVolumes } from "../../../../model/volumes/task-volumes.ts";
 import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { conditionOf } from "./describe-volume.ts";
-import { isLive } from "./users.ts";
+import { isLive } from "./volume-tasks.ts";
 
 /**
  * Pure: the task as users see it. While its volume moves or cannot, that is its error text, which Docker's clients show

@@ -5,7 +5,6 @@ import type { Task } from "../../../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../../../gen/skep/TaskSpec.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeUser } from "../../../../gen/skep/VolumeUser.ts";
-import { hasEnded, isUnassigned, shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
 import { isBarred } from "../../../../model/handover/bars.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { desiredReplicas } from "../../../../model/service-mode.ts";
@@ -14,9 +13,9 @@ import { activeCopyOn, hostnameOf } from "../../../../model/volumes/copies.ts";
 import { isGivingUp } from "../../../../model/volumes/giving-up.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import {
-  namedVolumesOf,
   type TaskOfSlot,
   taskOfSlot,
+  volumeNamed,
 } from "../../../../model/volumes/task-volumes.ts";
 import {
   dataVolumesOf,
@@ -27,6 +26,7 @@ import {
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { originalOf } from "./empty-twin.ts";
+import { isLive, isPlaced } from "./volume-tasks.ts";
 
 /** A volume remembers so many services that no longer name it. The oldest is forgotten first. */
 const formerUsersMax = 16;
@@ -150,7 +150,7 @@ function isOnlyData(
 ): boolean {
   const [owner, stack] = [declaredOwnerOf(volume), stackOfSpec(service.spec)];
   if (owner === "" || volume.home === null || ["", owner].includes(stack)) return false;
-  const mount = namedVolumesOf(taskOfSlot(service, 1)).find(({ name }) => name === volume.name);
+  const mount = volumeNamed(taskOfSlot(service, 1), volume.name);
   return (
     mount?.labels[stackLabel] === undefined &&
     ![...view.all("node")].some(
@@ -185,23 +185,20 @@ function needsOf(view: StoreView, service: Service): Map<string, Need> {
     .map(({ slot }) => slot)
     .filter((slot) => slot > 0 && (replicas === 0 || slot <= replicas));
   const keptSlots = service.kept?.volumes.map(({ slot }) => slot) ?? [];
-  const planned = [...new Set([1, ...knownSlots, ...keptSlots])].map((slot) =>
-    taskOfSlot(service, slot),
-  );
-  const tasks = view.tasksOfService(service.id).filter(isLive);
-  const nodeIds = new Map<TaskOfSlot, string>(
-    tasks.filter((task) => !isUnassigned(task)).map((task) => [task, task.nodeId]),
-  );
   const needs = new Map<string, Need>();
-  for (const task of [...tasks, ...planned].filter((one) => !isBarred(service, one))) {
+  const add = (task: TaskOfSlot, nodeId?: string): void => {
+    if (isBarred(service, task)) return;
     for (const volume of trackedVolumesOf(view, service, task)) {
       const slot = volume.isPerSlot ? task.slot : 0;
       const need = needs.get(volume.name) ?? { slot, nodeIds: new Set() };
-      const nodeId = nodeIds.get(task);
       if (nodeId !== undefined) need.nodeIds.add(nodeId);
       needs.set(volume.name, need);
     }
+  };
+  for (const task of view.tasksOfService(service.id).filter(isLive)) {
+    add(task, isPlaced(task) ? task.nodeId : undefined);
   }
+  for (const slot of new Set([1, ...knownSlots, ...keptSlots])) add(taskOfSlot(service, slot));
   return needs;
 }
 
@@ -216,11 +213,6 @@ function splitVolumesOf(
     .filter(({ name }) => !needs.has(name))
     .map(({ name }) => volumeFor(view, service, name))
     .filter(({ home }) => home !== null);
-}
-
-/** Whether the task should run and has not ended. */
-export function isLive(task: Task): boolean {
-  return shouldRun(task) && !hasEnded(task);
 }
 
 // A running task makes its node the home of a volume that has none. That is how an upgrade finds the homes.
@@ -258,16 +250,7 @@ function released(
   { service: name, slot, hasUsed }: VolumeUser,
   service: Service | undefined,
 ): Volume {
-  const names = (task: TaskOfSlot): boolean =>
-    namedVolumesOf(task).some((one) => one.name === volume.name);
-  const next = service && taskOfSlot(service, slot || 1);
-  const isUntracked =
-    service !== undefined &&
-    next !== undefined &&
-    names(next) &&
-    !isBarred(service) &&
-    !trackedVolumesOf(view, service, next).some((one) => one.name === volume.name);
-  if (isUntracked && !staysOn(view.tasksOfService(service.id), volume.home?.nodeId)) {
+  if (service !== undefined && usesOtherCopies(view, service, slot, volume)) {
     const rest = without(volume, name);
     const isForgotten = rest.users.length === 0 && rest.transfer === null;
     return isForgotten ? { ...rest, home: null, hadHome: false } : rest;
@@ -275,13 +258,17 @@ function released(
   return withUser(volume, { service: name, slot, hasUsed, isCurrent: false });
 }
 
+function usesOtherCopies(view: StoreView, service: Service, slot: number, volume: Volume): boolean {
+  const next = taskOfSlot(service, slot || 1);
+  if (!volumeNamed(next, volume.name) || isBarred(service)) return false;
+  const isTracked = trackedVolumesOf(view, service, next).some(({ name }) => name === volume.name);
+  return !isTracked && !staysOn(view.tasksOfService(service.id), volume.home?.nodeId);
+}
+
 // Whether a slot has had a task on the node, and has no live one elsewhere.
 function staysOn(tasks: readonly Task[], nodeId: string | undefined): boolean {
-  const elsewhere = new Set(
-    tasks
-      .filter((task) => isLive(task) && !isUnassigned(task) && task.nodeId !== nodeId)
-      .map(({ slot }) => slot),
-  );
+  const away = tasks.filter((task) => isPlaced(task) && task.nodeId !== nodeId);
+  const elsewhere = new Set(away.map(({ slot }) => slot));
   return tasks.some((task) => task.nodeId === nodeId && !elsewhere.has(task.slot));
 }
 

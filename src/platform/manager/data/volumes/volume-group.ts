@@ -2,8 +2,7 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { ownUsersOf } from "./guests.ts";
-import { isLive } from "./users.ts";
-import { tasksOf, type User, usersOf } from "./volume-tasks.ts";
+import { isLive, tasksOf, type User, usersOf } from "./volume-tasks.ts";
 
 /** The users that a volume goes with in a drain. Guests count only while its owner does not mount it. */
 export function usersToMove(view: StoreView, volume: Volume): User[] {

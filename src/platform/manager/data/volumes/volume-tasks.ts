@@ -2,17 +2,16 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeUser } from "../../../../gen/skep/VolumeUser.ts";
-import { isUnassigned } from "../../../../manager/orchestrator/task-facts.ts";
+import { hasEnded, isUnassigned, shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
 import { mayStillRun } from "../../../../model/may-still-run.ts";
 import { homeStateOf } from "../../../../model/volumes/home-state.ts";
 import {
-  namedVolumesOf,
   type TaskOfSlot,
   taskOfSlot,
+  volumeNamed,
 } from "../../../../model/volumes/task-volumes.ts";
 import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { isLive } from "./users.ts";
 
 /** A service, or one slot of it, that needs a volume now. */
 export interface User extends Pick<VolumeUser, "slot" | "hasUsed"> {
@@ -43,7 +42,7 @@ export function tasksAtHome(view: StoreView, volume: Volume): Task[] {
 export function tasksNaming(view: StoreView, nodeId: string, name: string): Task[] {
   return view
     .tasksOfNode(nodeId)
-    .filter((task) => !isUnassigned(task) && mayStillRun(task) && names(task, name));
+    .filter((task) => !isUnassigned(task) && mayStillRun(task) && volumeNamed(task, name));
 }
 
 /** The live tasks that have the wrong data: an outdated home, or a copy from a time when the volume was split. */
@@ -53,16 +52,22 @@ export function straysOf(view: StoreView, volume: Volume): Task[] {
   return usersOf(view, volume)
     .filter(({ hasUsed }) => hasUsed)
     .flatMap((user) => tasksOf(view, user))
-    .filter((task) => isLive(task) && !isUnassigned(task))
+    .filter(isPlaced)
     .filter((task) => isOutdated || task.nodeId !== volume.home?.nodeId)
     .filter((task) => volumesOfTask(view, task).some(({ id }) => id === volume.id));
 }
 
-export function names(task: TaskOfSlot, name: string): boolean {
-  return namedVolumesOf(task).some((one) => one.name === name);
+/** Whether the task should run and has not ended. */
+export function isLive(task: Task): boolean {
+  return shouldRun(task) && !hasEnded(task);
+}
+
+/** Whether the task is live, and a node knows it. */
+export function isPlaced(task: Task): boolean {
+  return isLive(task) && !isUnassigned(task);
 }
 
 /** The labels with which the user mounts the volume. */
 export function mountLabels({ next }: User, { name }: Volume): Volume["labels"] {
-  return namedVolumesOf(next).find((one) => one.name === name)?.labels ?? {};
+  return volumeNamed(next, name)?.labels ?? {};
 }
