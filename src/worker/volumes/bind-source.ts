@@ -1,7 +1,7 @@
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { runCommand } from "../../base/command.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { mountOf, readMountTable } from "../../base/kernel/mount-table.ts";
 import { pathAnswers, realPaths, type Waiter } from "../../base/user-paths/path-answers.ts";
 import { ifPresent, isEmptyFolder } from "./files.ts";
@@ -46,8 +46,7 @@ export async function checkBindSource(
 ): Promise<void> {
   if (!(await pathAnswers(source, waiter))) {
     if (!createSource) {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
+      throw invalidArgument(
         `invalid mount config for type "bind": bind source path does not exist: ${source}`,
       );
     }
@@ -60,8 +59,7 @@ export async function checkBindSource(
   const kinds = propagation.endsWith("shared") ? ["shared"] : ["shared", "master"];
   if (parent?.propagation.some((text) => kinds.includes(text.split(":")[0] ?? "")) === true) return;
   const wanted = propagation.endsWith("shared") ? "a shared" : "a shared or slave";
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `path ${source} is mounted on ${parent?.mountPoint ?? "/"} but it is not ${wanted} mount`,
   );
 }

@@ -1,4 +1,4 @@
-import { opendir } from "node:fs/promises";
+import { opendir, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { makeFolderDurably, renameDurably } from "../../base/atomic-file.ts";
 import { errnoCode } from "../../base/errors.ts";
@@ -11,6 +11,11 @@ export async function ifPresent<T>(call: Promise<T>): Promise<T | undefined> {
     if (errnoCode(error) === "ENOENT" || errnoCode(error) === "ENOTDIR") return undefined;
     throw error;
   }
+}
+
+/** Follows links, and throws like `ifPresent`. */
+export async function exists(path: string): Promise<boolean> {
+  return (await ifPresent(stat(path))) !== undefined;
 }
 
 /** Reads only one entry, however many the folder has. */

@@ -7,53 +7,66 @@ import { unmount } from "../../base/kernel/linux.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { syncFileSystemOf } from "../../base/kernel/sync-file-system.ts";
 import { mountOverlay } from "../../runtime/rootfs/mount-overlay.ts";
+import { type Filling, needsMount, type Volume } from "./volume.ts";
+import type { VolumeRecords } from "./volume-records.ts";
 
 const copyTimeoutMs = 600_000;
 
-export interface FillVolume {
+/** The folder of an image that fills a volume. */
+export interface ImageFolder {
   /** The unpacked image layers, topmost first. */
   readonly layerPaths: readonly string[];
   /** The path in the image whose content is copied. */
   readonly target: string;
-  /** The folder to fill. */
-  readonly folder: string;
-  /**
-   * A temporary folder for the copy. It must be on the same file system as `folder`, and must not exist between calls.
-   */
-  readonly staging: string;
   /** A folder where the image can be mounted temporarily. */
   readonly viewFolder: string;
-  /** Whether an earlier copy was interrupted. Then the folder is filled although it is not empty. */
-  readonly isBegun: boolean;
-  /** Called before the first write. If `fillVolume` does not resolve after that, the next call must have `isBegun`. */
-  readonly onBegin: () => Promise<void>;
 }
 
 /**
  * Copies the content of a folder in the image to an empty volume, with owners, modes and times. Does nothing when the
  * volume is not empty, or when the image has no such folder. Never replaces files in the volume.
+ * The copy is noted in the volume's record, so that the next container completes an interrupted one.
  */
-export async function fillVolume(fill: FillVolume): Promise<void> {
-  await rm(fill.staging, { recursive: true, force: true });
-  if (!fill.isBegun && (await readdir(fill.folder)).length > 0) return;
-  await withImage(fill.layerPaths, fill.viewFolder, async (root) => {
-    const source = realFolder(root, fill.target);
+export async function fillVolume(
+  records: VolumeRecords,
+  volume: Volume,
+  { folder, ...wanted }: Filling & { readonly folder: string },
+  image: ImageFolder,
+): Promise<void> {
+  const { fillings = [] } = volume;
+  const begun = fillings.find(({ subpath }) => subpath === wanted.subpath);
+  const others = fillings.filter((filling) => filling !== begun);
+  const filling = begun ?? wanted;
+  // The staging folder must be on the same file system. Other nodes may fill the same network file system, so its
+  // name has the container's id.
+  const staging = needsMount(volume)
+    ? join(folder, `.skep-fill-${filling.containerId}`)
+    : records.staging(volume.name);
+  await rm(staging, { recursive: true, force: true });
+  if (begun === undefined && (await readdir(folder)).length > 0) return;
+  let isRecorded = begun !== undefined;
+  await withImage(image.layerPaths, image.viewFolder, async (root) => {
+    const source = realFolder(root, image.target);
     if (source === undefined) return;
-    if ((await readdir(source)).length > 0) await copyOver(source, fill);
+    if ((await readdir(source)).length > 0) {
+      await records.write({ ...volume, fillings: [...others, filling] });
+      isRecorded = true;
+      await copyOver(source, staging, folder);
+    }
     const { uid, gid, mode, atime, mtime } = await stat(source);
-    await chown(fill.folder, uid, gid);
-    await chmod(fill.folder, mode & 0o7777);
-    await utimes(fill.folder, atime, mtime);
+    await chown(folder, uid, gid);
+    await chmod(folder, mode & 0o7777);
+    await utimes(folder, atime, mtime);
   });
+  if (isRecorded) await records.write({ ...volume, fillings: others });
 }
 
 // Copies to the staging folder and then renames, so that each file in the volume is complete. Besides, `cp` would
 // follow symbolic links of programs that already use the volume.
-async function copyOver(source: string, { folder, staging, onBegin }: FillVolume): Promise<void> {
-  await onBegin();
+async function copyOver(source: string, staging: string, folder: string): Promise<void> {
   await mkdir(staging, { mode: 0o700 });
   try {
-    await copyContent(source, staging);
+    await runCommand("cp", ["-a", "--", `${source}/.`, staging], { timeoutMs: copyTimeoutMs });
     // Without this, a power loss could leave empty files.
     await syncFileSystemOf(staging);
     const existingNames = new Set(await readdir(folder));
@@ -64,11 +77,6 @@ async function copyOver(source: string, { folder, staging, onBegin }: FillVolume
   } finally {
     await rm(staging, { recursive: true, force: true });
   }
-}
-
-async function copyContent(source: string, folder: string): Promise<void> {
-  const args = ["-a", "--", `${source}/.`, folder];
-  await runCommand("cp", args, { timeoutMs: copyTimeoutMs });
 }
 
 /**

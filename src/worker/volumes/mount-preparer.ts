@@ -4,7 +4,6 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { pathAnswers, tellingWait, type Waiter } from "../../base/user-paths/path-answers.ts";
-import type { Mount } from "../../gen/skep/Mount.ts";
 import { pathsInside } from "../../model/kept/mount-points.ts";
 import { checkPolicy } from "../../model/mounts/volume-policy.ts";
 import type { MountSpec } from "../../runtime/container-spec.ts";
@@ -15,7 +14,7 @@ import { giveFiles, noteMountPoints } from "./copies/untouched.ts";
 import { isMountPoint } from "./driver-mount.ts";
 import { checkStandaloneUse } from "./guards.ts";
 import type { PathDisks } from "./path-disks.ts";
-import type { PlannedMount, PlannedVolume } from "./plan-mounts.ts";
+import type { PlanMountsInput, PlannedMount, PlannedVolume } from "./plan-mounts.ts";
 import { useVolume, type VolumeUse } from "./use-volume.ts";
 import { changedOptions, checkVolumeName, driverOf, needsMount, type Volume } from "./volume.ts";
 import type { NewVolume, VolumeDrivers } from "./volume-drivers.ts";
@@ -35,14 +34,9 @@ export type OnVolume = (
   attributes: Readonly<Record<string, string>>,
 ) => void;
 
-export interface PrepareMounts {
-  readonly containerId: string;
+export interface PrepareMounts extends PlanMountsInput {
   /** The unpacked layers of its image, topmost first. */
   readonly layerPaths: readonly string[];
-  /** The requested mounts with placeholders filled in. */
-  readonly mounts: readonly Mount[];
-  /** The paths of the image's VOLUME instructions. */
-  readonly imageVolumes: readonly string[];
   /** Set for tasks with kept volumes. The paths of all their mounts, secrets and configs. */
   readonly mountPoints?: readonly string[];
   /** The driver of volumes whose mount names none. */
@@ -66,7 +60,7 @@ export interface MountPreparerDeps {
   /** Returns a volume, and creates it if it does not exist. */
   readonly ensure: (name: string, request: NewVolume) => Promise<Volume>;
   readonly execRoot: string;
-  readonly apiSocket: string | undefined;
+  readonly apiSocket?: string | undefined;
   readonly onVolume: OnVolume;
   readonly clock: Clock;
 }
@@ -113,12 +107,8 @@ export class MountPreparer {
       await this.#deps.copies.change(mount.name, async () => {
         const volume = await this.#deps.records.find(mount.name);
         if (volume === undefined) return;
-        const use = {
-          containerId: request.containerId,
-          subpath: mount.subpath,
-          fill: this.#fillOf(request, mount, volume),
-          bindTarget: undefined,
-        };
+        const fill = this.#fillOf(request, mount, volume);
+        const use = { containerId: request.containerId, subpath: mount.subpath, fill };
         await useVolume(this.#deps.records, volume, use, request.waiter?.signal);
       });
     }
@@ -175,23 +165,24 @@ export class MountPreparer {
     mount: PlannedVolume,
     index: number,
   ): Promise<PreparedVolume | undefined> {
+    const { copies, users, records, drivers } = this.#deps;
     const { containerId } = request;
     const { name, target, subpath } = mount;
     const signal = request.waiter?.signal;
     checkVolumeName(name);
-    this.#deps.users.hold(containerId, name);
+    users.hold(containerId, name);
     const bindTarget = join(this.#deps.execRoot, containerId, String(index));
     return await this.#changeUnlessAborted(name, signal, async () => {
-      const present = await this.#deps.records.find(name);
+      const present = await records.find(name);
       const changed = changeFor(request, mount, present);
       const isRemount = changed && present && needsMount(present) && present.plugin === undefined;
-      if (isRemount && this.#deps.users.aboutToMount(name).some((id) => id !== containerId)) {
+      if (isRemount && users.aboutToMount(name).some((id) => id !== containerId)) {
         return undefined;
       }
       const { mayFill } =
         request.admit?.(name) ?? (await this.#admitStandalone(containerId, mount));
-      await claimAdopted(this.#deps.copies.underName(name));
-      const stopped = this.#deps.users.of(name).filter(({ standaloneName }) => standaloneName);
+      await claimAdopted(copies.underName(name));
+      const stopped = users.of(name).filter(({ standaloneName }) => standaloneName);
       const ensured = await this.#deps.ensure(name, {
         driver: mount.driver,
         labels: mount.labels,
@@ -200,23 +191,18 @@ export class MountPreparer {
         notFor: stopped.length === 0 ? undefined : stopped.map((user) => user.containerId),
         ...(mount.isAnonymous ? { madeFor: containerId } : {}),
       });
-      const volume = await this.#deps.drivers.mount(ensured, signal);
+      const volume = await drivers.mount(ensured, signal);
       const give = async (): Promise<void> => {
         if (!needsMount(volume)) await request.furnish?.(mount, volume.mountpoint);
         const fill = mayFill ? this.#fillOf(request, mount, volume) : undefined;
-        await useVolume(
-          this.#deps.records,
-          volume,
-          { containerId, subpath, fill, bindTarget },
-          signal,
-        );
+        await useVolume(records, volume, { containerId, subpath, fill, bindTarget }, signal);
       };
-      const isAlone = subpath !== "" || this.#deps.users.runningWith(name).length === 0;
+      const isAlone = subpath !== "" || users.runningWith(name).length === 0;
       const isKept = keptPathIn(mount.labels) !== undefined && !needsMount(volume);
       const inside = pathsInside(target, request.mountPoints ?? []);
       if (isKept) await noteMountPoints(volume.mountpoint, inside);
       await (isKept && isAlone ? giveFiles(volume.mountpoint, give) : give());
-      this.#deps.users.markGiven(containerId, name);
+      users.markGiven(containerId, name);
       this.#deps.onVolume("mount", name, {
         container: containerId,
         destination: target,
@@ -273,15 +259,10 @@ export class MountPreparer {
     volume: Volume,
   ): VolumeUse["fill"] {
     if (!copyData) return undefined;
+    const isOther = (user: VolumeUser) => user.isActive && user.containerId !== containerId;
     // A mounted file system needs its staging folder inside, where a running program could interfere.
-    if (needsMount(volume) && this.#isUsedByOthers(name, containerId)) return undefined;
+    if (needsMount(volume) && this.#deps.users.of(name).some(isOther)) return undefined;
     return { layerPaths, target, viewFolder: join(this.#deps.execRoot, containerId, "image") };
-  }
-
-  #isUsedByOthers(name: string, containerId: string): boolean {
-    return this.#deps.users
-      .of(name)
-      .some((user) => user.isActive && user.containerId !== containerId);
   }
 }
 

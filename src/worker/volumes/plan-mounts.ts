@@ -65,16 +65,10 @@ export function planMounts({ containerId, mounts, imageVolumes }: PlanMountsInpu
     const target = checkedTarget(posix.resolve("/", path));
     if (targets.has(target)) continue;
     targets.add(target);
-    planned.push(planVolume(containerId, target, emptyVolumeMount));
+    planned.push(planVolume(containerId, target, { source: "", readOnly: false, volume: null }));
   }
   return planned;
 }
-
-const emptyVolumeMount: Pick<Mount, "source" | "readOnly" | "volume"> = {
-  source: "",
-  readOnly: false,
-  volume: null,
-};
 
 function planMount(containerId: string, mount: Mount): PlannedMount {
   const target = checkedTarget(mount.target);

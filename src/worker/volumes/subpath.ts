@@ -1,7 +1,7 @@
 import { closeSync, fstatSync } from "node:fs";
 import { mkdir, readdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { mount, mountFlags } from "../../base/kernel/linux.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { unmountAll } from "./driver-mount.ts";
@@ -24,8 +24,7 @@ export function openSubpath(
 ): OpenSubpath {
   const fd = openInRoot(volume.mountpoint, subpath, openPathOnly);
   if (fd === undefined) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `volume ${volume.name}: cannot access path ${join(volume.mountpoint, subpath)}: no such file or directory; create it in the volume first`,
     );
   }

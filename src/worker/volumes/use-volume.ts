@@ -6,8 +6,7 @@ import { silentLogger } from "../../base/log.ts";
 import { type FileStep, runApart } from "../../base/user-paths/file-step.ts";
 import { unanswered } from "../../base/user-paths/path-answers.ts";
 import { hasRemoteMount } from "../../base/user-paths/remote-mounts.ts";
-import type { FillVolume } from "./fill-volume.ts";
-import { fillAndRecord } from "./recorded-fill.ts";
+import { fillVolume, type ImageFolder } from "./fill-volume.ts";
 import { bindSubpath, openSubpath } from "./subpath.ts";
 import { Trash } from "./trash.ts";
 import { needsMount, type Volume } from "./volume.ts";
@@ -22,9 +21,9 @@ export interface VolumeUse {
   /** "" for the whole volume. */
   readonly subpath: string;
   /** Set if an empty volume gets the image's files. */
-  readonly fill: Pick<FillVolume, "layerPaths" | "target" | "viewFolder"> | undefined;
+  readonly fill: ImageFolder | undefined;
   /** Where the subpath is to be mounted, if it is. */
-  readonly bindTarget: string | undefined;
+  readonly bindTarget?: string;
 }
 
 export const volumeStep: FileStep<{ root: string; name: string; use: VolumeUse }> = {
@@ -69,7 +68,7 @@ async function useHere(records: VolumeRecords, volume: Volume, use: VolumeUse): 
   try {
     if (fill !== undefined && part?.isFolder !== false) {
       const folder = part?.path ?? volume.mountpoint;
-      await fillAndRecord(records, volume, { containerId, subpath }, { ...fill, folder });
+      await fillVolume(records, volume, { containerId, subpath, folder }, fill);
     }
     if (part !== undefined && bindTarget !== undefined) await bindSubpath(part, bindTarget);
   } finally {

@@ -3,6 +3,7 @@ import type { Clock } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { bytesToBase36 } from "../../base/ids.ts";
+import { byText, lastOfEach } from "../../base/lists.ts";
 import { isMountPoint, mountVolume, unmountAll } from "./driver-mount.ts";
 import type { RemoteVolume, VolumePlugins } from "./plugins/volume-plugins.ts";
 import {
@@ -54,8 +55,7 @@ export class VolumeDrivers {
   async list(): Promise<Volume[]> {
     const remote = (await this.#plugins.list()).map((volume) => this.#unrecorded(volume));
     const all = [...remote, ...(await this.#records.list())];
-    const byName = new Map(all.map((volume) => [volume.name, volume]));
-    return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+    return lastOfEach(all, ({ name }) => name).sort((a, b) => byText(a.name, b.name));
   }
 
   /** Creates a volume that has no record yet. */

@@ -1,9 +1,9 @@
-import { mkdir, readdir, readlink, rm, stat } from "node:fs/promises";
+import { mkdir, readdir, readlink, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { makeFolderDurably, syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
 import { ClusterError, errnoCode, isClusterError } from "../../base/errors.ts";
 import { readJsonRecord } from "../../base/json-record.ts";
-import { ifPresent } from "./files.ts";
+import { exists, ifPresent } from "./files.ts";
 import { checkNotDockers } from "./older-versions/dockers-volumes.ts";
 import type { Trash } from "./trash.ts";
 import { isVolumeName, needsMount, type Volume } from "./volume.ts";
@@ -36,8 +36,8 @@ export class VolumeRecords {
     if (!isVolumeName(name)) return undefined;
     const record = await readRecord(join(this.#root, name));
     if (record === undefined) return undefined;
-    const exists = needsMount(record) || (await ifPresent(stat(record.mountpoint))) !== undefined;
-    return exists ? { ...record, name } : undefined;
+    if (!needsMount(record) && !(await exists(record.mountpoint))) return undefined;
+    return { ...record, name };
   }
 
   /** All volumes, sorted by name, except those whose record is damaged. */
@@ -61,12 +61,12 @@ export class VolumeRecords {
     const folder = join(this.#root, name);
     await checkNotDockers(folder);
     const link = await readlink(mountpoint).catch(() => undefined);
-    if (link !== undefined && (await ifPresent(stat(mountpoint))) === undefined) {
+    if (link !== undefined && !(await exists(mountpoint))) {
       const message = `volume ${name}: ${mountpoint} is a link to ${link}, which does not exist; mount its disk, or remove the link`;
       throw new ClusterError("FAILED_PRECONDITION", message);
     }
     // With the record of deleted data, a crash would leave an empty folder under the old copy's id.
-    if ((await ifPresent(stat(folder))) !== undefined) {
+    if (await exists(folder)) {
       for (const file of ["volume.json", "sealed", "adoption"])
         await rm(join(folder, file), { force: true, recursive: true });
       await syncFolder(folder);

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { hasOtherOptions } from "../../model/volumes/other-options.ts";
 
 /** A volume of Docker's "local" driver or of a plugin. The fields are stored on disk. */
@@ -71,14 +71,12 @@ export function isVolumeName(name: string): boolean {
 /** Validates the name of a volume. Throws INVALID_ARGUMENT. */
 export function checkVolumeName(name: string): void {
   if (name.length === 1) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `create ${name}: volume name is too short, names should be at least two alphanumeric characters`,
     );
   }
   if (!isVolumeName(name)) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `create ${name}: "${name}" includes invalid characters for a local volume name, only "[a-zA-Z0-9][a-zA-Z0-9_.-]" are allowed. If you intended to pass a host directory, use absolute path`,
     );
   }
@@ -91,8 +89,7 @@ export function driverOf(volume: Volume | undefined): string {
 
 /** Validates the options of the local driver. Throws INVALID_ARGUMENT; UNIMPLEMENTED for a quota. */
 export function checkVolumeOptions(name: string, options: Readonly<Record<string, string>>): void {
-  const refuse = (reason: string): ClusterError =>
-    new ClusterError("INVALID_ARGUMENT", `create ${name}: ${reason}`);
+  const refuse = (reason: string): ClusterError => invalidArgument(`create ${name}: ${reason}`);
   for (const option of Object.keys(options)) {
     if (!Object.hasOwn(knownOptions, option)) throw refuse(`invalid option: "${option}"`);
   }

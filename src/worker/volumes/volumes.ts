@@ -79,16 +79,14 @@ export class Volumes {
     const plugins = new VolumePlugins(options.pluginFolders ?? [], deps);
     this.#drivers = new VolumeDrivers(this.#records, plugins, deps.clock);
     this.#mounts = new MountPreparer({
+      ...deps,
+      ...options,
       copies: this.copies,
       users: this.users,
       disks: this.disks,
       records: this.#records,
       drivers: this.#drivers,
       ensure: (name, request) => this.#ensure(name, request),
-      execRoot: options.execRoot,
-      apiSocket: options.apiSocket,
-      onVolume: deps.onVolume,
-      clock: deps.clock,
     });
     this.#execRoot = options.execRoot;
     this.#deps = deps;
@@ -113,7 +111,7 @@ export class Volumes {
     }
     const containerIds = new Set(active.map(({ containerId }) => containerId));
     for (const containerId of await readdir(this.#execRoot).catch(() => [])) {
-      if (!containerIds.has(containerId)) await unbindSubpaths(join(this.#execRoot, containerId));
+      if (!containerIds.has(containerId)) await unbindSubpaths(this.mountFolderOf(containerId));
     }
     for (const volume of await this.#records.list()) {
       const { name, plugin } = volume;
@@ -189,7 +187,7 @@ export class Volumes {
     const planned = planMounts(request);
     const created: string[] = [];
     try {
-      await unbindSubpaths(join(this.#execRoot, containerId));
+      await unbindSubpaths(this.mountFolderOf(containerId));
       const specs: MountSpec[] = [];
       for (const [index, mount] of planned.entries()) {
         if (mount.kind === "volume" && mount.isAnonymous) {
@@ -228,7 +226,7 @@ export class Volumes {
    * marked for removal.
    */
   async release(containerId: string): Promise<void> {
-    await unbindSubpaths(join(this.#execRoot, containerId));
+    await unbindSubpaths(this.mountFolderOf(containerId));
     for (const name of this.users.drop(containerId)) {
       const driver = driverOf(await this.#records.find(name));
       this.#deps.onVolume("unmount", name, { container: containerId, driver });

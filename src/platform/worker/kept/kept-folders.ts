@@ -1,6 +1,5 @@
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { Clock } from "../../../base/clock.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
@@ -22,17 +21,13 @@ import { openSubpath } from "../../../worker/volumes/subpath.ts";
 import { anonymousVolumeName } from "../../../worker/volumes/volume.ts";
 import { makeParents } from "../project-files/entry-files.ts";
 import { asideFor } from "../project-files/set-aside.ts";
-import type { VolumeAgent } from "../volumes/orders/volume-agent.ts";
-import type { NeighbourTask, TaskVolumes } from "../volumes/task-volumes.ts";
+import type { NeighbourTask, TaskVolumes, TaskVolumesDeps } from "../volumes/task-volumes.ts";
 import { endHanding, forgetHanding, handOn, isHandedOn } from "./hand-on.ts";
 import { type Source, sourcesOf, volumeMount, withKeptMounts, withoutFill } from "./kept-mounts.ts";
 import { type NamingDeps, nameVolume } from "./name-volume.ts";
 
-export interface KeptFoldersDeps extends NamingDeps {
+export interface KeptFoldersDeps extends NamingDeps, TaskVolumesDeps {
   readonly taskVolumes: Pick<TaskVolumes, "beforeStart">;
-  readonly agent: Pick<VolumeAgent, "until">;
-  readonly clock: Clock;
-  readonly tasks: () => readonly NeighbourTask[];
 }
 
 /** Gives tasks the folders that their predecessors have written. Requests have the mounts of the task's spec. */
@@ -65,9 +60,8 @@ export class KeptFolders {
       if (prepared && (await this.#handOn(task, request, source, prepared, signal)))
         isOutdated = true;
     }
-    for (const mount of this.mountsOf(task, request).filter(
-      ({ type, source }) => type === "VOLUME" && source,
-    )) {
+    for (const mount of this.mountsOf(task, request)) {
+      if (mount.type !== "VOLUME" || !mount.source) continue;
       if ((preparedFor(mount)?.volume ?? mount.source) !== mount.source) isOutdated = true;
       const copy = volumes.copies.underName(mount.source);
       if (copy && keeper && namesKept(keeper, mount)) await forgetHanding(copy.dataPath);

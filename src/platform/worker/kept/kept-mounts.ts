@@ -14,13 +14,11 @@ import {
   takersOf,
   targetOf,
 } from "../../../model/mounts/kept-paths.ts";
+import type { Copies } from "../../../worker/volumes/copies/copies.ts";
 import type { Copy } from "../../../worker/volumes/copies/copy.ts";
 import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
 
-/** The copies that this node has under the names of volumes. */
-export interface NamedCopies {
-  underName(name: string): Copy | undefined;
-}
+type NamedCopies = Pick<Copies, "underName">;
 
 const plainOptions = { noCopy: false, labels: {}, driver: "", driverOptions: {}, subpath: "" };
 

@@ -1,35 +1,25 @@
-import type { Clock } from "../../../base/clock.ts";
+import { join } from "node:path";
 import type { Proxies } from "../../../base/http/choose-proxy.ts";
-import type { Logger } from "../../../base/log.ts";
-import type { Random } from "../../../base/random.ts";
+import { Restic } from "../../../base/restic/restic.ts";
 import { ChannelPool } from "../../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../../rpc/credentials.ts";
-import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
-import type { WorkerPart } from "../../../worker/worker-platform.ts";
+import type { WorkerCore, WorkerPart } from "../../../worker/worker-platform.ts";
 import type { ImageSharing } from "../images/image-sharing.ts";
-import type { NodeAddresses } from "../images/source-listener.ts";
-import { openBackups } from "./open-backups.ts";
+import { VolumeBackups } from "./backups/volume-backups.ts";
 import type { VolumeAgent } from "./orders/volume-agent.ts";
 import type { VolumePart } from "./orders/volume-part.ts";
 import { Evictions } from "./transfer/evictions.ts";
 import { Transfers } from "./transfer/transfers.ts";
 import type { VolumeSource } from "./transfer/volume-source.ts";
+import { Verifications } from "./verify/verifications.ts";
 
-export interface VolumePartsDeps {
-  readonly nodeId: string;
-  /** The folder in which the worker stores its state. */
-  readonly stateDir: string;
+export interface VolumePartsDeps
+  extends Pick<WorkerCore, "stateDir" | "runtime" | "clock" | "random" | "log"> {
   readonly agent: VolumeAgent;
   readonly sharing: Pick<ImageSharing, "tasks" | "inventory">;
   readonly volumeSource: VolumeSource;
-  readonly runtime: ContainerRuntime;
-  readonly channels: ChannelPool;
   readonly identity: IdentitySource;
-  readonly addresses: NodeAddresses;
-  readonly proxies?: Proxies | undefined;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
+  readonly proxies: Proxies | undefined;
 }
 
 /** Lets the agent of volumes follow the worker's session. */
@@ -47,14 +37,17 @@ export function volumesPart(deps: VolumePartsDeps): WorkerPart {
 }
 
 function createVolumeParts(deps: VolumePartsDeps): VolumePart[] {
-  const { agent, sharing, identity, clock, random } = deps;
+  const { agent, sharing, identity, proxies, clock, random } = deps;
   const log = deps.log.child({ module: "volume-transfer" });
-  const { backups, verifications, fillFromSnapshot } = openBackups(deps);
+  const restic = new Restic({ folder: join(deps.stateDir, "restic") }, { clock, random, proxies });
+  const shared = { ...deps, restic, copies: agent.copies, reportNow: () => agent.reportNow() };
+  const backups = new VolumeBackups({
+    ...shared,
+    freezer: deps.runtime.freezer,
+    log: deps.log.child({ module: "volume-backups" }),
+  });
   const transfers = new Transfers({
-    agent,
-    fillFromSnapshot,
-    clock,
-    random,
+    ...shared,
     log,
     source: deps.volumeSource,
     address: () => sharing.inventory().address,
@@ -62,5 +55,5 @@ function createVolumeParts(deps: VolumePartsDeps): VolumePart[] {
     openPeers: () =>
       new ChannelPool({ identity, clock, log, serverRole: "worker", pingsOften: true }),
   });
-  return [transfers, new Evictions({ ...deps, log }), backups, verifications];
+  return [transfers, new Evictions({ ...deps, log }), backups, new Verifications(shared)];
 }

@@ -27,12 +27,8 @@ interface MarkedCopy {
 /** The places of an adoption beside a copy's data. The time of `begun` is the start of the last pass. */
 export function adoptionPaths(dataPath: string) {
   const folder = join(dirname(dataPath), "adoption");
-  const [mark, begun, work] = [
-    join(folder, "mark.json"),
-    join(folder, "begun"),
-    join(folder, "work"),
-  ];
-  return { folder, mark, begun, work };
+  const inside = (name: string) => join(folder, name);
+  return { folder, mark: inside("mark.json"), begun: inside("begun"), work: inside("work") };
 }
 
 /** A damaged mark stands for an unfinished copy. */
@@ -61,20 +57,10 @@ export async function claimAdopted(copy: MarkedCopy | undefined): Promise<void> 
     new ClusterError("FAILED_PRECONDITION", `volume ${copy.name} ${text}`);
   if (!isFinished) throw refusal(unfinishedText(project));
   const { folder, mark, begun } = adoptionPaths(copy.dataPath);
-  // This fails without output if Docker's volume has been removed, which is in order.
   // The source may be the project's own folder, in which a deploy runs git.
-  const args = [
-    "-H",
-    source,
-    "-path",
-    `${source}/.git`,
-    "-prune",
-    "-o",
-    "-cnewer",
-    begun,
-    "-print",
-    "-quit",
-  ];
+  const exceptGit = ["-path", `${source}/.git`, "-prune", "-o"];
+  const args = ["-H", source, ...exceptGit, "-cnewer", begun, "-print", "-quit"];
+  // This fails without output if Docker's volume has been removed, which is in order.
   if ((await tryCommand("find", args, { timeoutMs: lookTimeoutMs })).stdout !== "") {
     throw refusal(
       `has changed in Docker since it was adopted: stop its containers there and run "skep adopt ${project}" again, or remove Docker's volume to go on without those changes`,

@@ -8,7 +8,7 @@ import { bytesToBase36 } from "../../../base/ids.ts";
 import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
 import { optionsDigestOf } from "../../../model/volumes/other-options.ts";
 import type { DiskHealth } from "../../pressure/disk-health.ts";
-import { ifPresent, isEmptyFolder, moveFolder } from "../files.ts";
+import { exists, ifPresent, isEmptyFolder, moveFolder } from "../files.ts";
 import { checkNotDockers } from "../older-versions/dockers-volumes.ts";
 import type { Trash } from "../trash.ts";
 import { isAnonymous, isCopyId, isVolumeName, needsMount, type Volume } from "../volume.ts";
@@ -65,23 +65,14 @@ export class CopyFolders {
     if (record === undefined || isAnonymous(record)) return undefined;
     // A folder that was copied by hand has the record of another volume.
     const id = (record.name === name && record.copyId) || (await giveId(folder, record, name));
-    const common = { id, name, labels: record.labels, sinceMs: record.createdAtMs };
-    const dataPath = record.mountpoint;
+    const { labels, mountpoint: dataPath } = record;
+    const common = { id, name, labels, dataPath, sinceMs: record.createdAtMs };
     // A file server that does not answer would block each look at the data.
     if (needsMount(record)) {
-      const place = (record.plugin?.name ?? record.options["device"] ?? "").slice(
-        0,
-        placeLengthMax,
-      );
-      const storage = { place, optionsDigest: optionsDigestOf(record.options) };
-      return {
-        ...common,
-        state: "COPY_EXTERNAL",
-        dataPath,
-        isEmpty: false,
-        isSealed: false,
-        storage,
-      };
+      const place = record.plugin?.name ?? record.options["device"] ?? "";
+      const optionsDigest = optionsDigestOf(record.options);
+      const storage = { place: place.slice(0, placeLengthMax), optionsDigest };
+      return { ...common, state: "COPY_EXTERNAL", isEmpty: false, isSealed: false, storage };
     }
     const isEmpty = await ifPresent(isEmptyFolder(dataPath));
     if (isEmpty === undefined) return undefined;
@@ -94,11 +85,10 @@ export class CopyFolders {
       ...common,
       ...generation,
       state: "COPY_ACTIVE",
-      dataPath,
       isEmpty,
       isSealed,
       ...marked,
-      ...(keptPathIn(record.labels) !== undefined && {
+      ...(keptPathIn(labels) !== undefined && {
         isUntouched: !adoption && (await isUntouched(dataPath)),
       }),
     };
@@ -190,8 +180,4 @@ async function giveId(folder: string, record: Volume, name: string): Promise<str
 
 async function hasData(folder: string): Promise<boolean> {
   return (await ifPresent(isEmptyFolder(join(folder, "_data")))) === false;
-}
-
-async function exists(path: string): Promise<boolean> {
-  return (await ifPresent(stat(path))) !== undefined;
 }

@@ -130,23 +130,17 @@ export class CopySizes {
     for (const one of due) if (one.isEmpty) this.#note(one, "0", 0);
     const filled = due.filter(({ isEmpty }) => !isEmpty);
     const urgent = filled.filter(({ name }) => now.isUrgent(name)).slice(0, runningMax / 2);
-    for (const one of [...new Set([...urgent, ...filled])].slice(
-      0,
-      runningMax - this.#running.size,
-    )) {
-      void this.#measure(one, now.freeBytes);
-    }
+    const next = [...new Set([...urgent, ...filled])].slice(0, runningMax - this.#running.size);
+    for (const one of next) void this.#measure(one, now.freeBytes);
   }
 
   #chooseSuspects(idle: readonly Folder[], { isMounted }: Circumstances): void {
     const rank = ({ endedAtMs, hasChanged }: Measured) =>
       endedAtMs - (hasChanged ? headStartMs : 0);
     this.#suspects = idle
-      .filter(
-        ({ name, isEmpty, state = "COPY_ACTIVE" }) =>
-          !isEmpty && state === "COPY_ACTIVE" && isMounted(name),
-      )
       .flatMap((folder) => {
+        const { name, isEmpty, state = "COPY_ACTIVE" } = folder;
+        if (isEmpty || state !== "COPY_ACTIVE" || !isMounted(name)) return [];
         const last = this.#results.get(folder.id);
         return last ? { folder, last } : [];
       })

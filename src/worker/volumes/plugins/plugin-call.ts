@@ -2,6 +2,7 @@ import type { RequestOptions } from "node:https";
 import { systemClock } from "../../../base/clock.ts";
 import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
 import { sendRequest } from "../../../base/http/send-request.ts";
+import { tryJson } from "../../../base/json-field.ts";
 
 const mediaType = "application/vnd.docker.plugins.v1.2+json";
 const bytesMax = 8 * 1024 * 1024;
@@ -37,7 +38,9 @@ export async function callPlugin(
     throw new ClusterError("UNAVAILABLE", message, { cause });
   });
   if (isCut) throw new ClusterError("UNAVAILABLE", `${method}: the answer is larger than 8 MiB`);
-  const answer = parseAnswer(text);
+  const json = tryJson(text);
+  // Plugins send some errors as plain text.
+  const answer = json === undefined ? { Err: text.trim() } : json;
   const refusal = field(answer, "Err") || (status === 200 ? "" : `status ${status}`);
   if (refusal !== "") throw new ClusterError("INTERNAL", `${method}: ${refusal}`.slice(0, 2000));
   return answer;
@@ -47,13 +50,4 @@ export async function callPlugin(
 export function field(value: unknown, name: string): unknown {
   if (typeof value !== "object" || value === null) return undefined;
   return Object.entries(value).find(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
-}
-
-// Plugins send some errors as plain text.
-function parseAnswer(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return { Err: text.trim() };
-  }
 }

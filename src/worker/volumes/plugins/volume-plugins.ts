@@ -69,7 +69,8 @@ export class VolumePlugins {
   /** Returns the path at which the plugin has mounted the volume for the user `id`. */
   async mount({ name, plugin }: RemoteVolume, id: string): Promise<string> {
     return await explained(`error while mounting volume '${name}'`, async () => {
-      const address = await this.#awaitStart(plugin.name);
+      const pace = { clock: this.#deps.clock, pauseMs: 500, timeoutMs: startTimeoutMs };
+      const address = await retry(() => this.#activate(plugin.name), pace);
       const path = field(await change(address, "Mount", { Name: name, ID: id }), "Mountpoint");
       if (typeof path === "string" && path.startsWith("/")) return path;
       throw new ClusterError("INTERNAL", `plugin ${plugin.name} has named no absolute mount point`);
@@ -100,15 +101,6 @@ export class VolumePlugins {
     const kinds = field(answer, "Implements");
     if (Array.isArray(kinds) && kinds.includes("VolumeDriver")) return address;
     throw missing("the plugin does not implement VolumeDriver");
-  }
-
-  async #awaitStart(driver: string): Promise<RequestOptions> {
-    const { clock } = this.#deps;
-    return await retry(() => this.#activate(driver), {
-      clock,
-      pauseMs: 500,
-      timeoutMs: startTimeoutMs,
-    });
   }
 
   async #askAll<T>(query: (address: RequestOptions, driver: string) => Promise<T[]>): Promise<T[]> {

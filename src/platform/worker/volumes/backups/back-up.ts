@@ -66,12 +66,13 @@ export async function backUp(job: BackupJob, deps: BackUpDeps): Promise<BackupRe
   job.onProgress("BACKUP_COPYING");
   // This comes first, so that no task is paused for a backup that cannot be stored.
   const earlier = await deps.restic.snapshots(access, seriesTags(""), { signal });
-  await removeScratch(deps.copies);
+  const scratch = scratchOf(deps.copies);
+  await removeScratch(scratch);
   let saved: Saved[];
   try {
     saved = await save(job, earlier, deps);
   } finally {
-    await removeScratch(deps.copies);
+    await removeScratch(scratch);
   }
   const results: BackupResult[] = [];
   for (const member of saved) {
@@ -80,13 +81,14 @@ export async function backUp(job: BackupJob, deps: BackUpDeps): Promise<BackupRe
   return results;
 }
 
-/** Removes the copy that a backup has made beside its volume. `rm` keeps a large tree out of this process. */
-export async function removeScratch(copies: Pick<Copies, "root">): Promise<void> {
-  if ((await ifPresent(lstat(scratchOf(copies)))) === undefined) return;
-  await runCommand("rm", ["-rf", "--", scratchOf(copies)], { timeoutMs: treeTimeoutMs });
+/** Removes a copy that was made beside the volumes. `rm` keeps a large tree out of this process. */
+export async function removeScratch(folder: string): Promise<void> {
+  if ((await ifPresent(lstat(folder))) === undefined) return;
+  await runCommand("rm", ["-rf", "--", folder], { timeoutMs: treeTimeoutMs });
 }
 
-function scratchOf({ root }: Pick<Copies, "root">): string {
+/** The folder in which a backup makes its copies. */
+export function scratchOf({ root }: Pick<Copies, "root">): string {
   return join(root, ".backup");
 }
 
@@ -101,13 +103,9 @@ async function expire(
   onProgress("BACKUP_EXPIRING");
   try {
     const snapshots = await restic.snapshots(access, seriesTags(""), { signal });
-    const rules = {
-      host: access.host,
-      snapshotId: result.snapshotId,
-      retention,
-      confirmedMs: order().confirmedMs ?? 0,
-    };
-    const ids = order().keep === "" ? [] : forgettable(snapshots, rules);
+    const { keep, confirmedMs = 0 } = order();
+    const rules = { host: access.host, snapshotId: result.snapshotId, retention, confirmedMs };
+    const ids = keep === "" ? [] : forgettable(snapshots, rules);
     await restic.forget(access, ids, { signal, lockWaitMs: forgetWaitMs });
     return "";
   } catch (error) {
@@ -152,11 +150,8 @@ async function save(
     }
     const holds = holdTags(own, { volumeId: id, timeMs: atMs, dataId, fileBytes }, confirmedMs);
     const tags = [...receiptTags(id, pair, { ...facts, stack }), place, ...holds];
-    await deps.restic.backup(
-      access,
-      { source: { file: "receipt", content }, tags, timeMs: atMs },
-      call,
-    );
+    const receipt = { source: { file: "receipt", content }, tags, timeMs: atMs };
+    await deps.restic.backup(access, receipt, call);
     const result = { snapshotId, at: toTimestamp(atMs), pauseMs: Math.round(pauseMs), warning: "" };
     saved.push({ ...member, result });
   }

@@ -9,12 +9,12 @@ import { dataEntry } from "../../../../model/backups/backup-series.ts";
 import type { VolumeFreezer } from "../../../../runtime/freezer/volume-freezer.ts";
 import type { Copy } from "../../../../worker/volumes/copies/copy.ts";
 import { diskUsage } from "../../../../worker/volumes/copies/copy-sizes.ts";
+import { repeatLivePass } from "../rsync/live-passes.ts";
 import { type PassOptions, runPass, takeInventory } from "../rsync/pass.ts";
 import { roomOf } from "../rsync/room.ts";
 import { folderSender } from "../rsync/sender.ts";
 
-/** Live passes go on while they get shorter by this factor, and take longer than `shortMs`. */
-const passes = { max: 6, gain: 0.7, shortMs: 1_000 };
+const shortPassMs = 1_000;
 const cloneTimeoutMs = 3_600_000;
 
 /** One volume of an instant. */
@@ -39,21 +39,17 @@ export async function makeInstantCopy(
   const passOverAll = async (options: Pick<PassOptions, "isLive" | "signal" | "onProgress">) => {
     for (const { copy, folder } of parts) {
       const from = folderSender(copy.dataPath, clock);
-      await runPass({ from, ...foldersIn(folder), clock, ...options }).catch((error: unknown) => {
+      await runPass({ from, ...foldersIn(folder), clock, ...options }).catch((cause: unknown) => {
         signal.throwIfAborted();
-        throw copyFailure(error);
+        const text = `the copy beside the volume failed: ${errorMessage(cause)}`;
+        throw new ClusterError("FAILED_PRECONDITION", text, { cause });
       });
     }
   };
   await makeRoom(parts);
-  let beforeMs = Infinity;
-  for (let count = 0; count < passes.max; count += 1) {
-    const startMs = clock.monotonic();
-    await passOverAll({ isLive: true, signal, ...(count === 0 ? { onProgress } : {}) });
-    const tookMs = clock.monotonic() - startMs;
-    if (tookMs < passes.shortMs || tookMs > passes.gain * beforeMs) break;
-    beforeMs = tookMs;
-  }
+  await repeatLivePass(clock, shortPassMs, (isFirst) =>
+    passOverAll({ isLive: true, signal, ...(isFirst && { onProgress }) }),
+  );
   for (const { folder } of parts) await takeInventory({ ...foldersIn(folder), signal });
   let atMs = 0;
   const lastPass = async (frozen: AbortSignal) => {
@@ -75,11 +71,6 @@ export async function makeInstantCopy(
 
 function foldersIn(folder: string): Pick<PassOptions, "to" | "workFolder"> {
   return { to: join(folder, dataEntry), workFolder: join(folder, "passes") };
-}
-
-function copyFailure(cause: unknown): ClusterError {
-  const text = `the copy beside the volume failed: ${errorMessage(cause)}`;
-  return new ClusterError("FAILED_PRECONDITION", text, { cause });
 }
 
 // Clones the volumes where that takes no space, and checks that the others fit.

@@ -7,6 +7,7 @@ import { tryCommand } from "../../../../base/command.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
 import { formatBytes } from "../../../../base/size.ts";
+import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import {
   backupsAmong,
   chooseBackup,
@@ -16,7 +17,6 @@ import {
 } from "../../../../model/backups/backup-series.ts";
 import { diskUsage } from "../../../../worker/volumes/copies/copy-sizes.ts";
 import { roomOf } from "../rsync/room.ts";
-import type { SnapshotRequest } from "../transfer/fill-from-snapshot.ts";
 
 const measureEveryMs = 2_000;
 const digTimeoutMs = 3_600_000;
@@ -28,10 +28,27 @@ const digScript = `for file; do
   time=$(stat -c %y "$file") && fallocate --dig-holes "$file"; touch -m -d "$time" "$file"
 done`;
 
-/** Fills a restore's copy from the repository. restic verifies each file after writing it. */
+export interface SnapshotRequest {
+  readonly order: VolumeOrder;
+  readonly snapshotId: string;
+  /** Becomes the volume's data. It exists and is empty. */
+  readonly folder: string;
+  /** An empty folder on the same disk, which is removed afterwards. */
+  readonly workFolder: string;
+  readonly onProgress: (doneBytes: number, totalBytes: number) => void;
+  /** Aborted when the restore is cancelled, or the disk is nearly full. */
+  readonly signal: AbortSignal;
+}
+
+export interface RestoreDeps {
+  readonly restic: Restic;
+  readonly clock: Clock;
+}
+
+/** Fills a restore's copy from the repository, and does not sync it. restic verifies each file after writing it. */
 export async function restoreSnapshot(
   request: SnapshotRequest,
-  { restic, clock }: { readonly restic: Restic; readonly clock: Clock },
+  { restic, clock }: RestoreDeps,
 ): Promise<VolumeBackup> {
   const { order, snapshotId, folder, workFolder, signal } = request;
   const access = order.repository;

@@ -1,12 +1,11 @@
 import { must } from "../../../../base/assert.ts";
 import { errorMessage } from "../../../../base/errors.ts";
-import type { Logger } from "../../../../base/log.ts";
 import type { BackupPhase } from "../../../../gen/skep/BackupPhase.ts";
 import type { BackupReport } from "../../../../gen/skep/BackupReport.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import { findProgram } from "../../../../runtime/find-program.ts";
-import type { PartReport, VolumePart } from "../orders/volume-part.ts";
-import { type BackUpDeps, backUp, removeScratch } from "./back-up.ts";
+import type { PartDeps, PartReport, VolumePart } from "../orders/volume-part.ts";
+import { type BackUpDeps, backUp, removeScratch, scratchOf } from "./back-up.ts";
 import { type OrderWithBackup, orderedGroups } from "./ordered-groups.ts";
 
 /** Each report is a write to Raft. */
@@ -15,10 +14,7 @@ const progressEveryMs = 2_000;
 const installedLookMs = 60_000;
 const failureLengthMax = 600;
 
-export interface VolumeBackupsDeps extends BackUpDeps {
-  readonly reportNow: () => void;
-  readonly log: Logger;
-}
+type VolumeBackupsDeps = PartDeps & BackUpDeps;
 
 interface Job {
   readonly stop: AbortController;
@@ -43,7 +39,7 @@ export class VolumeBackups implements VolumePart {
 
   async start(): Promise<void> {
     await this.#lookForRestic();
-    this.#queue = removeScratch(this.#deps.copies).catch((error: unknown) => {
+    this.#queue = removeScratch(scratchOf(this.#deps.copies)).catch((error: unknown) => {
       this.#deps.log.warn({ err: errorMessage(error) }, "could not remove the copy of a backup");
     });
   }

@@ -1,27 +1,21 @@
 import { dirname } from "node:path";
 import { syncFolder } from "../../../../base/atomic-file.ts";
-import type { Clock } from "../../../../base/clock.ts";
 import { errorMessage } from "../../../../base/errors.ts";
-import type { Logger } from "../../../../base/log.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import { isOlder } from "../../../../model/volumes/generation.ts";
-import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
 import type { Copy } from "../../../../worker/volumes/copies/copy.ts";
 import { writeGeneration } from "../../../../worker/volumes/copies/generation-file.ts";
 import type { CopyFacts } from "./next-copy-step.ts";
+import type { OrderFollowerDeps } from "./order-follower.ts";
 
 /** Each round is a write to Raft, so the pause grows by a step while data keeps changing. */
 const pause = { stepMs: 500, maxMs: 5 * 60_000 };
 /** A file with a date in the future hides changes from the fingerprint, so a copy in use advances this often anyway. */
 const anywayMs = 60 * 60_000;
 
-export interface GenerationsDeps {
-  readonly copies: Copies;
-  readonly ordersOf: (name: string) => readonly VolumeOrder[] | undefined;
+export interface GenerationsDeps extends OrderFollowerDeps {
   /** Undefined until the copy was measured. */
   readonly fingerprintOf: (id: string) => string | undefined;
-  readonly clock: Clock;
-  readonly log: Logger;
 }
 
 /** Pure: whether the copy is a home whose present generation the leader has recorded. So an older one never catches up. */
@@ -87,13 +81,8 @@ export class Generations {
       copies.checkReadable(name);
       const copy = copies.find(id);
       if (copy === undefined || !mayAdvance(ordersOf(name), copy)) return;
-      const generation = (copy.generation ?? 0) + 1;
-      await copies.disk.unlessSick(() =>
-        writeGeneration(dirname(copy.dataPath), {
-          generation,
-          fingerprint: fingerprintOf(id) ?? "",
-        }),
-      );
+      const next = { generation: (copy.generation ?? 0) + 1, fingerprint: fingerprintOf(id) ?? "" };
+      await copies.disk.unlessSick(() => writeGeneration(dirname(copy.dataPath), next));
     });
   }
 

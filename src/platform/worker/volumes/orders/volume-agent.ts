@@ -5,6 +5,7 @@ import { pollDelayMs } from "../../../../base/async/poll-delay.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { defined } from "../../../../base/defined.ts";
 import { errorMessage } from "../../../../base/errors.ts";
+import { groupBy } from "../../../../base/lists.ts";
 import type { Logger } from "../../../../base/log.ts";
 import type { VolumeCopy } from "../../../../gen/skep/VolumeCopy.ts";
 import type { VolumeInventory } from "../../../../gen/skep/VolumeInventory.ts";
@@ -103,10 +104,7 @@ export class VolumeAgent {
     if (this.#stop.signal.aborted) return;
     const orders = all.filter((order) => !(order.homeElsewhere && isIdle(order)));
     this.#orders = orders;
-    this.#ordersByName = new Map();
-    for (const order of orders) {
-      this.#ordersByName.set(order.name, [...(this.ordersOf(order.name) ?? []), order]);
-    }
+    this.#ordersByName = groupBy(orders, ({ name }) => name);
     void this.#deps.volumes.homes.follow(all);
     // A backup may have been ordered before the leader learnt that the copy is outdated.
     const valid = orders.map((order) =>
@@ -182,7 +180,7 @@ export class VolumeAgent {
   #update(): void {
     if (this.#stop.signal.aborted) return;
     this.#follower.check();
-    const reports = this.#parts.map((part) => part.report());
+    const reports = this.#parts.flatMap((part) => part.report?.() ?? []);
     const inventory: VolumeInventory = {
       copies: this.#describeCopies(),
       removedCopyIds: [...this.copies.removedIds],

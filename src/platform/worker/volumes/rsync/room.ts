@@ -9,11 +9,7 @@ const reserveInodes = 10_000;
 const checkEveryMs = 50;
 
 /** Pure: the bytes that copies may still take. Negative when the reserve is in use. */
-export function roomOf({
-  bavail,
-  blocks,
-  bsize,
-}: Pick<StatsFs, "bavail" | "blocks" | "bsize">): number {
+export function roomOf({ bavail, blocks, bsize }: StatsFs): number {
   return bavail * bsize - Math.min(reserveBytes, Math.floor(blocks / 20) * bsize);
 }
 
@@ -29,12 +25,8 @@ export async function watchRoom(folder: string, clock: Clock, signal: AbortSigna
 export async function checkRoom(folder: string): Promise<void> {
   const space = await statfs(folder);
   const { bavail, bsize, ffree, files } = space;
-  if (roomOf(space) < 0) {
-    const left = `${Math.floor((bavail * bsize) / 1e6)} MB are left`;
-    throw new ClusterError("RESOURCE_EXHAUSTED", `the disk is nearly full (${left})`);
-  }
-  if (ffree < Math.min(reserveInodes, files / 20)) {
-    const left = `${ffree} inodes are left`;
-    throw new ClusterError("RESOURCE_EXHAUSTED", `the disk is nearly full (${left})`);
-  }
+  const nearlyFull = (left: string) =>
+    new ClusterError("RESOURCE_EXHAUSTED", `the disk is nearly full (${left} are left)`);
+  if (roomOf(space) < 0) throw nearlyFull(`${Math.floor((bavail * bsize) / 1e6)} MB`);
+  if (ffree < Math.min(reserveInodes, files / 20)) throw nearlyFull(`${ffree} inodes`);
 }

@@ -4,7 +4,7 @@ import type { Logger } from "../../../../base/log.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import { containerIdOf } from "../../../../model/task-name.ts";
 import type { ContainerRuntime } from "../../../../runtime/container-runtime.ts";
-import type { PartReport, VolumePart } from "../orders/volume-part.ts";
+import type { VolumePart } from "../orders/volume-part.ts";
 
 /** The default drain and grace periods together. */
 const patienceMs = 15_000;
@@ -33,15 +33,9 @@ export class Evictions implements VolumePart {
     }
     for (const id of ids) {
       if (this.#timers.has(id)) continue;
-      this.#timers.set(
-        id,
-        this.#deps.clock.setTimer(patienceMs, () => void this.#kill(id)),
-      );
+      const timer = this.#deps.clock.setTimer(patienceMs, () => void this.#kill(id));
+      this.#timers.set(id, timer);
     }
-  }
-
-  report(): PartReport {
-    return {};
   }
 
   async stop(): Promise<void> {

@@ -5,7 +5,7 @@ import type { Random } from "../../../../base/random.ts";
 import type { DescribeCopyResponse } from "../../../../gen/skep/DescribeCopyResponse.ts";
 import type { ChannelPool } from "../../../../rpc/channel-pool.ts";
 import type { TaskImages } from "../../images/task-images.ts";
-import { copyWhileLive } from "../rsync/live-passes.ts";
+import { repeatLivePass } from "../rsync/live-passes.ts";
 import { runPass } from "../rsync/pass.ts";
 import type { Filling } from "./filling.ts";
 import { patiently } from "./patiently.ts";
@@ -13,6 +13,7 @@ import { describeRemote, remoteSender, sourceOf } from "./remote-sender.ts";
 
 /** The pause between passes while the move waits for another volume or for a job. */
 const keepUpMs = 15_000;
+const shortPassMs = 3_000;
 const syncMsMax = 60_000;
 
 export interface ReceiveMoveDeps {
@@ -48,6 +49,7 @@ export async function receiveMove(
   const pass = { from, to: folder, workFolder, onProgress, signal, clock };
   // What the first stage has written to disk need not be written while the service waits.
   const sync = () => syncFileSystemOf(folder);
+  const livePass = () => runPass({ ...pass, isLive: true }).then(sync);
   try {
     if (receive.stage === "STAGE_FINAL") {
       await patiently(patience, () => runPass({ ...pass, isLive: false }));
@@ -57,7 +59,7 @@ export async function receiveMove(
       await patiently(patience, () => deps.taskImages.obtain(reference, registryAuth, signal));
     }
     for (;;) {
-      await patiently(patience, () => copyWhileLive(pass, sync));
+      await patiently(patience, () => repeatLivePass(clock, shortPassMs, livePass));
       onReady();
       await sleep(clock, keepUpMs, signal);
     }

@@ -2,12 +2,11 @@ import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError, errorMessage } from "../../../../base/errors.ts";
-import type { Logger } from "../../../../base/log.ts";
 import type { ReceiveOrder } from "../../../../gen/skep/ReceiveOrder.ts";
 import type { TransferReport } from "../../../../gen/skep/TransferReport.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
-import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
-import type { FillFromSnapshot } from "./fill-from-snapshot.ts";
+import type { RestoreDeps } from "../backups/restore-snapshot.ts";
+import type { PartDeps } from "../orders/volume-part.ts";
 import type { Filling } from "./filling.ts";
 import { type ReceiveMoveDeps, receiveMove, recordOfSource } from "./receive-move.ts";
 import { receiveSnapshot } from "./receive-snapshot.ts";
@@ -16,14 +15,7 @@ import { receiveSnapshot } from "./receive-snapshot.ts";
 const failureLengthMax = 500;
 const progressEveryMs = 2_000;
 
-export interface ReceptionDeps extends ReceiveMoveDeps {
-  readonly agent: {
-    readonly copies: Pick<Copies, "find" | "createIncoming" | "complete" | "hold">;
-    reportNow(): void;
-  };
-  readonly fillFromSnapshot?: FillFromSnapshot;
-  readonly log: Logger;
-}
+export type ReceptionDeps = PartDeps & ReceiveMoveDeps & RestoreDeps;
 
 /** Fills the copy of one ReceiveOrder. A failure is final: the leader undoes the transfer, and may begin another. */
 export class Reception {
@@ -68,7 +60,7 @@ export class Reception {
   }
 
   async #receive(order: VolumeOrder, receive: ReceiveOrder, signal: AbortSignal): Promise<void> {
-    const { copies } = this.#deps.agent;
+    const { copies } = this.#deps;
     const { copyId: id } = receive;
     signal.throwIfAborted();
     const release = copies.hold(id);
@@ -76,14 +68,8 @@ export class Reception {
       const isNewMove = receive.kind === "TRANSFER_MOVE" && copies.find(id) === undefined;
       const record = isNewMove
         ? await recordOfSource({ order, receive, signal }, this.#deps)
-        : undefined;
-      const labels = record?.labels ?? receive.labels;
-      const { state, dataPath } = await copies.createIncoming({
-        ...record,
-        id,
-        name: order.name,
-        labels,
-      });
+        : { labels: receive.labels };
+      const { state, dataPath } = await copies.createIncoming({ ...record, id, name: order.name });
       // A copy in another state was completed before the daemon restarted.
       if (state === "COPY_INCOMING") {
         const workFolder = join(dirname(dataPath), "transfer");
@@ -100,12 +86,11 @@ export class Reception {
   }
 
   async #fill(filling: Filling): Promise<void> {
-    const { fillFromSnapshot, clock } = this.#deps;
     const { kind } = filling.receive;
     if (kind === "TRANSFER_MOVE") {
       await receiveMove(filling, () => this.#done(filling.signal), this.#deps);
-    } else if (kind === "TRANSFER_RESTORE" && fillFromSnapshot !== undefined) {
-      await receiveSnapshot(filling, fillFromSnapshot, clock);
+    } else if (kind === "TRANSFER_RESTORE") {
+      await receiveSnapshot(filling, this.#deps);
     } else if (kind !== "TRANSFER_EMPTY") {
       throw new ClusterError("UNIMPLEMENTED", "its version does not know this kind of transfer");
     }
@@ -136,6 +121,6 @@ export class Reception {
 
   #change(fields: Partial<TransferReport>): void {
     this.#report = { ...this.#report, ...fields };
-    this.#deps.agent.reportNow();
+    this.#deps.reportNow();
   }
 }

@@ -64,30 +64,18 @@ export function remoteSender(source: RemoteSource, deps: RemoteSenderDeps): Send
 }
 
 async function call(
-  { address, volumeId, transferId }: RemoteSource,
+  { address, ...transfer }: RemoteSource,
   { step, isLive, input, write, signal }: SendRequest,
   { peers, clock, random }: RemoteSenderDeps,
 ): Promise<void> {
   checkAddress(address);
   const callId = newId(random);
-  const chunks = peers.serverStream(
-    address,
-    "VolumeSource",
-    "SendVolume",
-    {
-      volumeId,
-      transferId,
-      callId,
-      step: step === "list" ? "SEND_LIST" : "SEND_RSYNC",
-      isLast: !isLive,
-    },
-    { signal },
-  );
+  const sendStep = step === "list" ? "SEND_LIST" : "SEND_RSYNC";
+  const request = { ...transfer, callId, step: sendStep, isLast: !isLive } as const;
+  const chunks = peers.serverStream(address, "VolumeSource", "SendVolume", request, { signal });
   await withDeadline(clock, acceptMs, `the answer of ${address}`, chunks.next());
   const answer = async () => {
-    const upload = peers.upload(address, "VolumeSource", "AnswerSender", {
-      signal,
-    });
+    const upload = peers.upload(address, "VolumeSource", "AnswerSender", { signal });
     for await (const bytes of input) {
       for (let at = 0; at < bytes.length; at += answerBytesMax) {
         await upload.write({ callId, data: bytes.subarray(at, at + answerBytesMax) });

@@ -1,7 +1,6 @@
 import { sleep } from "../../../../base/clock.ts";
 import { tryCommand } from "../../../../base/command.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
-import type { VolumeAgent } from "../orders/volume-agent.ts";
 import type { PartReport, VolumePart } from "../orders/volume-part.ts";
 import { Reception, type ReceptionDeps } from "./reception.ts";
 import type { VolumeSource } from "./volume-source.ts";
@@ -10,7 +9,6 @@ import type { VolumeSource } from "./volume-source.ts";
 const lookEveryMs = { missing: 3_000, installed: 60_000 };
 
 export interface TransfersDeps extends ReceptionDeps {
-  readonly agent: VolumeAgent;
   readonly source: VolumeSource;
   /** Where other nodes reach `source`; "" when they cannot. */
   readonly address: () => string;

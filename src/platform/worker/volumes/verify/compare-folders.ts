@@ -3,6 +3,7 @@ import { constants, createReadStream, type Stats } from "node:fs";
 import { open, readdir, readlink } from "node:fs/promises";
 import { ClusterError } from "../../../../base/errors.ts";
 import { openPathOnly } from "../../../../base/kernel/open-in-root.ts";
+import { byText } from "../../../../base/lists.ts";
 import { ifPresent } from "../../../../worker/volumes/files.ts";
 
 /** A number of paths, and the first of them. */
@@ -92,7 +93,7 @@ async function compare(saved: Entry, live: Entry, place: Place, walk: Walk): Pro
   const mayBeMoved =
     place.mayBeMoved ||
     (place.names.length > 0 && b.ctimeMs >= walk.settledMs && b.ctimeMs !== b.mtimeMs);
-  for (const name of [...new Set([...inSaved, ...inLive])].sort((a, b) => (a < b ? -1 : 1))) {
+  for (const name of [...new Set([...inSaved, ...inLive])].sort(byText)) {
     const below = ({ held }: Entry) => Buffer.from(`${held}/${name}`, "latin1");
     // An entry that both have listed may be removed before its turn.
     const next = {

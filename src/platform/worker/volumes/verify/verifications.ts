@@ -1,29 +1,16 @@
-import { lstat, mkdir } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { anySignal } from "../../../../base/async/any-signal.ts";
-import type { Clock } from "../../../../base/clock.ts";
-import { runCommand } from "../../../../base/command.ts";
 import { ClusterError, errorMessage } from "../../../../base/errors.ts";
-import type { Logger } from "../../../../base/log.ts";
 import { failedFor } from "../../../../base/restic/failure.ts";
-import type { Restic } from "../../../../base/restic/restic.ts";
 import type { VerifyReport } from "../../../../gen/skep/VerifyReport.ts";
 import type { VerifyRun } from "../../../../gen/skep/VerifyRun.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
-import type { Copies } from "../../../../worker/volumes/copies/copies.ts";
-import { ifPresent } from "../../../../worker/volumes/files.ts";
-import { restoreSnapshot } from "../backups/restore-snapshot.ts";
-import type { PartReport, VolumePart } from "../orders/volume-part.ts";
+import { removeScratch } from "../backups/back-up.ts";
+import { type RestoreDeps, restoreSnapshot } from "../backups/restore-snapshot.ts";
+import type { PartDeps, PartReport, VolumePart } from "../orders/volume-part.ts";
 import { watchRoom } from "../rsync/room.ts";
 import { type Comparison, compareFolders } from "./compare-folders.ts";
-
-export interface VerificationsDeps {
-  readonly copies: Pick<Copies, "root" | "underName">;
-  readonly restic: Restic;
-  readonly reportNow: () => void;
-  readonly clock: Clock;
-  readonly log: Logger;
-}
 
 interface Job {
   readonly stop: AbortController;
@@ -32,17 +19,16 @@ interface Job {
 
 /** Writes through a memory map change a file's times only once until the kernel has written the page back. */
 const writebackMs = 60_000;
-const removalMsMax = 3_600_000;
 const failureLengthMax = 600;
 
 /** Carries out this node's orders to verify backups, one at a time. */
 export class Verifications implements VolumePart {
-  readonly #deps: VerificationsDeps;
+  readonly #deps: PartDeps & RestoreDeps;
   readonly #folder: string;
   readonly #jobs = new Map<string, Job>();
   #queue: Promise<void> = Promise.resolve();
 
-  constructor(deps: VerificationsDeps) {
+  constructor(deps: PartDeps & RestoreDeps) {
     this.#deps = deps;
     this.#folder = join(deps.copies.root, ".verify");
   }
@@ -90,24 +76,12 @@ export class Verifications implements VolumePart {
       const failure = isFaulty
         ? `it differs from the volume where nothing has written since, so one of them is damaged: ${wrong.first.join(", ")} (${wrong.count} in all)`
         : "";
-      return {
-        id,
-        failure,
-        isFaulty,
-        sameFiles,
-        changedPaths: changed.count,
-        examples: changed.first,
-      };
+      const { count: changedPaths, first: examples } = changed;
+      return { id, failure, isFaulty, sameFiles, changedPaths, examples };
     } catch (error) {
       const failure = errorMessage(error).slice(0, failureLengthMax) || "it failed";
-      return {
-        id,
-        failure,
-        isFaulty: failedFor(error, "damaged", "unknown"),
-        sameFiles: 0,
-        changedPaths: 0,
-        examples: [],
-      };
+      const isFaulty = failedFor(error, "damaged", "unknown");
+      return { id, failure, isFaulty, sameFiles: 0, changedPaths: 0, examples: [] };
     } finally {
       await this.#clear();
     }
@@ -137,14 +111,9 @@ export class Verifications implements VolumePart {
   }
 
   async #clear(): Promise<void> {
-    try {
-      if ((await ifPresent(lstat(this.#folder))) === undefined) return;
-      await runCommand("rm", ["-rf", "--", this.#folder], { timeoutMs: removalMsMax });
-    } catch (error) {
-      this.#deps.log.warn(
-        { err: errorMessage(error) },
-        "could not remove a verified backup's copy",
-      );
-    }
+    await removeScratch(this.#folder).catch((error: unknown) => {
+      const err = errorMessage(error);
+      this.#deps.log.warn({ err }, "could not remove a verified backup's copy");
+    });
   }
 }
