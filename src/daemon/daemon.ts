@@ -17,7 +17,6 @@ import { openNodePlatform } from "../platform/worker/node-platform.ts";
 import { RestApp } from "../rest/app.ts";
 import { RestServer } from "../rest/server.ts";
 import { stopAll } from "../runtime/stop-all.ts";
-import type { StandaloneContainers } from "../worker/containers/standalone-containers.ts";
 import { openAccess } from "./access/open-access.ts";
 import { openApiSockets, serveApi } from "./api/api-sockets.ts";
 import { makeBackend } from "./api/backend.ts";
@@ -53,193 +52,152 @@ const wholePlatform: DaemonPlatform = {
   worker: openNodePlatform,
 };
 
-/** The composition root of `skepd`: creates every part with what it depends on. */
-export class Daemon {
-  readonly #config: DaemonConfig;
-  readonly #host: HostParts;
-  readonly #swarm: ClusterMembership;
-  readonly #rest: RestServer;
-  readonly #standalone: StandaloneContainers;
-  readonly #log: Logger;
-  readonly #stopping = new AbortController();
-  #closeMetrics: () => Promise<void> = async () => {};
-  #stopCollector = (): void => {};
-  #stopUsers = async (): Promise<void> => {};
-
-  private constructor(
-    config: DaemonConfig,
-    host: HostParts,
-    swarm: ClusterMembership,
-    rest: RestServer,
-    standalone: StandaloneContainers,
-    log: Logger,
-  ) {
-    this.#config = config;
-    this.#host = host;
-    this.#swarm = swarm;
-    this.#rest = rest;
-    this.#standalone = standalone;
-    this.#log = log;
-  }
-
-  /** Adopts running containers, starts the node in its swarm if it is in one, then serves the API. */
-  static async start(
-    config: DaemonConfig,
-    log: Logger,
-    platform: DaemonPlatform = wholePlatform,
-  ): Promise<Daemon> {
-    const [clock, random] = [daemonClock(), systemRandom];
-    const stateDir = new StateDir(config.dataRoot);
-    await stateDir.prepare();
-    await claimFolders([config.dataRoot, config.execRoot]);
-    await spendStartReserve(stateDir.reserve);
-    if (config.pidFile !== "") await claimPidFile(config.pidFile);
-    const sockets = await openApiSockets(config);
-    const otherPorts = await settleIpReach(config.dataRoot, config.bridgeDefaults.hostIp);
-    const engineId = await stateDir.engineId(() => newId(random));
-    const member = await stateDir.readMember().catch(() => undefined); // `resume` reports the error
-    const view = new SwarmView(member !== undefined);
-    const events = new LocalEvents(clock, new BadEnds(stateDir.events, log));
-    const host = await openHostParts(
-      {
-        config,
-        state: stateDir,
-        instance: await instanceOf(config.execRoot, engineId),
-        swarm: view,
-        events,
-        otherPorts,
-      },
-      { clock, random, log },
-    );
-    // This takes a process for each such container, so the start goes on meanwhile.
-    const remounted = renewMountedSockets(socketPathsOf(config), host.runtime, log);
-    // They take memory, so they begin only when something serves them.
-    let metrics = config.metricsAddress === "" ? undefined : metricsOf(view, host, events);
-    const openMetrics = (): DaemonMetrics => {
-      metrics ??= metricsOf(view, host, events);
-      return metrics;
-    };
-    const { users, ...access } = openAccess(config, {
-      view,
-      listen: (path) => rest.listen({ kind: "unix", path, isForKeys: true }),
-      clock,
-      disk: host.disk,
-      log: log.child({ module: "access" }),
-    });
-    const { certificates, raftLog } = stateDir;
-    const forPlatform: Omit<NodePlatformDeps, "identity" | "addresses"> = {
-      proxies: config.registries.proxies,
-      docker: { ...config.docker, ownSockets: socketPathsOf(config) },
-      proxyHost: host.proxyHost,
-      dataFolders: [stateDir.root, stateDir.images, stateDir.containers],
-      ignoredStrains: config.ignoredStrains,
-      carryOutDiskOrder: (order) => backend.node.carryOutDiskOrder(order),
-      hostFindings: () => hostFindings(() => backend.node.examineHost(), clock),
-      serveBuild: (build, pipes) => backend.node.buildSessions.serveSent(build, pipes),
-    };
-    const { worker } = platform;
-    const swarm: ClusterMembership = new ClusterMembership({
-      config,
-      stateDir,
-      vault: new KeyVault({ certificates, raftLog }, random),
-      host,
-      events,
-      view,
-      users,
-      onRaftFailed: (error) => void exitAfterRaftFailure(error, host.disk, log),
-      managerPlatform: platform.manager,
-      workerPlatform: worker && ((core) => worker({ ...core, ...forPlatform })),
-      meter: { observe: (name, value) => metrics?.observe(name, value) },
-      clock,
-      random,
-      log,
-    });
-    const standalone = await openStandalone({
-      host,
-      state: stateDir,
-      events,
-      clock,
-      random,
-      log,
-    });
-    const { backend, collector } = makeBackend({
-      standalone,
-      config,
-      engineId,
-      hostname: hostname(),
-      host,
-      swarm,
-      events,
-      clock,
-      random,
-      log,
-    });
-    const rest: RestServer = new RestServer({
-      app: new RestApp({
-        ...access,
-        backend,
-        explainFault: (error) => host.pressure.explain(error),
-        clock,
-        random,
-        log: log.child({ module: "rest" }),
-      }),
-      audit: access.audit,
-      clock,
-      log: log.child({ module: "rest" }),
-    });
-    const daemon = new Daemon(config, host, swarm, rest, standalone, log);
-    void serveInTasks(
-      { runtime: host.runtime, events, metrics: openMetrics, log },
-      daemon.#stopping.signal,
-    );
-    await swarm.resume();
-    collector.start();
-    daemon.#stopCollector = () => collector.stop();
-    host.dns.resume();
-    // A proxy should be able to see each change that the API accepts.
-    await awaitRenewal(remounted, clock, log);
-    users.start();
-    daemon.#stopUsers = () => users.stop();
-    await serveApi(rest, sockets);
-    if (config.metricsAddress !== "") {
-      daemon.#closeMetrics = await serveMetrics(config.metricsAddress, openMetrics());
-    }
-    log.info({ hosts: config.hosts, pid: process.pid }, "serving the API");
-    return daemon;
-  }
-
+export interface Daemon {
+  /** Stops the daemon. Containers and their networks keep running. */
+  stop(): Promise<void>;
   /** For a machine that shuts down: stops all containers, then the daemon. */
-  async shutDown(): Promise<void> {
-    const log = this.#log;
+  shutDown(): Promise<void>;
+}
+
+/**
+ * The composition root of `skepd`: creates every part with what it depends on. Adopts running containers, starts the node
+ * in its swarm if it is in one, then serves the API.
+ */
+export async function startDaemon(
+  config: DaemonConfig,
+  log: Logger,
+  platform: DaemonPlatform = wholePlatform,
+): Promise<Daemon> {
+  const [clock, random] = [daemonClock(), systemRandom];
+  const stateDir = new StateDir(config.dataRoot);
+  await stateDir.prepare();
+  await claimFolders([config.dataRoot, config.execRoot]);
+  await spendStartReserve(stateDir.reserve);
+  if (config.pidFile !== "") await claimPidFile(config.pidFile);
+  const sockets = await openApiSockets(config);
+  const otherPorts = await settleIpReach(config.dataRoot, config.bridgeDefaults.hostIp);
+  const engineId = await stateDir.engineId(() => newId(random));
+  const member = await stateDir.readMember().catch(() => undefined); // `resume` reports the error
+  const view = new SwarmView(member !== undefined);
+  const events = new LocalEvents(clock, new BadEnds(stateDir.events, log));
+  const host = await openHostParts(
+    {
+      config,
+      state: stateDir,
+      instance: await instanceOf(config.execRoot, engineId),
+      swarm: view,
+      events,
+      otherPorts,
+    },
+    { clock, random, log },
+  );
+  // This takes a process for each such container, so the start goes on meanwhile.
+  const remounted = renewMountedSockets(socketPathsOf(config), host.runtime, log);
+  // They take memory, so they begin only when something serves them.
+  let metrics = config.metricsAddress === "" ? undefined : metricsOf(view, host, events);
+  const openMetrics = (): DaemonMetrics => {
+    metrics ??= metricsOf(view, host, events);
+    return metrics;
+  };
+  const { users, ...access } = openAccess(config, {
+    view,
+    listen: (path) => rest.listen({ kind: "unix", path, isForKeys: true }),
+    clock,
+    disk: host.disk,
+    log: log.child({ module: "access" }),
+  });
+  const { certificates, raftLog } = stateDir;
+  const forPlatform: Omit<NodePlatformDeps, "identity" | "addresses"> = {
+    proxies: config.registries.proxies,
+    docker: { ...config.docker, ownSockets: socketPathsOf(config) },
+    proxyHost: host.proxyHost,
+    dataFolders: [stateDir.root, stateDir.images, stateDir.containers],
+    ignoredStrains: config.ignoredStrains,
+    carryOutDiskOrder: (order) => backend.node.carryOutDiskOrder(order),
+    hostFindings: () => hostFindings(() => backend.node.examineHost(), clock),
+    serveBuild: (build, pipes) => backend.node.buildSessions.serveSent(build, pipes),
+  };
+  const { worker } = platform;
+  const common = { config, host, events, clock, random, log };
+  const swarm: ClusterMembership = new ClusterMembership({
+    ...common,
+    stateDir,
+    vault: new KeyVault({ certificates, raftLog }, random),
+    view,
+    users,
+    onRaftFailed: (error) => void exitAfterRaftFailure(error, host.disk, log),
+    managerPlatform: platform.manager,
+    workerPlatform: worker && ((core) => worker({ ...core, ...forPlatform })),
+    meter: { observe: (name, value) => metrics?.observe(name, value) },
+  });
+  const standalone = await openStandalone({ ...common, state: stateDir });
+  const { backend, collector } = makeBackend({
+    ...common,
+    standalone,
+    swarm,
+    engineId,
+    hostname: hostname(),
+  });
+  const rest: RestServer = new RestServer({
+    app: new RestApp({
+      ...access,
+      backend,
+      explainFault: (error) => host.pressure.explain(error),
+      clock,
+      random,
+      log: log.child({ module: "rest" }),
+    }),
+    audit: access.audit,
+    clock,
+    log: log.child({ module: "rest" }),
+  });
+  const stopping = new AbortController();
+  void serveInTasks({ runtime: host.runtime, events, metrics: openMetrics, log }, stopping.signal);
+  await swarm.resume();
+  collector.start();
+  host.dns.resume();
+  // A proxy should be able to see each change that the API accepts.
+  await awaitRenewal(remounted, clock, log);
+  users.start();
+  await serveApi(rest, sockets);
+  const { metricsAddress } = config;
+  const closeMetrics = metricsAddress
+    ? await serveMetrics(metricsAddress, openMetrics())
+    : undefined;
+  log.info({ hosts: config.hosts, pid: process.pid }, "serving the API");
+
+  async function shutDown(): Promise<void> {
     log.info({}, "the machine is going down: stopping all containers");
-    await this.#rest.betweenPolls();
+    await rest.betweenPolls();
     const steps = [
-      this.#rest.stop(), // so that no client starts another container
-      this.#standalone.shutDown(),
-      this.#swarm.member()?.shutDown(),
+      rest.stop(), // so that no client starts another container
+      standalone.shutDown(),
+      swarm.member()?.shutDown(),
     ];
-    for (const { reason } of (await Promise.allSettled(steps)).filter(isRejected)) {
+    const results = await Promise.allSettled(steps);
+    for (const { reason } of results.filter((one) => one.status === "rejected")) {
       log.error({ err: errorMessage(reason) }, "not all containers stopped cleanly");
     }
     // Includes tasks that no worker manages, because the node could not start in its swarm.
-    await stopAll(this.#host.runtime, log);
-    await this.stop();
+    await stopAll(host.runtime, log);
+    await stop();
   }
 
-  /** Stops the daemon. Containers and their networks keep running. */
-  async stop(): Promise<void> {
-    this.#stopCollector();
-    await this.#stopUsers();
-    this.#stopping.abort();
-    await this.#closeMetrics();
-    await this.#rest.betweenPolls();
-    await this.#rest.stop();
-    await this.#swarm.stop();
-    this.#standalone.close();
-    await this.#host.close();
-    if (this.#config.pidFile !== "") rmSync(this.#config.pidFile, { force: true });
-    this.#log.info({}, "stopped");
+  async function stop(): Promise<void> {
+    collector.stop();
+    await users.stop();
+    stopping.abort();
+    await closeMetrics?.();
+    await rest.betweenPolls();
+    await rest.stop();
+    await swarm.stop();
+    standalone.close();
+    await host.close();
+    if (config.pidFile !== "") rmSync(config.pidFile, { force: true });
+    log.info({}, "stopped");
   }
+
+  return { stop, shutDown };
 }
 
 function metricsOf(view: SwarmView, { runtime }: HostParts, events: LocalEvents): DaemonMetrics {
@@ -252,10 +210,6 @@ function metricsOf(view: SwarmView, { runtime }: HostParts, events: LocalEvents)
     eventCount: () => events.count,
     clock: systemClock,
   });
-}
-
-function isRejected(result: PromiseSettledResult<void>): result is PromiseRejectedResult {
-  return result.status === "rejected";
 }
 
 // Comes first, because a second daemon would remove the containers of the first one as leftovers.

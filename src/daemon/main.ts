@@ -16,7 +16,7 @@ import { remountArgument, remountSocket } from "./api/mounted-sockets.ts";
 import { type DaemonConfig, readConfig } from "./config/config.ts";
 import { checkForeignFolders } from "./config/foreign-folders.ts";
 import { refusalOfUser } from "./config/option-checks.ts";
-import { Daemon } from "./daemon.ts";
+import { type Daemon, startDaemon } from "./daemon.ts";
 import { fileSteps } from "./file-steps.ts";
 import { isMachineShuttingDown } from "./machine-shutdown.ts";
 
@@ -58,7 +58,7 @@ async function main(): Promise<void> {
   }
   exitPastThreads();
   let daemon: Daemon | undefined;
-  const starting = keptAlive(Daemon.start(config, log));
+  const starting = keptAlive(startDaemon(config, log));
   setImmediate(prepareForRequests);
   let stopping = false;
   for (const signal of ["SIGTERM", "SIGINT", "SIGPWR"] as const) {
@@ -79,8 +79,7 @@ async function main(): Promise<void> {
     // A ClusterError tells the operator what to do. Other errors are bugs, so their stack trace is logged.
     const err = isClusterError(error) ? error.message : error;
     log.fatal({ err }, "the daemon could not start");
-    process.stderr.write(`skepd: ${errorMessage(error)}\n`);
-    process.exit(1);
+    refuse(errorMessage(error));
   });
   // An unhandled rejection is a bug, but the node still needs its daemon.
   process.on("unhandledRejection", (error) => log.error({ err: error }, "unhandled rejection"));
@@ -130,7 +129,6 @@ function configOrExit(): { config: DaemonConfig; warnings: string[] } {
     return readConfig(process.argv.slice(2));
   } catch (error) {
     if (error instanceof CommanderError) process.exit(error.exitCode); // commander has printed the reason
-    process.stderr.write(`skepd: ${errorMessage(error)}\n`);
-    process.exit(1);
+    refuse(errorMessage(error));
   }
 }

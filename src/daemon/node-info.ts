@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
 import { arch, availableParallelism, release, totalmem } from "node:os";
 import { goArchitecture, machineArchitecture } from "../base/architectures.ts";
 import { withoutCredentials } from "../base/http/choose-proxy.ts";
+import { readText } from "../base/read-text.ts";
 import { buildCommit, skepVersion } from "../base/version.ts";
 import type { NodeInfoData, VersionData } from "../rest/backend/node-info.ts";
 import type { HostFacts } from "../runtime/host-facts.ts";
@@ -80,15 +80,11 @@ export function nodeInfo(input: {
 }
 
 function osRelease(): Map<string, string> {
-  try {
-    const lines = readFileSync("/etc/os-release", "utf8").split("\n");
-    return new Map(
-      lines.flatMap((line) => {
-        const match = /^(\w+)="?([^"]*)"?$/.exec(line);
-        return match?.[1] === undefined ? [] : [[match[1], match[2] ?? ""] as const];
-      }),
-    );
-  } catch {
-    return new Map();
-  }
+  const lines = readText("/etc/os-release").split("\n");
+  return new Map(
+    lines.flatMap((line) => {
+      const match = /^(\w+)="?([^"]*)"?$/.exec(line);
+      return match?.[1] === undefined ? [] : [[match[1], match[2] ?? ""] as const];
+    }),
+  );
 }

@@ -1,6 +1,6 @@
 import { chownSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dockerSocket, skepSocket, skepSocketMark } from "../../base/default-socket.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage, invalidArgument } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import { listenAt } from "../../base/kernel/unix-listener.ts";
 import type { ListenAddress, RestServer } from "../../rest/server.ts";
@@ -59,8 +59,7 @@ function groupId(name: string): number {
   const line = groups.split("\n").find((entry) => entry.startsWith(`${name}:`));
   const id = Number(line?.split(":")[2] ?? name);
   if (!Number.isInteger(id)) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `option --group: there is no group ${name}; create it with groupadd, or name another`,
     );
   }

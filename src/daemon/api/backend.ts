@@ -1,9 +1,7 @@
 import { join } from "node:path";
 import { goArchitecture } from "../../base/architectures.ts";
 import { must } from "../../base/assert.ts";
-import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import { Restic } from "../../base/restic/restic.ts";
 import { BuildKitApi } from "../../builder/buildkit/buildkit-api.ts";
@@ -24,38 +22,30 @@ import { addressProblemsOf } from "../cluster/address-problems.ts";
 import { makeBackup } from "../cluster/backup.ts";
 import { beaconOf } from "../cluster/beacon.ts";
 import type { ClusterMembership } from "../cluster/cluster-membership.ts";
-import type { DaemonConfig } from "../config/config.ts";
-import { NodeContainers } from "../containers/node-containers.ts";
-import type { LocalEvents } from "../events/local-events.ts";
+import { nodeContainers } from "../containers/node-containers.ts";
 import type { HostParts } from "../host-parts.ts";
 import { assignedNetwork } from "../networks/assigned-networks.ts";
 import { clearTrafficOf } from "../networks/cluster-traffic.ts";
 import { nodeInfo, versionData } from "../node-info.ts";
 import { requirePortAddresses } from "../older-versions/leader-checks.ts";
 import { withTaskName } from "../older-versions/task-names.ts";
-import { openDisk } from "../open-disk.ts";
+import { type DiskDeps, openDisk } from "../open-disk.ts";
 import { NodeRepository } from "../repository/node-repository.ts";
 import { StateDir } from "../state/state-dir.ts";
 import { buildSessions } from "./build-sessions.ts";
 import { NodeImageWriter } from "./image-writer.ts";
-import { NodeImages } from "./local-images.ts";
-import { NodeVolumes } from "./local-volumes.ts";
+import { localImages } from "./local-images.ts";
+import { localVolumes } from "./local-volumes.ts";
 import { defaultAddressWarnings, portWarnings } from "./port-warnings.ts";
 import { projectArchives } from "./project-archives.ts";
 import { storedArchives } from "./stored-archives.ts";
 import { swarmImages } from "./swarm-images.ts";
 
-export interface BackendDeps {
-  readonly config: DaemonConfig;
+export interface BackendDeps extends DiskDeps {
   readonly engineId: string;
   readonly hostname: string;
-  readonly host: HostParts;
-  readonly swarm: ClusterMembership;
-  readonly events: LocalEvents;
   readonly standalone: StandaloneContainers;
-  readonly clock: Clock;
   readonly random: Random;
-  readonly log: Logger;
 }
 
 /** Implements the backend of the Docker API with the parts of the daemon. The caller starts the collector. */
@@ -105,14 +95,16 @@ function clusterApi(swarm: ClusterMembership): ClusterApi {
 function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> {
   const { config, engineId, hostname, host, swarm, events, clock, random, log } = deps;
   const registries = { ...config.registries, clock };
-  const containers = new NodeContainers({
+  const worker = () => swarm.member()?.worker();
+  const view = () => managerOf(swarm).store.view();
+  const containers = nodeContainers({
     runtime: host.runtime,
     images: host.images,
     networks: host.localNetworks,
     overlay: host.overlay,
     standalone: deps.standalone,
     copies: host.volumes.copies,
-    worker: () => swarm.member()?.worker(),
+    worker,
     events,
     clock,
     log,
@@ -149,13 +141,13 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
         clock,
         random,
         swarm: swarm.state(),
-        proxyProblems: swarm.member()?.worker()?.platform?.edge.proxy.problems,
+        proxyProblems: worker()?.platform?.edge.proxy.problems,
         addressProblems: addressProblemsOf(swarm.member()),
         clearTraffic: clearTrafficOf(swarm.member()),
         dataRoot: config.dataRoot,
         execRoot: config.execRoot,
         unappliedOptions: config.unapplied.flatMap(({ text, protects }) => (protects ? text : [])),
-        imagePort: swarm.member()?.worker()?.platform?.sharing.port ?? 0,
+        imagePort: worker()?.platform?.sharing.port ?? 0,
         certificateFile: join(new StateDir(config.dataRoot).certificates, "swarm-node.crt"),
       }),
     version: () => versionData(),
@@ -178,24 +170,16 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     repository,
     unlockSwarm: (key) => swarm.unlock(key),
     unlockKey: () => managerOf(swarm).unlockKey(),
-    images: new NodeImages({
-      images: host.images,
-      events,
-      registries,
-    }),
+    images: localImages(host.images, events, registries),
     imageWriter: new NodeImageWriter({ config, registries, host, containers, events, clock, log }),
     containers,
     ...builders(deps),
     swarmImages: swarmImages(() => swarm.member(), clock),
     projectArchives: {
-      ...projectArchives(() => managerOf(swarm).store.view(), host.images, clock),
-      ...storedArchives(
-        () => managerOf(swarm).store.view(),
-        host.images,
-        () => swarm.member()?.worker()?.platform?.sharing.tasks,
-      ),
+      ...projectArchives(view, host.images, clock),
+      ...storedArchives(view, host.images, () => worker()?.platform?.sharing.tasks),
     },
-    volumes: new NodeVolumes(host.volumes, random),
+    volumes: localVolumes(host.volumes, random),
     networks: localNetworks(host.localNetworks, swarm),
     events: (sinceMs, signal) => events.follow(sinceMs, signal),
     execInTask: (taskId, { args, env, consoleSize = null, ...options }) =>
@@ -207,7 +191,7 @@ function makeLocalNode(deps: BackendDeps): Omit<LocalNode, "carryOutDiskOrder"> 
     prepareRelay: (request) => (stdin, signal) =>
       platformOf(swarm).exec({ ...request, stdin, signal }),
     async checkLogPattern(pattern, scope) {
-      if (scope === "swarm") requireFeature(managerOf(swarm).store.view(), "log-search", "--grep");
+      if (scope === "swarm") requireFeature(view(), "log-search", "--grep");
       await host.runtime.containerLogs.searches.check(pattern);
     },
     serviceLogs: (request, signal) => serviceLogs(swarm, request, signal),

@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { archiveName } from "../../api/syntax/project-files/cipher.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { createImage } from "../../image/commit/create-image.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { archiveImageOf } from "../../model/project-files.ts";
@@ -72,6 +72,5 @@ async function* exactly(source: AsyncIterable<Buffer>, size: number): AsyncGener
     if (left < 0) break;
     yield chunk;
   }
-  if (left !== 0)
-    throw new ClusterError("INVALID_ARGUMENT", `the archive does not have ${size} bytes`);
+  if (left !== 0) throw invalidArgument(`the archive does not have ${size} bytes`);
 }

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { readDocument } from "../../image/registry/http/response-body.ts";
 import { reasonOf } from "../../image/registry/registry-errors.ts";
 import { RegistrySession } from "../../image/registry/registry-session.ts";
@@ -33,5 +33,5 @@ function registryOf(address: string): string {
   const registry = address.replace(/^https?:\/\//, "").replace(/\/.*$/, "");
   if (address === "" || registry === "index.docker.io") return "docker.io";
   if (/^\w[\w.-]*(?::\d+)?$|^\[[\da-f:.]+\](?::\d+)?$/i.test(registry)) return registry;
-  throw new ClusterError("INVALID_ARGUMENT", `"${address}" is not the address of a registry`);
+  throw invalidArgument(`"${address}" is not the address of a registry`);
 }

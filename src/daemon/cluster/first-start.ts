@@ -1,6 +1,6 @@
 import { ClusterError } from "../../base/errors.ts";
 import { KeyFile } from "../../ca/node/key-file.ts";
-import type { NewCluster } from "../../manager/cluster-init.ts";
+import { makeCluster, type NewCluster } from "../../manager/cluster-init.ts";
 import type { ReadBackup } from "../../manager/recovery/backup.ts";
 import { encryptsAll } from "../../model/networks/network-settings.ts";
 import { validateAddressPools, validateClusterSpec } from "../../model/validate/cluster.ts";
@@ -10,7 +10,6 @@ import type { ChosenAddresses } from "../config/addresses.ts";
 import { checkManagerPorts } from "../config/needed-ports.ts";
 import type { MemberState } from "../state/member-file.ts";
 import type { JoinWork } from "./join-attempt.ts";
-import { newCluster } from "./new-cluster.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { requestMembership, withSwarmPort } from "./request-membership.ts";
 import { newMember, seedRaft } from "./restore.ts";
@@ -36,8 +35,20 @@ export async function firstManager(
   await checkManagerPorts(addresses.listenAddress, options.dataPathPort);
   if (encryptsAll(options.spec)) await checkCanEncrypt(deps);
   const routes = await deps.host.overlay.readHostRoutes();
-  const { bootstrap, state } = newCluster({ ...options, routes }, addresses, deps);
-  const { identity } = bootstrap;
+  const bootstrap = makeCluster(
+    { ...options, address: addresses.advertiseAddress, vxlanPort: options.dataPathPort, routes },
+    { random: deps.random, nowMs: deps.clock.now() },
+  );
+  const { identity, raftId } = bootstrap;
+  const state: MemberState = {
+    formatVersion: 1,
+    nodeId: identity.nodeId,
+    clusterId: identity.clusterId,
+    ...addresses,
+    raftId,
+    managers: [addresses.advertiseAddress],
+    isBeginning: true, // until this manager leads: before that the log does not hold the cluster
+  };
   return {
     state,
     identity,

@@ -1,23 +1,16 @@
 import { runAll } from "../../base/async/run-all.ts";
-import type { Clock } from "../../base/clock.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Proxies } from "../../base/http/choose-proxy.ts";
-import type { Logger } from "../../base/log.ts";
-import type { Meter } from "../../base/meter.ts";
-import type { Random } from "../../base/random.ts";
 import { Restic } from "../../base/restic/restic.ts";
 import { isRemoved as isRemovedNode } from "../../ca/issuing/ca-server.ts";
 import type { NewCluster } from "../../manager/cluster-init.ts";
 import { Manager } from "../../manager/manager.ts";
-import type { RaftParts } from "../../manager/manager-options.ts";
+import type { ManagerDeps, RaftParts } from "../../manager/manager-options.ts";
 import { nodesThatLostPermissions } from "../../manager/membership/lost-permissions.ts";
 import { HealthLoop } from "../../platform/manager/data/backups/health/health-loop.ts";
 import { RepositoryLoop } from "../../platform/manager/data/repository/repository-loop.ts";
 import { catalogHandlers, catalogRoles } from "../../platform/manager/images/catalog-server.ts";
-import type {
-  ManagerPlatform,
-  ManagerPlatformDeps,
-} from "../../platform/manager/manager-platform.ts";
+import type { ManagerPlatform } from "../../platform/manager/manager-platform.ts";
 import {
   type ImageSourceDeps,
   sourceHandlers,
@@ -32,7 +25,6 @@ import { RaftNode } from "../../raft/node/raft-node.ts";
 import { defaultRaftNodeOptions, type RaftNodeStatus } from "../../raft/node/raft-node-options.ts";
 import { GrpcTransport } from "../../raft/transport/grpc-transport.ts";
 import { raftProtocol, serveRaft } from "../../raft/transport/raft-service.ts";
-import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../rpc/credentials.ts";
 import { hostWatches } from "../../rpc/host-watch.ts";
 import { serveRelay } from "../../rpc/relay/relay-server.ts";
@@ -43,6 +35,7 @@ import { checkLogIsOwn } from "../older-versions/unencrypted-log.ts";
 import { ImageSaver } from "../saved-images/image-saver.ts";
 import { RestoredImages } from "../saved-images/restored-images.ts";
 import type { MemberState } from "../state/member-file.ts";
+import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { openRaftDisk } from "./raft-disk.ts";
 
 const stopGraceMs = 1_000;
@@ -58,21 +51,19 @@ export interface ManagerHostOptions {
   readonly bootstrap: NewCluster | undefined;
 }
 
-export interface ManagerHostDeps {
+export interface ManagerHostDeps
+  extends Pick<ManagerDeps, "channels" | "managers" | "stopping" | "onRaftId">,
+    Pick<
+      NodeRunnerDeps,
+      "managerPlatform" | "onRaftFailed" | "clock" | "random" | "log" | "meter"
+    > {
   readonly identity: IdentitySource;
-  readonly channels: ChannelPool;
-  readonly managerPlatform: ((deps: ManagerPlatformDeps) => ManagerPlatform) | undefined;
   readonly proxies: Proxies;
-  readonly managers: () => readonly string[];
   /** Undefined until the worker of this node has started. */
   readonly imageSource: () => ImageSourceDeps | undefined;
   readonly volumeSource: () => VolumeSource | undefined;
-  /** Aborts a start that waits for the other managers. */
-  readonly stopping: AbortSignal;
   /** Encrypts the Raft log, and follows the autolock setting of the cluster. */
   readonly vault: KeyVault;
-  /** Stores the Raft id that the leader assigned. Raft starts only after that. */
-  readonly onRaftId: (raftId: number) => Promise<void>;
   /**
    * Called when this manager must stop, because it was removed from the cluster or has lost entries that it
    * had acknowledged.
@@ -80,122 +71,95 @@ export interface ManagerHostDeps {
   readonly onRefused: (reason: string) => void;
   /** Called with the "host:port" of each new leader. */
   readonly onLeader: (address: string) => void;
-  /** Called when the log can no longer be written, after which the daemon must exit. */
-  readonly onRaftFailed: (error: unknown) => void;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
-  readonly meter: Meter;
 }
 
-/** Runs the manager of this node with its gRPC server, Raft log and snapshots. */
-export class ManagerHost {
+/** The manager of this node, with its gRPC server, Raft log and snapshots. */
+export interface ManagerHost {
   readonly manager: Manager<ManagerPlatform>;
-  readonly #server: RpcServer;
-  readonly #closing: (() => Promise<void>)[];
-  readonly #raft: () => RaftNode | undefined;
-
-  private constructor(
-    manager: Manager<ManagerPlatform>,
-    server: RpcServer,
-    closing: (() => Promise<void>)[],
-    raft: () => RaftNode | undefined,
-  ) {
-    this.manager = manager;
-    this.#server = server;
-    this.#closing = closing;
-    this.#raft = raft;
-  }
-
   /** For metrics; undefined until Raft has started. */
-  raftStatus(): RaftNodeStatus | undefined {
-    return this.#raft()?.status();
-  }
-
-  /** Starts the server, joins the Raft group if necessary, and resolves when the manager is a member of it. */
-  static async start(options: ManagerHostOptions, deps: ManagerHostDeps): Promise<ManagerHost> {
-    const { identity, managerPlatform, clock, log } = deps;
-    const closing: (() => Promise<void>)[] = [];
-    let manager: Manager<ManagerPlatform> | undefined;
-    let raft: RaftNode | undefined;
-    let images: RestoredImages | undefined;
-    const server = new RpcServer({
-      identity,
-      clock,
-      log,
-      refuse: (peer) => manager?.refusalOf(peer),
-      isRemoved: ({ nodeId }) => isRemovedNode(manager?.store.view().cluster(), nodeId),
-      roleOf: (peer, validFromMs) => manager?.roleOf(peer, validFromMs) ?? peer.role,
-    });
-    // Added before the port opens, because nodes take a manager without the catalog for one that shares no images.
-    if (managerPlatform) {
-      serveImages(server, () => ({ manager, images }), options, deps);
-      server.add("VolumeSource", volumeSourceHandlers(deps.volumeSource), volumeSourceRoles);
-    }
-    serveRelay(server, deps);
-    // The leader dials a new member before that knows its id. A refusal would cost the join a backoff and a heartbeat.
-    const releaseLinks = options.state.raftId === 0 ? server.holdLinks(raftProtocol) : undefined;
-    try {
-      await server.listen(options.state.listenAddress);
-      manager = await Manager.start(
-        {
-          nodeId: options.state.nodeId,
-          raftId: options.state.raftId,
-          address: options.state.advertiseAddress,
-          ...(options.bootstrap === undefined ? {} : { bootstrap: options.bootstrap }),
-          ...(options.state.takingOver === undefined ? {} : { takeOver: identity.current() }),
-        },
-        {
-          ...deps,
-          server,
-          hosts: hostWatches(server, clock),
-          startRaft: async (parts) => {
-            raft = await startRaft(parts, options, { ...deps, server, closing });
-            raft.onLeadership(() => {
-              const address = manager?.leaderAddress();
-              if (address === undefined) return;
-              deps.onLeader(address);
-              manager?.news.announce(address);
-            });
-            releaseLinks?.();
-            return raft;
-          },
-        },
-        managerPlatform &&
-          ((core) =>
-            managerPlatform({
-              ...deps,
-              ...core,
-              nodeId: options.state.nodeId,
-              historyFolder: options.historyFolder,
-            })),
-      );
-      closing.push(closeRevokedStreams(manager, server));
-      checkLogIsOwn(manager.store.view(), options.state);
-      const follower = new UnlockKeyFollower({ ...deps, store: manager.store });
-      follower.start();
-      closing.push(() => follower.stop());
-      if (managerPlatform) {
-        closing.push(startRepositoryLoop(manager, options, deps));
-        images = startSavedImages(manager, options, { ...deps, closing });
-      }
-      return new ManagerHost(manager, server, closing, () => raft);
-    } catch (error) {
-      const steps = [() => manager?.stop(), () => server.stop(0), ...closing.reverse()];
-      await runAll(steps).catch((err: unknown) => {
-        log.warn({ err }, "could not clean up after a failed start of the manager");
-      });
-      throw error;
-    }
-  }
-
+  raftStatus(): RaftNodeStatus | undefined;
   /** Hands over leadership, stops Raft and closes the log. */
-  async stop(): Promise<void> {
-    await runAll([
-      () => this.manager.stop(),
-      () => this.#server.stop(stopGraceMs),
-      ...this.#closing.reverse(),
-    ]);
+  stop(): Promise<void>;
+}
+
+/** Starts the server, joins the Raft group if necessary, and resolves when the manager is a member of it. */
+export async function startManagerHost(
+  options: ManagerHostOptions,
+  deps: ManagerHostDeps,
+): Promise<ManagerHost> {
+  const { identity, managerPlatform, clock, log } = deps;
+  const closing: (() => Promise<void>)[] = [];
+  let manager: Manager<ManagerPlatform> | undefined;
+  let raft: RaftNode | undefined;
+  let images: RestoredImages | undefined;
+  const server = new RpcServer({
+    identity,
+    clock,
+    log,
+    refuse: (peer) => manager?.refusalOf(peer),
+    isRemoved: ({ nodeId }) => isRemovedNode(manager?.store.view().cluster(), nodeId),
+    roleOf: (peer, validFromMs) => manager?.roleOf(peer, validFromMs) ?? peer.role,
+  });
+  // Added before the port opens, because nodes take a manager without the catalog for one that shares no images.
+  if (managerPlatform) {
+    serveImages(server, () => ({ manager, images }), options, deps);
+    server.add("VolumeSource", volumeSourceHandlers(deps.volumeSource), volumeSourceRoles);
+  }
+  serveRelay(server, deps);
+  // The leader dials a new member before that knows its id. A refusal would cost the join a backoff and a heartbeat.
+  const releaseLinks = options.state.raftId === 0 ? server.holdLinks(raftProtocol) : undefined;
+  const stop = (graceMs: number) =>
+    runAll([() => manager?.stop(), () => server.stop(graceMs), ...closing.reverse()]);
+  try {
+    await server.listen(options.state.listenAddress);
+    manager = await Manager.start(
+      {
+        nodeId: options.state.nodeId,
+        raftId: options.state.raftId,
+        address: options.state.advertiseAddress,
+        ...(options.bootstrap === undefined ? {} : { bootstrap: options.bootstrap }),
+        ...(options.state.takingOver === undefined ? {} : { takeOver: identity.current() }),
+      },
+      {
+        ...deps,
+        server,
+        hosts: hostWatches(server, clock),
+        startRaft: async (parts) => {
+          raft = await startRaft(parts, options, { ...deps, server, closing });
+          raft.onLeadership(() => {
+            const address = manager?.leaderAddress();
+            if (address === undefined) return;
+            deps.onLeader(address);
+            manager?.news.announce(address);
+          });
+          releaseLinks?.();
+          return raft;
+        },
+      },
+      managerPlatform &&
+        ((core) =>
+          managerPlatform({
+            ...deps,
+            ...core,
+            nodeId: options.state.nodeId,
+            historyFolder: options.historyFolder,
+          })),
+    );
+    closing.push(closeRevokedStreams(manager, server));
+    checkLogIsOwn(manager.store.view(), options.state);
+    const follower = new UnlockKeyFollower({ ...deps, store: manager.store });
+    follower.start();
+    closing.push(() => follower.stop());
+    if (managerPlatform) {
+      closing.push(startRepositoryLoop(manager, options, deps));
+      images = startSavedImages(manager, options, { ...deps, closing });
+    }
+    return { manager, raftStatus: () => raft?.status(), stop: () => stop(stopGraceMs) };
+  } catch (error) {
+    await stop(0).catch((err: unknown) => {
+      log.warn({ err }, "could not clean up after a failed start of the manager");
+    });
+    throw error;
   }
 }
 

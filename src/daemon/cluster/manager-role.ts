@@ -5,7 +5,7 @@ import type { NewCluster } from "../../manager/cluster-init.ts";
 import type { NodeWorker } from "../../platform/worker/node-platform.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { CurrentIdentity } from "../keys/current-identity.ts";
-import { ManagerHost } from "./manager-host.ts";
+import { type ManagerHost, startManagerHost } from "./manager-host.ts";
 import type { MemberRecord } from "./member-record.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
 import { mustRejoinRaft } from "./wanted-role.ts";
@@ -79,7 +79,7 @@ export class ManagerRole {
   async #startHost(bootstrap: NewCluster | undefined): Promise<void> {
     const { stateDir, vault, clock, random, log, meter } = this.#deps;
     const { isBeginning, takingOver } = this.#node.record.state;
-    this.#host = await ManagerHost.start(
+    this.#host = await startManagerHost(
       {
         state: this.#node.record.state,
         folder: stateDir.raft,

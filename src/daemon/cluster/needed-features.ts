@@ -1,3 +1,4 @@
+import { byText } from "../../base/lists.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import { needsOfTask } from "../../model/features/uses.ts";
 import type { AssignmentSet } from "../../worker/agent/assignment-set.ts";
@@ -17,5 +18,5 @@ export function neededFeatures(
     ...[...assigned.task.values()].flatMap(needsOfTask),
     ...[...assigned.network.values()].flatMap(({ needs }) => needs?.names ?? []),
   ]);
-  return [...names].sort((a, b) => (a < b ? -1 : 1));
+  return [...names].sort(byText);
 }

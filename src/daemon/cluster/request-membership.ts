@@ -1,7 +1,8 @@
 import { Backoff } from "../../base/async/backoff.ts";
+import { untilAborted } from "../../base/async/deadline.ts";
 import { retry } from "../../base/async/retry.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import { ClusterError, errorMessage, invalidArgument, isClusterError } from "../../base/errors.ts";
 import { formatHostPort, splitHostPort } from "../../base/ip.ts";
 import type { Random } from "../../base/random.ts";
 import { parseJoinToken } from "../../ca/join-token.ts";
@@ -36,10 +37,7 @@ export async function requestMembership(
   let isSilent = false;
   let vxlanPort = 0;
   const askEach = async () => {
-    let last: unknown = new ClusterError(
-      "INVALID_ARGUMENT",
-      "at least 1 RemoteAddr is required to join",
-    );
+    let last: unknown = invalidArgument("at least 1 RemoteAddr is required to join");
     const managerObstacle = await listenObstacle(deps.listenAddress);
     for (const remote of remoteAddresses) {
       signal.throwIfAborted();
@@ -58,7 +56,7 @@ export async function requestMembership(
         },
       };
       try {
-        return { identity: await orAborted(joinCluster(request, deps), signal), vxlanPort };
+        return { identity: await untilAborted(joinCluster(request, deps), signal), vxlanPort };
       } catch (error) {
         last = apiError(error, address);
         if (isTransportError(error) && looksBlocked(error)) {
@@ -86,15 +84,6 @@ export function checkJoinToken(token: string): void {
 export function withSwarmPort(address: string): string {
   const { host, port } = splitHostPort(address, defaultSwarmPort);
   return formatHostPort(host, port);
-}
-
-/** Settles as `answer`, or rejects as soon as `signal` is aborted. */
-function orAborted<T>(answer: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => reject(signal.reason);
-    signal.addEventListener("abort", onAbort, { once: true });
-    answer.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
-  });
 }
 
 /** Whether the error comes from the connection, and not from a manager. */

@@ -1,6 +1,6 @@
 import { lstatSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, invalidArgument } from "../../base/errors.ts";
 import { silentLogger } from "../../base/log.ts";
 import { followAccessFile } from "./access-file.ts";
 import { badOption } from "./option-checks.ts";
@@ -30,10 +30,7 @@ export function readAccessOptions(
   const sshHome = process.env["SKEP_SSH_HOME"] || undefined;
   // It becomes part of a command in authorized_keys.
   if (sshHome !== undefined && !/^\/[\w./-]+$/.test(sshHome))
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      "SKEP_SSH_HOME must be an absolute path of letters, digits and _ . / -",
-    );
+    throw invalidArgument("SKEP_SSH_HOME must be an absolute path of letters, digits and _ . / -");
   return { accessFile, sshHome, auditLog: log ?? (accessFile && join(dataRoot, "audit.log")) };
 }
 

@@ -1,6 +1,6 @@
 import type { NetworkInterfaceInfo } from "node:os";
 import { because } from "../../api/syntax/reasons/kinds.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import {
   canonicalIp,
   formatHostPort,
@@ -177,8 +177,7 @@ function parseHostPort(text: string, kind: string): { host: string; port: number
   } catch {
     // reported below, with the name of the flag
   }
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `invalid ${kind} address "${text}": it must be an IP address or interface, with an optional port`,
   );
 }
@@ -191,8 +190,7 @@ function reachable(text: string, interfaces: Interfaces, kind: string): Address 
 }
 
 function noAddress(text: string, kind: string): ClusterError {
-  return new ClusterError(
-    "INVALID_ARGUMENT",
+  return invalidArgument(
     `${kind} address "${text}" must be a non-zero IP address or network interface (with optional port number)`,
   );
 }

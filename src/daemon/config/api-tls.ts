@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { readAuthorities, readKeyPair, validityProblem } from "../../base/tls-files.ts";
 import type { ApiCertificate } from "../../gen/skep/ApiCertificate.ts";
 import { toTimestamp } from "../../model/time.ts";
@@ -22,8 +22,7 @@ export function readApiTls(
   if (!verify) {
     const given = ["tlscacert", "tlscert", "tlskey"].find((name) => option(name) !== "");
     if (given === undefined) return undefined;
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `option --${given} needs --tlsverify, because skepd serves TLS only to clients with a certificate`,
     );
   }

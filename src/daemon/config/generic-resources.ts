@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { GenericResource } from "../../gen/skep/GenericResource.ts";
 
 /**
@@ -29,5 +29,5 @@ export function parseGenericResources(texts: readonly string[]): GenericResource
 }
 
 function invalidResource(text: string, why: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `option --node-generic-resource: "${text}" ${why}`);
+  return invalidArgument(`option --node-generic-resource: "${text}" ${why}`);
 }

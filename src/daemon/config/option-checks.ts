@@ -1,10 +1,10 @@
 import { isIP } from "node:net";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { readPositiveBytes } from "../../base/size.ts";
 
 /** The INVALID_ARGUMENT error that names the option and what its value must be. */
 export function badOption(name: string, text: string, wanted: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `option --${name}: "${text}" is not ${wanted}`);
+  return invalidArgument(`option --${name}: "${text}" is not ${wanted}`);
 }
 
 /** The bytes of an option that is a size. Throws INVALID_ARGUMENT. */
@@ -81,7 +81,7 @@ export function checkedPort(name: string, text: string): number {
 function parseLabel(text: string): [string, string] {
   const index = text.indexOf("=");
   if (index <= 0) {
-    throw new ClusterError("INVALID_ARGUMENT", `option --label: "${text}" is not key=value`);
+    throw invalidArgument(`option --label: "${text}" is not key=value`);
   }
   return [text.slice(0, index), text.slice(index + 1)];
 }
@@ -89,8 +89,5 @@ function parseLabel(text: string): [string, string] {
 /** Checks the form of `--userns-remap`. The user is looked up when the runtime starts. */
 export function checkedRemap(text: string): string {
   if (/^(\w[\w.@-]{0,255}(:\w[\w.@-]{0,255})?)?$/.test(text)) return text;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
-    `--userns-remap: "${text}" is not default, USER or USER:GROUP`,
-  );
+  throw invalidArgument(`--userns-remap: "${text}" is not default, USER or USER:GROUP`);
 }

@@ -2,8 +2,9 @@ import { readFileSync } from "node:fs";
 import { Command, Option } from "commander";
 import { type DaemonOption, daemonOptions, keysOf } from "../../api/fields/daemon-options.ts";
 import { decodeText } from "../../base/decode-text.ts";
-import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
+import { errnoCode, errorMessage, invalidArgument } from "../../base/errors.ts";
 import { withoutCredentials } from "../../base/http/choose-proxy.ts";
+import { isObject } from "../../base/json-field.ts";
 import { skepVersion } from "../../base/version.ts";
 import { badOption, duplicateOptions } from "./option-checks.ts";
 import { spreadProxies } from "./registry-options.ts";
@@ -108,16 +109,10 @@ function readConfigFile(
     for (const key of repeatedKeys(text)) repeated.add(`"${key}"`);
   } catch (error) {
     if (errnoCode(error) === "ENOENT" && !fromArgv.has("config-file")) return new Map();
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `cannot read the configuration file ${path}: ${errorMessage(error)}`,
-    );
+    throw invalidArgument(`cannot read the configuration file ${path}: ${errorMessage(error)}`);
   }
-  if (parsed === null || typeof parsed !== "object" || Array.isArray(parsed)) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `the configuration file ${path} is not a JSON object`,
-    );
+  if (!isObject(parsed)) {
+    throw invalidArgument(`the configuration file ${path} is not a JSON object`);
   }
   const byKey = new Map(
     daemonOptions.flatMap((one) => keysOf(one).map((key) => [key, one] as const)),
@@ -126,10 +121,7 @@ function readConfigFile(
   for (const [key, value] of Object.entries(parsed).flatMap(spreadProxies)) {
     const flag = byKey.get(key);
     if (flag === undefined) {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
-        `option "${key}" in ${path} is not known; correct or remove it`,
-      );
+      throw invalidArgument(`option "${key}" in ${path} is not known; correct or remove it`);
     }
     if (value === null) continue;
     if (values.has(flag.name)) repeated.add(`"${key}"`);

@@ -1,5 +1,5 @@
 import { dirname, join, resolve } from "node:path";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { parseProxy, withoutCredentials } from "../../base/http/choose-proxy.ts";
 import type { RegistrySettings } from "../../image/registry/registry-settings.ts";
 import { badOption, checkedRegistries } from "./option-checks.ts";
@@ -46,8 +46,7 @@ export function spreadProxies([key, value]: [string, unknown]): [string, unknown
   const entries = Object.entries(value ?? {});
   if (typeof value === "object" && entries.every(([name]) => proxyOptions.includes(name)))
     return entries;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `option "proxies" must be an object with no other keys than ${proxyOptions.join(", ")}`,
   );
 }

@@ -1,6 +1,6 @@
 import { type DaemonOption, daemonOptions } from "../../api/fields/daemon-options.ts";
 import { noteSuffix, treatmentOf } from "../../api/fields/field.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { badOption } from "./option-checks.ts";
 import { isEnabled, listOf, type RawValue } from "./option-values.ts";
 
@@ -25,10 +25,7 @@ export function unappliedOptions(values: ReadonlyMap<string, RawValue>): Unappli
     )
       return [];
     if (row.treatment === "refused") {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
-        `option --${name} is not supported${noteSuffix(row)}`,
-      );
+      throw invalidArgument(`option --${name} is not supported${noteSuffix(row)}`);
     }
     const shown = option.isKeyOnly ? `"${name}"` : `--${name}`;
     return {

@@ -1,13 +1,5 @@
-import type { Readable } from "node:stream";
 import type { AttachOptions, LocalContainers } from "../../rest/backend/containers.ts";
-
-/** The output of a container that a client is attached to. */
-export interface AttachedOutput {
-  readonly stdout: Readable;
-  readonly stderr: Readable;
-  /** Resolves with the exit code. */
-  wait(): Promise<number>;
-}
+import type { AttachedContainer } from "../../worker/containers/standalone-containers.ts";
 
 type CommonCalls =
   | "list"
@@ -26,8 +18,8 @@ type CommonCalls =
 
 /**
  * The API calls that work differently for containers of `docker run` and for those of a service's tasks. Each
- * kind has its own adapter, and `NodeContainers` picks the one that a container belongs to.
+ * kind has its own adapter, and `nodeContainers` picks the one that a container belongs to.
  */
-export interface ContainerAdapter extends Pick<Required<LocalContainers>, CommonCalls> {
-  attach(id: string, options: AttachOptions): Promise<AttachedOutput>;
+export interface ContainerAdapter extends Pick<LocalContainers, CommonCalls> {
+  attach(id: string, options: AttachOptions): Promise<AttachedContainer>;
 }

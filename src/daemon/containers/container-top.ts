@@ -1,9 +1,9 @@
 import { tryCommand } from "../../base/command.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { ProcessRow } from "../../runtime/cgroups/top.ts";
 
 /** The output of `docker top`. */
-export interface TopTable {
+interface TopTable {
   readonly titles: readonly string[];
   readonly processes: readonly string[][];
 }
@@ -17,7 +17,7 @@ export async function topTable(rows: readonly ProcessRow[], psArgs: string): Pro
   const shown = await tryCommand("ps", args).catch(() => undefined);
   if (shown === undefined) return fixedTable(rows);
   if (shown.exitCode !== 0) {
-    throw new ClusterError("INVALID_ARGUMENT", `ps: ${shown.stderr.trim() || psArgs}`);
+    throw invalidArgument(`ps: ${shown.stderr.trim() || psArgs}`);
   }
   return parsePs(shown.stdout, new Set(rows.map(({ pid }) => pid)));
 }
@@ -28,7 +28,7 @@ export function parsePs(text: string, pids: ReadonlySet<number>): TopTable {
   const titles = header.trim().split(/\s+/);
   const column = titles.indexOf("PID");
   if (column < 0) {
-    throw new ClusterError("INVALID_ARGUMENT", "Couldn't find PID field in ps output");
+    throw invalidArgument("Couldn't find PID field in ps output");
   }
   const processes = lines
     .map((line) => splitRow(line, titles.length))

@@ -2,17 +2,15 @@ import { isClusterError } from "../../base/errors.ts";
 import type { ContainerConfig } from "../../model/containers/container-config.ts";
 import type {
   ContainerData,
-  ContainerMountData,
   ContainerNetworkData,
   ContainerPortData,
   ContainerState,
 } from "../../rest/backend/containers.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
-import type { MountSpec } from "../../runtime/container-spec.ts";
 import type { ContainerNetworks } from "../../worker/containers/container-networks.ts";
 import { argsOf } from "../../worker/containers/resolve-config.ts";
 import type { StandaloneContainer } from "../../worker/containers/standalone-container.ts";
-import { propagationOf, withExposedPorts } from "./task-data.ts";
+import { mountData, withExposedPorts } from "./task-data.ts";
 
 export interface StandaloneDataDeps {
   readonly runtime: ContainerRuntime;
@@ -80,19 +78,6 @@ function stateOf(container: StandaloneContainer): ContainerState {
   if (container.waitsForRestart && !container.isRunning) return "restarting";
   const { phase } = container.record.run;
   return phase === "removing" ? "dead" : phase;
-}
-
-function mountData(mount: MountSpec): ContainerMountData {
-  const { volume } = mount;
-  return {
-    type: volume === undefined ? mount.type : "volume",
-    name: volume ?? "",
-    driver: mount.volumeDriver,
-    source: mount.source,
-    target: mount.target,
-    readOnly: mount.readOnly,
-    propagation: propagationOf(mount),
-  };
 }
 
 function networksOf(

@@ -7,6 +7,7 @@ import type { Overlay } from "../../overlay/overlay.ts";
 import type { HostPort } from "../../overlay/state/network-state.ts";
 import type {
   ContainerData,
+  ContainerMountData,
   ContainerNetworkData,
   ContainerPortData,
 } from "../../rest/backend/containers.ts";
@@ -74,15 +75,7 @@ export function taskContainerData(
     restartCount: 0,
     health,
     healthcheck: mergedHealthcheck(container?.healthcheck ?? null, image?.config.healthcheck),
-    mounts: spec.mounts.map((mount) => ({
-      type: mount.volume === undefined ? mount.type : ("volume" as const),
-      name: mount.volume ?? "",
-      driver: mount.volumeDriver,
-      source: mount.source,
-      target: mount.target,
-      readOnly: mount.readOnly,
-      propagation: propagationOf(mount),
-    })),
+    mounts: spec.mounts.map(mountData),
     networks: networksOf(task, worker, networks.inspect(info.id)),
     ports: withExposedPorts(
       overlay.hostPortsOf(info.id).map(portData),
@@ -130,8 +123,21 @@ function privilegeSettings(spec: Omit<ContainerSpec, "files">) {
   };
 }
 
+/** Pure: a mount as the API shows it. */
+export function mountData(mount: MountSpec): ContainerMountData {
+  return {
+    type: mount.volume === undefined ? mount.type : "volume",
+    name: mount.volume ?? "",
+    driver: mount.volumeDriver,
+    source: mount.source,
+    target: mount.target,
+    readOnly: mount.readOnly,
+    propagation: propagationOf(mount),
+  };
+}
+
 /** The propagation of a bind mount, "rprivate" when none was given; "" for other mounts. */
-export function propagationOf({ type, volume, options }: MountSpec): string {
+function propagationOf({ type, volume, options }: MountSpec): string {
   const propagation = options.find((option) => /^r?(private|slave|shared)$/.test(option));
   return type === "bind" && volume === undefined ? (propagation ?? "rprivate") : "";
 }

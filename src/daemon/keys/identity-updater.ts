@@ -1,3 +1,4 @@
+import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
@@ -33,7 +34,7 @@ export interface IdentityUpdaterDeps {
  */
 export class IdentityUpdater {
   readonly #deps: IdentityUpdaterDeps;
-  #tail: Promise<void> = Promise.resolve();
+  readonly #changes = new KeyedMutex();
   /**
    * The request that waits for its certificate. A retry, also after a restart, must use the same key, since
    * the manager recognises repeated requests by it.
@@ -49,7 +50,7 @@ export class IdentityUpdater {
    * manager does. Throws the errors of `renewCertificate`.
    */
   renew(): Promise<void> {
-    return this.#enqueue(async () => {
+    return this.#changes.run("", async () => {
       const { managers, channels, clock } = this.#deps;
       const before = this.#deps.identity.current();
       this.#request ??= await this.#nextRequest();
@@ -72,7 +73,7 @@ export class IdentityUpdater {
    * be valid under them.
    */
   trust(rootsPem: string): Promise<void> {
-    return this.#enqueue(async () => {
+    return this.#changes.run("", async () => {
       const { identity, log } = this.#deps;
       const before = identity.current();
       const rootCaPem = trustedPem(rootsPem);
@@ -131,11 +132,5 @@ export class IdentityUpdater {
   async #use(identity: TlsIdentity): Promise<void> {
     await this.#deps.save(identity);
     this.#deps.identity.replace(identity);
-  }
-
-  #enqueue(change: () => Promise<void>): Promise<void> {
-    const done = this.#tail.then(change);
-    this.#tail = done.catch(() => {});
-    return done;
   }
 }

@@ -1,5 +1,6 @@
 import { Backoff } from "../../base/async/backoff.ts";
-import { type Clock, sleep } from "../../base/clock.ts";
+import { retry } from "../../base/async/retry.ts";
+import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
@@ -51,21 +52,20 @@ export class UnlockKeyFollower {
 
   async #run(): Promise<void> {
     const { store, vault, clock, log } = this.#deps;
-    while (this.#isDirty && !this.#stop.signal.aborted) {
+    const { signal } = this.#stop;
+    const apply = async (): Promise<void> => {
       this.#isDirty = false;
       const cluster = store.view().cluster();
-      if (cluster === undefined) continue;
-      try {
-        await vault.setUnlockKey(cluster.unlockKey, cluster.meta?.version?.index ?? 0);
-        this.#backoff.reset();
-      } catch (error) {
-        log.error(
-          { err: errorMessage(error) },
-          "could not encrypt this manager's keys with the new unlock key",
-        );
-        this.#isDirty = true;
-        await sleep(clock, this.#backoff.nextMs(), this.#stop.signal).catch(() => {});
-      }
-    }
+      if (cluster === undefined) return;
+      await vault.setUnlockKey(cluster.unlockKey, cluster.meta?.version?.index ?? 0);
+      this.#backoff.reset();
+    };
+    const onRetry = (error: unknown): void => {
+      const err = errorMessage(error);
+      log.error({ err }, "could not encrypt this manager's keys with the new unlock key");
+    };
+    const pauseMs = () => this.#backoff.nextMs();
+    while (this.#isDirty && !signal.aborted)
+      await retry(apply, { clock, pauseMs, signal, onRetry }).catch(() => {});
   }
 }

@@ -37,7 +37,7 @@ const nodeStates = {
   READY_NODE: "ready",
   DISCONNECTED: "disconnected",
 } as const;
-const counted = ["services", "networks", "secrets", "configs"] as const;
+const counted = ["service", "network", "secret", "config"] as const;
 const raftHelp: Readonly<Record<RaftFigure, [name: string, help: string]>> = {
   term: ["skep_raft_term", "The raft term"],
   commit: ["skep_raft_commit_index", "Index of the last committed entry"],
@@ -165,8 +165,8 @@ export class DaemonMetrics implements Meter {
       gauge.set(manager()?.isLeader() ? 1 : 0),
     );
     for (const table of counted) {
-      this.#gauge(`swarm_manager_${table}_total`, `The ${table} of the cluster`, (gauge) => {
-        gauge.set(view()?.count(singular[table]) ?? 0);
+      this.#gauge(`swarm_manager_${table}s_total`, `The ${table}s of the cluster`, (gauge) => {
+        gauge.set(view()?.count(table) ?? 0);
       });
     }
     this.#gauge(
@@ -220,10 +220,3 @@ export class DaemonMetrics implements Meter {
     }
   }
 }
-
-const singular = {
-  services: "service",
-  networks: "network",
-  secrets: "secret",
-  configs: "config",
-} as const;

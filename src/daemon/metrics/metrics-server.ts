@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, invalidArgument } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import type { DaemonMetrics } from "./daemon-metrics.ts";
 
@@ -20,7 +20,7 @@ export async function serveMetrics(
   const { host, port } = splitHostPort(address, defaultPort);
   return await serveMetricsAt({ host, port }, metrics).catch((error: unknown) => {
     const text = `option --metrics-addr: cannot listen at ${address}: ${errorMessage(error)}`;
-    throw new ClusterError("INVALID_ARGUMENT", text);
+    throw invalidArgument(text);
   });
 }
 

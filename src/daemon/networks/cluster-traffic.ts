@@ -1,6 +1,7 @@
 import { bySwarm } from "../../api/syntax/network-settings.ts";
 import { readSubnet } from "../../api/syntax/routes/route-text.ts";
 import { canonicalIp, splitHostPort } from "../../base/ip.ts";
+import { byText } from "../../base/lists.ts";
 import type { NetworkAssignment } from "../../gen/skep/NetworkAssignment.ts";
 import { defaultSwarmPort, defaultVxlanPort } from "../../model/defaults.ts";
 import { describeClearTraffic } from "../../model/networks/clear-traffic.ts";
@@ -77,7 +78,5 @@ function plainNetworks({ network }: AssignmentSet): NetworkAssignment[] {
 }
 
 function sorted(addresses: Iterable<string>): string[] {
-  return [...new Set([...addresses].flatMap((address) => canonicalIp(address) ?? []))].sort(
-    (a, b) => (a < b ? -1 : 1),
-  );
+  return [...new Set([...addresses].flatMap((address) => canonicalIp(address) ?? []))].sort(byText);
 }

@@ -1,10 +1,6 @@
 import { must } from "../../base/assert.ts";
-import type { Clock } from "../../base/clock.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { addressOf } from "../../base/ip.ts";
-import type { Logger } from "../../base/log.ts";
-import type { DnsServer } from "../../dns/server.ts";
-import type { LocalNetworks } from "../../local-networks/local-networks.ts";
 import {
   bindingsOf,
   isGatewayNetwork,
@@ -15,7 +11,6 @@ import {
 } from "../../local-networks/local-state.ts";
 import { hostsText } from "../../local-networks/resolver-files.ts";
 import type { TaskLinks } from "../../local-networks/task-links.ts";
-import type { Overlay } from "../../overlay/overlay.ts";
 import type {
   BoundPort,
   ContainerNetworks,
@@ -25,33 +20,18 @@ import type {
   OpenSandbox,
   SandboxRequest,
 } from "../../worker/containers/container-networks.ts";
-import type { Worker } from "../../worker/worker.ts";
 import { checkEndpointsApart, describeEndpoint, localRequest } from "./endpoints.ts";
 import { Gateway } from "./gateway-bridge.ts";
-import { NetworkEvents, type OnNetwork } from "./network-events.ts";
 import { openSandbox } from "./open-sandbox.ts";
-import { SandboxNames } from "./sandbox-names.ts";
-import { type SwarmEndpoint, SwarmEndpoints } from "./swarm-endpoints.ts";
+import { SandboxNames, type SandboxNamesDeps } from "./sandbox-names.ts";
+import { type SwarmEndpoint, SwarmEndpoints, type SwarmEndpointsDeps } from "./swarm-endpoints.ts";
 
-export interface NodeNetworksDeps {
-  readonly local: LocalNetworks;
-  readonly overlay: Pick<
-    Overlay,
-    "connectContainer" | "disconnectContainer" | "attachedContainers"
-  >;
-  readonly dns: DnsServer;
-  /** The name servers of the --dns option; empty = those of the host. */
-  readonly nameServers: readonly string[];
+export interface NodeNetworksDeps
+  extends Omit<SwarmEndpointsDeps, "onDetached">,
+    Omit<SandboxNamesDeps, "swarm"> {
   readonly hostGatewayIps?: readonly string[];
-  /** The swarm's networks that this node knows of. */
-  readonly swarmNetworks: () => readonly { readonly id: string; readonly name: string }[];
-  /** Whether the node is in a swarm. Its worker may not have started yet. */
-  readonly isMember: () => boolean;
-  /** Undefined while the node is in no swarm, or until its worker has started. */
-  readonly worker: () => Pick<Worker, "attachments" | "assigned"> | undefined;
-  readonly clock: Clock;
-  readonly emit: OnNetwork;
-  readonly log: Logger;
+  /** Receives the network events that Docker's API reports. */
+  readonly emit: (action: string, networkId: string, attributes: Record<string, string>) => void;
 }
 
 /** Connects standalone containers to networks: to those of this node, and to the attachable networks of its swarm. */
@@ -61,7 +41,6 @@ export class NodeNetworks implements ContainerNetworks {
   readonly #requests = new Map<string, SandboxRequest>();
   readonly #names: SandboxNames;
   readonly #gateway: Gateway;
-  readonly #events: NetworkEvents;
   /** The connections of containers to networks of the swarm. */
   readonly swarm: SwarmEndpoints;
   readonly taskLinks: TaskLinks;
@@ -71,7 +50,6 @@ export class NodeNetworks implements ContainerNetworks {
     const { local, dns, nameServers } = deps;
     const onDetached = (id: string, endpoint: SwarmEndpoint) => this.#detached(id, endpoint);
     this.swarm = new SwarmEndpoints({ ...deps, onDetached });
-    this.#events = new NetworkEvents(deps.emit, () => this.list());
     this.taskLinks = local.taskLinks;
     const { swarm } = this;
     this.#gateway = new Gateway({ local, swarm, create: (request) => this.create(request) });
@@ -111,7 +89,7 @@ export class NodeNetworks implements ContainerNetworks {
   /** Throws the errors of `planNewNetwork`. */
   async create(request: LocalNetworkRequest): Promise<LocalNetwork> {
     const network = await this.#deps.local.networks.create(request);
-    this.#events.ofNetwork("create", network);
+    this.#deps.emit("create", network.id, { name: network.name, type: network.driver });
     return network;
   }
 
@@ -120,7 +98,7 @@ export class NodeNetworks implements ContainerNetworks {
     const { networks } = this.#deps.local;
     const network = networks.get(id);
     await networks.remove(network);
-    this.#events.ofNetwork("destroy", network);
+    this.#deps.emit("destroy", network.id, { name: network.name, type: network.driver });
   }
 
   async open(container: SandboxRequest): Promise<OpenSandbox> {
@@ -149,7 +127,7 @@ export class NodeNetworks implements ContainerNetworks {
     }
     const { id, hostname, extraHosts } = container;
     const sandbox = local.sandboxes.get(id) ?? noSandbox;
-    if (isNew) this.#events.ofEndpoints("connect", id, this.inspect(id));
+    if (isNew) this.#emit("connect", id, this.inspect(id));
     const gateway = publishingEndpoint(sandbox, this.#byId()) ?? sandbox.endpoints[0];
     const endpoints = this.inspect(id);
     return {
@@ -179,7 +157,7 @@ export class NodeNetworks implements ContainerNetworks {
       await local.sandboxes.close(containerId);
       this.#names.changed();
     }
-    this.#events.ofEndpoints("disconnect", containerId, endpoints);
+    this.#emit("disconnect", containerId, endpoints);
   }
 
   /** Closes the sandboxes of all other containers. Those have exited while no daemon was running. */
@@ -208,7 +186,7 @@ export class NodeNetworks implements ContainerNetworks {
       throw error;
     }
     const endpoints = this.inspect(containerId).filter((one) => one.networkId === networkId);
-    this.#events.ofEndpoints("connect", containerId, endpoints);
+    this.#emit("connect", containerId, endpoints);
     return must(endpoints[0], "the new endpoint");
   }
 
@@ -221,7 +199,7 @@ export class NodeNetworks implements ContainerNetworks {
     }
     await this.#gateway.update(containerId);
     this.#names.changed();
-    this.#events.ofEndpoints("disconnect", containerId, endpoints);
+    this.#emit("disconnect", containerId, endpoints);
   }
 
   inspect(containerId: string): readonly Endpoint[] {
@@ -260,9 +238,16 @@ export class NodeNetworks implements ContainerNetworks {
 
   async #detached(containerId: string, endpoint: SwarmEndpoint): Promise<void> {
     this.#names.changed();
-    this.#events.ofEndpoints("disconnect", containerId, [endpoint]);
+    this.#emit("disconnect", containerId, [endpoint]);
     if (this.#deps.local.sandboxes.get(containerId) !== undefined) {
       await this.#gateway.update(containerId);
+    }
+  }
+
+  #emit(action: "connect" | "disconnect", container: string, endpoints: readonly Endpoint[]): void {
+    for (const { networkId, network } of endpoints) {
+      const { name = network, driver = "overlay" } = this.#byId().get(networkId) ?? {};
+      this.#deps.emit(action, networkId, { container, name, type: driver });
     }
   }
 

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
+import { runAll } from "../../base/async/run-all.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument, isClusterError } from "../../base/errors.ts";
 import { addressOf, macOf, parseSubnet } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
 import { freeLink } from "../../local-networks/plan-new-endpoint.ts";
@@ -32,6 +33,7 @@ export interface SwarmEndpointsDeps {
   >;
   /** Whether the node is in a swarm. Its worker may not have started yet. */
   readonly isMember: () => boolean;
+  /** The swarm's networks that this node knows of. */
   readonly swarmNetworks: () => readonly { readonly id: string; readonly name: string }[];
   /** Undefined while the node is in no swarm, or until its worker has started. */
   readonly worker: () => Pick<Worker, "attachments" | "assigned"> | undefined;
@@ -104,8 +106,7 @@ export class SwarmEndpoints implements SwarmAttachments {
     const worker = await this.#startedWorker();
     if (worker === undefined) throw new ClusterError("NOT_FOUND", `network ${network} not found`);
     if (mac !== "") {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
+      throw invalidArgument(
         `network ${network} belongs to the swarm, which assigns MAC addresses itself; remove the MAC address from the request`,
       );
     }
@@ -194,19 +195,13 @@ export class SwarmEndpoints implements SwarmAttachments {
     this.#deps.worker()?.attachments.settle(taskId);
   }
 
-  /** Disconnects a container from one network of the swarm, or from all. Returns the connections that it had. */
-  async release(containerId: string, networkId?: string): Promise<readonly SwarmEndpoint[]> {
-    const released = this.of(containerId).filter(
-      (endpoint) => networkId === undefined || endpoint.networkId === networkId,
-    );
-    const errors: unknown[] = [];
-    for (const endpoint of released) {
-      const disconnected = this.#deps.overlay.disconnectContainer(containerId, endpoint.networkId);
-      await disconnected.catch((error: unknown) => errors.push(error));
-    }
-    this.#deps.worker()?.attachments.released(containerId);
-    if (errors.length > 0) throw errors[0];
-    return released;
+  /** Disconnects a container from one network of the swarm, or from all. */
+  async release(containerId: string, networkId?: string): Promise<void> {
+    const { overlay, worker } = this.#deps;
+    const steps = this.of(containerId)
+      .filter((endpoint) => networkId === undefined || endpoint.networkId === networkId)
+      .map((endpoint) => () => overlay.disconnectContainer(containerId, endpoint.networkId));
+    await runAll(steps).finally(() => worker()?.attachments.released(containerId));
   }
 
   /** Disconnects all other containers. Those have exited while no daemon was running. */

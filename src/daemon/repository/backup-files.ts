@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { Restic } from "../../base/restic/restic.ts";
 import type { RepositoryAccess } from "../../gen/skep/RepositoryAccess.ts";
 import { dataEntry, type VolumeBackup } from "../../model/backups/backup-series.ts";
@@ -48,8 +48,7 @@ export class BackupFiles {
         );
       }
       if (entry.type !== "file" && entry.type !== "dir") {
-        throw new ClusterError(
-          "INVALID_ARGUMENT",
+        throw invalidArgument(
           `${inside} in ${backup} is a ${entry.type}: fetch a file or a folder`,
         );
       }

@@ -2,7 +2,7 @@ import { readdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errnoCode, isClusterError } from "../../base/errors.ts";
+import { errnoCode, invalidArgument, isClusterError } from "../../base/errors.ts";
 import { parseLocation } from "../../base/restic/access.ts";
 import type { Restic } from "../../base/restic/restic.ts";
 import { pathAnswers } from "../../base/user-paths/path-answers.ts";
@@ -62,11 +62,10 @@ export async function setRepository(
 
 // restic would create any missing path, and would put its files among others.
 async function checkFolder(folder: string): Promise<void> {
-  const refusal = (text: string): ClusterError => new ClusterError("INVALID_ARGUMENT", text);
   const entriesOf = (path: string): Promise<string[] | undefined> =>
     readdir(path).catch((error: unknown) => {
       if (errnoCode(error) === "ENOENT") return undefined;
-      throw refusal(
+      throw invalidArgument(
         `${path} is not a folder that can be read (${errnoCode(error)}): choose another location`,
       );
     });
@@ -75,7 +74,7 @@ async function checkFolder(folder: string): Promise<void> {
   });
   const entries = await entriesOf(folder);
   if (entries === undefined && (await entriesOf(dirname(folder))) === undefined) {
-    throw refusal(
+    throw invalidArgument(
       `the folder ${dirname(folder)} does not exist on this manager: mount or create it first`,
     );
   }
@@ -84,7 +83,7 @@ async function checkFolder(folder: string): Promise<void> {
     (name) => !/^[.#@]|^lost\+found$/.test(name) && !repositoryEntries.includes(name),
   );
   if (other !== undefined) {
-    throw refusal(
+    throw invalidArgument(
       `${folder} is no repository and has other files, such as ${other}: choose an empty folder`,
     );
   }

@@ -16,68 +16,46 @@ import {
 /** The folders and files of one daemon below its data root. */
 export class StateDir {
   readonly root: string;
+  readonly swarm: string;
+  readonly certificates: string;
+  readonly raft: string;
+  readonly raftLog: string;
+  /** A manager's copy of the curves and the journal. */
+  readonly history: string;
+  readonly worker: string;
+  /** Holds room on the disk for a start in the swarm. */
+  readonly reserve: string;
+  /** The events of containers that have ended badly. */
+  readonly events: string;
+  readonly images: string;
+  readonly containers: string;
+  /** Records of the containers of `docker run`. */
+  readonly standalone: string;
+  readonly volumes: string;
+  /** Records of the networks that exist only on this node. */
+  readonly networks: string;
+  readonly #member: string;
+  readonly #leaving: string;
   /** Orders changes of the member file, so that the last one wins. */
   readonly #mutex = new KeyedMutex();
 
   constructor(dataRoot: string) {
     this.root = dataRoot;
-  }
-
-  get swarm(): string {
-    return join(this.root, "swarm");
-  }
-
-  get certificates(): string {
-    return join(this.swarm, "certificates");
-  }
-
-  get raft(): string {
-    return join(this.swarm, "raft");
-  }
-
-  get raftLog(): string {
-    return join(this.raft, "log");
-  }
-
-  /** A manager's copy of the curves and the journal. */
-  get history(): string {
-    return join(this.swarm, "history");
-  }
-
-  get worker(): string {
-    return join(this.swarm, "worker");
-  }
-
-  /** Holds room on the disk for a start in the swarm. */
-  get reserve(): string {
-    return join(this.root, "reserve");
-  }
-
-  /** The events of containers that have ended badly. */
-  get events(): string {
-    return join(this.root, "container-events");
-  }
-
-  get images(): string {
-    return join(this.root, "image");
-  }
-
-  get containers(): string {
-    return join(this.root, "containers");
-  }
-
-  /** Records of the containers of `docker run`. */
-  get standalone(): string {
-    return join(this.root, "hand-made");
-  }
-
-  get volumes(): string {
-    return join(this.root, "volumes");
-  }
-
-  /** Records of the networks that exist only on this node. */
-  get networks(): string {
-    return join(this.root, "networks");
+    this.swarm = join(this.root, "swarm");
+    this.certificates = join(this.swarm, "certificates");
+    this.raft = join(this.swarm, "raft");
+    this.raftLog = join(this.raft, "log");
+    this.history = join(this.swarm, "history");
+    this.worker = join(this.swarm, "worker");
+    this.reserve = join(this.root, "reserve");
+    this.events = join(this.root, "container-events");
+    this.images = join(this.root, "image");
+    this.containers = join(this.root, "containers");
+    this.standalone = join(this.root, "hand-made");
+    this.volumes = join(this.root, "volumes");
+    this.networks = join(this.root, "networks");
+    this.#member = join(this.swarm, "member.json");
+    this.#leaving = join(this.swarm, "leaving");
   }
 
   /** Creates missing folders. First completes a `clearMember` that was interrupted. */
@@ -147,14 +125,6 @@ export class StateDir {
   checkOwnSwarm(): void {
     const refusal = foreignSwarm(this.root);
     if (refusal !== undefined) throw new ClusterError("FAILED_PRECONDITION", refusal);
-  }
-
-  get #member(): string {
-    return join(this.swarm, "member.json");
-  }
-
-  get #leaving(): string {
-    return join(this.swarm, "leaving");
   }
 
   async #clear(): Promise<void> {

@@ -55,7 +55,6 @@ export function openNodePlatform(deps: WorkerCore & NodePlatformDeps): NodePlatf
   const volumeSource = new VolumeSource(agent, deps.clock);
   const sharing = new ImageSharing({
     ...deps,
-    executor: { tasks: deps.tasks, show: deps.onWait },
     alsoServe: (server) =>
       server.add(
         "VolumeSource",

@@ -28,18 +28,7 @@ export interface AssignmentItems {
 
 export type AssignmentKind = keyof AssignmentItems;
 
-const assignmentKinds: readonly AssignmentKind[] = [
-  "task",
-  "secret",
-  "config",
-  "network",
-  "endpoint",
-  "service",
-  "volume",
-  "proxy",
-  "route",
-  "certificate",
-];
+const assignmentKinds = Object.keys(copyItems()) as AssignmentKind[];
 
 /** All objects that are assigned to this node, by kind and id. */
 export type AssignmentSet = {
@@ -52,19 +41,7 @@ export type AssignmentSet = {
   readonly isComplete: boolean;
 };
 
-export const emptyAssignmentSet: AssignmentSet = {
-  task: new Map(),
-  secret: new Map(),
-  config: new Map(),
-  network: new Map(),
-  endpoint: new Map(),
-  service: new Map(),
-  volume: new Map(),
-  proxy: new Map(),
-  route: new Map(),
-  certificate: new Map(),
-  isComplete: false,
-};
+export const emptyAssignmentSet: AssignmentSet = { ...copyItems(), isComplete: false };
 
 /** A changed item. `item` is absent when it is no longer assigned. */
 export interface AssignmentDelta {
@@ -83,19 +60,7 @@ export function applyAssignments(
 ): { set: AssignmentSet; deltas: readonly AssignmentDelta[] } {
   const complete = message.type === "COMPLETE_SET";
   const from = complete ? emptyAssignmentSet : before;
-  const set = {
-    task: new Map(from.task),
-    secret: new Map(from.secret),
-    config: new Map(from.config),
-    network: new Map(from.network),
-    endpoint: new Map(from.endpoint),
-    service: new Map(from.service),
-    volume: new Map(from.volume),
-    proxy: new Map(from.proxy),
-    route: new Map(from.route),
-    certificate: new Map(from.certificate),
-    isComplete: complete || before.isComplete,
-  };
+  const set = { ...copyItems(from), isComplete: complete || before.isComplete };
   const deltas: AssignmentDelta[] = [];
   for (const change of message.changes) {
     const { kind, item } = unpack(must(change.assignment, "assignment of a change"));
@@ -109,6 +74,21 @@ export function applyAssignments(
   }
   if (complete) deltas.push(...missing(before, set));
   return { set, deltas };
+}
+
+function copyItems(from?: AssignmentSet) {
+  return {
+    task: new Map(from?.task),
+    secret: new Map(from?.secret),
+    config: new Map(from?.config),
+    network: new Map(from?.network),
+    endpoint: new Map(from?.endpoint),
+    service: new Map(from?.service),
+    volume: new Map(from?.volume),
+    proxy: new Map(from?.proxy),
+    route: new Map(from?.route),
+    certificate: new Map(from?.certificate),
+  };
 }
 
 function missing(before: AssignmentSet, after: AssignmentSet): AssignmentDelta[] {

@@ -75,22 +75,18 @@ export class AssignmentStore {
   /** Throws DATA_LOSS when a record cannot be read. The store is closed then. */
   async load(): Promise<{ set: AssignmentSet; statuses: ReadonlyMap<string, TaskStatus> }> {
     try {
-      return await this.#load();
+      const set = {
+        ...emptyAssignmentSet,
+        task: await this.#read("task", taskCodec),
+        network: await this.#read("network", networkCodec),
+        endpoint: await this.#read("endpoint", endpointCodec),
+        service: await this.#read("service", serviceCodec),
+      };
+      return { set, statuses: await this.#read("status", statusCodec) };
     } catch (error) {
       await this.#db.close();
       throw damagedStore(this.#db.location, error);
     }
-  }
-
-  async #load(): Promise<{ set: AssignmentSet; statuses: ReadonlyMap<string, TaskStatus> }> {
-    const set = {
-      ...emptyAssignmentSet,
-      task: await this.#read("task", taskCodec),
-      network: await this.#read("network", networkCodec),
-      endpoint: await this.#read("endpoint", endpointCodec),
-      service: await this.#read("service", serviceCodec),
-    };
-    return { set, statuses: await this.#read("status", statusCodec) };
   }
 
   /**

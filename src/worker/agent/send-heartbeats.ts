@@ -1,4 +1,5 @@
 import { anySignal } from "../../base/async/any-signal.ts";
+import { retry } from "../../base/async/retry.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
 import type { HeartbeatRequestInput } from "../../gen/skep/HeartbeatRequest.ts";
@@ -45,24 +46,21 @@ export async function sendHeartbeats(
   deps: HeartbeatDeps,
 ): Promise<void> {
   const { address, sessionId, signal } = session;
-  for (;;) {
-    try {
-      const response = await deps.channels.unary(
-        address,
-        "Dispatcher",
-        "Heartbeat",
-        { sessionId, clockMs: deps.clock.now() },
-        { timeoutMs: busyTimeoutMs, signal },
-      );
-      const periodMs = durationMs(response.period, periodDefaultMs);
-      await sleep(deps.clock, periodMs / (response.takesStream ? ticksIn(periodMs) : 1), signal);
-      if (response.takesStream) await streamHeartbeats(session, periodMs, deps);
-    } catch (error) {
-      // A slow manager is no reason to end the session. A broken connection ends the session's stream.
-      if (signal.aborted || !isClusterError(error, "DEADLINE_EXCEEDED")) throw error;
-      await sleep(deps.clock, retryMs, signal);
-    }
-  }
+  const beat = async (): Promise<void> => {
+    const response = await deps.channels.unary(
+      address,
+      "Dispatcher",
+      "Heartbeat",
+      { sessionId, clockMs: deps.clock.now() },
+      { timeoutMs: busyTimeoutMs, signal },
+    );
+    const periodMs = durationMs(response.period, periodDefaultMs);
+    await sleep(deps.clock, periodMs / (response.takesStream ? ticksIn(periodMs) : 1), signal);
+    if (response.takesStream) await streamHeartbeats(session, periodMs, deps);
+  };
+  // A slow manager is no reason to end the session. A broken connection ends the session's stream.
+  const when = (error: unknown) => !signal.aborted && isClusterError(error, "DEADLINE_EXCEEDED");
+  for (;;) await retry(beat, { when, signal, clock: deps.clock, pauseMs: retryMs });
 }
 
 /** Tells the leader that this node still runs, when another machine claims to be it. */

@@ -2,8 +2,7 @@ import { spawn } from "node:child_process";
 import { closeSync, constants, fstatSync } from "node:fs";
 import { posix } from "node:path";
 import { ClusterError } from "../../base/errors.ts";
-import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
-import type { RootedPath } from "./container-path.ts";
+import { openPath, type RootedPath } from "./container-path.ts";
 
 const stderrBytesMax = 4096;
 /** The exit code of GNU tar when files have changed while they were read. */
@@ -20,13 +19,7 @@ export function readArchive(
   signal: AbortSignal,
   { mounts = true }: { readonly mounts?: boolean } = {},
 ): AsyncIterable<Uint8Array> {
-  const open = (name: string, flags: number): number => {
-    const fd = openInRoot(root, name, flags | openPathOnly);
-    if (fd !== undefined) return fd;
-    throw new ClusterError("NOT_FOUND", `Could not find the file ${requestedPath} in container`, {
-      details: { missing: "file" },
-    });
-  };
+  const open = (name: string, flags: number) => openPath(root, name, flags, requestedPath);
   const fd = open(path, /\/\.?$/.test(requestedPath) ? 0 : constants.O_NOFOLLOW);
   const isFolder = fstatSync(fd).isDirectory();
   const from = isFolder ? fd : open(posix.dirname(path), 0);

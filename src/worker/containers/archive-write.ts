@@ -3,7 +3,7 @@ import { closeSync, fstatSync, type Stats } from "node:fs";
 import { lchown, link, lstat, mkdir, rename, rm, stat, symlink } from "node:fs/promises";
 import { posix } from "node:path";
 import type { Readable } from "node:stream";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { ClusterError, errnoCode, invalidArgument } from "../../base/errors.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { WrittenFileSystems } from "../../base/kernel/sync-file-system.ts";
 import { decompress } from "../../image/layers/decompress.ts";
@@ -17,7 +17,7 @@ import { onDisk } from "../../image/layers/file-names.ts";
 import { readTar } from "../../image/layers/read-tar.ts";
 import type { TarHeader } from "../../image/layers/tar-header.ts";
 import { hostOwner, type Owner } from "../../runtime/userns/id-map.ts";
-import type { RootedPath } from "./container-path.ts";
+import { openPath, type RootedPath } from "./container-path.ts";
 
 export interface WriteArchiveOptions {
   /** Whether to refuse to replace a folder by a file, and a file by a folder. */
@@ -91,8 +91,7 @@ async function writeEntry(
   const isFolder = header.type === "directory";
   if (before !== undefined && noOverwriteDirNonDir && before.isDirectory() !== isFolder) {
     const kind = (folder: boolean): string => (folder ? "directory" : "non-directory");
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `cannot overwrite ${kind(before.isDirectory())} with ${kind(isFolder)}: ${header.name}`,
     );
   }
@@ -140,7 +139,7 @@ async function writeEntry(
       await applyMetadata(target, header);
       return;
     default:
-      throw new ClusterError("INVALID_ARGUMENT", `entry "${header.name}" is of an unknown type`);
+      throw invalidArgument(`entry "${header.name}" is of an unknown type`);
   }
 }
 
@@ -173,15 +172,10 @@ async function withFolder(
   path: string,
   use: (folder: string) => Promise<unknown>,
 ): Promise<void> {
-  const fd = openInRoot(root, onDisk(path), openPathOnly);
-  if (fd === undefined) {
-    throw new ClusterError("NOT_FOUND", `Could not find the file ${path} in container`, {
-      details: { missing: "file" },
-    });
-  }
+  const fd = openPath(root, onDisk(path), 0, path);
   try {
     if (!fstatSync(fd).isDirectory()) {
-      throw new ClusterError("INVALID_ARGUMENT", "extraction point is not a directory");
+      throw invalidArgument("extraction point is not a directory");
     }
     await use(`/proc/self/fd/${fd}`);
   } finally {

@@ -76,18 +76,27 @@ async function seesFileServer(pid: number | "self"): Promise<boolean> {
   return pid !== 0 && (await readMountTable(pid).catch(() => [])).some(isRemote);
 }
 
+/** Returns a descriptor of a path below `root`, which the caller closes. Throws NOT_FOUND, which names it as `shown`. */
+export function openPath(
+  root: string,
+  path: string | Buffer,
+  flags: number,
+  shown: string,
+): number {
+  const fd = openInRoot(root, path, flags | openPathOnly);
+  if (fd !== undefined) return fd;
+  throw new ClusterError("NOT_FOUND", `Could not find the file ${shown} in container`, {
+    details: { missing: "file" },
+  });
+}
+
 /** Opens a path of a container, and calls `use` with a path on the host for the opened file. Throws NOT_FOUND. */
 export async function withOpened<T>(
   { root, path }: RootedPath,
   flags: number,
   use: (hostPath: string, stat: Stats) => Promise<T>,
 ): Promise<T> {
-  const fd = openInRoot(root, path, flags | openPathOnly);
-  if (fd === undefined) {
-    throw new ClusterError("NOT_FOUND", `Could not find the file ${path} in container`, {
-      details: { missing: "file" },
-    });
-  }
+  const fd = openPath(root, path, flags, path);
   try {
     return await use(`/proc/${process.pid}/fd/${fd}`, fstatSync(fd));
   } finally {

@@ -7,7 +7,7 @@ import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { checkRemappable } from "../../runtime/userns/remap-spec.ts";
 import { checkConfig } from "./check-config.ts";
 import type { ContainerNetworks } from "./container-networks.ts";
-import type { ContainerVolumes } from "./container-volumes.ts";
+import { type ContainerVolumes, prepareMounts } from "./container-volumes.ts";
 import { initialEndpoints } from "./launch-network.ts";
 import { planLaunch } from "./plan-launch.ts";
 import type { RecordStore } from "./record-store.ts";
@@ -52,15 +52,9 @@ export async function storeContainer(
   layerPaths: readonly string[],
   { runtime, volumes, records }: StoreDeps,
 ): Promise<void> {
-  const { id, config } = record;
+  const { id } = record;
   try {
-    const mounts = await volumes.prepare({
-      containerId: id,
-      layerPaths,
-      mounts: config.mounts,
-      imageVolumes: config.volumes,
-      volumeDriver: config.volumeDriver,
-    });
+    const mounts = await prepareMounts(record, layerPaths, volumes);
     await records.save(record);
     await runtime.reusable.define(definitionOf(record, layerPaths, mounts));
     // The runtime knows the container now, so its volumes count as used without this reservation.

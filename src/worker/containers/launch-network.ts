@@ -1,12 +1,14 @@
 import { readFile } from "node:fs/promises";
 import { hostname as hostsName } from "node:os";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { ContainerConfig, PortBinding } from "../../model/containers/container-config.ts";
 import { hostGateway, withHostGateway } from "../../model/networks/host-network.ts";
 import type { ContainerNetworks, SandboxRequest } from "./container-networks.ts";
 import { linkedHosts } from "./links.ts";
 import type { LaunchNetwork } from "./plan-launch.ts";
 import type { StandaloneRecord } from "./standalone-record.ts";
+
+const loopbackHosts = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost\n";
 
 /** A container whose network namespace another one uses. */
 export interface NetworkOwner {
@@ -32,21 +34,13 @@ export async function openNetwork(
   const mode = networkKind(config.networkMode);
   // A container that shares the host's network or UTS namespace has no hostname of its own.
   const ownHostname = config.hostname || hostsName();
-  if (mode === "host") {
+  if (mode === "host" || mode === "none") {
+    const isHost = mode === "host";
     return {
       namespacePath: undefined,
-      isHost: true,
+      isHost,
       hostname: ownHostname,
-      hosts: addHosts(await textOf("/etc/hosts"), config.extraHosts),
-      resolvConf: await resolvConf(config),
-    };
-  }
-  if (mode === "none") {
-    return {
-      namespacePath: undefined,
-      isHost: false,
-      hostname: ownHostname,
-      hosts: addHosts("127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost\n", config.extraHosts),
+      hosts: addHosts(isHost ? await textOf("/etc/hosts") : loopbackHosts, extraHosts),
       resolvConf: await resolvConf(config),
     };
   }
@@ -119,8 +113,7 @@ export function initialEndpoints(config: ContainerConfig): ContainerConfig["endp
   if (kind !== "bridge") {
     const other = config.endpoints.find(({ network }) => network !== config.networkMode);
     if (other !== undefined) {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
+      throw invalidArgument(
         `conflicting options: network ${other.network} cannot be joined with network mode ${config.networkMode}`,
       );
     }

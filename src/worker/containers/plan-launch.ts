@@ -1,5 +1,6 @@
 import type { Labels } from "../../api/syntax/service-labels.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { defined } from "../../base/defined.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { ContainerConfig, ContainerLimits } from "../../model/containers/container-config.ts";
 import type { ContainerResources, ContainerSpec, MountSpec } from "../../runtime/container-spec.ts";
 import { argsOf } from "./resolve-config.ts";
@@ -38,6 +39,7 @@ export function planLaunch({
   network,
 }: PlanLaunchInput): ContainerSpec {
   const { config, id, name } = record;
+  const { devices, hostNamespaces, hostOptions } = config;
   return {
     id,
     name,
@@ -75,9 +77,7 @@ export function planLaunch({
       : {}),
     ...(hasOption(config, /^seccomp[=:]builtin$/) ? { hasBuiltinSeccomp: true } : {}),
     ...(config.privileged === true ? { privileged: true } : {}),
-    ...(config.devices === undefined ? {} : { devices: config.devices }),
-    ...(config.hostNamespaces === undefined ? {} : { hostNamespaces: config.hostNamespaces }),
-    ...(config.hostOptions === undefined ? {} : { hostOptions: config.hostOptions }),
+    ...defined({ devices, hostNamespaces, hostOptions }),
     ...(config.shmBytes > 0 ? { shmBytes: config.shmBytes } : {}),
     log: { driver: config.logDriver, options: config.logOptions, image: config.image },
   };
@@ -123,10 +123,7 @@ function planTmpfs([target, text]: [string, string]): MountSpec {
 function sysctlsOf(config: ContainerConfig, network: LaunchNetwork): Record<string, string> {
   const foreign = Object.keys(config.sysctls).find((name) => name.startsWith("net."));
   if (network.isHost && foreign !== undefined) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `sysctl "${foreign}" not allowed in host network namespace`,
-    );
+    throw invalidArgument(`sysctl "${foreign}" not allowed in host network namespace`);
   }
   const domain = config.domainname === "" ? {} : { "kernel.domainname": config.domainname };
   return { ...domain, ...config.sysctls };

@@ -3,7 +3,7 @@ import type { Logger } from "../../base/log.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import type { ContainerSpec } from "../../runtime/container-spec.ts";
 import type { ReusableContainers } from "../../runtime/reusable-containers.ts";
-import type { ContainerVolumes } from "./container-volumes.ts";
+import { type ContainerVolumes, prepareMounts } from "./container-volumes.ts";
 import { type LaunchNetworkDeps, openNetwork } from "./launch-network.ts";
 import { type LinkDeps, linkedEnv } from "./links.ts";
 import { planLaunch } from "./plan-launch.ts";
@@ -29,16 +29,9 @@ export interface RunDeps extends LaunchNetworkDeps, Pick<LinkDeps, "recordOf"> {
 
 /** Sets up the mounts and the network for one run. After an error the caller must call `releaseRun`. */
 export async function prepareRun(record: StandaloneRecord, deps: RunDeps): Promise<ContainerSpec> {
-  const { id, config } = record;
-  const { layerPaths } = deps.runtime.spec(id);
+  const { layerPaths } = deps.runtime.spec(record.id);
   const linkVariables = linkedEnv(record, deps);
-  const mounts = await deps.volumes.prepare({
-    containerId: id,
-    layerPaths,
-    mounts: config.mounts,
-    imageVolumes: config.volumes,
-    volumeDriver: config.volumeDriver,
-  });
+  const mounts = await prepareMounts(record, layerPaths, deps.volumes);
   const network = await openNetwork(record, deps);
   const spec = planLaunch({ record, layerPaths, mounts, network });
   return { ...spec, env: [...linkVariables, ...spec.env] };

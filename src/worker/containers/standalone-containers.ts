@@ -2,16 +2,16 @@ import { cpus } from "node:os";
 import type { Readable } from "node:stream";
 import { untilAborted } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import { ClusterError, errorMessage, invalidArgument, isClusterError } from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
 import type { ImageStore } from "../../image/image-store.ts";
-import type { ContainerConfig, EndpointConfig } from "../../model/containers/container-config.ts";
+import type { ContainerConfig } from "../../model/containers/container-config.ts";
 import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
 import { type AttachRequest, connectInput, openAttachOutput } from "./attach-session.ts";
 import { checkLimits, checkRestartPolicy, discardedLimits } from "./check-config.ts";
-import { connectContainer, disconnectContainer, renewLinksTo } from "./connections.ts";
+import { renewLinksTo } from "./connections.ts";
 import type { ContainerNetworks } from "./container-networks.ts";
 import type { ContainerVolumes } from "./container-volumes.ts";
 import { checkedSettings, storeContainer } from "./create-container.ts";
@@ -160,10 +160,7 @@ export class StandaloneContainers {
     const container = this.get(id);
     const oldName = container.record.name;
     if (oldName === name) {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
-        "Renaming a container with the same name as its current name",
-      );
+      throw invalidArgument("Renaming a container with the same name as its current name");
     }
     await this.#withName(id, name, findOwner, async () => {
       await container.exclusively(() => container.change({ name }));
@@ -186,8 +183,7 @@ export class StandaloneContainers {
     return await container.exclusively(async () => {
       const { config } = container.record;
       if (restart !== undefined && restart.name !== "no" && config.autoRemove) {
-        throw new ClusterError(
-          "INVALID_ARGUMENT",
+        throw invalidArgument(
           "Restart policy cannot be updated because AutoRemove is enabled for the container",
         );
       }
@@ -242,16 +238,6 @@ export class StandaloneContainers {
       const { stdout, stderr } = output;
       return { stdout, stderr, wait: async () => (await ended).exitCode };
     });
-  }
-
-  /** Connects a container to another network. Throws the errors of `connectContainer`. */
-  connect(id: string, endpoint: EndpointConfig): Promise<void> {
-    return connectContainer(this.get(id), endpoint, this.#deps);
-  }
-
-  /** Disconnects a container from a network. Throws NOT_FOUND when it is not connected. */
-  disconnect(id: string, nameOrId: string): Promise<void> {
-    return disconnectContainer(this.get(id), nameOrId, this.#deps);
   }
 
   #containerDeps(): StandaloneDeps {

@@ -5,11 +5,11 @@ import type { Logger } from "../../base/log.ts";
 import type { ContainerStatus } from "../../gen/skep/ContainerStatus.ts";
 import type { PortStatus } from "../../gen/skep/PortStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { stopGracePeriodMs } from "../../model/defaults.ts";
 import type { LogOwner } from "../../model/log-selector.ts";
 import { logOwnerOf } from "../../model/log-selector.ts";
 import { routedPorts } from "../../model/routes/service-routes.ts";
 import { containerIdOf } from "../../model/task-name.ts";
-import { durationMs } from "../../model/time.ts";
 import { awaitListening } from "./await-listening.ts";
 import { ContainerEvents, type OnContainer } from "./container-events.ts";
 import type { CreationDeps } from "./create-task-container.ts";
@@ -24,8 +24,6 @@ import { watchStart } from "./slow-start.ts";
 import type { TaskController, TaskExit } from "./task-controller.ts";
 import { failureOf, throwIfLost } from "./task-exit.ts";
 import { TaskHealth } from "./task-health.ts";
-
-const defaultGraceMs = 10_000;
 
 export interface ContainerTaskDeps extends CreationDeps {
   /** Is given the log of a container that is about to be removed. */
@@ -178,7 +176,7 @@ export class ContainerTasks implements TaskController, RestartableContainers {
     const info = runtime.find(id);
     let exitCode = info?.exit?.exitCode ?? 0;
     if (info !== undefined && info.state !== "exited") {
-      const graceMs = durationMs(task.spec?.container?.stopGracePeriod ?? null, defaultGraceMs);
+      const graceMs = stopGracePeriodMs(task.spec?.container ?? null);
       const signal = task.spec?.container?.stopSignal ?? "";
       const exit = await this.#events.stop(id, { ...(signal === "" ? {} : { signal }), graceMs });
       exitCode = exit.exitCode;

@@ -1,6 +1,6 @@
 import { hasNoNetwork } from "../../api/syntax/compose-labels.ts";
 import { must } from "../../base/assert.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { Config } from "../../gen/skep/Config.ts";
 import type { ContainerSpec as TaskContainerSpec } from "../../gen/skep/ContainerSpec.ts";
 import type { GenericResource } from "../../gen/skep/GenericResource.ts";
@@ -133,10 +133,7 @@ function commandOf(spec: TaskContainerSpec, image: ImageConfig): string[] {
   const args = spec.args.length > 0 || hasEntrypoint ? spec.args : image.cmd;
   const command = [...entrypoint, ...args];
   if (command.length === 0) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `image ${spec.image} has no command; set one in the service`,
-    );
+    throw invalidArgument(`image ${spec.image} has no command; set one in the service`);
   }
   return command;
 }

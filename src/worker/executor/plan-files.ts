@@ -1,7 +1,7 @@
 import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
 import { variableValue } from "../../api/syntax/secret-value.ts";
 import { variableOf } from "../../api/syntax/secret-variable.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage, invalidArgument } from "../../base/errors.ts";
 import { isOverBudget } from "../../base/template/budget.ts";
 import type { TemplateFunction } from "../../base/template/functions.ts";
 import type { Config } from "../../gen/skep/Config.ts";
@@ -82,16 +82,12 @@ function filled({ label, data }: Payload, fill: (text: string) => string): Uint8
   } catch (error) {
     const cause = error instanceof Error ? error.cause : undefined;
     if (isOverBudget(error)) {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
-        `${label}: ${errorMessage(cause ?? error)}; ${overBudgetAdvice}`,
-      );
+      throw invalidArgument(`${label}: ${errorMessage(cause ?? error)}; ${overBudgetAdvice}`);
     }
     const isLiteral = cause instanceof MissingPayload && text.includes(`"${cause.wanted}"`);
     const isShown = label.startsWith("config ") && (isLiteral || !text.includes("secret"));
     const detail = isShown ? `: ${errorMessage(cause)}` : "";
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `${label}: its template cannot be filled in${detail}; correct it, using .Service, .Node or .Task`,
     );
   }

@@ -1,6 +1,7 @@
-import { constants, readFileSync } from "node:fs";
+import { constants } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { readText } from "../../base/read-text.ts";
 
 /** A file system on which the node keeps data. */
 export interface ProbedDisk {
@@ -41,10 +42,6 @@ async function probe(path: string, isThorough: boolean): Promise<void> {
 // It reads synchronously, because all threads of Node's pool may be waiting for the disk.
 function completedWrites(dev: number): number | undefined {
   const [major, minor] = [(dev >>> 8) & 0xfff, (dev & 0xff) | ((dev >>> 12) & 0xfff00)];
-  try {
-    const fields = readFileSync(`/sys/dev/block/${major}:${minor}/stat`, "utf8").trim().split(/ +/);
-    return Number(fields[4]) || undefined; // It stays 0 where the statistics are switched off.
-  } catch {
-    return undefined;
-  }
+  const fields = readText(`/sys/dev/block/${major}:${minor}/stat`).trim().split(/ +/);
+  return Number(fields[4]) || undefined; // It stays 0 where the statistics are switched off.
 }

@@ -1,43 +1,30 @@
 import { EventEmitter, once } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 import { isDiskFault } from "../../../api/syntax/disk-faults.ts";
-import type { Clock } from "../../../base/clock.ts";
-import type { Logger } from "../../../base/log.ts";
-import type { Random } from "../../../base/random.ts";
 import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
 import type { ImageCatalogClient } from "../../../gen/skep/ImageCatalog.ts";
 import type { ImageInventory } from "../../../gen/skep/ImageInventory.ts";
 import type { NodeDescription } from "../../../gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../../../gen/skep/SessionMessage.ts";
-import type { ImageStore } from "../../../image/image-store.ts";
 import type { UnaryApi } from "../../../rpc/api.ts";
 import { ChannelPool } from "../../../rpc/channel-pool.ts";
 import type { IdentitySource } from "../../../rpc/credentials.ts";
 import { createLeaderApi } from "../../../rpc/leader-forward.ts";
-import type { PressureWatch } from "../../../worker/pressure/pressure-watch.ts";
-import type { WorkerPart } from "../../../worker/worker-platform.ts";
+import type { WorkerCore, WorkerPart } from "../../../worker/worker-platform.ts";
 import { EarlyFetches } from "./early-fetches.ts";
 import type { ImageSourceDeps } from "./image-source.ts";
 import { heldImage, limitInventory } from "./inventory.ts";
 import { OrderedImages } from "./ordered-images.ts";
-import { PullNotes, type PullNotesDeps } from "./pull-notes.ts";
+import { PullNotes } from "./pull-notes.ts";
 import { type NodeAddresses, SourceListener, type SourceListenerDeps } from "./source-listener.ts";
 import { TaskImages } from "./task-images.ts";
 
 /** How long a question waits for the leader, and a change of the images for the managers to store it. */
 const leaderTimeoutMs = 3_000;
 
-export interface ImageSharingDeps extends Pick<SourceListenerDeps, "alsoServe" | "managers"> {
-  readonly images: ImageStore;
-  readonly executor: Pick<PullNotesDeps, "tasks" | "show">;
-  readonly pressure: Pick<PressureWatch, "shortages">;
+export interface ImageSharingDeps extends WorkerCore, Pick<SourceListenerDeps, "alsoServe"> {
   readonly identity: IdentitySource;
   readonly addresses: NodeAddresses;
-  readonly channels: ChannelPool;
-  readonly describeAgain: () => void;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
 }
 
 /** This node's part in sharing images: it reports those that it has, serves them, and fetches those of its tasks. */
@@ -83,7 +70,8 @@ export class ImageSharing implements WorkerPart {
     this.catalog = catalog;
     const onTransfers = () => this.#notes.follow();
     this.tasks = new TaskImages({ images, catalog, openPeers, onTransfers, clock, log });
-    this.#notes = new PullNotes({ ...deps.executor, transfers: () => this.tasks.transfers, clock });
+    const transfers = () => this.tasks.transfers;
+    this.#notes = new PullNotes({ tasks: deps.tasks, show: deps.onWait, transfers, clock });
     const hasRoom = () =>
       !deps.pressure.shortages.some(
         ({ resource }) => resource === "disk" || resource === "inodes" || isDiskFault(resource),

@@ -2,12 +2,12 @@ import { readFile } from "node:fs/promises";
 import { uptime } from "node:os";
 import { portsOverlap } from "../../../api/syntax/port-addresses/port-uses.ts";
 import { writeFileAtomic } from "../../../base/atomic-file.ts";
-import type { Clock } from "../../../base/clock.ts";
 import { portUseOf } from "../../../model/networks/service-ports.ts";
 import { atLeast } from "../../../model/task-state.ts";
 import type { HostProblem } from "../../../network/firewall/describe-refusal.ts";
 import { hostListeners, useOf } from "../../../network/ports/listeners.ts";
 import type { AssignmentSet } from "../../../worker/agent/assignment-set.ts";
+import type { ProxyDeps } from "./proxy-deps.ts";
 
 /** A program or container that had a port may only be restarting. It has this long to come back. */
 const returnMs = 15_000;
@@ -15,13 +15,9 @@ const returnMs = 15_000;
 const bootMs = 120_000;
 const lookMs = 3_000;
 
-export interface PortKeeperDeps {
+export interface PortKeeperDeps extends Pick<ProxyDeps, "hostIp" | "isPublished" | "clock"> {
   /** Lists the ports that others have had. It outlasts a reboot, after which the daemon may be the first to start. */
   readonly file: string;
-  readonly hostIp: string | undefined;
-  /** Whether a task or a standalone container has published this TCP port of the node. */
-  readonly isPublished: (port: number, hostIp?: string) => boolean;
-  readonly clock: Clock;
 }
 
 interface Holder {

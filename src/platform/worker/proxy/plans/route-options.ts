@@ -1,4 +1,5 @@
 import { routeName } from "../../../../api/syntax/routes/route-text.ts";
+import { byText } from "../../../../base/lists.ts";
 import type { Route } from "../../../../gen/skep/Route.ts";
 import type { RouteAssignment } from "../../../../gen/skep/RouteAssignment.ts";
 import type { RouteLogin } from "../../../../gen/skep/RouteLogin.ts";
@@ -93,9 +94,7 @@ export function loginMaps(sites: readonly RouteWithExtras[]) {
 /** Pure: the lines of a frontend that follow the guards. Options that no route has get none. */
 export function optionLines(sites: readonly RouteWithExtras[]): string[] {
   const used = (field: Field) =>
-    [...new Set(sites.flatMap((site) => fields[field](site) || []))].sort((a, b) =>
-      a < b ? -1 : 1,
-    );
+    [...new Set(sites.flatMap((site) => fields[field](site) || []))].sort(byText);
   const ifUsed = (field: Field, ...rules: string[]) => (used(field).length > 0 ? rules : []);
   const scheme = "req.hdr(x-forwarded-proto)";
   const rules = [

@@ -1,4 +1,5 @@
 import { addressOf } from "../../../../base/ip.ts";
+import { groupBy } from "../../../../base/lists.ts";
 import type { EndpointAssignment } from "../../../../gen/skep/EndpointAssignment.ts";
 import type { RouteAssignment } from "../../../../gen/skep/RouteAssignment.ts";
 import { unmasked } from "../../../../model/routes/older-versions/masks.ts";
@@ -40,13 +41,8 @@ export interface Sites {
 
 /** Pure: the routes that are in force, and their tasks. */
 export function planSites(set: Pick<UsableSet, "route" | "endpoint" | "silent">): Sites {
-  const tasks = new Map<string, EndpointAssignment[]>();
-  for (const endpoint of set.endpoint.values()) {
-    if (!endpoint.routed || !endpoint.serving) continue;
-    const others = tasks.get(endpoint.serviceId);
-    if (others === undefined) tasks.set(endpoint.serviceId, [endpoint]);
-    else others.push(endpoint);
-  }
+  const serving = [...set.endpoint.values()].filter((one) => one.routed && one.serving);
+  const tasks = groupBy(serving, ({ serviceId }) => serviceId);
   const backends = new Map<string, Backend>();
   const routes = rankRoutes(set.route.values()).flatMap(({ route, service, lostTo }) => {
     if (lostTo !== undefined) return [];
