@@ -2,13 +2,13 @@
 // Usage: make-package.mjs [amd64|arm64]
 import { renameSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { goArchitecture } from "../dist/src/base/architectures.js";
 import { skepVersion } from "../dist/src/base/version.js";
-import { makePackage, processors } from "../dist/src/cli/hosts/package/make-package.js";
+import { makePackage, packagedArchitectures as architectures } from "../dist/src/cli/hosts/package/make-package.js";
 
-const architectures = Object.keys(processors);
-const architecture = process.argv[2] ?? architectures.find((name) => processors[name] === process.arch);
+const architecture = process.argv[2] ?? goArchitecture(process.arch);
 if (!architectures.includes(architecture)) {
-  console.error(`there is no package for ${architecture ?? process.arch}; choose ${architectures.join(" or ")}`);
+  console.error(`there is no package for ${process.argv[2] ?? process.arch}; choose ${architectures.join(" or ")}`);
   process.exit(1);
 }
 const file = fileURLToPath(new URL(`../skep_${skepVersion}_${architecture}.deb`, import.meta.url));

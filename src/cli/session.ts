@@ -117,6 +117,17 @@ export async function forEachName(
   if (problems.length > 0) throw new Error(problems.join("\n"));
 }
 
+/** The action of a command that does the same to each of its arguments, and prints those with which it succeeds. */
+export function onEachName<Flags>(
+  open: OpenSession,
+  act: (session: Session, name: string, flags: Flags) => Promise<unknown>,
+) {
+  return (names: string[], flags: Flags): Promise<void> => {
+    const session = open();
+    return forEachName(session, names, (name) => act(session, name, flags).then(() => name));
+  };
+}
+
 /** Formats labels for lists: "a=b,c=d". */
 export function labelsText(labels: Readonly<Record<string, string>> = {}): string {
   return Object.entries(labels)

@@ -251,7 +251,7 @@ function programProblem({ name, version }: ProgramFact): readonly Problem[] {
   if (version === undefined) {
     return [{ problem: `the program ${name} is not installed`, effect, remedy }];
   }
-  if (version === "" || versionMin === "" || !isOlder(version, versionMin)) return [];
+  if (version === "" || version.localeCompare(versionMin, "en", { numeric: true }) >= 0) return [];
   return [{ problem: `${name} ${version} is older than ${versionMin}`, effect, remedy }];
 }
 
@@ -264,15 +264,6 @@ function imagePortProblems(port: number): readonly Problem[] {
       remedy: "stop that program, then: systemctl restart skepd",
     },
   ];
-}
-
-function isOlder(version: string, min: string): boolean {
-  const [have, want] = [version, min].map((text) => text.split(".").map(Number));
-  for (const [index, part] of (want ?? []).entries()) {
-    const havePart = have?.[index] ?? 0;
-    if (havePart !== part) return havePart < part;
-  }
-  return false;
 }
 
 function timeText(ms: number): string {

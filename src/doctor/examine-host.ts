@@ -16,7 +16,7 @@ import type { HostReportData } from "../rest/backend/host-report.ts";
 import type { SwarmStateData } from "../rest/backend/node-info.ts";
 import type { ContainerRuntime } from "../runtime/container-runtime.ts";
 import type { PressureWatch } from "../worker/pressure/pressure-watch.ts";
-import { diagnose, type NarrowPath, neededPrograms } from "./diagnose.ts";
+import { diagnose, type HostState, type NarrowPath, neededPrograms } from "./diagnose.ts";
 import { programFact } from "./program-fact.ts";
 import { tryKernel } from "./try-kernel.ts";
 
@@ -48,11 +48,12 @@ const defaultPorts = [
 
 /** Checks this host for everything that can keep Skep from working, and says how to fix it. */
 export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData> {
-  const { host, dataRoot, execRoot, certificateFile, swarm, clock, random } = deps;
+  const { host, dataRoot, execRoot, certificateFile, swarm, clock, random, ...known } = deps;
   const name = `doctor-${newId(random)}`;
   await host.firewall.check();
   const shortages = await host.pressure.check();
   return diagnose({
+    ...known,
     // The trials write to the data root.
     kernelFaults: diskFaultIn(shortages)
       ? []
@@ -65,12 +66,7 @@ export async function examineHost(deps: ExamineHostDeps): Promise<HostReportData
     neighbourTables: await readNeighbourTables().catch(() => []),
     refusals: host.firewall.problems(),
     tunnelProblem: host.overlay.tunnel.problem,
-    clearTraffic: deps.clearTraffic,
-    proxyProblems: deps.proxyProblems,
-    addressProblems: deps.addressProblems,
     heldPorts: swarm.state === "inactive" ? await heldPorts() : [],
-    imagePort: deps.imagePort,
-    unappliedOptions: deps.unappliedOptions,
     shortages,
     nowMs: clock.now(),
     certificate: await certificateDates(certificateFile),
@@ -90,9 +86,7 @@ async function heldPorts(): Promise<string[]> {
   return usedPorts;
 }
 
-async function certificateDates(
-  file: string,
-): Promise<{ fromMs: number; toMs: number } | undefined> {
+async function certificateDates(file: string): Promise<HostState["certificate"]> {
   const pem = await readFile(file).catch(() => undefined);
   if (pem === undefined) return undefined;
   const { validFrom, validTo } = new X509Certificate(pem);

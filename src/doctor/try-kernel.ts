@@ -76,14 +76,13 @@ export async function tryKernel(folders: {
 }
 
 function mountLayers(folder: string): void {
-  const [lower, upper, work, merged] = ["lower", "upper", "work", "merged"].map((name) =>
-    join(folder, name),
-  );
+  const at = (name: string) => join(folder, name);
   try {
-    for (const path of [lower, upper, work, merged]) mkdirSync(path ?? "", { recursive: true });
-    const options = `lowerdir=${lower},upperdir=${upper},workdir=${work}`;
-    mount("overlay", merged ?? "", "overlay", 0, options);
-    unmount(merged ?? "");
+    for (const name of ["lower", "upper", "work", "merged"])
+      mkdirSync(at(name), { recursive: true });
+    const options = `lowerdir=${at("lower")},upperdir=${at("upper")},workdir=${at("work")}`;
+    mount("overlay", at("merged"), "overlay", 0, options);
+    unmount(at("merged"));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

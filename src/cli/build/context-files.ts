@@ -3,7 +3,7 @@ import { basename, dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { EntryJson } from "../../api/wire/build-session.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
-import { ClusterError, errnoCode, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errnoCode, errorMessage, invalidArgument } from "../../base/errors.ts";
 import { Dockerignore, ignoreFileBytesMax } from "../../base/file-selection/dockerignore.ts";
 import type { WantedFiles } from "../../base/file-selection/match-source.ts";
 import { addedIn, type ContextView } from "./context-view.ts";
@@ -119,9 +119,6 @@ async function readRules(path: string): Promise<string | undefined> {
     },
   );
   if (bytes !== undefined && bytes.length > ignoreFileBytesMax)
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `${path} is larger than ${ignoreFileBytesMax} bytes`,
-    );
+    throw invalidArgument(`${path} is larger than ${ignoreFileBytesMax} bytes`);
   return bytes && decodeLeniently(bytes);
 }

@@ -3,7 +3,7 @@ import type { Readable } from "node:stream";
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { BuildLineJson } from "../../api/wire/build.ts";
 import { folderContext, imageContextPrefix } from "../../api/wire/build-session.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import type { Session } from "../session.ts";
@@ -75,7 +75,7 @@ async function inSession(
     if (value.startsWith(imageContextPrefix)) continue;
     if ((await stat(value).catch(() => undefined))?.isDirectory() !== true) {
       const message = `the context ${name} must be a folder or ${imageContextPrefix}IMAGE, which ${value} is not`;
-      throw new ClusterError("INVALID_ARGUMENT", message);
+      throw invalidArgument(message);
     }
     contexts.set(name, { ...own, ...(await openContext(value)) });
     named.set(name, folderContext);

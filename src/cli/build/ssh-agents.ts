@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { stat } from "node:fs/promises";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 
 // The agent ends when the standard input closes, so also when this program is killed. Reading keys from the standard
 // input lets ssh-add take those that others may read, as they are in many pipelines.
@@ -18,7 +18,7 @@ export async function openAgents(
 ): Promise<Map<string, string>> {
   const sockets = new Map<string, string>();
   for (const text of texts) {
-    const refusal = (why: string) => new ClusterError("INVALID_ARGUMENT", `ssh "${text}": ${why}`);
+    const refusal = (why: string) => invalidArgument(`ssh "${text}": ${why}`);
     const [, id = "", written] = /^([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
     const paths = (written || process.env["SSH_AUTH_SOCK"] || "").split(",");
     const [first = ""] = paths;

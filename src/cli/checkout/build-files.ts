@@ -4,6 +4,7 @@ import { join, relative } from "node:path";
 import { entryLine } from "../../api/syntax/project-files/archive.ts";
 import { buildFilesName } from "../../api/syntax/project-files/path-names.ts";
 import type { EntryJson } from "../../api/wire/build-session.ts";
+import { groupBy } from "../../base/lists.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { isSender, usualMode } from "../../project/checkout/checkout.ts";
 import { lackedEntries, parentsOf } from "../../project/checkout/merge-entries.ts";
@@ -91,18 +92,16 @@ export class BuildFiles {
     const { checkout } = this.turn;
     const { top, isIgnored } = checkout;
     const kept: StoredFile[] = [];
-    const groups = new Map<string, EntryJson[]>();
+    const ignored: EntryJson[] = [];
     for (const [name, ...rest] of entries) {
       const place = join(directory, name);
       const given = this.lacked.get(place);
       if (given) kept.push(given);
-      if (given || !isIgnored(place)) continue;
-      const path = relative(top, place);
-      const root = parentsOf(path).findLast((one) => isIgnored(join(top, one))) ?? path;
-      const group = groups.get(root) ?? [];
-      groups.set(root, group);
-      group.push([path, ...rest]);
+      else if (isIgnored(place)) ignored.push([relative(top, place), ...rest]);
     }
+    const rootOf = ([path]: EntryJson) =>
+      parentsOf(path).findLast((one) => isIgnored(join(top, one))) ?? path;
+    const groups = groupBy(ignored, rootOf);
     const bytesOf = (group: readonly EntryJson[]) =>
       group.reduce((sum, [path, , , size]) => sum + size + path.length + entryBytes, 0);
     for (const [root, group] of [...groups].sort(([, a], [, b]) => bytesOf(a) - bytesOf(b)))

@@ -6,7 +6,7 @@ import type {
   FilesQueryJson,
   PresentArchiveJson,
 } from "../../api/wire/project-files.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { senderOfVersion } from "../../project/checkout/checkout.ts";
 import { mergeEntries } from "../../project/checkout/merge-entries.ts";
 import type { Disk } from "../../project/folders/disk.ts";
@@ -121,5 +121,5 @@ function checkLimits({ source: { shown } }: Placement, entries: readonly Entry[]
   if (entries.length <= entriesMax && entries.reduce((sum, { size }) => sum + size, 0) <= bytesMax)
     return;
   const message = `mount ${shown}: it is too large with the ignored files that the cluster keeps; --drop-file ${shown} removes all of those`;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { parseChoice } from "../../project/values/values.ts";
-import { completionScript, shells } from "../completion/completion-scripts.ts";
+import { completionScripts, shells } from "../completion/completion-scripts.ts";
 import type { OpenSession } from "../session.ts";
 
 /** Adds `skep completion SHELL` */
@@ -10,6 +10,6 @@ export function addCompletionCommands(program: Command, open: OpenSession): void
     .description("Print a script that lets a shell complete commands, flags and object names")
     .argument(`<${shells.join("|")}>`)
     .action((shell: string) => {
-      open().print(completionScript(parseChoice("the shell", shell, shells)));
+      open().print(completionScripts[parseChoice("the shell", shell, shells)]);
     });
 }

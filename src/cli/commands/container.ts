@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { addInspect } from "../output/inspect.ts";
-import { formatAge, shortId } from "../output/units.ts";
+import { formatAge, shortId, truncated } from "../output/units.ts";
 import { serviceInsteadOfContainer, withScopeFlags } from "../project/short-names.ts";
 import { addExec } from "../relay/exec.ts";
 import { taskIdOf } from "../relay/service-exec.ts";
@@ -81,7 +81,7 @@ async function list(session: Session, options: ListOptions): Promise<void> {
   const rows = containers.map((container) => [
     options.trunc ? shortId(container.Id) : container.Id,
     container.Image.replace(/@.*/, ""), // without the digest
-    `"${options.trunc ? shortCommand(container.Command) : container.Command}"`,
+    `"${options.trunc ? truncated(container.Command, 20) : container.Command}"`,
     formatAge(session.now() - container.Created * 1000),
     container.Status,
     container.Ports.map(({ IP, PublicPort, PrivatePort, Type }) =>
@@ -97,8 +97,4 @@ async function list(session: Session, options: ListOptions): Promise<void> {
     Object.keys(container.NetworkSettings.Networks).join(","),
   ]);
   printList(session, columns, rows, options);
-}
-
-function shortCommand(command: string): string {
-  return command.length > 20 ? `${command.slice(0, 19)}…` : command;
 }

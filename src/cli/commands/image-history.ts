@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { formatBytes } from "../../base/size.ts";
-import { formatAge, shortId } from "../output/units.ts";
+import { formatAge, shortId, truncated } from "../output/units.ts";
 import { type OpenSession, printList } from "../session.ts";
 import { formatHelp } from "../text/list.ts";
 
@@ -30,9 +30,7 @@ export function addHistory(parent: Command, open: OpenSession): void {
         return [
           options.trunc ? shortId(Id) : Id,
           Created > 0 ? formatAge(session.now() - Created * 1000) : "N/A",
-          options.trunc && command.length > commandLengthMax
-            ? `${command.slice(0, commandLengthMax - 1)}…`
-            : command,
+          options.trunc ? truncated(command, commandLengthMax) : command,
           formatBytes(Size),
           Comment,
         ];

@@ -1,7 +1,7 @@
 import { createReadStream } from "node:fs";
 import { json } from "node:stream/consumers";
 import type { Command } from "commander";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { checkPlatformFlag, splitReference } from "../../project/values/image-names.ts";
 import { invalid } from "../../project/values/values.ts";
@@ -25,24 +25,19 @@ export function addPush(parent: Command, open: OpenSession): void {
     .argument("<image>")
     .option("-a, --all-tags", "push all tags of the repository")
     .option("-q, --quiet", "do not show progress")
-    .action(
-      async (
-        name: string,
-        { allTags = false, quiet = false }: { allTags?: boolean; quiet?: boolean },
-      ) => {
-        if (name.includes("@")) throw invalid("<image>", name, "a name without a digest");
-        const [repository, tag] = splitReference(name);
-        if (allTags && repository !== name)
-          throw new ClusterError("INVALID_ARGUMENT", "tag can't be used with --all-tags/-a");
-        const options = {
-          tag: allTags ? undefined : tag,
-          headers: await registryAuthHeaders(name),
-        };
-        await followProgress(open(), quiet, (images, signal) =>
-          images.push(repository, { ...options, signal }),
-        );
-      },
-    );
+    .action(async (name: string, { allTags = false, quiet = false }) => {
+      if (name.includes("@")) throw invalid("<image>", name, "a name without a digest");
+      const [repository, tag] = splitReference(name);
+      if (allTags && repository !== name)
+        throw invalidArgument("tag can't be used with --all-tags/-a");
+      const options = {
+        tag: allTags ? undefined : tag,
+        headers: await registryAuthHeaders(name),
+      };
+      await followProgress(open(), quiet, (images, signal) =>
+        images.push(repository, { ...options, signal }),
+      );
+    });
 }
 
 /** Adds `commit`. */
@@ -73,33 +68,28 @@ export function addImport(parent: Command, open: OpenSession): void {
   withNewImage(parent.command("import").argument("<archive>", "file, URL, or - for standard input"))
     .description("Make an image from a tar archive of files")
     .option("--platform <os/arch>", "platform of the image (default: this node's)")
-    .action(
-      async (
-        source: string,
-        repo: string | undefined,
-        { change, message, platform }: NewImageOptions,
-      ) => {
-        checkPlatformFlag(platform);
-        const isUrl = /^https?:\/\//.test(source);
-        if (!isUrl && source !== "-") await checkFlagFile("<archive>", source, "read");
-        const query = {
-          fromSrc: isUrl ? source : "-",
-          repo,
-          message,
-          platform,
-          changes: change?.join("\n"),
-        };
-        const body = isUrl
-          ? {}
-          : {
-              upload: source === "-" ? process.stdin : createReadStream(source),
-              headers: tarHeaders,
-            };
-        await followProgress(open(), false, (images, signal) =>
-          images.create({ ...query, ...body, signal }),
-        );
-      },
-    );
+    .action(async (source: string, repo: string | undefined, options: NewImageOptions) => {
+      const { change, message, platform } = options;
+      checkPlatformFlag(platform);
+      const isUrl = /^https?:\/\//.test(source);
+      if (!isUrl && source !== "-") await checkFlagFile("<archive>", source, "read");
+      const query = {
+        fromSrc: isUrl ? source : "-",
+        repo,
+        message,
+        platform,
+        changes: change?.join("\n"),
+      };
+      const body = isUrl
+        ? {}
+        : {
+            upload: source === "-" ? process.stdin : createReadStream(source),
+            headers: tarHeaders,
+          };
+      await followProgress(open(), false, (images, signal) =>
+        images.create({ ...query, ...body, signal }),
+      );
+    });
 }
 
 function withNewImage(command: Command): Command {

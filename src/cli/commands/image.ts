@@ -1,7 +1,7 @@
 import { createReadStream } from "node:fs";
 import type { Command } from "commander";
 import type { ImageDeleteJson, ImageSummaryJson } from "../../api/wire/image.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { checkPlatformFlag, splitReference } from "../../project/values/image-names.ts";
@@ -23,10 +23,6 @@ import {
 import { formatHelp } from "../text/list.ts";
 import { addHistory } from "./image-history.ts";
 import { addCommit, addImport, addPush } from "./image-writes.ts";
-
-interface ListOptions extends ListingFlags {
-  all?: boolean;
-}
 
 interface LoadOptions {
   input?: string;
@@ -78,7 +74,7 @@ function addList(parent: Command, name: string, open: OpenSession): Command {
     .option("-q, --quiet", "print only IDs")
     .option("--no-trunc", "do not shorten IDs")
     .option("--format <format>", formatHelp)
-    .action(async (repository: string | undefined, options: ListOptions) =>
+    .action(async (repository: string | undefined, options: ListingFlags) =>
       list(open(), repository, options),
     );
 }
@@ -91,8 +87,7 @@ function addLoad(parent: Command, open: OpenSession): void {
     .option("-q, --quiet", "do not show progress")
     .action(async ({ input, quiet = false }: LoadOptions) => {
       if (input === undefined && process.stdin.isTTY) {
-        throw new ClusterError(
-          "INVALID_ARGUMENT",
+        throw invalidArgument(
           "no archive is given: name a file with --input, or pipe the archive to standard input",
         );
       }
@@ -185,7 +180,7 @@ function addTag(parent: Command, open: OpenSession): void {
 async function list(
   session: Session,
   repository: string | undefined,
-  options: ListOptions,
+  options: ListingFlags,
 ): Promise<void> {
   const more = repository === undefined ? {} : { reference: [repository] };
   const images = await session.client.images.list({ filters: filterQuery(options.filter, more) });

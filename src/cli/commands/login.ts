@@ -1,7 +1,7 @@
 import { createInterface } from "node:readline/promises";
 import { text } from "node:stream/consumers";
 import type { Command } from "commander";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import {
   dockerConfigPath,
   eraseCredentials,
@@ -79,10 +79,7 @@ async function askUsername(): Promise<string> {
 
 async function readPassword({ password, passwordStdin = false }: LoginOptions): Promise<string> {
   if (password !== undefined && passwordStdin) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      "--password and --password-stdin are mutually exclusive",
-    );
+    throw invalidArgument("--password and --password-stdin are mutually exclusive");
   }
   if (password !== undefined) return password;
   // All lines are read, because some registries take a JSON key file as the password.
@@ -93,8 +90,5 @@ async function readPassword({ password, passwordStdin = false }: LoginOptions): 
 
 function requireTerminal(flag: string): void {
   if (process.stdin.isTTY) return;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
-    `cannot ask for credentials without a terminal; use ${flag}`,
-  );
+  throw invalidArgument(`cannot ask for credentials without a terminal; use ${flag}`);
 }

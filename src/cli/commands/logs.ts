@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { printLines } from "../logs/print-lines.ts";
@@ -29,7 +29,7 @@ export function addLogsCommand(program: Command, open: OpenSession): void {
       if (name !== undefined && more.length === 0) return await showOne(session, name, flags);
       if (flags.details) {
         const text = "--details needs the name of a service or container, and takes only one";
-        throw new ClusterError("INVALID_ARGUMENT", text);
+        throw invalidArgument(text);
       }
       if (name === undefined && (await projectStack(flags)) === undefined) {
         const text =

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
 import { addNetworkCheckCommand } from "../hosts/network-check.ts";
@@ -13,6 +13,7 @@ import {
   type ListingFlags,
   labelsText,
   type OpenSession,
+  onEachName,
   printList,
 } from "../session.ts";
 import { requireNetworkFlags } from "../swarm/swarm-networks.ts";
@@ -146,8 +147,7 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
     .option("--no-encrypted", "send it in the clear")
     .action(async (names: string[], { encrypted }: { encrypted?: boolean }) => {
       const session = open();
-      if (encrypted === undefined)
-        throw new ClusterError("INVALID_ARGUMENT", "give --encrypted or --no-encrypted");
+      if (encrypted === undefined) throw invalidArgument("give --encrypted or --no-encrypted");
       await requireNetworkFlags(session, { encrypted });
       await forEachName(session, names, async (name) => {
         const body = { Encrypted: encrypted };
@@ -161,11 +161,9 @@ export function addNetworkCommands(program: Command, open: OpenSession): void {
     .description("Remove networks")
     .argument("<network...>")
     .option("-f, --force", "do not fail when a network does not exist")
-    .action(async (names: string[], options: { force?: boolean }) => {
-      const session = open();
-      await forEachName(session, names, async (name) => {
-        await session.client.networks.remove(name).catch(options.force ? ignoring(404) : undefined);
-        return name;
-      });
-    });
+    .action(
+      onEachName(open, ({ client }, name, { force }: { force?: boolean }) =>
+        client.networks.remove(name).catch(force ? ignoring(404) : undefined),
+      ),
+    );
 }

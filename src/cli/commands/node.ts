@@ -7,7 +7,7 @@ import { defined } from "../../base/defined.ts";
 import { invalid, parseChoice, parseLabels } from "../../project/values/values.ts";
 import { addHostCommands } from "../hosts/host-commands.ts";
 import { addNodeDrain, reportVolumes } from "../hosts/node-drain.ts";
-import { nodeRefOf } from "../input/node-ref.ts";
+import { getNode, nodeRefOf } from "../input/node-ref.ts";
 import { addInspect, type InspectOptions } from "../output/inspect.ts";
 import { type MeasuredNode, prettyNode } from "../output/pretty-node.ts";
 import { capital, printTasks, type TaskListOptions } from "../output/tasks.ts";
@@ -17,6 +17,7 @@ import {
   forEachName,
   type ListingFlags,
   type OpenSession,
+  onEachName,
   printList,
   type Session,
   withListFlags,
@@ -86,7 +87,7 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
       if (options.availability === "drain") await reportVolumes(session, id, name);
       session.print(name);
     });
-  addNodeDrain(node, open, getNode);
+  addNodeDrain(node, open);
   for (const [verb, role, done] of [
     ["promote", "manager", "promoted to a manager in the swarm."],
     ["demote", "worker", "demoted in the swarm."],
@@ -118,15 +119,11 @@ export function addNodeCommands(program: Command, open: OpenSession): void {
       "-f, --force",
       "remove nodes even if they are up, or have the only copy of a service's volume",
     )
-    .action(async (names: string[], options: { force?: boolean }) => {
-      const session = open();
-      await forEachName(session, names, async (name) => {
-        await session.client.nodes.remove(await nodeRefOf(session, name), {
-          force: options.force ? 1 : 0,
-        });
-        return name;
-      });
-    });
+    .action(
+      onEachName(open, async (session, name, { force }: { force?: boolean }) =>
+        session.client.nodes.remove(await nodeRefOf(session, name), { force: force ? 1 : 0 }),
+      ),
+    );
 }
 
 async function list(session: Session, options: ListingFlags): Promise<void> {
@@ -192,11 +189,6 @@ async function inspectNode(
     .metrics({ node: node.ID, tasks: false })
     .catch(() => undefined);
   return { ...node, Host: metrics?.Nodes[0]?.Host };
-}
-
-async function getNode(session: Session, name: string): Promise<NodeJson> {
-  const ref = await nodeRefOf(session, name);
-  return await session.client.nodes.inspect(ref);
 }
 
 // Resolves with the node's ID.

@@ -12,10 +12,10 @@ import { updateFile } from "../service/update-file.ts";
 import {
   collect,
   filterQuery,
-  forEachName,
   type ListingFlags,
   labelsText,
   type OpenSession,
+  onEachName,
   printList,
   type WaitFlags,
   withListFlags,
@@ -73,7 +73,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
     )
     .action(async (name: string, file: string, options: CreateOptions) => {
       const session = open();
-      const { driver } = options;
+      const { driver, templateDriver } = options;
       if (driver !== undefined && file !== "-") {
         throw invalid(
           "--driver",
@@ -87,9 +87,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
         Labels: parseLabels("--label", options.label ?? []),
         ...(driver === undefined ? {} : { Driver: { Name: driver } }),
         Data: data.toString("base64"),
-        ...(options.templateDriver === undefined
-          ? {}
-          : { Templating: { Name: options.templateDriver } }),
+        ...(templateDriver === undefined ? {} : { Templating: { Name: templateDriver } }),
       };
       session.print(
         (await session.client[`${noun}s`].create(body, { onWarning: session.warn })).ID,
@@ -140,13 +138,7 @@ function addSecretOrConfigCommands(program: Command, noun: Noun, open: OpenSessi
     .alias("remove")
     .description(`Remove ${noun}s that no service uses, with their earlier versions`)
     .argument(`<${noun}...>`)
-    .action(async (names: string[]) => {
-      const session = open();
-      await forEachName(session, names, async (name) => {
-        await session.client[`${noun}s`].remove(name);
-        return name;
-      });
-    });
+    .action(onEachName(open, ({ client }, name) => client[`${noun}s`].remove(name)));
 }
 
 async function readData(noun: Noun, file: string): Promise<Buffer> {

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { waitForService } from "../rollout/wait.ts";
-import { forEachName, type OpenSession } from "../session.ts";
+import { type OpenSession, onEachName, type WaitFlags } from "../session.ts";
 
 /** Adds `skep service pause` and `resume`. */
 export function addServicePause(service: Command, open: OpenSession): void {
@@ -8,13 +8,7 @@ export function addServicePause(service: Command, open: OpenSession): void {
     .command("pause")
     .description("Pause the update or rollback of services; their tasks keep running")
     .argument("<service...>")
-    .action(async (names: string[]) => {
-      const session = open();
-      await forEachName(session, names, async (name) => {
-        await session.client.services.pause(name);
-        return name;
-      });
-    });
+    .action(onEachName(open, ({ client }, name) => client.services.pause(name)));
   service
     .command("resume")
     .description(
@@ -23,17 +17,12 @@ export function addServicePause(service: Command, open: OpenSession): void {
     .argument("<service>")
     .option("-d, --detach", "do not wait until the service has converged")
     .option("-q, --quiet", "do not show progress")
-    .action(
-      async (
-        name: string,
-        { detach = false, quiet = false }: { detach?: boolean; quiet?: boolean },
-      ) => {
-        const session = open();
-        const { ID, UpdateStatus } = await session.client.services.inspect(name);
-        await session.client.services.resume(ID);
-        session.print(name);
-        const rollback = UpdateStatus?.State?.startsWith("rollback") === true;
-        if (!detach) await waitForService(session, ID, { quiet, rollback });
-      },
-    );
+    .action(async (name: string, { detach = false, quiet = false }: WaitFlags) => {
+      const session = open();
+      const { ID, UpdateStatus } = await session.client.services.inspect(name);
+      await session.client.services.resume(ID);
+      session.print(name);
+      const rollback = UpdateStatus?.State?.startsWith("rollback") === true;
+      if (!detach) await waitForService(session, ID, { quiet, rollback });
+    });
 }

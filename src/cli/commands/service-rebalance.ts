@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { pause } from "../pause.ts";
-import { forEachName, type OpenSession, type Session } from "../session.ts";
+import { type OpenSession, onEachName, type Session, type WaitFlags } from "../session.ts";
 
 const pollMs = 250;
 
@@ -13,19 +13,14 @@ export function addServiceRebalance(service: Command, open: OpenSession): void {
     )
     .argument("<service...>")
     .option("-d, --detach", "do not wait until the tasks have moved")
-    .action(async (names: string[], options: { detach?: boolean }) => {
-      const session = open();
-      await forEachName(session, names, async (name) => {
-        const { ID } = await session.client.services.inspect(name);
-        await session.client.services.rebalance(ID);
-        if (options.detach !== true) await waitUntilRebalanced(session, ID);
-        return name;
-      });
-    });
+    .action(onEachName(open, rebalance));
 }
 
-async function waitUntilRebalanced(session: Session, id: string): Promise<void> {
-  while ((await session.client.services.inspect(id)).Rebalancing === true) {
+async function rebalance(session: Session, name: string, { detach }: WaitFlags): Promise<void> {
+  const { ID } = await session.client.services.inspect(name);
+  await session.client.services.rebalance(ID);
+  if (detach) return;
+  while ((await session.client.services.inspect(ID)).Rebalancing === true) {
     if (!(await pause(session.interrupted, pollMs))) {
       session.print("Operation continuing in background.");
       return;

@@ -17,9 +17,9 @@ import { addServiceRestart } from "../service/restart.ts";
 import { changeService, createService, rollbackService, scaleServices } from "../service/write.ts";
 import {
   filterQuery,
-  forEachName,
   type ListingFlags,
   type OpenSession,
+  onEachName,
   printList,
   type Session,
   withListFlags,
@@ -75,13 +75,7 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
     .alias("remove")
     .description("Remove services")
     .argument("<service...>")
-    .action(async (names: string[]) => {
-      const session = open();
-      await forEachName(session, names, async (name) => {
-        await session.client.services.remove(name);
-        return name;
-      });
-    });
+    .action(onEachName(open, ({ client }, name) => client.services.remove(name)));
   addServiceExec(service, open);
   addServiceDebug(service, open);
   addServiceForward(service, open);

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { hiddenValue } from "../../api/syntax/diff-values.ts";
 import { maskJson } from "../../api/syntax/variables/mask.ts";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { configOf, configText } from "../../project/export/print-config.ts";
 import { checkStackName } from "../../project/names.ts";
 import { withChangedSecrets } from "../../project/plan/file-versions.ts";
@@ -35,6 +35,7 @@ import {
 } from "../project/open-project.ts";
 import { type ComposeFiles, readComposeFiles, readModel } from "../project/read-files.ts";
 import { type UpFlags, withUpFlags } from "../project/read-up.ts";
+import { choosesProject } from "../project/short-names.ts";
 import { type ShownConfig, shownConfig } from "../project/shown-config.ts";
 import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
 import { deployStack } from "../rollout/deploy-stack.ts";
@@ -133,8 +134,7 @@ export function addStackCommands(program: Command, open: OpenSession): void {
       refuseDeployFlags(command, "releases");
       if (options.composeFile === undefined && !options.prune && options.resolveImage === "always")
         return await diffReleases(session, name, from, to, options);
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
+      throw invalidArgument(
         "name either compose files or releases, not both; --prune and --resolve-image go with files",
       );
     },
@@ -177,10 +177,8 @@ export function addStackCommands(program: Command, open: OpenSession): void {
 
 // With -c alone, files are read as Docker reads them.
 function filesOf({ composeFile = [], ...flags }: FileOptions): Promise<ComposeFiles> {
-  const { file, envFile, projectDirectory, projectName } = flags;
-  if ((file ?? envFile ?? projectDirectory ?? projectName) === undefined)
-    return readComposeFiles(composeFile);
-  return openProject({ ...flags, file: [...(file ?? []), ...composeFile] });
+  if (!choosesProject(flags)) return readComposeFiles(composeFile);
+  return openProject({ ...flags, file: [...(flags.file ?? []), ...composeFile] });
 }
 
 /** Adds the flags that only the meaning of `skep deploy` has. The arguments of a diff name releases, so services need a flag. */
@@ -204,7 +202,7 @@ function refuseDeployFlags(
   );
   if (flag === undefined && service === undefined) return;
   const message = `${flag?.long ?? `naming the service ${service}`} does not go with ${source}; name the files with -f instead, which reads them as \`skep deploy\` does`;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }
 
 function withPlanFlags(command: Command): Command {

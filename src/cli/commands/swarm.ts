@@ -1,7 +1,8 @@
 import type { Command } from "commander";
 import { prometheusLabel } from "../../api/syntax/autoscale/policy.ts";
 import type { SwarmSpecJson } from "../../api/wire/swarm.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { defined } from "../../base/defined.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { ApiError, hasReason } from "../../client/routes/api-error.ts";
 import { invalid, parseChoice, parseCount, parseDuration } from "../../project/values/values.ts";
 import { collect, type OpenSession, type Session } from "../session.ts";
@@ -22,7 +23,13 @@ import {
   sendersHelp,
 } from "../swarm/swarm-networks.ts";
 import { addRepositoryCommands } from "../swarm/swarm-repository.ts";
-import { addRestoreCommand, advertiseHelp, dataPathHelp } from "../swarm/swarm-restore.ts";
+import {
+  type AddressFlags,
+  addRestoreCommand,
+  addressFields,
+  advertiseHelp,
+  dataPathHelp,
+} from "../swarm/swarm-restore.ts";
 import { type ProxyFlags, withProxySettings } from "../swarm/swarm-routes.ts";
 import { updateSwarm } from "../swarm/swarm-settings.ts";
 import { addSilenceCommands } from "../swarm/swarm-silence.ts";
@@ -42,10 +49,7 @@ interface SettingFlags extends ProxyFlags, NetworkFlags {
   autolock?: string | boolean;
 }
 
-interface InitOptions extends SettingFlags, CaFlags {
-  advertiseAddr?: string;
-  listenAddr?: string;
-  dataPathAddr?: string;
+interface InitOptions extends SettingFlags, CaFlags, Partial<AddressFlags> {
   dataPathPort?: string;
   defaultAddrPool?: string[];
   defaultAddrPoolMaskLength?: string;
@@ -57,11 +61,8 @@ interface UpdateOptions extends SettingFlags, CollectorFlags {
   externalCa?: string[];
 }
 
-interface JoinOptions {
+interface JoinOptions extends AddressFlags {
   token: string;
-  advertiseAddr?: string;
-  listenAddr: string;
-  dataPathAddr?: string;
   availability: string;
 }
 
@@ -193,9 +194,7 @@ function listenAddressOf({ listenAddr, forceNewCluster }: InitOptions): string {
 async function init(session: Session, options: InitOptions): Promise<void> {
   const spec = withSettings(defaultSpec, options);
   const body = {
-    ListenAddr: listenAddressOf(options),
-    AdvertiseAddr: options.advertiseAddr ?? "",
-    DataPathAddr: options.dataPathAddr ?? "",
+    ...addressFields({ ...options, listenAddr: listenAddressOf(options) }),
     DataPathPort: parseCount("--data-path-port", options.dataPathPort ?? "0"),
     DefaultAddrPool: options.defaultAddrPool ?? null,
     SubnetSize: parseCount(
@@ -209,18 +208,16 @@ async function init(session: Session, options: InitOptions): Promise<void> {
   if (options.forceNewCluster && Object.keys(networkLabels(options)).length > 0) {
     const text =
       "--force-new-cluster keeps the swarm's settings: give --encrypted and --data-path-from to `skep swarm update` afterwards";
-    throw new ClusterError("INVALID_ARGUMENT", text);
+    throw invalidArgument(text);
   }
   if (!options.forceNewCluster) refuseSecondSwarm(session);
   await requireNetworkFlags(session, options);
-  const nodeId = await withAddressHint(
-    session.client.swarm.init(body, { onWarning: session.warn }),
-  );
+  const nodeId = await session.client.swarm
+    .init(body, { onWarning: session.warn })
+    .catch(hintAtAddress);
   session.print(`Swarm initialized: current node (${nodeId}) is now a manager.\n`);
   const swarm = await session.client.swarm.inspect();
-  const node = await session.client.nodes.inspect(nodeId);
-  session.print("To add a worker to this swarm, run the following command:\n");
-  session.print(joinCommand(swarm.JoinTokens.Worker, node.ManagerStatus?.Addr ?? ""));
+  await printJoinCommand(session, "worker", swarm.JoinTokens.Worker, nodeId);
   session.print(
     "\nTo add a manager to this swarm, run 'skep swarm join-token manager' and follow the instructions.",
   );
@@ -232,26 +229,19 @@ async function join(session: Session, remote: string, options: JoinOptions): Pro
   const body = {
     RemoteAddrs: [remote],
     JoinToken: options.token,
-    ListenAddr: options.listenAddr,
-    AdvertiseAddr: options.advertiseAddr ?? "",
-    DataPathAddr: options.dataPathAddr ?? "",
+    ...addressFields(options),
     Availability: parseChoice("--availability", options.availability, availabilities),
   };
-  await withAddressHint(session.client.swarm.join(body, { onWarning: session.warn }));
+  await session.client.swarm.join(body, { onWarning: session.warn }).catch(hintAtAddress);
   const info = await session.client.system.info();
   const role = info.Swarm.ControlAvailable ? "manager" : "worker";
   session.print(`This node joined a swarm as a ${role}.`);
 }
 
 // Adds the name of the flag to errors about addresses, like docker. The daemon does not know the flags.
-async function withAddressHint<T>(answer: Promise<T>): Promise<T> {
-  try {
-    return await answer;
-  } catch (error) {
-    if (!(error instanceof ApiError) || !hasReason(error, "no-address")) throw error;
-    const text = `${error.message} - specify one with --advertise-addr`;
-    throw new ApiError(error.status, text);
-  }
+function hintAtAddress(error: unknown): never {
+  if (!(error instanceof ApiError) || !hasReason(error, "no-address")) throw error;
+  throw new ApiError(error.status, `${error.message} - specify one with --advertise-addr`);
 }
 
 // Refuses malformed tokens before the first request. A token has the digest of the root certificate and a secret.
@@ -279,21 +269,21 @@ async function joinToken(
     return;
   }
   const info = await session.client.system.info();
-  const node = await session.client.nodes.inspect(info.Swarm.NodeID);
-  session.print(`To add a ${role} to this swarm, run the following command:\n`);
-  session.print(joinCommand(token, node.ManagerStatus?.Addr ?? ""));
+  await printJoinCommand(session, role, token, info.Swarm.NodeID);
   session.print("");
 }
 
-function joinCommand(token: string, address: string): string {
-  return `    skep swarm join --token ${token} ${address}`;
+async function printJoinCommand(session: Session, role: string, token: string, managerId: string) {
+  const { ManagerStatus } = await session.client.nodes.inspect(managerId);
+  session.print(`To add a ${role} to this swarm, run the following command:\n`);
+  session.print(`    skep swarm join --token ${token} ${ManagerStatus?.Addr ?? ""}`);
 }
 
 async function update(session: Session, options: UpdateOptions): Promise<void> {
   const swarm = await session.client.swarm.inspect();
   const spec = withSettings(swarm.Spec, options);
   spec.Labels = await withCollector(session, spec.Labels, options);
-  const changed = options.externalCa === undefined ? {} : { externalCa: options.externalCa };
+  const changed = defined({ externalCa: options.externalCa });
   const body = { ...spec, CAConfig: { ...spec.CAConfig, ...(await readCaFlags(changed)) } };
   await requireNetworkFlags(session, options);
   await updateSwarm(session, swarm, body);

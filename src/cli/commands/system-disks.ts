@@ -4,6 +4,7 @@ import { ClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
+import { formatTable } from "../text/table.ts";
 
 interface UsageOptions {
   readonly local?: boolean;
@@ -25,18 +26,6 @@ const usageColumns = [
   ["BUILD CACHE", "BuildCache"],
   ["OTHER", "Other"],
   ["RECLAIMABLE", "Reclaimable"],
-  ["FREE", "Free"],
-] as const;
-const largestColumns = [
-  ["NODE", "Node"],
-  ["TYPE", "Type"],
-  ["NAME", "Name"],
-  ["SIZE", "Size"],
-] as const;
-const pruneColumns = [
-  ["NODE", "Node"],
-  ["IMAGES REMOVED", "Images"],
-  ["RECLAIMED", "Reclaimed"],
   ["FREE", "Free"],
 ] as const;
 const localHelp = "only this node, even if it is a manager";
@@ -104,7 +93,7 @@ async function showUsage(
       Largest.map(({ Type, Name, Size }) => [Hostname, Type, Name, formatBytes(Size)]),
     );
     session.print("");
-    printList(session, largestColumns, items, {});
+    session.print(formatTable(["NODE", "TYPE", "NAME", "SIZE"], items));
   }
   for (const node of all.filter((one) => one.Error !== "")) {
     session.warn(`node ${node.Hostname} is not counted: ${node.Error}`);
@@ -130,7 +119,7 @@ async function prune(
       formatBytes(node.SpaceReclaimed),
       freeText(node),
     ]);
-  printList(session, pruneColumns, rows, {});
+  session.print(formatTable(["NODE", "IMAGES REMOVED", "RECLAIMED", "FREE"], rows));
   const bytes = nodes.reduce((sum, { SpaceReclaimed }) => sum + SpaceReclaimed, 0);
   session.print(`Total reclaimed space: ${formatBytes(bytes)}`);
   const failures = nodes.filter((node) => node.Error !== "");

@@ -3,6 +3,7 @@ import type { EventJson } from "../../api/wire/event.ts";
 import { buildCommit, skepVersion } from "../../base/version.ts";
 import { linesOf } from "../../client/connection/lines-of.ts";
 import { streamRange, timeExamples } from "../input/times.ts";
+import { type ObjectPrinter, objectPrinter } from "../output/problem-report.ts";
 import { collect, filterQuery, type OpenSession, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { formatTemplate, isTemplate } from "../text/list.ts";
@@ -59,16 +60,6 @@ function eventFormat(format = ""): (line: string) => string {
   if (format === "json") return (line) => line;
   const template = formatTemplate(format, "no value");
   return (line) => template.render(JSON.parse(line));
-}
-
-type ObjectPrinter = (session: Session, object: object) => void;
-
-// Undefined for the readable summary.
-function objectPrinter(format: string | undefined): ObjectPrinter | undefined {
-  if (format === undefined || format === "") return undefined;
-  if (format === "json") return (session, object) => session.print(JSON.stringify(object));
-  const template = formatTemplate(format, "no value");
-  return (session, object) => session.print(template.render(object), true);
 }
 
 async function version(session: Session, show: ObjectPrinter | undefined): Promise<void> {

@@ -190,7 +190,7 @@ function addRemovals(volume: Command, open: OpenSession): void {
     .option("-f, --force", "confirm that the data of these volumes is lost")
     .action(async ({ all = false, cluster, filter, force }: PruneOptions) => {
       if (cluster === true) return await pruneClusterVolumes(open(), all, force === true);
-      const filters = filterQuery(filter, all ? { all: ["true"] } : { all: ["false"] });
+      const filters = filterQuery(filter, { all: [String(all)] });
       if (force !== true) {
         throw new ClusterError(
           "FAILED_PRECONDITION",

@@ -1,4 +1,5 @@
 import type { Argument, Command, Option } from "commander";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { contextsPath, defaultContext, readContexts } from "../../client/connection/contexts.ts";
 import type { Session } from "../session.ts";
@@ -26,9 +27,8 @@ const sources: Readonly<Record<string, NameSource>> = {
   config: namesOf("configs"),
   network: namesOf("networks"),
   stack: async (session) => {
-    const label = "com.docker.stack.namespace";
     const services = await session.client.services.list();
-    return [...new Set(services.flatMap(({ Spec }) => Spec.Labels?.[label] ?? []))];
+    return [...new Set(services.flatMap(({ Spec }) => Spec.Labels?.[stackLabel] ?? []))];
   },
   context: async () => {
     return [defaultContext, ...Object.keys(readContexts(contextsPath(process.env)).known)];
@@ -52,18 +52,12 @@ const sources: Readonly<Record<string, NameSource>> = {
   },
 };
 
-/** The values of flags: a kind of object whose names are offered, or a fixed list. */
+/** The values of flags: a kind of object whose names are offered, or a fixed list. A row also counts for `-add` and `-rm`. */
 const flagValues: Readonly<Record<string, string | readonly string[]>> = {
   "--context": "context",
   "--network": "network",
-  "--network-add": "network",
-  "--network-rm": "network",
   "--secret": "secret",
-  "--secret-add": "secret",
-  "--secret-rm": "secret",
   "--config": "config",
-  "--config-add": "config",
-  "--config-rm": "config",
   "--availability": ["active", "pause", "drain"],
   "--role": ["worker", "manager"],
   "--mode": ["replicated", "global", "replicated-job", "global-job"],
@@ -159,15 +153,13 @@ function argumentAt(command: Command, index: number): Argument | undefined {
 
 function flagsOf(command: Command): Candidate[] {
   return [
-    ...command.options.flatMap(({ long, description }) =>
-      long === undefined || long === null ? [] : [{ word: long, help: description }],
-    ),
+    ...command.options.flatMap(({ long, description: help }) => (long ? { word: long, help } : [])),
     { word: "--help", help: "display help for command" },
   ];
 }
 
 async function valuesOf(flag: string, open: () => Session): Promise<readonly Candidate[]> {
-  const values = flagValues[flag];
+  const values = flagValues[flag.replace(/-(add|rm)$/, "")];
   if (values === undefined) return [];
   if (typeof values !== "string") return values.map((word) => ({ word, help: "" }));
   const source = sources[values];

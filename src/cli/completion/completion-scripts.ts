@@ -7,11 +7,7 @@ export const shells: readonly Shell[] = ["bash", "zsh", "fish"];
  * A script that makes the shell call `skep __complete WORD…`. That prints one candidate on each line, followed by a tab
  * and its help. Without candidates, the shell completes file names.
  */
-export function completionScript(shell: Shell): string {
-  return scripts[shell];
-}
-
-const scripts: Readonly<Record<Shell, string>> = {
+export const completionScripts: Readonly<Record<Shell, string>> = {
   // bash splits --flag=value and name:tag into several words, and replaces only the last of them.
   // The bash 3.2 of macOS has neither negative indexes nor compopt.
   bash: `# To load: source <(skep completion bash); or as the file skep in /etc/bash_completion.d

@@ -5,7 +5,7 @@ import type {
   StackProblemJson,
 } from "../../api/wire/console-stack.ts";
 import { decodeText } from "../../base/decode-text.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, invalidArgument } from "../../base/errors.ts";
 import { field } from "../../base/json-field.ts";
 import { type Disk, emptyScan } from "../../project/folders/disk.ts";
 import { readStack, type StackFiles } from "../../project/meaning/read-stack.ts";
@@ -101,7 +101,7 @@ function filesOf({ files, variables }: StackDraftJson): StackFiles {
       if (content === undefined) return undefined;
       if ((paths.get(name) ?? path) !== path) {
         const text = `${paths.get(name)} and ${path} have the same file name; rename one of them`;
-        throw new ClusterError("INVALID_ARGUMENT", withRelativePaths(text));
+        throw invalidArgument(withRelativePaths(text));
       }
       paths.set(name, path);
       const bytes = Buffer.from(content, "base64");

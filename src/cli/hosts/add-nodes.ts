@@ -7,7 +7,7 @@ import type { Session } from "../session.ts";
 import { giveRole } from "./change-node.ts";
 import { type AddPlan, checkNewHosts, type NewHost } from "./check-new-hosts.ts";
 import { knownSwarm, makeContext, managerAmong, refreshContext } from "./choose-swarm.ts";
-import { eachHost, noting, persistently, withHosts } from "./each-host.ts";
+import { eachHost, noting, persistently, throwIf, withHosts } from "./each-host.ts";
 import { ask, type ExaminedHost, examineHosts, readDaemon } from "./examine-hosts.ts";
 import { inherit, vacate } from "./former-place.ts";
 import {
@@ -72,19 +72,16 @@ export async function addNodes(
       for (const host of fresh) session.print(planText(host, found, formers.has(host.remote)));
       for (const node of promoted) session.print(`${nameOf(node)} becomes a manager too`);
       const lacking = fresh.filter((host) => needsPackage(host, offer));
-      const packages = await offer.load(
-        session,
-        lacking.map(({ facts }) => facts.architecture),
-      );
+      const packages = await offer.load(session, lacking);
       return { hosts, entry: manager ?? first, found, inSwarm, plan, packages };
     };
     const { hosts, entry, found, inSwarm, plan, packages } = await noting(
-      () => "No host was changed.",
+      "No host was changed.",
       check,
     );
     const { fresh } = plan;
     if (found !== undefined && flags.encrypted !== undefined)
-      await warnOfEncryption(session, found, flags.encrypted);
+      await warnOfEncryption(inSwarm, flags.encrypted);
 
     const change = async () => {
       await eachHost(session, fresh, (host) => prepare(session, installer, host, offer, packages));
@@ -97,9 +94,9 @@ export async function addNodes(
       if (wishes.managers !== undefined) await storeChoice(inSwarm, wishes.managers);
       await bringIn(inSwarm, hosts, { ...plan, fresh: fresh.slice(founders.length) });
       await refreshContext(context);
-      await checkSwarm(session, inSwarm.client, hosts);
+      await checkSwarm(inSwarm, hosts);
     };
-    await noting(() => "The same command continues where this one has stopped.", change);
+    await noting("The same command continues where this one has stopped.", change);
   });
 }
 
@@ -113,9 +110,8 @@ async function bringIn(
     const planned = fresh.find(({ remote }) => remote === host.remote);
     const former = formers.get(host.remote);
     // It must get no task before it has its labels.
-    if (planned !== undefined)
-      await joinSwarm(session, session.client, planned, former ? "pause" : "active");
-    const node = await awaitNode(session, session.client, host);
+    if (planned !== undefined) await joinSwarm(session, planned, former ? "pause" : "active");
+    const node = await awaitNode(session, host);
     if (former !== undefined) await inherit(session, node, former);
   };
   // Raft takes one new member at a time.
@@ -155,12 +151,8 @@ async function settled(session: Session, hosts: readonly ExaminedHost[]): Promis
   );
 }
 
-async function warnOfEncryption(
-  session: Session,
-  swarm: ApiClient,
-  isWanted: boolean,
-): Promise<void> {
-  const { Spec } = await ask(swarm.swarm.inspect);
+async function warnOfEncryption(session: Session, isWanted: boolean): Promise<void> {
+  const { Spec } = await ask(session.client.swarm.inspect);
   if ((encryptedIn(Spec.Labels) === "true") === isWanted) return;
   const change = `skep swarm update --encrypted=${isWanted}`;
   session.warn(
@@ -198,23 +190,18 @@ async function prepare(
     await installer.stage(remote, must(packages.get(facts.architecture), "the host's package"));
     daemon = await installer.install(remote, offer.version, ["wireguard-tools"]);
   } else if (socketGroup !== undefined) daemon = await installer.restart(remote);
-  const problem = membershipProblem(daemon);
-  if (problem !== undefined) throw new Error(problem);
+  throwIf(membershipProblem(daemon));
 }
 
 /** Warns of what the doctor finds on the hosts, and throws if the network has problems. */
-async function checkSwarm(
-  session: Session,
-  swarm: ApiClient,
-  hosts: readonly ExaminedHost[],
-): Promise<void> {
+async function checkSwarm(session: Session, hosts: readonly ExaminedHost[]): Promise<void> {
   await eachHost(session, hosts, async ({ name, remote }) => {
     const { Problems } = await ask(remote.client.system.doctor);
     for (const { Problem, Remedy } of Problems)
       session.warn(`${name}: ${Problem}\n  To fix it: ${Remedy}`);
   });
   session.print("Checking the network\n");
-  const report = await swarm.networks.check();
+  const report = await session.client.networks.check();
   session.print(reportText(report));
   // A swarm works over a slow path too.
   if (report.Problems.some(({ Kind }) => Kind !== "latency" && Kind !== "loss"))

@@ -4,7 +4,7 @@ import type { Session } from "../session.ts";
 import { onceDown, readNodes } from "./change-node.ts";
 import { chooseSuccessors } from "./choose-successors.ts";
 import { checkPorts, checkPortsFrom, type ManagerPort, whileListening } from "./closed-ports.ts";
-import { eachHost, noting } from "./each-host.ts";
+import { eachHost, noting, throwIf } from "./each-host.ts";
 import { ask, type ExaminedHost } from "./examine-hosts.ts";
 import { formerNode } from "./former-place.ts";
 import type { AddressChoice } from "./host-flags.ts";
@@ -76,8 +76,7 @@ export async function checkNewHosts(
   const fresh: NewHost[] = [];
   await eachHost(session, hosts, async (host) => {
     const isNew = outside.includes(host);
-    const problem = isNew ? newHostProblem(host, hosts, nodes, offer) : errorProblem(host.daemon);
-    if (problem !== undefined) throw new Error(problem);
+    throwIf(isNew ? newHostProblem(host, hosts, nodes, offer) : errorProblem(host.daemon));
     if (!isNew) return;
     const former = formers.get(host.remote);
     const isManager = former
@@ -93,15 +92,9 @@ export async function checkNewHosts(
     };
   });
   await checkPortsAndApt(deps, fresh, nodes, offer);
-  const promoted = await noting(
-    () => `To keep the roles as they are, add --managers ${managers}.`,
-    () =>
-      chooseSuccessors(
-        logins,
-        nodes,
-        counts.promoted,
-        fresh.map(({ remote }) => remote),
-      ),
+  const remotes = fresh.map(({ remote }) => remote);
+  const promoted = await noting(`To keep the roles as they are, add --managers ${managers}.`, () =>
+    chooseSuccessors(logins, nodes, counts.promoted, remotes),
   );
   const warnings = [
     managersWarning(

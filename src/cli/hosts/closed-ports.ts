@@ -1,6 +1,6 @@
 import { errorMessage } from "../../base/errors.ts";
 import { formatHostPort } from "../../base/ip.ts";
-import { throwProblems } from "./each-host.ts";
+import { throwIf, throwProblems } from "./each-host.ts";
 import { probeName } from "./host-facts.ts";
 import type { RemoteHost } from "./remote-host.ts";
 
@@ -68,8 +68,7 @@ export async function checkPorts(
     const connect = `timeout ${connectSeconds} bash -c ': </dev/tcp/${ip.replace(/[^\w.:-]/g, "")}/${port}'`;
     return `echo "port ${at} $(${connect} 2>&1 && echo open)" &`;
   });
-  const problem = portProblem(managers, await host.run([...attempts, "wait"].join("\n")));
-  if (problem !== undefined) throw new Error(problem);
+  throwIf(portProblem(managers, await host.run([...attempts, "wait"].join("\n"))));
 }
 
 /** Pure: reads the results of the attempts. */

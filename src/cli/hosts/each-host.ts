@@ -65,12 +65,17 @@ export function throwProblems(
   if (texts.length > 0) throw new Error(texts.join("\n"));
 }
 
+export function throwIf(problem: string | undefined): void {
+  if (problem !== undefined) throw new Error(problem);
+}
+
 /** Adds a last line to the error of `work`, which says how things stand. */
-export async function noting<T>(note: () => string, work: () => Promise<T>): Promise<T> {
+export async function noting<T>(note: string | (() => string), work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (cause) {
-    throw new Error(`${errorMessage(cause)}\n${note()}`, { cause });
+    const line = typeof note === "string" ? note : note();
+    throw new Error(`${errorMessage(cause)}\n${line}`, { cause });
   }
 }
 

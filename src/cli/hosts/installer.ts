@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { retry } from "../../base/async/retry.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { pause } from "../pause.ts";
 import type { Session } from "../session.ts";
@@ -90,19 +91,26 @@ export class Installer {
   async #apt(host: RemoteHost, script: string): Promise<void> {
     const session = this.#session;
     const deadlineMs = session.now() + this.#aptTimeoutMs;
-    for (let isFirst = true; ; isFirst = false) {
+    let holder: string | undefined;
+    const attempt = async (): Promise<void> => {
+      holder = undefined; // A failure of ssh is not retried.
       const { exitCode, stdout, stderr } = await host.try(script);
       if (exitCode === 0) return;
-      const holder = aptLockHolder(stdout);
-      if (holder === undefined)
-        throw new Error(`apt has failed:\n${lastLines(stdout + stderr)}\nRepair that on the host.`);
-      if (session.now() >= deadlineMs)
-        throw new Error(
-          `apt is locked by ${holder}.\nLet that process end, or wait longer with --apt-timeout.`,
-        );
-      if (isFirst) session.print(`${host.name}: waiting for apt, which ${holder} has locked`);
-      await pause(session.interrupted, lockRetryMs);
-      session.interrupted.throwIfAborted();
-    }
+      holder = aptLockHolder(stdout);
+      throw new Error(
+        holder === undefined
+          ? `apt has failed:\n${lastLines(stdout + stderr)}\nRepair that on the host.`
+          : `apt is locked by ${holder}.\nLet that process end, or wait longer with --apt-timeout.`,
+      );
+    };
+    await retry(attempt, {
+      when: () => holder !== undefined && session.now() < deadlineMs,
+      async onRetry(_, failures) {
+        if (failures === 1)
+          session.print(`${host.name}: waiting for apt, which ${holder} has locked`);
+        await pause(session.interrupted, lockRetryMs);
+        session.interrupted.throwIfAborted();
+      },
+    });
   }
 }

@@ -2,7 +2,6 @@ import { sshIn, sshLabel } from "../../api/syntax/ssh-label.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { formatHostPort } from "../../base/ip.ts";
-import type { ApiClient } from "../../client/connection/client.ts";
 import type { Session } from "../session.ts";
 import { managerPorts, type NewHost } from "./check-new-hosts.ts";
 import { checkPorts } from "./closed-ports.ts";
@@ -25,13 +24,12 @@ export async function initSwarm(host: NewHost, isEncrypted: boolean): Promise<vo
 /** Joins the host to the swarm. The token travels in a request's body, where other users cannot see it. */
 export async function joinSwarm(
   session: Session,
-  swarm: ApiClient,
   host: NewHost,
   Availability: "active" | "pause",
 ): Promise<void> {
-  const managers = managerPorts(await ask(swarm.nodes.list));
+  const managers = managerPorts(await ask(session.client.nodes.list));
   await checkPorts(host.remote, managers);
-  const { JoinTokens } = await ask(swarm.swarm.inspect);
+  const { JoinTokens } = await ask(session.client.swarm.inspect);
   const body = {
     ...addressesOf(host),
     Availability,
@@ -48,22 +46,18 @@ export async function joinSwarm(
 }
 
 /** Waits until the host's node works, and notes in its label how it is reached by ssh. */
-export async function awaitNode(
-  session: Session,
-  swarm: ApiClient,
-  host: ExaminedHost,
-): Promise<NodeJson> {
+export async function awaitNode(session: Session, host: ExaminedHost): Promise<NodeJson> {
   const address = hostText(host.remote.address);
   const node = await persistently(session, readyMsMax, async () => {
     const daemon = await readDaemon(host.remote.client);
     // A daemon that has just started learns of a refusal only now. It is not thrown, because that would be retried.
     const problem = errorProblem(daemon);
     if (problem !== undefined) return new Error(problem);
-    const node = (await ask(swarm.nodes.list)).find(({ ID }) => ID === daemon.nodeId);
+    const node = (await ask(session.client.nodes.list)).find(({ ID }) => ID === daemon.nodeId);
     if (node === undefined || !isWorking(node))
       throw new Error(`its node has not become ready.\n${doctorHint}`);
     if (sshIn(node.Spec.Labels) === address) return node;
-    await swarm.nodes.update(
+    await session.client.nodes.update(
       node.ID,
       { ...node.Spec, Labels: { ...node.Spec.Labels, [sshLabel]: address } },
       { version: node.Version.Index },

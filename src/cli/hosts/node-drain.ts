@@ -2,12 +2,12 @@ import type { Command } from "commander";
 import { drainLabel, stopsBlocked } from "../../api/syntax/drain-label.ts";
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ClusterVolumeJson } from "../../api/wire/cluster-volume.ts";
-import type { NodeJson } from "../../api/wire/node.ts";
 import { taskReason } from "../../api/wire/reasons.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { daemonHas } from "../../client/connection/daemon-features.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { parseDuration } from "../../project/values/values.ts";
+import { getNode } from "../input/node-ref.ts";
 import { Progress } from "../output/progress.ts";
 import { objectNames, taskLabel } from "../output/tasks.ts";
 import { patiently } from "../patiently.ts";
@@ -40,11 +40,7 @@ const defaultTimeoutMs = 600_000;
 const decisionMs = 3_000;
 
 /** Adds `skep node drain`, which docker does not have. It sets the availability and can wait for the tasks to move. */
-export function addNodeDrain(
-  node: Command,
-  open: OpenSession,
-  getNode: (session: Session, name: string) => Promise<NodeJson>,
-): void {
+export function addNodeDrain(node: Command, open: OpenSession): void {
   node
     .command("drain")
     .description("Move all tasks, with their volumes, away from a node")

@@ -4,13 +4,14 @@ import { basename } from "node:path";
 import { skepVersion } from "../../base/version.ts";
 import { invalid } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
+import type { SeenHost } from "./examine-hosts.ts";
 import type { Offer } from "./host-problems.ts";
-import { type Architecture, makePackage, processors } from "./package/make-package.ts";
+import { makePackage, packagedArchitectures } from "./package/make-package.ts";
 
 /** The packages that hosts get: the files of `--package`, or else this build. */
 export interface Packages extends Offer {
-  /** Reads or makes one package for each of these architectures, which must be among the offered ones. */
-  load(session: Session, architectures: readonly string[]): Promise<ReadonlyMap<string, Buffer>>;
+  /** Reads or makes one package for each architecture of these hosts, which must be among the offered ones. */
+  load(session: Session, hosts: readonly SeenHost[]): Promise<ReadonlyMap<string, Buffer>>;
 }
 
 const packageBytesMax = 1024 ** 3;
@@ -31,13 +32,13 @@ export function choosePackages(paths: readonly string[] = []): Packages {
   }
   return {
     version,
-    architectures: files.size > 0 ? [...files.keys()] : Object.keys(processors),
-    async load(session, architectures) {
+    architectures: files.size > 0 ? [...files.keys()] : packagedArchitectures,
+    async load(session, hosts) {
       const loaded = new Map<string, Buffer>();
-      for (const name of new Set(architectures)) {
+      for (const name of new Set(hosts.map(({ facts }) => facts.architecture))) {
         const path = files.get(name);
         if (path === undefined) session.print(`Making the package of Skep ${version} for ${name}`);
-        loaded.set(name, await (path ? readFile(path) : makePackage(name as Architecture)));
+        loaded.set(name, await (path ? readFile(path) : makePackage(name)));
       }
       return loaded;
     },

@@ -1,4 +1,4 @@
-import { field } from "../../base/json-field.ts";
+import { field, isObject, tryJson } from "../../base/json-field.ts";
 import type { RemoteHost } from "./remote-host.ts";
 
 /** The group that may use the daemon's socket, and the daemon's new configuration if it needs one for that. */
@@ -11,14 +11,8 @@ const config = "/etc/skep/daemon.json";
 
 /** Pure: keeps the group that `daemon.json` names, and all its other settings. Throws if the text is not JSON. */
 export function planSocketGroup(text: string): SocketGroup {
-  let settings: unknown;
-  try {
-    settings = JSON.parse(text.trim() || "{}");
-  } catch {
-    settings = undefined;
-  }
-  if (typeof settings !== "object" || settings === null || Array.isArray(settings))
-    throw new Error(`${config} is no JSON object.\nRepair or remove it.`);
+  const settings = tryJson(text.trim() || "{}");
+  if (!isObject(settings)) throw new Error(`${config} is no JSON object.\nRepair or remove it.`);
   const group = field(settings, "group");
   if (typeof group === "string" && group !== "") return { group, config: undefined };
   return { group: "skep", config: `${JSON.stringify({ ...settings, group: "skep" }, null, 2)}\n` };

@@ -8,7 +8,7 @@ import { parseAddress } from "../../client/connection/endpoint.ts";
 import type { Session } from "../session.ts";
 import { backup } from "../swarm/swarm-backup.ts";
 import { formatTable } from "../text/table.ts";
-import { eachHost, noting, persistently, throwProblems, withHosts } from "./each-host.ts";
+import { eachHost, noting, persistently, throwIf, throwProblems, withHosts } from "./each-host.ts";
 import { ask, type ExaminedHost, examineHosts, readDaemon } from "./examine-hosts.ts";
 import { aptTimeoutMs, parseHosts, type UpgradeFlags } from "./host-flags.ts";
 import { type Offer, packageProblem } from "./host-problems.ts";
@@ -50,15 +50,11 @@ export async function upgradeNodes(
         session.print(`Checking ${remotes.map(({ name }) => name).join(", ")}`);
       const hosts = checkHosts(await examineHosts(session, remotes), nodes, isDue, offer);
       await eachHost(session, hosts, ({ remote }) => installer.check(remote));
-      const packages = await offer.load(
-        session,
-        hosts.map(({ facts }) => facts.architecture),
-      );
-      return { hosts, packages };
+      return { hosts, packages: await offer.load(session, hosts) };
     };
     const unchanged =
       'No node was changed. To leave a host out or log in differently, name the hosts: "skep node upgrade ssh://USER@HOST …".';
-    const { hosts, packages } = await noting(() => unchanged, check);
+    const { hosts, packages } = await noting(unchanged, check);
     if (hosts.length === 0)
       return await printStanding(session, `Nothing needs an upgrade to ${offer.version}.`);
     try {
@@ -123,8 +119,7 @@ async function replaceDaemons(
     if (node === undefined) return;
     await eachHost(session, [must(waiting.get(node.ID), "the node's host")], async ({ remote }) => {
       await persistently(session, electionMsMax, async () => {
-        const problem = restartProblem(node, await readNodes(session));
-        if (problem !== undefined) throw new Error(problem);
+        throwIf(restartProblem(node, await readNodes(session)));
       });
       await installer.install(remote, version);
       await persistently(session, returnMsMax, async () => {

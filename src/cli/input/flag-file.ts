@@ -2,7 +2,7 @@ import { createReadStream } from "node:fs";
 import { access, constants, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage, invalidArgument } from "../../base/errors.ts";
 
 /**
  * Size limit of text files that flags name. Such files are far smaller, so a larger one was probably named by mistake.
@@ -46,8 +46,7 @@ export async function readBounded(
 /** Throws INVALID_ARGUMENT when a file is larger than `bytesMax`. */
 export function checkFileSize(bytes: number, name: string, bytesMax = textBytesMax): void {
   if (bytes <= bytesMax) return;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `${name} is larger than ${bytesMax / 1024 / 1024} MiB, the limit for such a file; check that it is the right file, or split it`,
   );
 }

@@ -6,7 +6,7 @@ import {
   patternLengthMax,
   searchedHeader,
 } from "../../api/syntax/log-pattern.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type RangeFlags, streamRange, type TimeRange, timeExamples } from "../input/times.ts";
 import { collect } from "../session.ts";
@@ -65,7 +65,7 @@ export function requireSearched(
 
 function patternOf({ grep = [], ignoreCase = false, fixedStrings = false }: ChoiceFlags) {
   if (grep.length === 0 && (ignoreCase || fixedStrings))
-    throw new ClusterError("INVALID_ARGUMENT", "--ignore-case and --fixed-strings need --grep");
+    throw invalidArgument("--ignore-case and --fixed-strings need --grep");
   const options = { isLiteral: fixedStrings, ignoresCase: ignoreCase };
   const pattern = grep.map((text) => logPattern(text, options)).join("|");
   if (pattern.length <= patternLengthMax) return pattern || undefined;

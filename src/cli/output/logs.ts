@@ -1,6 +1,8 @@
 import { once } from "node:events";
 import type { Readable } from "node:stream";
+import { byText } from "../../base/lists.ts";
 import type { Ref } from "../../client/routes/api.ts";
+import { splitPair } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
 import { LogOutput } from "../text/log-output.ts";
 import { type ChoiceFlags, logChoice, requireSearched, showRange } from "./log-choice.ts";
@@ -104,7 +106,7 @@ export async function* inTimeOrder(
   let bytes = 0;
   let problem: unknown;
   const take = (): Frame[] => {
-    const inOrder = waiting.sort(([a], [b]) => (a < b ? -1 : Number(a > b)));
+    const inOrder = waiting.sort(([a], [b]) => byText(a, b));
     waiting = [];
     bytes = 0;
     return inOrder.map(([, frame]) => frame);
@@ -144,12 +146,7 @@ export async function prefixed(
   const match = /^(\S+ )?(\S*com\.docker\.swarm\.task\.id=\S*) /.exec(line.toString("latin1"));
   if (match === null || timestamps !== (match[1] !== undefined)) return line;
   const [head, time = "", pairs = ""] = match;
-  const details = new Map(
-    pairs.split(",").map((pair) => {
-      const index = pair.indexOf("=");
-      return [pair.slice(0, index), pair.slice(index + 1)] as const;
-    }),
-  );
+  const details = new Map(pairs.split(",").map(splitPair));
   const others = pairs.split(",").filter((pair) => !pair.startsWith("com.docker.swarm."));
   const extra = shown && others.length > 0 ? `${others.join(",")} ` : "";
   const label = Buffer.from(`${time}${await prefix(details)}    | ${extra}`);

@@ -1,5 +1,6 @@
 import type { HostJson } from "../../api/wire/metrics.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
+import { groupBy } from "../../base/lists.ts";
 import { formatMemory } from "../../base/size.ts";
 import { labelLines, type OutlineEntry, outline } from "./outline.ts";
 
@@ -8,7 +9,7 @@ export type MeasuredNode = NodeJson & { readonly Host?: HostJson | undefined };
 /** Formats a node for `node inspect --pretty`. */
 export function prettyNode(node: MeasuredNode): string {
   const { Description, Status, ManagerStatus, Spec } = node;
-  const resources = Description.Resources;
+  const { NanoCPUs, MemoryBytes } = Description.Resources;
   return outline([
     ["ID", node.ID],
     ["Name", Spec.Name],
@@ -35,11 +36,8 @@ export function prettyNode(node: MeasuredNode): string {
     [
       "Resources",
       [
-        ["CPUs", resources.NanoCPUs === undefined ? undefined : resources.NanoCPUs / 1e9],
-        [
-          "Memory",
-          resources.MemoryBytes === undefined ? undefined : formatMemory(resources.MemoryBytes),
-        ],
+        ["CPUs", NanoCPUs === undefined ? undefined : NanoCPUs / 1e9],
+        ["Memory", MemoryBytes === undefined ? undefined : formatMemory(MemoryBytes)],
       ],
     ],
     ["Host", node.Host ? hostLines(node.Host) : []],
@@ -76,9 +74,6 @@ function managerLines(status: NodeJson["ManagerStatus"]): OutlineEntry[] {
 }
 
 function pluginLines({ Description }: NodeJson): OutlineEntry[] {
-  const byType = new Map<string, string[]>();
-  for (const { Type = "", Name = "" } of Description.Engine.Plugins ?? []) {
-    byType.set(Type, [...(byType.get(Type) ?? []), Name]);
-  }
-  return [...byType].map(([type, names]) => [type, names.join(", ")]);
+  const byType = groupBy(Description.Engine.Plugins ?? [], ({ Type = "" }) => Type);
+  return [...byType].map(([type, plugins]) => [type, plugins.map(({ Name }) => Name).join(", ")]);
 }

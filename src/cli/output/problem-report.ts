@@ -19,10 +19,19 @@ export async function printFormatted<Report extends object>(
   load: () => Promise<Report>,
   textOf: (report: Report) => string,
 ): Promise<Report> {
-  const template =
-    format === "" || format === "json" ? undefined : formatTemplate(format, "no value");
+  const show = objectPrinter(format);
   const report = await load();
-  if (template !== undefined) session.print(template.render(report), true);
-  else session.print(format === "json" ? JSON.stringify(report) : textOf(report));
+  if (show === undefined) session.print(textOf(report));
+  else show(session, report);
   return report;
+}
+
+export type ObjectPrinter = (session: Pick<Session, "print">, object: object) => void;
+
+/** Prints an object as `--format` says. Undefined for the readable summary. */
+export function objectPrinter(format = ""): ObjectPrinter | undefined {
+  if (format === "") return undefined;
+  if (format === "json") return (session, object) => session.print(JSON.stringify(object));
+  const template = formatTemplate(format, "no value");
+  return (session, object) => session.print(template.render(object), true);
 }

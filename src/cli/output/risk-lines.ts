@@ -1,4 +1,5 @@
 import type { LossJson, RiskJson } from "../../api/wire/swarm-check.ts";
+import { groupBy } from "../../base/lists.ts";
 
 /** A risk with the word for its kind. */
 export type RiskLine = RiskJson & { readonly Kind: string };
@@ -20,7 +21,5 @@ export function lossLines(loss: LossJson): RiskLine[] {
 
 /** Pure: puts the lines together that one remedy mends, so that it is shown once. */
 export function byRemedy(lines: readonly RiskLine[]): [remedy: string, lines: RiskLine[]][] {
-  const groups = new Map<string, RiskLine[]>();
-  for (const line of lines) groups.set(line.Remedy, [...(groups.get(line.Remedy) ?? []), line]);
-  return [...groups];
+  return [...groupBy(lines, ({ Remedy }) => Remedy)];
 }

@@ -6,7 +6,7 @@ import { elapsedInWords } from "../../base/elapsed.ts";
 import { formatPort } from "../../project/values/ports.ts";
 import { type ListingFlags, printList, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
-import { parseTime, shortId } from "./units.ts";
+import { parseTime, shortId, truncated } from "./units.ts";
 
 export interface TaskListOptions extends ListingFlags {
   readonly trunc: boolean;
@@ -131,10 +131,7 @@ export function taskRows(
   });
 }
 
-function sortTasks(
-  tasks: readonly TaskJson[],
-  services: ReadonlyMap<string, ServiceName>,
-): TaskJson[] {
+function sortTasks(tasks: readonly TaskJson[], services: ObjectNames["services"]): TaskJson[] {
   const key = (task: TaskJson): string => taskLabel(task, services);
   return [...tasks].sort(
     (a, b) =>
@@ -166,8 +163,7 @@ function taskRow(
   const pulling = isWanted ? pullNoteOf(task) : undefined;
   const elapsed = elapsedInWords(nowMs - parseTime(task.Status.Timestamp)).toLowerCase();
   // Only the default table has the notes below it.
-  const isCut = error.length > errorLengthMax && format === "table";
-  const shortError = isCut ? `${error.slice(0, errorLengthMax - 1)}…` : error;
+  const shortError = format === "table" ? truncated(error, errorLengthMax) : error;
   return [
     trunc ? shortId(task.ID) : task.ID,
     name,

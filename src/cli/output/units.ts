@@ -14,3 +14,8 @@ export function parseTime(text: string | undefined): number {
 export function shortId(id: string): string {
   return id.replace(/^sha256:/, "").slice(0, 12);
 }
+
+/** Cuts a longer text to `lengthMax` characters, of which the last is "…". */
+export function truncated(text: string, lengthMax: number): string {
+  return text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
+}

@@ -2,7 +2,7 @@ import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import { basename } from "node:path";
 import type { Command } from "commander";
 import { decodeText } from "../../base/decode-text.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import {
   locateProject,
   type ProjectFlags,
@@ -64,7 +64,7 @@ export async function openProject(flags: ProjectFlags = {}): Promise<Project> {
   const location = locate(flags);
   if (location.paths.length > 0) return await readProject(location, flags.projectName);
   const message = `${location.folder} has no compose.yaml; change to the project's folder, or name a file with -f`;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }
 
 /** The stack to which `skep deploy` would deploy, or undefined outside a project. The files may have mistakes. */
@@ -83,14 +83,11 @@ export async function chosenStack(
 ): Promise<string> {
   const { projectName = name } = flags;
   if (name !== undefined && name !== projectName)
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `name one stack, not both ${name} and ${projectName}`,
-    );
+    throw invalidArgument(`name one stack, not both ${name} and ${projectName}`);
   const stack = await projectStack({ ...flags, projectName });
   if (stack !== undefined) return stack;
   const message = "name a stack, or run the command in the folder of its compose file";
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }
 
 /** Pure: a given name comes first, then `name` in the files, then the folder's. Throws INVALID_ARGUMENT. */
@@ -107,7 +104,7 @@ export function stackNameOf(from: {
     .replace(/^[_-]+/, "");
   if (name !== "") return name;
   const message = `no name of a stack follows from "${source}"; set \`name\` in the compose file, or use -p`;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }
 
 async function readProject(location: ProjectLocation, name?: string): Promise<Project> {

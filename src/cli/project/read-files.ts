@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { ComposeSource, Files } from "../../project/load/load.ts";
 import type { UpContext } from "../../project/meaning/draft.ts";
 import { readStack } from "../../project/meaning/read-stack.ts";
@@ -26,8 +26,7 @@ export async function readComposeFiles(values: readonly string[] = []): Promise<
   const paths = values.flatMap((path) => path.split(","));
   const first = paths[0];
   if (first === undefined) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       "no compose file is given: name one with -c, or use -c - for standard input",
     );
   }

@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import { json } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { errnoCode, invalidArgument } from "../../base/errors.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { fullVolumeNames } from "../project/short-names.ts";
 import type { OpenSession, Session } from "../session.ts";
@@ -68,7 +68,7 @@ async function copy(open: OpenSession, from: string, to: string, flags: CopyFlag
   else if (target) await copyIn(from, target, progress);
   else {
     const message = "one side must be VOLUME:PATH; begin a local path that has a colon with ./";
-    throw new ClusterError("INVALID_ARGUMENT", message);
+    throw invalidArgument(message);
   }
   progress.end(target?.path ?? to);
 }

@@ -3,6 +3,7 @@ import type { NodeJson } from "../../api/wire/node.ts";
 import { pullNoteOf, taskReason, updateReason } from "../../api/wire/reasons.ts";
 import { hasSlots, type ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson, TaskStateJson } from "../../api/wire/task.ts";
+import { truncated } from "../output/units.ts";
 import { isJob, isSettled, judge, newestBySlot, runOf, type Verdict } from "./judge.ts";
 
 /** More slots than these are not listed one by one. */
@@ -103,6 +104,5 @@ function pullsOf(tasks: readonly TaskJson[], nodes: readonly NodeJson[]): string
 // A note about a volume ends with the ways out, so it stays whole.
 function shortened(task: TaskJson): string {
   const text = task.Status.Err ?? "";
-  if (isAboutVolume(taskReason(task))) return text;
-  return text.length > errorLengthMax ? `${text.slice(0, errorLengthMax - 1)}…` : text;
+  return isAboutVolume(taskReason(task)) ? text : truncated(text, errorLengthMax);
 }

@@ -17,7 +17,7 @@ import {
   parseUlimit,
 } from "./items.ts";
 import { modeOf } from "./mode.ts";
-import { applyTaskFlags, updateConfigOf } from "./task-flags.ts";
+import { applyTaskFlags, applyUpdateFlags } from "./task-flags.ts";
 
 /** Pure: the spec for `service create`. It refers to networks by name; the daemon resolves them. */
 export function specOfFlags(
@@ -48,10 +48,7 @@ export function specOfFlags(
   if (files.configs.length > 0) container.Configs = [...files.configs];
   applyTaskFlags(task, flags);
   applyTaskLists(task, flags);
-  const update = updateConfigOf("update", flags, spec);
-  if (update !== undefined) spec.UpdateConfig = update;
-  const rollback = updateConfigOf("rollback", flags, spec);
-  if (rollback !== undefined) spec.RollbackConfig = rollback;
+  applyUpdateFlags(spec, flags);
   return spec;
 }
 
@@ -70,24 +67,16 @@ function applyContainerLists(container: ContainerSpecJson, flags: ServiceFlags):
   if (flags.ulimit !== undefined) container.Ulimits = flags.ulimit.map((text) => parseUlimit(text));
   const { dns, dnsOption, dnsSearch } = flags;
   if (dns !== undefined || dnsOption !== undefined || dnsSearch !== undefined) {
-    container.DNSConfig = {
-      ...defined({ Nameservers: dns, Options: dnsOption, Search: dnsSearch }),
-    };
+    container.DNSConfig = defined({ Nameservers: dns, Options: dnsOption, Search: dnsSearch });
   }
 }
 
 function applyTaskLists(task: TaskSpecJson, flags: ServiceFlags): void {
   const networks = (flags.network ?? []).map((text) => parseNetwork(text));
   if (networks.length > 0) task.Networks = networks;
-  if (flags.constraint !== undefined || flags.placementPref !== undefined) {
-    task.Placement = {
-      ...task.Placement,
-      ...defined({ Constraints: flags.constraint }),
-      ...(flags.placementPref === undefined
-        ? {}
-        : { Preferences: flags.placementPref.map((text) => parsePreference(text)) }),
-    };
-  }
+  const Preferences = flags.placementPref?.map((text) => parsePreference(text));
+  const placement = defined({ Constraints: flags.constraint, Preferences });
+  if (Object.keys(placement).length > 0) task.Placement = { ...task.Placement, ...placement };
   if (flags.genericResource !== undefined) {
     const GenericResources = flags.genericResource.map((text) => parseGenericResource(text));
     const { Limits = {}, Reservations = {} } = task.Resources ?? {};

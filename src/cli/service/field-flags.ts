@@ -32,3 +32,8 @@ export function jsonOfFlags<T extends Table>(table: T, flags: object): JsonOf<T>
   });
   return Object.fromEntries(entries) as JsonOf<T>;
 }
+
+/** "dnsOption" becomes "dns-option". */
+export function kebabCase(name: string): string {
+  return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}

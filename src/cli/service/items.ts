@@ -42,7 +42,8 @@ export function parseMount(text: string, flag = "--mount"): MountJson {
   const entries = parseEntries(text);
   const type = entries.find(([key]) => key === "type")?.[1] ?? "volume";
   const mount: MountJson = { Type: parseChoice(`${flag} type`, type, mountTypes) };
-  for (const [key, value] of entries) setMountField(mount, key, value, text, flag);
+  for (const [key, value] of entries)
+    Object.assign(mount, mountChange(mount, key, value, text, flag));
   if ((mount.Target ?? "") === "") throw invalid(flag, text, "given a target=/path");
   if (mount.Type === "bind" && (mount.Source ?? "") === "") {
     throw invalid(flag, text, "given a source=/path, because it is a bind mount");
@@ -50,88 +51,59 @@ export function parseMount(text: string, flag = "--mount"): MountJson {
   return mount;
 }
 
-function setMountField(
-  mount: MountJson,
+/** The field of a mount that one entry of `--mount` sets. */
+function mountChange(
+  { BindOptions, VolumeOptions, TmpfsOptions }: MountJson,
   key: string,
   value: string,
   text: string,
   flag: string,
-): void {
-  const volume = (): NonNullable<MountJson["VolumeOptions"]> => {
-    mount.VolumeOptions ??= {};
-    return mount.VolumeOptions;
+): MountJson {
+  const subject = `${flag} ${key}`;
+  const bind = (more: typeof BindOptions) => ({ BindOptions: { ...BindOptions, ...more } });
+  const volume = (more: typeof VolumeOptions) => ({ VolumeOptions: { ...VolumeOptions, ...more } });
+  const driver = VolumeOptions?.DriverConfig;
+  const pair = () => {
+    const [name, setting] = splitPair(value);
+    if (name === "") throw invalid(subject, value, "key=value");
+    return { [name]: setting };
   };
-  const driver = (): { Name?: string; Options?: Record<string, string> } => {
-    const options = volume();
-    options.DriverConfig ??= {};
-    return options.DriverConfig;
-  };
-  const [name, setting] = splitPair(value);
   switch (key) {
     case "type":
-      return;
+      return {};
     case "source":
     case "src":
-      mount.Source = value;
-      return;
+      return { Source: value };
     case "target":
     case "dst":
     case "destination":
-      mount.Target = value;
-      return;
+      return { Target: value };
     case "readonly":
     case "ro":
-      mount.ReadOnly = parseBoolean(`${flag} readonly`, value);
-      return;
+      return { ReadOnly: parseBoolean(`${flag} readonly`, value) };
     case "bind-propagation":
-      mount.BindOptions = { ...mount.BindOptions, Propagation: value };
-      return;
+      return bind({ Propagation: value });
     case "bind-nonrecursive":
-      mount.BindOptions = {
-        ...mount.BindOptions,
-        NonRecursive: parseBoolean(`${flag} bind-nonrecursive`, value),
-      };
-      return;
+      return bind({ NonRecursive: parseBoolean(subject, value) });
     case "bind-recursive":
-      mount.BindOptions = {
-        ...mount.BindOptions,
-        ...recursiveOptions(parseChoice(`${flag} bind-recursive`, value, recursiveWords)),
-      };
-      return;
+      return bind(recursiveOptions(parseChoice(subject, value, recursiveWords)));
     case "bind-create-src":
-      mount.BindOptions = {
-        ...mount.BindOptions,
-        CreateMountpoint: parseBoolean(`${flag} bind-create-src`, value),
-      };
-      return;
+      return bind({ CreateMountpoint: parseBoolean(subject, value) });
     case "volume-nocopy":
-      volume().NoCopy = parseBoolean(`${flag} volume-nocopy`, value);
-      return;
+      return volume({ NoCopy: parseBoolean(subject, value) });
     case "volume-subpath":
-      volume().Subpath = value;
-      return;
+      return volume({ Subpath: value });
     case "volume-label":
-      if (name === "") throw invalid(`${flag} volume-label`, value, "key=value");
-      volume().Labels = { ...mount.VolumeOptions?.Labels, [name]: setting };
-      return;
+      return volume({ Labels: { ...VolumeOptions?.Labels, ...pair() } });
     case "volume-driver":
-      driver().Name = value;
-      return;
+      return volume({ DriverConfig: { ...driver, Name: value } });
     case "volume-opt":
-      if (name === "") throw invalid(`${flag} volume-opt`, value, "key=value");
-      driver().Options = { ...mount.VolumeOptions?.DriverConfig?.Options, [name]: setting };
-      return;
+      return volume({ DriverConfig: { ...driver, Options: { ...driver?.Options, ...pair() } } });
     case "tmpfs-size":
-      mount.TmpfsOptions = {
-        ...mount.TmpfsOptions,
-        SizeBytes: parseBytes(`${flag} tmpfs-size`, value),
-      };
-      return;
+      return { TmpfsOptions: { ...TmpfsOptions, SizeBytes: parseBytes(subject, value) } };
     case "tmpfs-mode":
-      if (!/^[0-7]{1,4}$/.test(value))
-        throw invalid(`${flag} tmpfs-mode`, value, "an octal mode such as 1777");
-      mount.TmpfsOptions = { ...mount.TmpfsOptions, Mode: Number.parseInt(value, 8) };
-      return;
+      if (!/^[0-7]{1,4}$/.test(value)) throw invalid(subject, value, "an octal mode such as 1777");
+      return { TmpfsOptions: { ...TmpfsOptions, Mode: Number.parseInt(value, 8) } };
     default:
       throw invalid(
         flag,
@@ -149,6 +121,11 @@ export function parsePreference(
   const match = /^spread=(.+)$/.exec(text);
   if (match?.[1] === undefined) throw invalid(flag, text, "spread=node.labels.KEY");
   return { Spread: { SpreadDescriptor: match[1] } };
+}
+
+/** The inverse of `parsePreference`. */
+export function preferenceText({ Spread }: { Spread?: { SpreadDescriptor?: string } }): string {
+  return `spread=${Spread?.SpreadDescriptor ?? ""}`;
 }
 
 /** Parses one `--host`, name:ip or name=ip, into the API's form "ip name". An IPv6 address may be in brackets. */

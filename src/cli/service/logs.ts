@@ -2,9 +2,8 @@ import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { ApiError, hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import type { LogRoute } from "../logs/merged-lines.ts";
-import { printLines } from "../logs/print-lines.ts";
+import { type LineFlags, printLines } from "../logs/print-lines.ts";
 import { stackLogRoute } from "../logs/stack-logs.ts";
-import type { ChoiceFlags } from "../output/log-choice.ts";
 import { copyLogs, type LogFlags } from "../output/logs.ts";
 import { noNames, type ObjectNames, objectNames, taskLabel } from "../output/tasks.ts";
 import { shortId } from "../output/units.ts";
@@ -12,17 +11,12 @@ import { type ProjectFlags, projectStack } from "../project/open-project.ts";
 import type { Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 
-export interface ServiceLogOptions extends ProjectFlags, ChoiceFlags {
-  format?: string;
-  /** Shows the attributes that the logging driver adds. */
-  details?: boolean;
-  timestamps?: boolean;
+export interface ServiceLogOptions extends ProjectFlags, LineFlags {
   /** False for `--no-resolve`: IDs are shown instead of names. */
   resolve: boolean;
   /** False for `--no-task-ids`. */
   taskIds: boolean;
   trunc: boolean;
-  raw?: boolean;
 }
 
 const taskIdKey = "com.docker.swarm.task.id";

@@ -22,22 +22,20 @@ export function modeOf(flags: ServiceFlags): ServiceModeJson {
   if (flags.maxConcurrent !== undefined && mode !== "replicated-job") {
     throw invalid("--max-concurrent", flags.maxConcurrent, onlyReplicatedJob);
   }
-  const replicas =
-    flags.replicas === undefined ? undefined : parseCount("--replicas", flags.replicas);
+  const replicas = parseCount("--replicas", flags.replicas ?? "1");
   switch (mode) {
     case "replicated":
-      return { Replicated: { Replicas: replicas ?? 1 } };
+      return { Replicated: { Replicas: replicas } };
     case "global":
       return { Global: {} };
     case "global-job":
       return { GlobalJob: {} };
     case "replicated-job": {
-      const total = replicas ?? 1;
-      const concurrent =
-        flags.maxConcurrent === undefined
-          ? total
-          : parseCount("--max-concurrent", flags.maxConcurrent);
-      return { ReplicatedJob: { MaxConcurrent: concurrent, TotalCompletions: total } };
+      const concurrent = parseCount(
+        "--max-concurrent",
+        flags.maxConcurrent ?? flags.replicas ?? "1",
+      );
+      return { ReplicatedJob: { MaxConcurrent: concurrent, TotalCompletions: replicas } };
     }
   }
 }

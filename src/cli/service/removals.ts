@@ -6,19 +6,19 @@ import { parsePublish } from "../../project/values/ports.ts";
 import { privilegeSettingsOf } from "../../project/values/privilege-settings.ts";
 import { optionName } from "../../project/values/security-options.ts";
 import { invalid } from "../../project/values/values.ts";
+import { kebabCase } from "./field-flags.ts";
 import type { ServiceFlags } from "./flags.ts";
-import { parsePreference, resourceKind } from "./items.ts";
+import { parsePreference, preferenceText, resourceKind } from "./items.ts";
 import { deviceKey } from "./privilege-flags.ts";
 
 type RemovalFlag = Extract<keyof ServiceFlags, `${string}Rm`>;
 
 interface Removal {
-  readonly flag: string;
   /** The pattern of a valid value, and its description in errors. */
   readonly pattern: RegExp;
   readonly wanted: string;
   /** The keys that the service has. Absent for networks, which the daemon resolves. */
-  readonly present?: (spec: ServiceSpecJson) => readonly (string | undefined)[];
+  readonly present?: (spec: ServiceSpecJson) => readonly (string | undefined)[] | undefined;
   /** The key in a value that may say more. */
   readonly keyOf?: (text: string) => string;
 }
@@ -30,120 +30,75 @@ const containerOf = ({ TaskTemplate }: ServiceSpecJson) => TaskTemplate.Containe
 
 const removals: Readonly<Record<Exclude<RemovalFlag, "publishRm">, Removal>> = {
   configRm: {
-    flag: "--config-rm",
     ...name,
-    present: (spec) => containerOf(spec).Configs?.map(({ ConfigName }) => ConfigName) ?? [],
+    present: (spec) => containerOf(spec).Configs?.map(({ ConfigName }) => ConfigName),
   },
-  constraintRm: {
-    flag: "--constraint-rm",
-    ...whole,
-    present: ({ TaskTemplate }) => TaskTemplate.Placement?.Constraints ?? [],
-  },
-  containerLabelRm: {
-    flag: "--container-label-rm",
-    ...key,
-    present: (spec) => Object.keys(containerOf(spec).Labels ?? {}),
-  },
+  constraintRm: { ...whole, present: ({ TaskTemplate }) => TaskTemplate.Placement?.Constraints },
+  containerLabelRm: { ...key, present: (spec) => Object.keys(containerOf(spec).Labels ?? {}) },
   deviceRm: {
-    flag: "--device-rm",
     pattern: /\//,
     wanted: "a device's path in the container, or a CDI name",
-    present: (spec) => privilegeSettingsOf(containerOf(spec)).devices?.map(deviceKey) ?? [],
+    present: (spec) => privilegeSettingsOf(containerOf(spec)).devices?.map(deviceKey),
   },
   dnsRm: {
-    flag: "--dns-rm",
     pattern: /^[\da-f.:]+$/i,
     wanted: "an IP address",
-    present: (spec) => containerOf(spec).DNSConfig?.Nameservers ?? [],
+    present: (spec) => containerOf(spec).DNSConfig?.Nameservers,
   },
-  dnsOptionRm: {
-    flag: "--dns-option-rm",
-    ...whole,
-    present: (spec) => containerOf(spec).DNSConfig?.Options ?? [],
-  },
-  dnsSearchRm: {
-    flag: "--dns-search-rm",
-    ...whole,
-    present: (spec) => containerOf(spec).DNSConfig?.Search ?? [],
-  },
+  dnsOptionRm: { ...whole, present: (spec) => containerOf(spec).DNSConfig?.Options },
+  dnsSearchRm: { ...whole, present: (spec) => containerOf(spec).DNSConfig?.Search },
   envRm: {
-    flag: "--env-rm",
     pattern: /^[^=]+$/,
     wanted: "the NAME of a variable, without =value",
-    present: (spec) => containerOf(spec).Env?.map((text) => text.split("=")[0]) ?? [],
+    present: (spec) => containerOf(spec).Env?.map((text) => text.split("=")[0]),
   },
   genericResourceRm: {
-    flag: "--generic-resource-rm",
     pattern: /^[^=\s]+$/,
     wanted: "a KIND, without =n",
     present: ({ TaskTemplate }) =>
-      TaskTemplate.Resources?.Reservations?.GenericResources?.map(resourceKind) ?? [],
+      TaskTemplate.Resources?.Reservations?.GenericResources?.map(resourceKind),
   },
-  groupRm: {
-    flag: "--group-rm",
-    ...name,
-    present: (spec) => containerOf(spec).Groups ?? [],
-  },
+  groupRm: { ...name, present: (spec) => containerOf(spec).Groups },
   hostRm: {
-    flag: "--host-rm",
     pattern: /^[^:=\s]+([:=].*)?$/,
     wanted: "a host's name",
-    present: (spec) => containerOf(spec).Hosts?.flatMap((line) => line.split(" ").slice(1)) ?? [],
+    present: (spec) => containerOf(spec).Hosts?.flatMap((line) => line.split(" ").slice(1)),
     keyOf: hostNameOf,
   },
-  labelRm: { flag: "--label-rm", ...key, present: ({ Labels }) => Object.keys(Labels) },
+  labelRm: { ...key, present: ({ Labels }) => Object.keys(Labels) },
   mountRm: {
-    flag: "--mount-rm",
     pattern: /^\//,
     wanted: "the target of a mount, an absolute path",
-    present: (spec) => containerOf(spec).Mounts?.map(({ Target }) => Target) ?? [],
+    present: (spec) => containerOf(spec).Mounts?.map(({ Target }) => Target),
   },
-  networkRm: {
-    flag: "--network-rm",
-    ...name,
-  },
+  networkRm: name,
   placementPrefRm: {
-    flag: "--placement-pref-rm",
     pattern: /^spread=./,
     wanted: "spread=node.labels.KEY",
-    present: ({ TaskTemplate }) =>
-      TaskTemplate.Placement?.Preferences?.map(
-        ({ Spread }) => `spread=${Spread?.SpreadDescriptor ?? ""}`,
-      ) ?? [],
+    present: ({ TaskTemplate }) => TaskTemplate.Placement?.Preferences?.map(preferenceText),
   },
   routeRm: {
-    flag: "--route-rm",
     pattern: /^[\w.*-]+([/:]\S*)?$/,
     wanted: "HOST or HOST/PATH",
     present: ({ Labels }) => routeTexts(routesIn(Labels)).map(routeNameIn),
     keyOf: routeNameIn,
   },
   secretRm: {
-    flag: "--secret-rm",
     ...name,
-    present: (spec) => containerOf(spec).Secrets?.map(({ SecretName }) => SecretName) ?? [],
+    present: (spec) => containerOf(spec).Secrets?.map(({ SecretName }) => SecretName),
   },
   securityOptRm: {
-    flag: "--security-opt-rm",
     pattern: /^[a-z-]+$/,
     wanted: "the name of an option, such as seccomp",
-    present: (spec) => privilegeSettingsOf(containerOf(spec)).security_opt?.map(optionName) ?? [],
+    present: (spec) => privilegeSettingsOf(containerOf(spec)).security_opt?.map(optionName),
   },
-  sysctlRm: {
-    flag: "--sysctl-rm",
-    ...key,
-    present: (spec) => Object.keys(containerOf(spec).Sysctls ?? {}),
-  },
-  ulimitRm: {
-    flag: "--ulimit-rm",
-    ...name,
-    present: (spec) => containerOf(spec).Ulimits?.map(({ Name }) => Name) ?? [],
-  },
+  sysctlRm: { ...key, present: (spec) => Object.keys(containerOf(spec).Sysctls ?? {}) },
+  ulimitRm: { ...name, present: (spec) => containerOf(spec).Ulimits?.map(({ Name }) => Name) },
 };
 
 /** Throws INVALID_ARGUMENT for a malformed value of a `--…-rm` flag. */
 export function checkRemovals(flags: ServiceFlags): void {
-  for (const [{ flag, pattern, wanted }, texts] of usedRemovals(flags)) {
+  for (const { flag, texts, pattern, wanted } of usedRemovals(flags)) {
     for (const text of texts) if (!pattern.test(text)) throw invalid(flag, text, wanted);
   }
   for (const text of flags.dnsRm ?? []) {
@@ -159,9 +114,9 @@ export function unusedRemovals(before: ServiceSpecJson, flags: ServiceFlags): st
   const warn = (flag: string, text: string): void => {
     warnings.push(`${flag} ${text}: the service has no such item, so nothing was removed`);
   };
-  for (const [{ flag, present, keyOf }, texts] of usedRemovals(flags)) {
-    const values = present?.(before);
-    if (values === undefined) continue;
+  for (const { flag, texts, present, keyOf } of usedRemovals(flags)) {
+    if (present === undefined) continue;
+    const values = present(before) ?? [];
     for (const text of texts) {
       if (!values.includes(keyOf?.(text) ?? text)) warn(flag, text);
     }
@@ -193,9 +148,10 @@ export function hostNameOf(text: string): string {
   return /^[^:=]*/.exec(text)?.[0] ?? text;
 }
 
-function usedRemovals(flags: ServiceFlags): (readonly [Removal, readonly string[]])[] {
-  return Object.entries(removals).map(([field, removal]) => [
-    removal,
-    flags[field as RemovalFlag] ?? [],
-  ]);
+function usedRemovals(flags: ServiceFlags) {
+  return Object.entries(removals).map(([field, removal]) => ({
+    ...removal,
+    flag: `--${kebabCase(field)}`,
+    texts: flags[field as RemovalFlag] ?? [],
+  }));
 }

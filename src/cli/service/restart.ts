@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
 import { stackLabel } from "../../project/names.ts";
 import { invalid } from "../../project/values/values.ts";
@@ -44,7 +44,7 @@ async function running(session: Session, flags: ProjectFlags): Promise<string[]>
   const stack = await projectStack(flags);
   if (stack === undefined) {
     const text = "name a service, or run the command in the folder of a compose file";
-    throw new ClusterError("INVALID_ARGUMENT", text);
+    throw invalidArgument(text);
   }
   const names = (await listStanding(session, stack))
     .filter(

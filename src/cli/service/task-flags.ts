@@ -1,4 +1,4 @@
-import type { ServiceSpecJson, TaskSpecJson, UpdateConfigJson } from "../../api/wire/service.ts";
+import type { ServiceSpecJson, TaskSpecJson } from "../../api/wire/service.ts";
 import {
   limitFields,
   placementFields,
@@ -35,24 +35,20 @@ export function applyTaskFlags(task: TaskSpecJson, flags: ServiceFlags): void {
   }
 }
 
-/** The settings of the `--update-*` or `--rollback-*` flags; undefined when none is given. */
-export function updateConfigOf(
-  kind: "update" | "rollback",
-  flags: ServiceFlags,
-  spec: ServiceSpecJson,
-): UpdateConfigJson | undefined {
-  const changes = jsonOfFlags(kind === "update" ? updateFields : rollbackFields, flags);
-  if (isEmpty(changes)) return undefined;
-  return {
+/** Applies the `--update-*` and `--rollback-*` flags. Their defaults depend on the rest of the spec. */
+export function applyUpdateFlags(spec: ServiceSpecJson, flags: ServiceFlags): void {
+  const defaults = {
     Parallelism: 1,
     FailureAction: "pause",
     Monitor: 5e9,
     MaxFailureRatio: 0,
-    ...(kind === "update"
-      ? { ...defaultOrderOf(spec), ...spec.UpdateConfig }
-      : spec.RollbackConfig),
-    ...changes,
-  };
+  } as const;
+  const update = jsonOfFlags(updateFields, flags);
+  if (!isEmpty(update))
+    spec.UpdateConfig = { ...defaults, ...defaultOrderOf(spec), ...spec.UpdateConfig, ...update };
+  const rollback = jsonOfFlags(rollbackFields, flags);
+  if (!isEmpty(rollback))
+    spec.RollbackConfig = { ...defaults, ...spec.RollbackConfig, ...rollback };
 }
 
 function isEmpty(object: object): boolean {

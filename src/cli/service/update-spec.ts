@@ -1,5 +1,6 @@
 import { variableOf } from "../../api/syntax/secret-variable.ts";
 import type { ContainerSpecJson, ServiceSpecJson, TaskSpecJson } from "../../api/wire/service.ts";
+import { defined } from "../../base/defined.ts";
 import { withKeepSource } from "../../project/values/keep-source.ts";
 import { changedLabels, changedOptional } from "../../project/values/lists.ts";
 import { parsePortRequests } from "../../project/values/ports.ts";
@@ -17,11 +18,12 @@ import {
   parseNetwork,
   parsePreference,
   parseUlimit,
+  preferenceText,
   resourceKind,
 } from "./items.ts";
 import { setMaxConcurrent, setReplicas } from "./mode.ts";
 import { checkRemovals, hostNameOf, isRemovedPort } from "./removals.ts";
-import { applyTaskFlags, updateConfigOf } from "./task-flags.ts";
+import { applyTaskFlags, applyUpdateFlags } from "./task-flags.ts";
 
 /**
  * Pure: the service's spec with the changes of `service update`. `flags.networkRm` must hold network IDs, like the
@@ -54,10 +56,7 @@ export function updatedSpec(
   spec.Labels = withRoutes(spec.Labels, "--route-add", flags.routeAdd, flags.routeRm);
   if (flags.replicas !== undefined) setReplicas(spec, parseCount("--replicas", flags.replicas));
   changeEndpoint(spec, flags);
-  const update = updateConfigOf("update", flags, spec);
-  if (update !== undefined) spec.UpdateConfig = update;
-  const rollback = updateConfigOf("rollback", flags, spec);
-  if (rollback !== undefined) spec.RollbackConfig = rollback;
+  applyUpdateFlags(spec, flags);
   return spec;
 }
 
@@ -86,63 +85,41 @@ function changeContainerLists(
   flags: ServiceFlags,
   added: FileReferences,
 ): void {
-  const identity = (text: string): string => text;
-  const set = <K extends keyof ContainerSpecJson>(
-    key: K,
-    value: ContainerSpecJson[K] | undefined,
-  ): void => {
-    if (value !== undefined) container[key] = value;
-  };
   const { Env, Groups, Mounts, Hosts, Ulimits, Secrets, Configs, Labels, Sysctls } = container;
-  set(
-    "Env",
-    changedOptional(Env, flags.envAdd, flags.envRm, (text) => text.split("=")[0]),
-  );
-  set("Groups", changedOptional(Groups, flags.groupAdd, flags.groupRm, identity));
   const mounts = flags.mountAdd?.map((text) => parseMount(text, "--mount-add"));
-  set(
-    "Mounts",
-    changedOptional(Mounts, mounts, flags.mountRm, ({ Target }) => Target),
-  );
   const hosts = flags.hostAdd?.map((text) => parseHost(text, "--host-add"));
-  const names = flags.hostRm?.map(hostNameOf);
-  set("Hosts", changedOptional(Hosts, hosts, names, hostName));
   const ulimits = flags.ulimitAdd?.map((text) => parseUlimit(text, "--ulimit-add"));
-  set(
-    "Ulimits",
-    changedOptional(Ulimits, ulimits, flags.ulimitRm, ({ Name }) => Name),
-  );
   const keptSecrets = Secrets?.filter(({ SecretName }) => !flags.secretRm?.includes(SecretName));
-  set(
-    "Secrets",
-    changedOptional(keptSecrets, added.secrets, [], ({ File, SecretName }) =>
+  const lists: ContainerSpecJson = defined({
+    Env: changedOptional(Env, flags.envAdd, flags.envRm, (text) => text.split("=")[0]),
+    Groups: changedOptional(Groups, flags.groupAdd, flags.groupRm, String),
+    Mounts: changedOptional(Mounts, mounts, flags.mountRm, ({ Target }) => Target),
+    Hosts: changedOptional(Hosts, hosts, flags.hostRm?.map(hostNameOf), hostName),
+    Ulimits: changedOptional(Ulimits, ulimits, flags.ulimitRm, ({ Name }) => Name),
+    Secrets: changedOptional(keptSecrets, added.secrets, [], ({ File, SecretName }) =>
       variableOf(File?.Name) === undefined ? SecretName : File?.Name,
     ),
-  );
-  set(
-    "Configs",
-    changedOptional(Configs, added.configs, flags.configRm, (ref) => ref.ConfigName),
-  );
+    Configs: changedOptional(Configs, added.configs, flags.configRm, (ref) => ref.ConfigName),
+  });
+  Object.assign(container, lists);
   if (flags.containerLabelAdd !== undefined || flags.containerLabelRm !== undefined) {
-    const { containerLabelAdd, containerLabelRm } = flags;
-    set("Labels", changedLabels(Labels, "container-label", containerLabelAdd, containerLabelRm));
+    const { containerLabelAdd: add, containerLabelRm: remove } = flags;
+    container.Labels = changedLabels(Labels, "container-label", add, remove);
   }
   if (flags.sysctlAdd !== undefined || flags.sysctlRm !== undefined) {
-    set("Sysctls", changedLabels(Sysctls, "sysctl", flags.sysctlAdd, flags.sysctlRm));
+    container.Sysctls = changedLabels(Sysctls, "sysctl", flags.sysctlAdd, flags.sysctlRm);
   }
   changeDns(container, flags);
 }
 
 function changeDns(container: ContainerSpecJson, flags: ServiceFlags): void {
-  const identity = (text: string): string => text;
   const before = container.DNSConfig;
-  const lists = {
-    Nameservers: changedOptional(before?.Nameservers, flags.dnsAdd, flags.dnsRm, identity),
-    Options: changedOptional(before?.Options, flags.dnsOptionAdd, flags.dnsOptionRm, identity),
-    Search: changedOptional(before?.Search, flags.dnsSearchAdd, flags.dnsSearchRm, identity),
-  };
-  const changedLists = Object.entries(lists).filter(([, list]) => list !== undefined);
-  if (changedLists.length > 0) container.DNSConfig = Object.fromEntries(changedLists);
+  const lists = defined({
+    Nameservers: changedOptional(before?.Nameservers, flags.dnsAdd, flags.dnsRm, String),
+    Options: changedOptional(before?.Options, flags.dnsOptionAdd, flags.dnsOptionRm, String),
+    Search: changedOptional(before?.Search, flags.dnsSearchAdd, flags.dnsSearchRm, String),
+  });
+  if (Object.keys(lists).length > 0) container.DNSConfig = lists;
 }
 
 // The name in a line "ip name".
@@ -151,20 +128,15 @@ function hostName(line: string): string | undefined {
 }
 
 function changeTaskLists(task: TaskSpecJson, flags: ServiceFlags): void {
-  const constraints = changedOptional(
-    task.Placement?.Constraints,
-    flags.constraintAdd,
-    flags.constraintRm,
-    (text) => text,
+  const { Constraints, Preferences } = task.Placement ?? {};
+  const spreads = flags.placementPrefAdd?.map((one) =>
+    parsePreference(one, "--placement-pref-add"),
   );
-  const preferences = changedOptional(
-    task.Placement?.Preferences,
-    flags.placementPrefAdd?.map((text) => parsePreference(text, "--placement-pref-add")),
-    flags.placementPrefRm,
-    ({ Spread }) => `spread=${Spread?.SpreadDescriptor ?? ""}`,
-  );
-  if (constraints !== undefined) task.Placement = { ...task.Placement, Constraints: constraints };
-  if (preferences !== undefined) task.Placement = { ...task.Placement, Preferences: preferences };
+  const placement = defined({
+    Constraints: changedOptional(Constraints, flags.constraintAdd, flags.constraintRm, String),
+    Preferences: changedOptional(Preferences, spreads, flags.placementPrefRm, preferenceText),
+  });
+  if (Object.keys(placement).length > 0) task.Placement = { ...task.Placement, ...placement };
   const networks = changedOptional(
     task.Networks,
     flags.networkAdd?.map((text) => parseNetwork(text, "--network-add")),

@@ -1,7 +1,7 @@
 import { resolveHeader } from "../../api/wire/resolve-header.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { defined } from "../../base/defined.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
 import { invalid, parseCount } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
@@ -9,6 +9,7 @@ import { requirePortAddresses, withNamedAddresses } from "../rollout/bound-ports
 import { waitForService } from "../rollout/wait.ts";
 import type { Session } from "../session.ts";
 import { specOfFlags } from "./create-spec.ts";
+import { kebabCase } from "./field-flags.ts";
 import {
   configReference,
   type FileReferences,
@@ -60,12 +61,8 @@ export async function changeService(
   checkUpdate(flags);
   const securityOptAdd = await withSeccompFiles("--security-opt-add", flags.securityOptAdd);
   const envAdd = flags.envAdd?.map((text) => withClientValue(text, process.env));
-  const networkRm =
-    flags.networkRm === undefined ? undefined : await networkIds(session, flags.networkRm);
-  const complete = {
-    ...flags,
-    ...defined({ envAdd, networkRm, securityOptAdd }),
-  };
+  const networkRm = flags.networkRm && (await networkIds(session, flags.networkRm));
+  const complete = { ...flags, ...defined({ envAdd, networkRm, securityOptAdd }) };
   await checkDaemonHasFlags(session.client, flags);
   const files = await resolveFiles(session, "-add", flags.secretAdd, flags.configAdd);
   const service = await putSpec(session, name, flags, (spec) => {
@@ -117,12 +114,8 @@ function checkRollback(flags: ServiceFlags): void {
   );
   const [[key, value] = []] = otherFlags;
   if (key === undefined) return;
-  const words = key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-  const flag = value === false ? `--no-${words}` : `--${words}`;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
-    `other flags may not be combined with --rollback: omit ${flag}`,
-  );
+  const flag = `--${value === false ? "no-" : ""}${kebabCase(key)}`;
+  throw invalidArgument(`other flags may not be combined with --rollback: omit ${flag}`);
 }
 
 /** Runs `service scale`, such as `service scale web=3 api=2`. */
@@ -194,17 +187,15 @@ async function resolveFiles(
   secretTexts: readonly string[] = [],
   configTexts: readonly string[] = [],
 ): Promise<FileReferences> {
-  const secretFlag = `--secret${suffix}` as const;
-  const configFlag = `--config${suffix}` as const;
   const secrets: FileReferences["secrets"][number][] = [];
   for (const text of secretTexts) {
-    const request = parseFileRequest(secretFlag, text);
+    const request = parseFileRequest(`--secret${suffix}`, text);
     const { ID, Spec } = await session.client.secrets.inspect(request.source);
     secrets.push(secretReference({ ...request, source: Spec.Name }, ID));
   }
   const configs: FileReferences["configs"][number][] = [];
   for (const text of configTexts) {
-    const request = parseFileRequest(configFlag, text);
+    const request = parseFileRequest(`--config${suffix}`, text);
     const { ID, Spec } = await session.client.configs.inspect(request.source);
     configs.push(configReference({ ...request, source: Spec.Name }, ID));
   }

@@ -23,7 +23,7 @@ export async function lendLogins(
     return true;
   } catch (error) {
     // Docker and older managers take none. The deploy itself names the rights that its user lacks.
-    if ([403, 404, 501].some((status) => hasStatus(error, status))) return false;
+    if (hasStatus(error, 403, 404, 501)) return false;
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 import { type Mask, maskOf } from "../../api/syntax/variables/mask.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
-import { hasStatus } from "../../client/routes/api-error.ts";
+import { ignoring } from "../../client/routes/api-error.ts";
 import { storedNames } from "../../project/variables/stored-files.ts";
 import type { Session } from "../session.ts";
 import { lacksReleases } from "./release-calls.ts";
@@ -21,10 +21,7 @@ export function readOwnValues(
   session: Pick<Session, "client">,
   stack: string,
 ): Promise<StackValuesJson | undefined> {
-  return readValues(session, stack).catch((error: unknown) => {
-    if (!hasStatus(error, 400, 403, 404)) throw error;
-    return undefined;
-  });
+  return readValues(session, stack).catch(ignoring(400, 403, 404));
 }
 
 export async function readMask(session: Pick<Session, "client">, stack: string): Promise<Mask> {

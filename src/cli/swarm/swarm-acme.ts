@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { AcmeJson, AcmeSetJson } from "../../api/wire/swarm-acme.ts";
 import { cleanPem } from "../../base/decode-text.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { invalid } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { jsonOption } from "../output/json-option.ts";
@@ -98,7 +98,7 @@ async function set(session: Session, options: SetOptions): Promise<void> {
     throw invalid("--directory", directory, "a URL that begins with https://");
   }
   if (skipNameCheck === true && nameCheck === true) {
-    throw new ClusterError("INVALID_ARGUMENT", "give either --skip-name-check or --name-check");
+    throw invalidArgument("give either --skip-name-check or --name-check");
   }
   const ca =
     options.ca === undefined ? undefined : cleanPem(await readFlagFile("--ca", options.ca));
@@ -150,7 +150,7 @@ async function bindingOf({
   const text =
     eabKeyFile === undefined ? undefined : await readFlagFile("--eab-key-file", eabKeyFile);
   if (text === undefined || !eabKid) {
-    throw new ClusterError("INVALID_ARGUMENT", "give both --eab-kid and --eab-key-file");
+    throw invalidArgument("give both --eab-kid and --eab-key-file");
   }
   return { Binding: { KeyID: eabKid, Key: text.trim() } };
 }

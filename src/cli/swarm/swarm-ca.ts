@@ -79,21 +79,15 @@ export async function readCaFlags(flags: CaFlags): Promise<Partial<SwarmSpecJson
       "--ca-cert requires --ca-key or --external-ca, to sign certificates with that root",
     );
   }
-  return {
-    ...(flags.caCert === undefined
-      ? {}
-      : {
-          SigningCACert: await readFlagFile("--ca-cert", flags.caCert),
-          SigningCAKey:
-            flags.caKey === undefined ? "" : await readFlagFile("--ca-key", flags.caKey),
-        }),
-    ...(flags.certExpiry === undefined
-      ? {}
-      : { NodeCertExpiry: parseDuration("--cert-expiry", flags.certExpiry) }),
-    ...(flags.externalCa === undefined
-      ? {}
-      : { ExternalCAs: await Promise.all(flags.externalCa.map(parseExternalCa)) }),
-  };
+  const { caCert, caKey, certExpiry, externalCa } = flags;
+  const config: Partial<SwarmSpecJson["CAConfig"]> = {};
+  if (caCert !== undefined) {
+    config.SigningCACert = await readFlagFile("--ca-cert", caCert);
+    config.SigningCAKey = caKey === undefined ? "" : await readFlagFile("--ca-key", caKey);
+  }
+  if (certExpiry !== undefined) config.NodeCertExpiry = parseDuration("--cert-expiry", certExpiry);
+  if (externalCa) config.ExternalCAs = await Promise.all(externalCa.map(parseExternalCa));
+  return config;
 }
 
 /** Pure: the settings that start a rotation, to the given root certificate or to a new one. */
@@ -174,7 +168,6 @@ export function progressText(
   const digest = createHash("sha256")
     .update(TLSInfo.TrustRoot ?? "")
     .digest("hex");
-  return RootRotationInProgress
-    ? `rotated TLS certificates: ${count}/${nodes.length} nodes${waiting}`
-    : `rotated TLS certificates: ${count}/${nodes.length} nodes; root sha256:${digest}`;
+  const outcome = RootRotationInProgress ? waiting : `; root sha256:${digest}`;
+  return `rotated TLS certificates: ${count}/${nodes.length} nodes${outcome}`;
 }

@@ -5,7 +5,7 @@ import {
   parseCollector,
 } from "../../api/syntax/log-collector.ts";
 import type { Labels } from "../../api/syntax/service-labels.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { invalid } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
@@ -30,7 +30,7 @@ export async function withCollector(
   const ca = logCollectorCa === undefined ? before?.ca : await readCa(logCollectorCa);
   if (logCollectorCa !== undefined && !hasTls) {
     const text = "--log-collector-ca needs --log-collector tls://HOST[:PORT]";
-    throw new ClusterError("INVALID_ARGUMENT", text);
+    throw invalidArgument(text);
   }
   const text = `the daemon at ${client.host} has no --log-collector: upgrade it first`;
   await requireFeature(client, "log-collector", text);

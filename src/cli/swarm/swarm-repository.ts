@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import type { RepositorySpecJson } from "../../api/wire/swarm-repository.ts";
+import { defined } from "../../base/defined.ts";
 import { ClusterError, errorMessage } from "../../base/errors.ts";
 import { parseCount, parseDuration } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
@@ -86,10 +87,7 @@ export async function serverFields({
 }: ServerOptions): Promise<Pick<RepositorySpecJson, "S3Region" | "SFTPHostKeys">> {
   const keys =
     key === undefined || /\sAAAA/.test(key) ? key : await readFlagFile("--sftp-host-key", key);
-  return {
-    ...(s3Region === undefined ? {} : { S3Region: s3Region }),
-    ...(keys === undefined ? {} : { SFTPHostKeys: [keys] }),
-  };
+  return defined({ S3Region: s3Region, SFTPHostKeys: keys === undefined ? undefined : [keys] });
 }
 
 async function setRepository(
@@ -112,9 +110,8 @@ async function setRepository(
       swarmKeepDays === undefined ? undefined : parseCount("--swarm-keep-days", swarmKeepDays),
   };
   const present = location === undefined ? (await session.client.repository.inspect()).Spec : {};
-  const changed = Object.entries(given).filter(([, value]) => value !== undefined);
   const { Created } = await session.client.repository.set(
-    { ...present, ...Object.fromEntries(changed) },
+    { ...present, ...defined(given) },
     { onWarning: session.warn },
   );
   session.print(

@@ -6,23 +6,32 @@ import type {
   RepositoryRestoreJson,
 } from "../../api/wire/swarm-repository.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { invalid } from "../../project/values/values.ts";
 import { checkFlagFile, readFlagBytes } from "../input/flag-file.ts";
 import { readSecret } from "../input/read-secret.ts";
-import { type OpenSession, printList, type Session } from "../session.ts";
+import type { OpenSession, Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
+import { formatTable } from "../text/table.ts";
 import { refuseTwinSwarm } from "./second-swarm.ts";
 import { addServerFlags, type ServerOptions, serverFields } from "./swarm-repository.ts";
 
 export const dataPathHelp = "address for the traffic between containers: ip|interface";
 export const advertiseHelp = "address at which other nodes reach this one: ip|interface[:port]";
 
-interface RestoreOptions extends ServerOptions {
-  keyFile?: string;
+/** The flags of `swarm init`, `join` and `restore` for the addresses of the node. */
+export interface AddressFlags {
   advertiseAddr?: string;
   listenAddr: string;
   dataPathAddr?: string;
+}
+
+export function addressFields({ listenAddr, advertiseAddr = "", dataPathAddr = "" }: AddressFlags) {
+  return { ListenAddr: listenAddr, AdvertiseAddr: advertiseAddr, DataPathAddr: dataPathAddr };
+}
+
+interface RestoreOptions extends ServerOptions, AddressFlags {
+  keyFile?: string;
   removeOldNodes?: boolean;
   repository?: string;
   passwordFile?: string;
@@ -61,8 +70,7 @@ export function addRestoreCommand(swarm: Command, open: OpenSession): void {
       ? Object.keys(options).some((name) => repositoryOptions.test(name))
       : options.keyFile !== undefined;
     if (isMixed || isForFile === (file === undefined)) {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
+      throw invalidArgument(
         "give either a file and its key, or --repository and its password and keys",
       );
     }
@@ -106,27 +114,16 @@ async function fromRepository(
   const body: RepositoryRestoreJson = {
     ...(await accessOf(options)),
     Snapshot: options.snapshot ?? "",
-    AdvertiseAddr: options.advertiseAddr ?? "",
-    ListenAddr: options.listenAddr,
-    DataPathAddr: options.dataPathAddr ?? "",
+    ...addressFields(options),
   };
-  const onWarning = (text: string): void => session.warn(text);
-  return await session.client.repository.restore(body, { onWarning });
+  return await session.client.repository.restore(body, { onWarning: session.warn });
 }
 
 async function list(session: Session, options: RestoreOptions): Promise<void> {
   const body = await accessOf(options);
   const saved = await session.client.repository.list(body);
-  const columns = ["Snapshot", "Time", "Manager", "Host"].map(
-    (name) => [name.toUpperCase(), name] as const,
-  );
-  const rows = saved.map(({ Snapshot, Time, Manager, Host }) => [
-    Snapshot.slice(0, 8),
-    Time,
-    Manager,
-    Host,
-  ]);
-  printList(session, columns, rows, {});
+  const rows = saved.map((one) => [one.Snapshot.slice(0, 8), one.Time, one.Manager, one.Host]);
+  session.print(formatTable(["SNAPSHOT", "TIME", "MANAGER", "HOST"], rows));
 }
 
 async function accessOf(options: RestoreOptions): Promise<RepositoryAccessJson> {

@@ -33,8 +33,7 @@ export async function unlock(session: Session, read: () => Promise<string>): Pro
 
 /** Parses `--autolock`, `--autolock=true` and `--autolock=false`. Throws INVALID_ARGUMENT for other values. */
 export function parseAutolock(value: string | boolean): boolean {
-  if (typeof value === "boolean") return value;
-  return parseBoolean("--autolock", value);
+  return parseBoolean("--autolock", String(value));
 }
 
 /** Prints the unlock key, and tells the user to store it. */

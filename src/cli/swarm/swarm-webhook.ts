@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { WebhookSpecJson } from "../../api/wire/problem.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { invalid, parseChoice, parseDuration } from "../../project/values/values.ts";
 import { readSecret } from "../input/read-secret.ts";
@@ -74,7 +74,7 @@ async function setWebhook(
     HeartbeatURL: heartbeat === "off" ? "" : heartbeat,
     URL: url === "-" ? await readSecret("URL of the webhook: ") : url,
   };
-  if (body.URL === "") throw new ClusterError("INVALID_ARGUMENT", "the webhook's URL is empty");
+  if (body.URL === "") throw invalidArgument("the webhook's URL is empty");
   if (heartbeat === "") throw invalid("--heartbeat", heartbeat, 'a URL or "off"');
   const { Server, Kind, HeartbeatServer } = await session.client.webhook.set(body).catch(explain);
   if (body.HeartbeatURL && !HeartbeatServer)

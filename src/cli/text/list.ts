@@ -1,4 +1,4 @@
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { type ClusterError, errorMessage, invalidArgument } from "../../base/errors.ts";
 import { Template } from "../../base/template/template.ts";
 import { escapeControl, escapeOutput } from "./escape-control.ts";
 import { formatTable } from "./table.ts";
@@ -82,10 +82,7 @@ export function isTemplate(format: string | undefined): boolean {
 }
 
 function wrongFormat(format: string, problem: string): ClusterError {
-  return new ClusterError(
-    "INVALID_ARGUMENT",
-    `invalid argument "${format}" for --format: ${problem}`,
-  );
+  return invalidArgument(`invalid argument "${format}" for --format: ${problem}`);
 }
 
 // Docker has a method `.Label "KEY"`; here it becomes a function call on the Labels column.
@@ -108,19 +105,13 @@ function labelOf(labels: unknown, key: unknown): string {
 function titlesBy(source: string, titles: Readonly<Record<string, string>>): string {
   const identity = (value: unknown): unknown => value;
   const last = (...args: readonly unknown[]): unknown => args.at(-1);
-  const functions = {
-    json: identity,
-    upper: identity,
-    lower: identity,
-    title: identity,
-    truncate: identity,
-    split: identity,
-  };
+  const unchanging = ["json", "upper", "lower", "title", "truncate", "split", "join", "pad"];
+  const functions = Object.fromEntries(unchanging.map((name) => [name, identity]));
   // The title of a label column is the last part of the label's key.
   const label = (_labels: unknown, key: unknown): string =>
     String(key).replace(/^.*\./, "").replaceAll(/[-_]/g, " ");
   return new Template(readable(source), {
-    functions: { ...functions, printf: last, join: identity, pad: identity, label },
+    functions: { ...functions, printf: last, label },
   }).render(titles);
 }
 

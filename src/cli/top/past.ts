@@ -6,7 +6,7 @@ import type {
   NodeMetricsJson,
   ServiceMetricsJson,
 } from "../../api/wire/metrics.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { ApiClient } from "../../client/connection/client.ts";
 import { hasReason } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
@@ -27,8 +27,7 @@ export function momentOf(text: string, { view }: Selection, nowMs: number): numb
   if (seconds > nowMs / 1_000)
     throw invalid("--at", text, `a time before now, ${zonedTime(nowMs)}`);
   if (view !== "tasks") return seconds;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     "the past of single tasks is not recorded; --at works with skep top services and skep top nodes",
   );
 }

@@ -3,7 +3,7 @@ import { parseKeyFile } from "../../api/syntax/users/public-keys.ts";
 import { parseRights } from "../../api/syntax/users/rights.ts";
 import type { LoginJson, UsersJson } from "../../api/wire/user.ts";
 import { decodeLeniently } from "../../base/decode-text.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { explainOldDaemon } from "../../client/connection/older-versions/old-daemon.ts";
 import { ignoring } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
@@ -171,8 +171,7 @@ async function readKeys(flag: string, paths: readonly string[] = []): Promise<st
   for (const path of paths) {
     // The error of a missing file would print a private key.
     if (/\n|PRIVATE KEY| AAAA/.test(path))
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
+      throw invalidArgument(
         `${flag} takes the name of a .pub file, or - for standard input, and not the key itself`,
       );
     const name = path === "-" ? "standard input" : path;

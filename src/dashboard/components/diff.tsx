@@ -1,5 +1,7 @@
 import "./diff.css";
 import { withoutValues } from "../../api/syntax/diff-values.ts";
+import { useConsoleCall } from "../state/use-console-call.ts";
+import { Problem } from "./page.tsx";
 import { useShowValues } from "./show-values.tsx";
 
 const tones: Readonly<Record<string, string>> = {
@@ -23,4 +25,10 @@ export function Diff({ text }: { readonly text: string }) {
       {hidden !== text && <p>{button}</p>}
     </>
   );
+}
+
+/** The diff with which a route of the console's server answers when the component appears. */
+export function LoadedDiff({ path, query }: { readonly path: string; readonly query: object }) {
+  const { value = "Comparing…", error } = useConsoleCall<string>(path, query);
+  return error ? <Problem error={error} /> : <Diff text={value || "No setting differs."} />;
 }

@@ -39,3 +39,14 @@ export function Table<T>({ label, rows, keyOf, columns }: Props<T>) {
     </table>
   );
 }
+
+/** A table that is a card by itself, and is left out without rows. `more` stands below it. */
+export function TableCard<T>({ more, ...table }: Props<T> & { readonly more?: ComponentChildren }) {
+  if (table.rows.length === 0) return null;
+  return (
+    <div class="card">
+      <Table {...table} />
+      {more}
+    </div>
+  );
+}

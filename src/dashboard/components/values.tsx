@@ -10,13 +10,20 @@ const dateAndTime = new Intl.DateTimeFormat(undefined, {
 /** Stands for a value that is unknown or empty. */
 export const none = "–";
 
-/** How long ago `time` was. The text advances even if nothing else changes. */
-export function Age({ time }: { readonly time: string }) {
+const ageEveryMs = 5000;
+
+/** Renders the component again now and then, so that texts such as "3 minutes ago" advance while nothing else changes. */
+export function useAgeing(): void {
   const [, setTicks] = useState(0);
   useEffect(() => {
-    const timer = setInterval(() => setTicks((ticks) => ticks + 1), 5000);
+    const timer = setInterval(() => setTicks((ticks) => ticks + 1), ageEveryMs);
     return () => clearInterval(timer);
   }, []);
+}
+
+/** How long ago `time` was. */
+export function Age({ time }: { readonly time: string }) {
+  useAgeing();
   const date = new Date(time);
   return <time title={date.toLocaleString()}>{formatAge(Date.now() - date.getTime())}</time>;
 }

@@ -4,7 +4,7 @@ import { Empty, Page } from "../components/page.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { useFirstRows } from "../components/show-more.tsx";
 import { Status } from "../components/status.tsx";
-import { type Columns, Table } from "../components/table.tsx";
+import { type Columns, TableCard } from "../components/table.tsx";
 import { timeText } from "../components/values.tsx";
 import { href } from "../navigation/location.ts";
 import { nodeName } from "../state/cluster.ts";
@@ -53,12 +53,13 @@ export function EventsPage() {
       actions={actions}
     >
       <ReadProblem of={{ error, isMissing: false }} />
-      {rows.length > 0 && (
-        <div class="card">
-          <Table label="Events" rows={rows} keyOf={({ key }) => String(key)} columns={columns} />
-          {more}
-        </div>
-      )}
+      <TableCard
+        label="Events"
+        rows={rows}
+        keyOf={({ key }) => String(key)}
+        columns={columns}
+        more={more}
+      />
       {events && !error && rows.length === 0 && (
         <Empty>{filter.active ? "No event matches the filter." : "There are no events yet."}</Empty>
       )}

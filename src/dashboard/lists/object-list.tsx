@@ -5,7 +5,7 @@ import { ConfirmButton } from "../components/dialog.tsx";
 import { useFilter } from "../components/filter.tsx";
 import { Empty, Page, Problem } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
-import { type Columns, Table } from "../components/table.tsx";
+import { type Columns, TableCard } from "../components/table.tsx";
 import { Age, none } from "../components/values.tsx";
 import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
@@ -80,11 +80,7 @@ export function ObjectList<T>(props: Props<T>) {
     <Page title={title} subtitle={props.subtitle} actions={actions}>
       <Problems matches={({ Kind }) => props.problemKinds?.includes(Kind) ?? false} />
       {problem === undefined && <Problem error={error} />}
-      {rows.length > 0 && (
-        <div class="card">
-          <Table label={title} rows={rows} keyOf={idOf} columns={columns} />
-        </div>
-      )}
+      <TableCard label={title} rows={rows} keyOf={idOf} columns={columns} />
       {value && rows.length === 0 && (
         <Empty>
           {filter.active ? `No ${kind} matches the filter.` : `There are no ${kind}s yet.`}

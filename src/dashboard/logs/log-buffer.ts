@@ -1,5 +1,6 @@
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { LogLineJson, LogRecordJson } from "../../api/wire/log-line.ts";
+import { byText } from "../../base/lists.ts";
 import { SeenLines } from "../../cli/logs/seen-lines.ts";
 import { plainText } from "../components/plain-text.ts";
 
@@ -49,9 +50,7 @@ export class LogBuffer {
   }
 
   #trim(): void {
-    this.#lines = this.#lines
-      .sort((a, b) => (a.Time < b.Time ? -1 : Number(a.Time > b.Time)))
-      .slice(-linesMax);
+    this.#lines = this.#lines.sort((a, b) => byText(a.Time, b.Time)).slice(-linesMax);
   }
 
   #add({ Bytes: _, ...line }: LogLineJson): void {

@@ -1,3 +1,5 @@
+import { readDurationNanos } from "../../base/duration.ts";
+
 /** In seconds since 1970. Without an end, it goes on as time passes. */
 export interface Period {
   readonly since: number;
@@ -40,8 +42,8 @@ export function rangeQuery(range: TimeRange): string {
 /** Pure. */
 export function periodOf(range: TimeRange, nowMs: number): Period {
   if (typeof range !== "string") return range;
-  const unit = range.endsWith("m") ? 60 : range.endsWith("h") ? 3600 : daySeconds;
-  return { since: Math.floor(nowMs / 1000) - Number.parseInt(range, 10) * unit, until: undefined };
+  const seconds = (readDurationNanos(range) ?? 0) / 1e9;
+  return { since: Math.floor(nowMs / 1000) - seconds, until: undefined };
 }
 
 /** Pure: a part of a chart, in whole seconds and wide enough to have some steps. */

@@ -3,7 +3,7 @@ import { useFilter } from "../components/filter.tsx";
 import { Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
-import { Table } from "../components/table.tsx";
+import { TableCard } from "../components/table.tsx";
 import { labelTexts, Tags } from "../components/values.tsx";
 import { href } from "../navigation/location.ts";
 import { nodeName, nodeRole } from "../state/cluster.ts";
@@ -32,26 +32,21 @@ export function NodesPage() {
   return (
     <Page title="Nodes" actions={field}>
       <Problems matches={(one) => ["node", "swarm"].includes(one.Object) && matches(one.Text)} />
-      {nodes.length === 0 ? (
-        <Empty>No node matches the filter.</Empty>
-      ) : (
-        <div class="card">
-          <Table
-            label="Nodes"
-            rows={nodes}
-            keyOf={({ ID }) => ID}
-            columns={{
-              Name: (node) => <a href={href("nodes", node.ID)}>{nodeName(node)}</a>,
-              State: (node) => <Status {...nodeHealth(node)} />,
-              Role: nodeRole,
-              Address: (node) => node.Status.Addr,
-              Tasks: ({ ID }) => tasks.get(ID)?.length ?? 0,
-              Labels: ({ Spec }) => <Tags texts={labelTexts(Spec.Labels)} />,
-              Host: (node) => <NodeMeters figures={hosts.get(node.ID)} />,
-            }}
-          />
-        </div>
-      )}
+      {nodes.length === 0 && <Empty>No node matches the filter.</Empty>}
+      <TableCard
+        label="Nodes"
+        rows={nodes}
+        keyOf={({ ID }) => ID}
+        columns={{
+          Name: (node) => <a href={href("nodes", node.ID)}>{nodeName(node)}</a>,
+          State: (node) => <Status {...nodeHealth(node)} />,
+          Role: nodeRole,
+          Address: (node) => node.Status.Addr,
+          Tasks: ({ ID }) => tasks.get(ID)?.length ?? 0,
+          Labels: ({ Spec }) => <Tags texts={labelTexts(Spec.Labels)} />,
+          Host: (node) => <NodeMeters figures={hosts.get(node.ID)} />,
+        }}
+      />
     </Page>
   );
 }

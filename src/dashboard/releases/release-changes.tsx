@@ -1,9 +1,8 @@
 import { useState } from "preact/hooks";
 import type { ReleaseJson } from "../../api/wire/release.ts";
-import { Diff } from "../components/diff.tsx";
-import { Card, Problem } from "../components/page.tsx";
+import { LoadedDiff } from "../components/diff.tsx";
+import { Card } from "../components/page.tsx";
 import { useCluster } from "../state/live.ts";
-import { useConsoleCall } from "../state/use-console-call.ts";
 import { lastGood, releaseHealth } from "./release-state.ts";
 
 interface Props {
@@ -32,12 +31,7 @@ export function ReleaseChanges({ release: { Stack, Number: to }, releases }: Pro
   );
   return (
     <Card title="Changes" actions={choice}>
-      <Between key={from} stack={Stack} from={from} to={to} />
+      <LoadedDiff key={from} path="/console/release/diff" query={{ stack: Stack, from, to }} />
     </Card>
   );
-}
-
-function Between(query: { readonly stack: string; readonly from: number; readonly to: number }) {
-  const { value = "Comparing…", error } = useConsoleCall<string>("/console/release/diff", query);
-  return error ? <Problem error={error} /> : <Diff text={value || "No setting differs."} />;
 }

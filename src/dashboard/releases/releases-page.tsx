@@ -6,7 +6,7 @@ import { Problems } from "../components/problems.tsx";
 import { ReadProblem } from "../components/read-problem.tsx";
 import { useFirstRows } from "../components/show-more.tsx";
 import { Status } from "../components/status.tsx";
-import { type Columns, Table } from "../components/table.tsx";
+import { type Columns, TableCard } from "../components/table.tsx";
 import { Age, none, Tags } from "../components/values.tsx";
 import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
@@ -57,17 +57,13 @@ export function ReleasesPage({ stack }: { readonly stack: string | undefined }) 
     >
       <Problems matches={({ Kind, Stack }) => (stack ? Stack === stack : Kind === "release")} />
       <ReadProblem of={polled} />
-      {rows.length > 0 && (
-        <div class="card">
-          <Table
-            label="Releases"
-            rows={rows}
-            keyOf={(one) => `${one.Stack} ${one.Number}`}
-            columns={columns}
-          />
-          {more}
-        </div>
-      )}
+      <TableCard
+        label="Releases"
+        rows={rows}
+        keyOf={(one) => `${one.Stack} ${one.Number}`}
+        columns={columns}
+        more={more}
+      />
       {all.length > 0 && rows.length === 0 && <Empty>No release matches the filter.</Empty>}
       {polled.value?.length === 0 && (
         <Empty>

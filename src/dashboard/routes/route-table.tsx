@@ -1,7 +1,7 @@
 import type { ProxyJson, RouteJson } from "../../api/wire/route.ts";
 import { useFirstRows } from "../components/show-more.tsx";
 import { Status } from "../components/status.tsx";
-import { type Columns, Table } from "../components/table.tsx";
+import { type Columns, TableCard } from "../components/table.tsx";
 import { none, Tags, timeText } from "../components/values.tsx";
 import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
@@ -43,15 +43,13 @@ export function RouteTable({ routes, proxies }: Props) {
     Traffic: MetricsLink,
   };
   return (
-    <div class="card">
-      <Table
-        label="Routes"
-        rows={rows}
-        keyOf={({ Host, Path, ServiceID }) => `${Host}${Path} ${ServiceID}`}
-        columns={columns}
-      />
-      {more}
-    </div>
+    <TableCard
+      label="Routes"
+      rows={rows}
+      keyOf={({ Host, Path, ServiceID }) => `${Host}${Path} ${ServiceID}`}
+      columns={columns}
+      more={more}
+    />
   );
 }
 

@@ -4,10 +4,11 @@ import { Problems } from "../components/problems.tsx";
 import { useServiceHealth } from "../state/use-problems.ts";
 import { usePeriod } from "../time/use-range.ts";
 import "./service.css";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { Empty, Page } from "../components/page.tsx";
 import { Status } from "../components/status.tsx";
+import { useAgeing } from "../components/values.tsx";
 import { Logs } from "../logs/logs.tsx";
 import { href } from "../navigation/location.ts";
 import { stackOf } from "../stacks/stack-list.tsx";
@@ -22,9 +23,6 @@ import { Settings } from "./settings.tsx";
 import { ago, lastStarted, taskRows } from "./task-rows.ts";
 import { Tasks } from "./tasks.tsx";
 import { RollBack, UpdateProgress } from "./update.tsx";
-
-/** How often texts such as "3 minutes ago" are renewed while the cluster does not change. */
-const ageEveryMs = 5000;
 
 /** `path` is a service's ID or name, and may go on with "tasks" or "terminal" and a task's ID. */
 export function ServicePage({
@@ -69,12 +67,8 @@ interface Props {
 
 function Service({ service, taskId, hasTerminal }: Props) {
   const { ID, Spec, UpdateStatus } = service;
-  const [, setNow] = useState(0);
   const [warnings, setWarnings] = useState<readonly string[]>([]);
-  useEffect(() => {
-    const timer = setInterval(() => setNow(Date.now()), ageEveryMs);
-    return () => clearInterval(timer);
-  }, []);
+  useAgeing();
   const period = usePeriod();
   const rows = taskRows(service, useCluster());
   const named = rows.find(({ task }) => task.ID === taskId);

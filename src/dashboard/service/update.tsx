@@ -3,11 +3,10 @@ import { updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { api } from "../api/daemon.ts";
 import { Dialog } from "../components/dialog.tsx";
-import { Diff } from "../components/diff.tsx";
+import { LoadedDiff } from "../components/diff.tsx";
 import { Card, Problem } from "../components/page.tsx";
 import { taskHealth } from "../state/health.ts";
 import { useAction } from "../state/use-action.ts";
-import { useConsoleCall } from "../state/use-console-call.ts";
 import { usePolled } from "../state/use-polled.ts";
 import { changeService } from "./change-service.ts";
 
@@ -83,16 +82,9 @@ export function RollBack({ service }: Props) {
           onClose={() => setSeen(undefined)}
         >
           <p>A rollback undoes the last change of the service:</p>
-          <RollbackChanges service={service} />
+          <LoadedDiff path="/console/rollback-diff" query={{ id: service.ID }} />
         </Dialog>
       )}
     </>
   );
-}
-
-function RollbackChanges({ service }: Props) {
-  const { value = "Comparing…", error } = useConsoleCall<string>("/console/rollback-diff", {
-    id: service.ID,
-  });
-  return error ? <Problem error={error} /> : <Diff text={value || "No setting differs."} />;
 }

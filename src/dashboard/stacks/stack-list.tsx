@@ -1,10 +1,11 @@
 import type { Labels } from "../../api/syntax/service-labels.ts";
+import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { api } from "../api/daemon.ts";
 import { Empty, Page } from "../components/page.tsx";
 import { Problems } from "../components/problems.tsx";
 import { Status } from "../components/status.tsx";
-import { Table } from "../components/table.tsx";
+import { TableCard } from "../components/table.tsx";
 import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
 import { usePolled } from "../state/use-polled.ts";
@@ -13,12 +14,8 @@ import { useServiceHealth } from "../state/use-problems.ts";
 /** Stands for a new stack in addresses. No stack can have this name. */
 export const newStack = "_new";
 
-export function stackOf({
-  Spec,
-}: {
-  readonly Spec: { readonly Labels: Labels };
-}): string | undefined {
-  return Spec.Labels["com.docker.stack.namespace"];
+export function stackOf({ Spec }: { readonly Spec: { readonly Labels: Labels } }) {
+  return Spec.Labels[stackLabel];
 }
 
 /** The services of a stack, sorted by name. */
@@ -45,23 +42,20 @@ export function StackList() {
       }
     >
       <Problems matches={({ Stack }) => Stack !== ""} />
-      {names.size === 0 ? (
+      {names.size === 0 && (
         <Empty>
           There are no stacks yet. A stack is a group of services from one compose file.
         </Empty>
-      ) : (
-        <div class="card">
-          <Table
-            label="Stacks"
-            rows={[...names].sort((a, b) => a.localeCompare(b))}
-            keyOf={String}
-            columns={{
-              Name: (name) => <a href={href("stacks", name)}>{name}</a>,
-              Services: (name) => <StackServices name={name} />,
-            }}
-          />
-        </div>
       )}
+      <TableCard
+        label="Stacks"
+        rows={[...names].sort((a, b) => a.localeCompare(b))}
+        keyOf={String}
+        columns={{
+          Name: (name) => <a href={href("stacks", name)}>{name}</a>,
+          Services: (name) => <StackServices name={name} />,
+        }}
+      />
     </Page>
   );
 }

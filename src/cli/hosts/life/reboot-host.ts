@@ -1,7 +1,7 @@
 import type { NodeJson } from "../../../api/wire/node.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Session } from "../../session.ts";
-import { persistently } from "../each-host.ts";
+import { persistently, throwIf } from "../each-host.ts";
 import { ask, type ExaminedHost, readDaemon } from "../examine-hosts.ts";
 import { lastLines } from "../failures.ts";
 import { bootIdWord } from "../host-facts.ts";
@@ -53,8 +53,7 @@ export function awaitDaemon(
       .run(`[ -S ${remote.socket} ]`)
       .then(() => readDaemon(remote.client))
       .catch(() => undefined);
-    const problem = strangerProblem(daemon, node);
-    if (problem !== undefined) throw new Error(problem);
+    throwIf(strangerProblem(daemon, node));
     if (daemon?.state === "locked") await remote.client.swarm.unlock({ UnlockKey });
     if (daemon?.state !== "active")
       throw new Error('it has not returned to the swarm.\n"skep info" there says why.');

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { NodeJson } from "../../../api/wire/node.ts";
-import { ClusterError, errorMessage } from "../../../base/errors.ts";
+import { errorMessage, invalidArgument } from "../../../base/errors.ts";
 import { confirm } from "../../input/confirm.ts";
 import { nodeRefOf } from "../../input/node-ref.ts";
 import { patiently } from "../../patiently.ts";
@@ -9,7 +9,7 @@ import { warnOfLocalData } from "../../volumes/find-paths.ts";
 import { readLeavingVolumes } from "../../volumes/leaving-volumes.ts";
 import { changeNode, giveRole, readNode, readNodes } from "../change-node.ts";
 import { refreshContext } from "../choose-swarm.ts";
-import { eachHost, noting, persistently, withHosts } from "../each-host.ts";
+import { eachHost, noting, persistently, throwIf, withHosts } from "../each-host.ts";
 import { ask, readDaemon } from "../examine-hosts.ts";
 import { bootIdFile } from "../host-facts.ts";
 import { parseLifeFlags, type RebootFlags } from "../host-flags.ts";
@@ -43,10 +43,7 @@ export async function rebootNodes(
 ): Promise<void> {
   const { timeoutMs, user } = parseLifeFlags(flags);
   if (refs.length > 0 ? flags.all : !flags.all && !flags.ifNeeded)
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      "either name the nodes, or give --all or --if-needed",
-    );
+    throw invalidArgument("either name the nodes, or give --all or --if-needed");
   await withHosts(session, [], async (_, open) => {
     const run: Run = {
       session,
@@ -55,8 +52,7 @@ export async function rebootNodes(
       movesVolumes: flags.moveVolumes === true,
     };
     const { chosen, due } = await noting(
-      () =>
-        "No host was rebooted. To leave one out, name the others; --ssh-user names another login.",
+      "No host was rebooted. To leave one out, name the others; --ssh-user names another login.",
       () => check(run, refs, flags),
     );
     if (chosen.length === 0) return session.print("No host needs a reboot.");
@@ -266,8 +262,4 @@ async function prepare(
   }
   // A drain may have taken long.
   throwIf(quorumProblem(node, await readNodes(session)));
-}
-
-function throwIf(problem: string | undefined): void {
-  if (problem !== undefined) throw new Error(problem);
 }

@@ -12,7 +12,7 @@ import { waitForTransfer } from "../../volumes/wait-for-transfer.ts";
 import { changeNode, giveRole, onceDown, readNode, readNodes, removeNode } from "../change-node.ts";
 import { chooseSuccessors } from "../choose-successors.ts";
 import { refreshContext } from "../choose-swarm.ts";
-import { noting, persistently, withHosts } from "../each-host.ts";
+import { noting, persistently, throwIf, withHosts } from "../each-host.ts";
 import { ask, type ExaminedHost, readDaemon } from "../examine-hosts.ts";
 import { parseLifeFlags, type RetireFlags } from "../host-flags.ts";
 import { chosenManagers, usualSpec } from "../marks.ts";
@@ -46,34 +46,22 @@ const leaveMsMax = 60_000;
 export async function retireNode(own: Session, ref: string, flags: RetireFlags): Promise<void> {
   const { timeoutMs, user } = parseLifeFlags(flags);
   await withHosts(own, [], async (_, open) => {
-    const plan = await noting(
-      () => "Nothing was changed.",
-      async () => {
-        const checked = await check(
-          own,
-          new NodeLogins(own, open, user),
-          ref,
-          flags.force === true,
-        );
-        await confirm(`Retire ${nameOf(checked.node)}?`, flags);
-        return checked;
-      },
-    );
+    const plan = await noting("Nothing was changed.", async () => {
+      const checked = await check(own, new NodeLogins(own, open, user), ref, flags.force === true);
+      await confirm(`Retire ${nameOf(checked.node)}?`, flags);
+      return checked;
+    });
     const { session, node, host } = plan;
     const name = nameOf(node);
     await noting(
-      () =>
-        `${name} is drained, and keeps its role and the data that has not left. The same command continues, and "skep node update --availability active ${name}" takes the node back.`,
+      `${name} is drained, and keeps its role and the data that has not left. The same command continues, and "skep node update --availability active ${name}" takes the node back.`,
       () => empty(plan, timeoutMs),
     );
-    await noting(
-      () => `${name} is empty, but still a node. The same command continues.`,
-      async () => {
-        await passVote(plan, own.client.endpoint.context);
-        if (host !== undefined) await leave(session, host);
-        await removeNode(session, node);
-      },
-    );
+    await noting(`${name} is empty, but still a node. The same command continues.`, async () => {
+      await passVote(plan, own.client.endpoint.context);
+      if (host !== undefined) await leave(session, host);
+      await removeNode(session, node);
+    });
     const rest =
       host === undefined
         ? "Its host was not told, and the managers refuse it from now on."
@@ -125,8 +113,7 @@ async function check(
 /** Resolves with the other nodes. */
 async function checkVote(session: Session, node: NodeJson): Promise<NodeJson[]> {
   const others = (await readNodes(session)).filter(({ ID }) => ID !== node.ID);
-  const problem = voteProblem(node, others);
-  if (problem !== undefined) throw new Error(problem);
+  throwIf(voteProblem(node, others));
   return others;
 }
 
@@ -139,7 +126,7 @@ async function findSuccessors(
   const left = managersAmong(others).length;
   const wanted = managersWanted(left, left + candidatesAmong(others).length, chosen);
   const successors = await noting(
-    () => 'To choose the successor yourself, run "skep node promote NODE" first.',
+    'To choose the successor yourself, run "skep node promote NODE" first.',
     () => chooseSuccessors(logins, others, wanted - left),
   );
   const warning = managersWarning(wanted, others.length, chosen);

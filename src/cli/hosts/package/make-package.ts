@@ -1,14 +1,14 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { architectures } from "../../../base/architectures.ts";
 import { must } from "../../../base/assert.ts";
 import { buildCommit } from "../../../base/version.ts";
 import { debArchive } from "./deb-archive.ts";
 import { type Download, downloadFiles } from "./download.ts";
 
-/** Node's names of the supported processors, by Debian's. */
-export const processors = { amd64: "x64", arm64: "arm64" } as const;
-export type Architecture = keyof typeof processors;
+/** Debian names these as Go does. */
+export const packagedArchitectures: readonly string[] = ["amd64", "arm64"];
 
 /** dist/skep/package/downloads.json, by processor. */
 type Downloads = Readonly<Record<string, { readonly node: Download; readonly koffi: Download }>>;
@@ -17,9 +17,9 @@ const program = "usr/lib/skep";
 const kit = "dist/skep/package";
 
 /** Makes the Debian package from the installation that runs: a checkout, the npm package or the Debian package. */
-export async function makePackage(architecture: Architecture): Promise<Buffer> {
+export async function makePackage(architecture: string): Promise<Buffer> {
   const root = installationRoot();
-  const cpu = processors[architecture];
+  const cpu = architectures.get(architecture)?.node ?? architecture;
   const data = new Map([
     ...filesIn(join(root, kit, "root"), ""),
     ...programFiles(root),
