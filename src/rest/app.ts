@@ -15,7 +15,7 @@ import { DockerDeploys } from "./docker-deploys.ts";
 import { ExecRegistry } from "./exec-registry.ts";
 import { journaled } from "./history/journal/record-request.ts";
 import { apiVersionMax, apiVersionText, splitVersion } from "./http/api-version.ts";
-import { fromCluster, fromLocal, HttpError, notManagerError } from "./http/http-error.ts";
+import { clusterCall, fromLocal, HttpError, notManagerError } from "./http/http-error.ts";
 import { type Reply, withWarnings } from "./http/reply.ts";
 import type { RestContext, RestRequest, Route } from "./http/request.ts";
 import { Router } from "./http/router.ts";
@@ -25,13 +25,9 @@ import { routeLabelWarnings } from "./translate/fields/admit-labels.ts";
 import { admitQuery } from "./translate/fields/admit-query.ts";
 
 /** An HTTP request, independent of the connection that it came from. */
-export interface AppRequest {
-  readonly method: string;
+export interface AppRequest extends Pick<RestRequest, "method" | "headers" | "body" | "signal"> {
   /** Path and query of the request line. */
   readonly url: string;
-  readonly headers: Readonly<Record<string, string | undefined>>;
-  readonly body: Readable;
-  readonly signal: AbortSignal;
   readonly caller: Caller;
 }
 
@@ -151,11 +147,7 @@ export class RestApp {
     if (route.cluster !== true) return handle();
     const refusal = notManagerError(this.#context.backend.node.swarmState());
     if (refusal !== undefined) throw refusal;
-    try {
-      return await handle();
-    } catch (error) {
-      throw fromCluster(error);
-    }
+    return await clusterCall(handle());
   }
 
   #errorReply(request: AppRequest, shown: HttpError, error: unknown): Reply {

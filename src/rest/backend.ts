@@ -13,7 +13,12 @@ import type { JournalApi } from "../model/journal/journal-api.ts";
 import type { BuildSessions } from "./backend/build-sessions.ts";
 import type { LocalBuildKit } from "./backend/buildkit.ts";
 import type { ClusterApi } from "./backend/cluster-api.ts";
-import type { ExecOptions, LocalContainers, StdioSession } from "./backend/containers.ts";
+import type {
+  ContainerLogOptions,
+  ExecOptions,
+  LocalContainers,
+  StdioSession,
+} from "./backend/containers.ts";
 import type { HostReportData } from "./backend/host-report.ts";
 import type { ImageWriter } from "./backend/image-writer.ts";
 import type { LocalImages } from "./backend/images.ts";
@@ -63,8 +68,8 @@ export interface JoinSwarmOptions {
   readonly availability: NodeAvailability;
 }
 
-/** A request for logs of services or tasks, given by full IDs. */
-export interface ServiceLogsRequest {
+/** A request for logs of services or tasks, given by full IDs. `tail` counts for each task. */
+export interface ServiceLogsRequest extends Omit<ContainerLogOptions, "signal"> {
   readonly serviceIds: readonly string[];
   readonly taskIds: readonly string[];
   /** The service whose access log is wanted instead. */
@@ -72,15 +77,6 @@ export interface ServiceLogsRequest {
   readonly stack?: StackSelector;
   /** Includes the logs of removed tasks. */
   readonly withKept?: boolean;
-  /** Only the lines that match this, which `checkLogPattern` has accepted. */
-  readonly pattern?: string;
-  readonly stdout: boolean;
-  readonly stderr: boolean;
-  readonly follow: boolean;
-  /** Number of lines from the end of each task's log; -1 = all. */
-  readonly tail: number;
-  readonly sinceMs?: number | undefined;
-  readonly untilMs?: number | undefined;
 }
 
 /** An event of this node's own objects: containers, images, volumes and local networks. */

@@ -20,18 +20,15 @@ export interface ExecRecord {
   ended?: Promise<void>;
 }
 
+const recordsMax = 1000;
+
 /** The exec instances of this node. When there are too many, the oldest one that is not running is removed. */
 export class ExecRegistry {
   readonly #records = new Map<string, ExecRecord>();
-  readonly #recordsMax: number;
-
-  constructor(recordsMax = 1000) {
-    this.#recordsMax = recordsMax;
-  }
 
   /** Throws RESOURCE_EXHAUSTED when all instances are running. */
   add(record: ExecRecord): void {
-    if (this.#records.size >= this.#recordsMax) this.#removeOldest();
+    if (this.#records.size >= recordsMax) this.#removeOldest();
     this.#records.set(record.id, record);
   }
 
@@ -56,7 +53,7 @@ export class ExecRegistry {
     }
     throw new ClusterError(
       "RESOURCE_EXHAUSTED",
-      `${this.#recordsMax} commands are running in containers; wait for one to end`,
+      `${recordsMax} commands are running in containers; wait for one to end`,
     );
   }
 }

@@ -1,5 +1,5 @@
 import type { ContainerData } from "./backend/containers.ts";
-import { HttpError, notFound } from "./http/http-error.ts";
+import { badRequest, notFound } from "./http/http-error.ts";
 import type { RestContext } from "./http/request.ts";
 
 /**
@@ -26,7 +26,7 @@ export function pickContainer(containers: readonly ContainerData[], ref: string)
   const [only] = prefixed;
   if (only === undefined) throw notFound(`No such container: ${ref}`);
   if (prefixed.length > 1) {
-    throw new HttpError(400, `multiple IDs found with provided prefix: ${ref}`);
+    throw badRequest(`multiple IDs found with provided prefix: ${ref}`);
   }
   return only;
 }

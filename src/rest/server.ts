@@ -18,6 +18,7 @@ import type { Logger } from "../base/log.ts";
 import type { Audit } from "./access/audit.ts";
 import { Callers } from "./access/caller.ts";
 import { commonHeaders, type RestApp } from "./app.ts";
+import type { Reply, UpgradeReply } from "./http/reply.ts";
 import { readUpgradeBody } from "./http/upgrade-body.ts";
 import { writeReply, writeUpgrade } from "./http/write-reply.ts";
 import { ProxyPolls } from "./proxy-polls.ts";
@@ -158,16 +159,7 @@ export class RestServer {
     }
     const signal = anySignal(disconnected.signal, this.#stopping.signal);
     try {
-      const reply =
-        this.#callers.assume(request) ??
-        (await this.#deps.app.handle({
-          method: request.method ?? "GET",
-          url: request.url ?? "/",
-          headers: flatHeaders(request),
-          body: request,
-          caller: this.#callers.of(request.socket),
-          signal,
-        }));
+      const reply = this.#callers.assume(request) ?? (await this.#handle(request, request, signal));
       if (disconnected.signal.aborted) return;
       this.#announcers.get(request.socket)?.();
       await writeReply(reply, response, commonHeaders, signal, this.#deps.log);
@@ -177,6 +169,12 @@ export class RestServer {
     } finally {
       this.#discardRest(request);
     }
+  }
+
+  #handle(request: IncomingMessage, body: Readable, signal: AbortSignal): Promise<Reply> {
+    const { method = "GET", url = "/", socket } = request;
+    const [headers, caller] = [flatHeaders(request), this.#callers.of(socket)];
+    return this.#deps.app.handle({ method, url, headers, body, caller, signal });
   }
 
   // Most clients read the response only after sending the whole request, so the rest is read and discarded, with a time
@@ -202,20 +200,17 @@ export class RestServer {
       if (wantsLink && !this.#announcers.has(request.socket))
         return this.#serveLink(request, head, signal);
       const body = await readUpgradeBody(request, socket, head);
-      const reply = await this.#deps.app.handle({
-        method: request.method ?? "POST",
-        url: request.url ?? "/",
-        headers: flatHeaders(request),
-        body: Readable.from(body.length === 0 ? [] : [body]),
-        caller: this.#callers.of(request.socket),
+      const reply = await this.#handle(
+        request,
+        Readable.from(body.length === 0 ? [] : [body]),
         signal,
-      });
+      );
       if (reply.kind === "upgrade") await writeUpgrade(reply, socket, commonHeaders, signal);
-      else await writePlain(reply, socket);
+      else writePlain(reply, socket);
     } catch (error) {
       this.#deps.log.debug({ err: error }, "upgraded connection failed");
       if (isClusterError(error, "INVALID_ARGUMENT")) {
-        await writePlain({ kind: "json", status: 413, body: { message: error.message } }, socket);
+        writePlain({ kind: "json", status: 413, body: { message: error.message } }, socket);
       } else socket.destroy();
     }
   }
@@ -262,10 +257,7 @@ function flatHeaders(request: IncomingMessage): Record<string, string | undefine
 }
 
 // Sends an ordinary response, such as an error, to a client that asked for an upgrade, and closes the connection.
-async function writePlain(
-  reply: Exclude<Awaited<ReturnType<RestApp["handle"]>>, { kind: "upgrade" }>,
-  socket: Duplex,
-): Promise<void> {
+function writePlain(reply: Exclude<Reply, UpgradeReply>, socket: Duplex): void {
   const text = reply.kind === "json" ? `${JSON.stringify(reply.body)}\n` : "";
   const status = reply.kind === "stream" ? 500 : reply.status;
   const lines = [

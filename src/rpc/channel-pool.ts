@@ -63,13 +63,13 @@ export class ChannelPool {
     options.signal?.throwIfAborted();
     const pooled = this.#connections.to(address);
     const { path, requestSerialize, responseDeserialize } = methodOf(service, method);
-    let onAbort: (() => void) | undefined;
+    let release: (() => void) | undefined;
     try {
       return await new Promise<ResponseOf<S, M>>((resolve, reject) => {
         const call = pooled.client.makeUnaryRequest(
           path,
-          requestSerialize as (value: RequestOf<S, M>) => Buffer,
-          responseDeserialize as (bytes: Buffer) => ResponseOf<S, M>,
+          requestSerialize,
+          responseDeserialize,
           request,
           new Metadata(),
           this.#callOptions(options.timeoutMs ?? defaultTimeoutMs),
@@ -79,13 +79,12 @@ export class ChannelPool {
           },
         );
         this.#connections.track(pooled, call);
-        onAbort = () => call.cancel();
-        options.signal?.addEventListener("abort", onAbort);
+        release = cancelOn(options.signal, call);
       });
     } catch (error) {
       throw fromGrpcError(error, address);
     } finally {
-      if (onAbort !== undefined) options.signal?.removeEventListener("abort", onAbort);
+      release?.();
     }
   }
 
@@ -100,10 +99,10 @@ export class ChannelPool {
     options.signal?.throwIfAborted();
     const { path, requestSerialize, responseDeserialize } = methodOf(service, method);
     const pooled = this.#connections.to(address);
-    const call = pooled.client.makeServerStreamRequest<RequestOf<S, M>, ResponseOf<S, M>>(
+    const call = pooled.client.makeServerStreamRequest(
       path,
-      requestSerialize as (value: RequestOf<S, M>) => Buffer,
-      responseDeserialize as (bytes: Buffer) => ResponseOf<S, M>,
+      requestSerialize,
+      responseDeserialize,
       request,
       new Metadata(),
       this.#callOptions(options.timeoutMs),
@@ -138,10 +137,10 @@ export class ChannelPool {
     const { promise, resolve, reject } = withResolvers<ResponseOf<S, M>>();
     const ended = new AbortController();
     const pooled = this.#connections.to(address);
-    const call = pooled.client.makeClientStreamRequest<RequestOf<S, M>, ResponseOf<S, M>>(
+    const call = pooled.client.makeClientStreamRequest(
       path,
-      requestSerialize as (value: RequestOf<S, M>) => Buffer,
-      responseDeserialize as (bytes: Buffer) => ResponseOf<S, M>,
+      requestSerialize,
+      responseDeserialize,
       new Metadata(),
       this.#callOptions(options.timeoutMs),
       (error: ServiceError | null, response?: ResponseOf<S, M>) => {
@@ -173,11 +172,7 @@ export class ChannelPool {
     const { path, requestSerialize, responseDeserialize } = methodOf(service, method);
     const open = () => {
       const pooled = this.#connections.to(address);
-      const call = pooled.client.makeBidiStreamRequest<RequestOf<S, M>, ResponseOf<S, M>>(
-        path,
-        requestSerialize as (value: RequestOf<S, M>) => Buffer,
-        responseDeserialize as (bytes: Buffer) => ResponseOf<S, M>,
-      );
+      const call = pooled.client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
       return this.#connections.track(pooled, call);
     };
     return new Exchange({ open, address, signal, clock: this.#clock });
@@ -193,7 +188,10 @@ export class ChannelPool {
   }
 }
 
-function methodOf(service: string, method: string): MethodDefinition<unknown, unknown> {
+function methodOf<S extends ServiceName, M extends MethodName<S>>(
+  service: S,
+  method: M,
+): MethodDefinition<RequestOf<S, M>, ResponseOf<S, M>> {
   return must(serviceDefinition(service)[method], `method ${service}.${method}`);
 }
 
@@ -203,11 +201,7 @@ function cancelOn(signal: AbortSignal | undefined, call: { cancel(): void }): ()
   return () => signal?.removeEventListener("abort", onAbort);
 }
 
-function withResolvers<T>(): {
-  promise: Promise<T>;
-  resolve: (value: T) => void;
-  reject: (error: unknown) => void;
-} {
+function withResolvers<T>() {
   let resolve: (value: T) => void = () => {};
   let reject: (error: unknown) => void = () => {};
   const promise = new Promise<T>((onResolve, onReject) => {

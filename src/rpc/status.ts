@@ -1,6 +1,6 @@
 import { status as grpcStatus, Metadata } from "@grpc/grpc-js";
 import { ClusterError, type ErrorCode } from "../base/errors.ts";
-import { tryJson } from "../base/json-field.ts";
+import { field, tryJson } from "../base/json-field.ts";
 
 const codeKey = "skep-code";
 const detailsKey = "skep-details-bin";
@@ -31,16 +31,9 @@ const fromGrpc: ReadonlyMap<number, ErrorCode> = new Map(
     .map((code) => [toGrpc[code], code]),
 );
 
-/** An error as grpc-js expects it from a handler. */
+/** An error as grpc-js expects it from a handler, and passes it to a caller. */
 export interface GrpcError {
   readonly code: grpcStatus;
-  readonly details: string;
-  readonly metadata: Metadata;
-}
-
-/** An error as grpc-js passes it to a caller. */
-interface GrpcStatus {
-  readonly code: number;
   readonly details: string;
   readonly metadata: Metadata;
 }
@@ -58,11 +51,12 @@ export function errorToJson(error: unknown): string {
 
 /** Decodes an error from the other side of a link. UNKNOWN when it is malformed. */
 export function errorFromJson(text: string): ClusterError {
-  const { code, message, details } = parseObject(text);
+  const json = tryJson(text);
+  const [code, message] = [field(json, "code"), field(json, "message")];
   if (typeof code !== "string" || !(code in toGrpc) || typeof message !== "string") {
     return new ClusterError("UNKNOWN", "the other side closed the link without a reason");
   }
-  return new ClusterError(code as ErrorCode, message, { details: textsOf(details) });
+  return new ClusterError(code as ErrorCode, message, { details: textsOf(field(json, "details")) });
 }
 
 /** Puts the code and details of a ClusterError into the metadata. Anything else becomes INTERNAL. */
@@ -107,7 +101,7 @@ export function fromGrpcError(error: unknown, address: string): ClusterError {
   });
 }
 
-function isGrpcStatus(error: unknown): error is GrpcStatus {
+function isGrpcStatus(error: unknown): error is GrpcError {
   return (
     error instanceof Error &&
     "code" in error &&
@@ -121,13 +115,7 @@ function isGrpcStatus(error: unknown): error is GrpcStatus {
 
 function readDetails(metadata: Metadata): Record<string, string> {
   const raw = metadata.get(detailsKey)[0];
-  return Buffer.isBuffer(raw) ? textsOf(parseObject(raw.toString())) : {};
-}
-
-/** Returns an empty object when the text is not a JSON object. */
-function parseObject(text: string): Readonly<Record<string, unknown>> {
-  const parsed = tryJson(text);
-  return typeof parsed === "object" && parsed !== null ? { ...parsed } : {};
+  return Buffer.isBuffer(raw) ? textsOf(tryJson(raw.toString())) : {};
 }
 
 function textsOf(value: unknown): Record<string, string> {

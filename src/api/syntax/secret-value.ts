@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { utf16Text } from "../../base/decode-text.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 
 /** Linux starts no program with a variable of more than 128 KiB, including its name. */
 const valueBytesMax = 127 * 1024;
@@ -15,8 +15,7 @@ export function variableValue(secretName: string, variable: string, data: Uint8A
   const isText = text !== undefined && wide !== "" && !text.includes("\0");
   if (isText && Buffer.byteLength(text) <= valueBytesMax) return text.replace(/\r?\n$/, "");
   const problem = isText ? "has more than 127 KiB" : "is not text in UTF-8";
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `secret ${secretName} cannot be the variable ${variable}, because it ${problem}; give it to the service as a file`,
   );
 }

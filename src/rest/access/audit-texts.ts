@@ -1,5 +1,5 @@
 import type { RestRequest, Route } from "../http/request.ts";
-import { JsonObject } from "../translate/fields/json-object.ts";
+import { type JsonObject, peek } from "../translate/fields/json-object.ts";
 
 /** What a request is about, for the audit log. */
 export interface Subject {
@@ -41,14 +41,7 @@ export function actionOf({
 
 /** Pure: reads the fields of a body that its route reads, and no others. */
 export function subjectOf({ pattern }: Route, query: URLSearchParams, body: unknown): Subject {
-  const field = <T>(read: (object: JsonObject) => T): T | undefined => {
-    try {
-      return read(new JsonObject(body));
-    } catch {
-      return undefined; // The route reports what is malformed.
-    }
-  };
-  const text = (read: (object: JsonObject) => string | undefined) => field(read) || undefined;
+  const text = (read: (object: JsonObject) => string | undefined) => peek(body, read) || undefined;
   if (pattern === "/containers/create") {
     return { name: query.get("name") || undefined, image: text((one) => one.text("Image")) };
   }
@@ -58,7 +51,9 @@ export function subjectOf({ pattern }: Route, query: URLSearchParams, body: unkn
   return {
     name,
     image: text((one) => one.object("TaskTemplate")?.object("ContainerSpec")?.text("Image")),
-    replicas: field((one) => one.object("Mode")?.object("Replicated")?.optionalInteger("Replicas")),
+    replicas: peek(body, (one) =>
+      one.object("Mode")?.object("Replicated")?.optionalInteger("Replicas"),
+    ),
   };
 }
 

@@ -14,6 +14,11 @@ export interface Need {
   readonly action: string;
 }
 
+/** The need of an action that only administrators may take. */
+export function admin(action: string): Need {
+  return { right: "admin", action };
+}
+
 /** The refusal that names a missing right. */
 export function lacks(user: string, need: Need): Refusal {
   return new Refusal(reasonOf(user, need));

@@ -1,6 +1,6 @@
 import { parseRights } from "../../api/syntax/users/rights.ts";
 import { isUserName, userNameRule } from "../../api/wire/access.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, invalidArgument } from "../../base/errors.ts";
 
 /** The rights of one user as they are written, such as "read" and "deploy=shop". */
 export type Rights = ReadonlySet<string>;
@@ -12,8 +12,7 @@ export type Policy = ReadonlyMap<string, Rights>;
 export function parsePolicy(text: string, file: string): Policy {
   const policy = new Map<string, Rights>();
   for (const [index, whole] of text.split("\n").entries()) {
-    const fail = (why: string) =>
-      new ClusterError("INVALID_ARGUMENT", `${file}:${index + 1}: ${why}`);
+    const fail = (why: string) => invalidArgument(`${file}:${index + 1}: ${why}`);
     const line = whole.replace(/#.*/s, "").replaceAll(/\s+/g, " ").trim().normalize();
     if (line === "") continue;
     const colon = line.indexOf(":");

@@ -264,6 +264,9 @@ export interface ContainerUpdateOptions {
   readonly limits: Partial<ContainerLimits>;
 }
 
+/** An empty `signal` and an undefined `graceMs` mean the defaults of the container. */
+type StopOptions = { readonly signal: string; readonly graceMs?: number | undefined };
+
 /** The containers of this node. `id` is always a full ID from `list`. */
 export interface LocalContainers {
   list(): Promise<readonly ContainerData[]>;
@@ -277,11 +280,7 @@ export interface LocalContainers {
   ): Promise<{ readonly titles: readonly string[]; readonly processes: readonly string[][] }>;
   stats(id: string): Promise<ContainerStatsData>;
   start(id: string): Promise<void>;
-  /** An empty `signal` and an undefined `graceMs` mean the defaults of the container. */
-  stop(
-    id: string,
-    options: { readonly signal: string; readonly graceMs?: number | undefined },
-  ): Promise<void>;
+  stop(id: string, options: StopOptions): Promise<void>;
   /**
    * `signal` is a name or number ("SIGTERM", "9"). After SIGKILL it resolves when the container has exited. Throws
    * FAILED_PRECONDITION when the container does not run.
@@ -330,10 +329,7 @@ export interface LocalContainers {
     name: string,
     options: ContainerConfig,
   ): Promise<{ readonly id: string; readonly warnings: readonly string[] }>;
-  restart(
-    id: string,
-    options: { readonly signal: string; readonly graceMs?: number | undefined },
-  ): Promise<void>;
+  restart(id: string, options: StopOptions): Promise<void>;
   /** Throws FAILED_PRECONDITION when the container does not run or is paused already. */
   pause(id: string): Promise<void>;
   unpause(id: string): Promise<void>;

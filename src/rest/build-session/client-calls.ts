@@ -2,7 +2,8 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:h
 import type { Duplex } from "node:stream";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import { ClusterError, errorMessage, invalidArgument, isClusterError } from "../../base/errors.ts";
+import { tryJson } from "../../base/json-field.ts";
 
 /** A call fails when the client is silent for so long. */
 const silenceMsMax = 600_000;
@@ -63,7 +64,9 @@ export class ClientCalls {
     let bytes = 0;
     for await (let rest of this.chunks(call)) {
       for (let end = rest.indexOf("\n"); end >= 0; end = rest.indexOf("\n")) {
-        yield parsed(Buffer.concat([...parts, rest.subarray(0, end)]));
+        const value = tryJson(String(Buffer.concat([...parts, rest.subarray(0, end)])));
+        if (value === undefined) throw malformed("a line that is not JSON");
+        yield value;
         [parts, bytes, rest] = [[], 0, rest.subarray(end + 1)];
       }
       parts.push(rest);
@@ -79,13 +82,5 @@ export class ClientCalls {
 }
 
 export function malformed(what: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `the client of the build has sent ${what}`);
-}
-
-function parsed(line: Buffer): unknown {
-  try {
-    return JSON.parse(String(line));
-  } catch {
-    throw malformed("a line that is not JSON");
-  }
+  return invalidArgument(`the client of the build has sent ${what}`);
 }

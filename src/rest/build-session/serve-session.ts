@@ -3,7 +3,7 @@ import { buildSecretsHeader } from "../../api/wire/build.ts";
 import { sessionCalls } from "../../api/wire/build-session.ts";
 import { anySignal } from "../../base/async/any-signal.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import {
   type Builder,
   type BuildRequest,
@@ -64,7 +64,7 @@ async function sourceOf(client: ClientCalls): Promise<BuildSource> {
   const dockerfile = offer.text("dockerfile");
   if (Buffer.byteLength(dockerfile) > buildTextBytesMax) {
     const message = `the Dockerfile is larger than ${buildTextBytesMax} bytes`;
-    throw new ClusterError("INVALID_ARGUMENT", message);
+    throw invalidArgument(message);
   }
   const folders = offer.objects("folders", (one) => ({
     name: one.text("name"),

@@ -26,26 +26,17 @@ export async function readCurves(
   { backend }: Pick<RestContext, "backend">,
   query: CurvesQuery,
 ): Promise<CurvesJson> {
-  const {
-    since,
-    until,
-    points = 0,
-    name = "",
-    stack = "",
-    service = "",
-    node = "",
-    after = "",
-  } = query;
+  const { since, until } = query;
   const { startMs, stepMs, steps, subjects, omittedSubjects, next } =
     await backend.cluster.getCurves({
       ...(since !== undefined && { sinceMs: since * 1_000 }),
       ...(until !== undefined && { untilMs: until * 1_000 }),
-      points,
-      name,
-      stack,
-      service,
-      node,
-      after,
+      points: query.points ?? 0,
+      name: query.name ?? "",
+      stack: query.stack ?? "",
+      service: query.service ?? "",
+      node: query.node ?? "",
+      after: query.after ?? "",
       kinds: [query.kind ?? []].flat(),
       measures: [...(query.measures ?? [])],
     });

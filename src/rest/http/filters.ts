@@ -31,6 +31,18 @@ export function filterList(filters: Filters, name: string): string[] {
   return [...(filters.get(name) ?? [])];
 }
 
+/** Returns a test of whether one of the values of a filter fits. An absent filter matches everything. */
+export function anyValueOf(filters: Filters) {
+  return (name: string, fits: (value: string) => boolean) => filters.get(name)?.some(fits) ?? true;
+}
+
+/** Throws status 400 if a filter has a value that is none of `choices`. */
+export function checkChoices(filters: Filters, name: string, choices: readonly string[]): void {
+  const wrong = filters.get(name)?.find((value) => !choices.includes(value));
+  if (wrong !== undefined)
+    throw badRequest(`invalid filter '${name}=${wrong}': use ${choices.join(", ")}`);
+}
+
 /** The value of a boolean filter; undefined when it is absent. Throws status 400 for other values. */
 export function filterFlag(filters: Filters, name: string): boolean | undefined {
   const values = filters.get(name);
@@ -72,10 +84,8 @@ function parseObject(text: string): object {
 
 function filterValues(text: string, values: unknown): string[] {
   if (Array.isArray(values)) {
-    return values.map((value) => {
-      if (typeof value !== "string") throw invalid(text);
-      return value;
-    });
+    if (values.some((value) => typeof value !== "string")) throw invalid(text);
+    return values;
   }
   if (typeof values !== "object" || values === null) throw invalid(text);
   return Object.entries(values).flatMap(([value, wanted]) => (wanted === true ? [value] : []));

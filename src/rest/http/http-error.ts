@@ -30,45 +30,25 @@ export function notImplemented(feature: string): HttpError {
   return new HttpError(501, `${feature} is not supported by this daemon`, "unsupported-field");
 }
 
-const statusOf: Readonly<Record<ErrorCode, number>> = {
-  INVALID_ARGUMENT: 400,
-  FAILED_PRECONDITION: 400,
-  UNAUTHENTICATED: 401,
-  PERMISSION_DENIED: 403,
-  NOT_FOUND: 404,
-  ALREADY_EXISTS: 409,
-  UNIMPLEMENTED: 501,
-  UNAVAILABLE: 503,
-  NOT_LEADER: 503,
-  DEADLINE_EXCEEDED: 503,
-  OUT_OF_DATE: 500,
-  RESOURCE_EXHAUSTED: 500,
-  CANCELLED: 500,
-  ABORTED: 500,
-  DATA_LOSS: 500,
-  INTERNAL: 500,
-  UNKNOWN: 500,
-};
-
-/** gRPC's names of the codes, which are part of Docker's error messages. */
-const grpcName: Readonly<Record<ErrorCode, string>> = {
-  INVALID_ARGUMENT: "InvalidArgument",
-  FAILED_PRECONDITION: "FailedPrecondition",
-  UNAUTHENTICATED: "Unauthenticated",
-  PERMISSION_DENIED: "PermissionDenied",
-  NOT_FOUND: "NotFound",
-  ALREADY_EXISTS: "AlreadyExists",
-  UNIMPLEMENTED: "Unimplemented",
-  UNAVAILABLE: "Unavailable",
-  NOT_LEADER: "Unavailable",
-  DEADLINE_EXCEEDED: "DeadlineExceeded",
-  OUT_OF_DATE: "Unknown",
-  RESOURCE_EXHAUSTED: "ResourceExhausted",
-  CANCELLED: "Canceled",
-  ABORTED: "Aborted",
-  DATA_LOSS: "DataLoss",
-  INTERNAL: "Internal",
-  UNKNOWN: "Unknown",
+/** The HTTP status of each code, and gRPC's name of it, which is part of Docker's error messages. */
+const codes: Readonly<Record<ErrorCode, { status: number; grpcName: string }>> = {
+  INVALID_ARGUMENT: { status: 400, grpcName: "InvalidArgument" },
+  FAILED_PRECONDITION: { status: 400, grpcName: "FailedPrecondition" },
+  UNAUTHENTICATED: { status: 401, grpcName: "Unauthenticated" },
+  PERMISSION_DENIED: { status: 403, grpcName: "PermissionDenied" },
+  NOT_FOUND: { status: 404, grpcName: "NotFound" },
+  ALREADY_EXISTS: { status: 409, grpcName: "AlreadyExists" },
+  UNIMPLEMENTED: { status: 501, grpcName: "Unimplemented" },
+  UNAVAILABLE: { status: 503, grpcName: "Unavailable" },
+  NOT_LEADER: { status: 503, grpcName: "Unavailable" },
+  DEADLINE_EXCEEDED: { status: 503, grpcName: "DeadlineExceeded" },
+  OUT_OF_DATE: { status: 500, grpcName: "Unknown" },
+  RESOURCE_EXHAUSTED: { status: 500, grpcName: "ResourceExhausted" },
+  CANCELLED: { status: 500, grpcName: "Canceled" },
+  ABORTED: { status: 500, grpcName: "Aborted" },
+  DATA_LOSS: { status: 500, grpcName: "DataLoss" },
+  INTERNAL: { status: 500, grpcName: "Internal" },
+  UNKNOWN: { status: 500, grpcName: "Unknown" },
 };
 
 const noLeaderText =
@@ -77,21 +57,20 @@ const noLeaderText =
 
 /** Converts an error of the cluster to Docker's response, whose message has gRPC's prefix. */
 export function fromCluster(error: unknown): HttpError {
-  if (error instanceof HttpError) return error;
   if (!isClusterError(error)) return fromLocal(error);
-  const status = statusOf[error.code];
+  const { status, grpcName } = codes[error.code];
   if (error.code === "NOT_LEADER") return new HttpError(status, prefixed("Unknown", noLeaderText));
   if (error.code === "OUT_OF_DATE") {
     return new HttpError(status, prefixed("Unknown", "update out of sequence"), reasonOf(error));
   }
-  return new HttpError(status, prefixed(grpcName[error.code], error.message), reasonOf(error));
+  return new HttpError(status, prefixed(grpcName, error.message), reasonOf(error));
 }
 
 /** Converts an error of this node to Docker's response. A wrong state of an object becomes 409. */
 export function fromLocal(error: unknown): HttpError {
   if (error instanceof HttpError) return error;
   if (error instanceof ClusterError) {
-    const status = error.code === "FAILED_PRECONDITION" ? 409 : statusOf[error.code];
+    const status = error.code === "FAILED_PRECONDITION" ? 409 : codes[error.code].status;
     return new HttpError(status, error.message, reasonOf(error));
   }
   return new HttpError(500, errorMessage(error));
@@ -117,36 +96,23 @@ export async function clusterGet<T>(kind: string, ref: string, call: Promise<T>)
 }
 
 /** The error for cluster routes on a node that is not a manager; undefined on managers. */
-export function notManagerError(state: SwarmStateData): HttpError | undefined {
-  if (state.manager) return undefined;
-  if (state.state === "locked") {
-    return new HttpError(
-      503,
+export function notManagerError({ manager, state, error }: SwarmStateData): HttpError | undefined {
+  if (manager) return undefined;
+  const texts = {
+    locked:
       "Swarm is encrypted and needs to be unlocked before it can be used. " +
-        'Please use "docker swarm unlock" to unlock it.',
-    );
-  }
-  if (state.state === "pending") {
-    return new HttpError(
-      503,
+      'Please use "docker swarm unlock" to unlock it.',
+    pending:
       "This node is not a swarm manager. The node is still joining or starting; try again shortly.",
-    );
-  }
-  if (state.state === "error") {
-    return new HttpError(503, `This node is not a swarm manager now: ${state.error}`);
-  }
-  if (state.state === "active") {
-    return new HttpError(
-      503,
+    error: `This node is not a swarm manager now: ${error}`,
+    active:
       "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster " +
-        "state. Please run this command on a manager node or promote the current node to a manager.",
-    );
-  }
-  return new HttpError(
-    503,
-    'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to ' +
+      "state. Please run this command on a manager node or promote the current node to a manager.",
+    inactive:
+      'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to ' +
       "connect this node to swarm and try again.",
-  );
+  };
+  return new HttpError(503, texts[state]);
 }
 
 // The details come from the leader too, if the call was forwarded.

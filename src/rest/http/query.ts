@@ -18,8 +18,7 @@ export function queryInteger(query: URLSearchParams, name: string, absent: numbe
 
 /** Parses `tail` of logs. The result is -1 for "all", when it is absent, and for invalid values. */
 export function queryTail(query: URLSearchParams): number {
-  const value = query.get("tail");
-  if (value === null || value === "" || value === "all") return -1;
+  const value = query.get("tail") ?? "";
   // Docker treats invalid values as "all".
   return /^\d{1,9}$/.test(value) ? Number(value) : -1;
 }
@@ -40,6 +39,13 @@ export function queryTimeMs(query: URLSearchParams, name: string): number | unde
   if (Number.isNaN(ms)) throw badRequest(`invalid ${name}: "${value}" is not a time`);
   // Clients also subtract a margin from the zero time.
   return ms <= Date.parse("0001-01-01T00:00:00Z") ? undefined : Math.max(ms, 0);
+}
+
+/** Parses the streams of which logs are wanted. Throws status 400 if there is none. */
+export function queryStreams(query: URLSearchParams): { stdout: boolean; stderr: boolean } {
+  const [stdout, stderr] = [queryFlag(query, "stdout"), queryFlag(query, "stderr")];
+  if (!stdout && !stderr) throw badRequest("Bad parameters: you must choose at least one stream");
+  return { stdout, stderr };
 }
 
 /** Parses the required `version` of an update. Throws status 400 when it is missing or not a whole number. */

@@ -4,31 +4,22 @@ import { encodeWarnings, warningHeader } from "../../api/wire/warning-header.ts"
 
 /** The reply of a route. */
 export type Reply =
-  | {
-      readonly kind: "json";
-      readonly status: number;
-      readonly body: unknown;
-      readonly headers?: Headers;
-    }
-  | { readonly kind: "empty"; readonly status: number; readonly headers?: Headers }
-  | {
-      readonly kind: "text";
-      readonly status: number;
-      readonly text: string;
-      readonly headers?: Headers;
-    }
+  | (Head & { readonly kind: "json"; readonly body: unknown })
+  | (Head & { readonly kind: "empty" })
+  | (Head & { readonly kind: "text"; readonly text: string })
   | StreamReply
   | UpgradeReply;
 
-type Headers = Readonly<Record<string, string>>;
+interface Head {
+  readonly status: number;
+  readonly headers?: Readonly<Record<string, string>>;
+}
 
 /** A streamed response. The headers are sent immediately. Reading of `chunks` stops when the client disconnects. */
-export interface StreamReply {
+export interface StreamReply extends Head {
   readonly kind: "stream";
-  readonly status: number;
   readonly contentType: string;
   readonly chunks: AsyncIterable<Uint8Array | string>;
-  readonly headers?: Headers;
 }
 
 /**

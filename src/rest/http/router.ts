@@ -1,4 +1,5 @@
 import { assert } from "../../base/assert.ts";
+import { groupBy } from "../../base/lists.ts";
 import { badRequest } from "./http-error.ts";
 import type { Route } from "./request.ts";
 
@@ -13,15 +14,11 @@ interface CompiledRoute {
  * `{names}`.
  */
 export class Router {
-  readonly #routes = new Map<string, CompiledRoute[]>();
+  readonly #routes: ReadonlyMap<string, readonly CompiledRoute[]>;
 
   constructor(routes: readonly Route[]) {
-    for (const route of routes) {
-      const key = routeKey(route.method, route.pattern);
-      const list = this.#routes.get(key) ?? [];
-      list.push(compile(route));
-      this.#routes.set(key, list);
-    }
+    const compiled = routes.map(compile);
+    this.#routes = groupBy(compiled, ({ route }) => routeKey(route.method, route.pattern));
   }
 
   /** Undefined when no route matches. */

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 
 const bytesMax = 1024 * 1024;
 /** Earlier versions leave the body on the socket (nodejs/node#60016). */
@@ -54,5 +54,5 @@ function readRaw(socket: Duplex, head: Buffer, length: number): Promise<Buffer> 
 function checkSize(length: number): void {
   if (length <= bytesMax) return;
   const message = `request body is larger than ${bytesMax} bytes, which is the limit for requests with an upgrade`;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }

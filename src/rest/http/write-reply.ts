@@ -12,15 +12,17 @@ export async function writeReply(
   log: Logger,
 ): Promise<void> {
   switch (reply.kind) {
-    case "json":
-      writeWhole(
-        response,
-        reply.status,
-        { ...headers, ...reply.headers },
-        "application/json",
-        reply.body,
-      );
+    case "json": {
+      const text = `${JSON.stringify(reply.body)}\n`;
+      response.writeHead(reply.status, {
+        ...headers,
+        ...reply.headers,
+        "Content-Type": "application/json",
+        "Content-Length": Buffer.byteLength(text),
+      });
+      response.end(text);
       return;
+    }
     case "text":
       response.writeHead(reply.status, {
         ...headers,
@@ -71,30 +73,12 @@ export async function writeChunk(target: Writable, chunk: Uint8Array | string): 
   if (target.write(chunk)) return true;
   await new Promise<void>((resolve) => {
     const done = () => {
-      target.removeListener("drain", done);
-      target.removeListener("close", done);
-      target.removeListener("error", done);
+      target.off("drain", done).off("close", done).off("error", done);
       resolve();
     };
     target.on("drain", done).on("close", done).on("error", done);
   });
   return !target.destroyed;
-}
-
-function writeWhole(
-  response: ServerResponse,
-  status: number,
-  headers: Readonly<Record<string, string>>,
-  contentType: string,
-  body: unknown,
-): void {
-  const text = `${JSON.stringify(body)}\n`;
-  response.writeHead(status, {
-    ...headers,
-    "Content-Type": contentType,
-    "Content-Length": Buffer.byteLength(text),
-  });
-  response.end(text);
 }
 
 async function writeStream(

@@ -5,6 +5,8 @@ import {
   volumeStates,
 } from "../../api/wire/cluster-volume.ts";
 import {
+  anyValueOf,
+  checkChoices,
   type Filters,
   filterFlag,
   filterList,
@@ -106,14 +108,9 @@ function copyOf({ query }: RestRequest): string {
 
 function matcherOf(filters: Filters): (volume: ClusterVolumeJson) => boolean {
   const dangling = filterFlag(filters, "dangling");
-  for (const [name, choices] of Object.entries({ state: volumeStates, policy: volumePolicies })) {
-    const wrong = filterList(filters, name).find((value) => !choices.includes(value));
-    if (wrong !== undefined) {
-      throw badRequest(`invalid filter '${name}=${wrong}': use ${choices.join(", ")}`);
-    }
-  }
-  const any = (name: string, fits: (value: string) => boolean): boolean =>
-    filters.get(name)?.some(fits) ?? true;
+  checkChoices(filters, "state", volumeStates);
+  checkChoices(filters, "policy", volumePolicies);
+  const any = anyValueOf(filters);
   return (volume) =>
     any("name", (pattern) => matchesPattern(volume.ID, pattern)) &&
     any("node", (node) =>

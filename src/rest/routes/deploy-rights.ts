@@ -6,16 +6,17 @@ import { JsonObject } from "../translate/fields/json-object.ts";
 import { readBuildRequest } from "../translate/images/build-request.ts";
 import { readNetworkSpec } from "../translate/networks/network.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
+import { stackOf } from "./stack-name.ts";
 
 /** Each object is compared with all of the cluster, so a request with more is refused. */
 const objectsMax = 2000;
 
 /** POST /stacks/{name}/rights/dry-run: 204, or a refusal that names all rights which the deploy would lack. */
 export async function checkRights(
-  stack: string,
   request: RestRequest,
   { judgeIntent }: RestContext,
 ): Promise<Reply> {
+  const stack = stackOf(request);
   const body = new JsonObject((await readOptionalJson(request)) ?? {});
   const lists = {
     builds: body

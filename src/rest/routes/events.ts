@@ -4,7 +4,13 @@ import { errorMessage } from "../../base/errors.ts";
 import type { EventFeed, EventRange } from "../../model/journal/journal-api.ts";
 import { timestampMs } from "../../model/time.ts";
 import type { LocalEvent } from "../backend.ts";
-import { type Filters, filterList, matchesLabels, parseFilters } from "../http/filters.ts";
+import {
+  anyValueOf,
+  type Filters,
+  filterList,
+  matchesLabels,
+  parseFilters,
+} from "../http/filters.ts";
 import { badRequest } from "../http/http-error.ts";
 import { queryInteger, queryTimeMs } from "../http/query.ts";
 import { type Reply, stream } from "../http/reply.ts";
@@ -120,10 +126,7 @@ async function* clusterEvents(
 /** Whether an event passes `filters` (Docker API v1.50, /events). */
 export function matchesEvent(event: EventJson, filters: Filters): boolean {
   const { ID: id, Attributes: attributes } = event.Actor;
-  const oneOf = (name: string, matches: (value: string) => boolean) => {
-    const values = filterList(filters, name);
-    return values.length === 0 || values.some(matches);
-  };
+  const oneOf = anyValueOf(filters);
   if (!oneOf("type", (type) => type === event.Type)) return false;
   if (!oneOf("scope", (scope) => scope === event.scope)) return false;
   const isAction = (action: string) =>

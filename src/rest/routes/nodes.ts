@@ -43,7 +43,8 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   return empty(200);
 }
 
-async function getNode({ backend }: RestContext, ref: string) {
+/** Finds a node by its ID or name. Throws status 404. */
+export async function getNode({ backend }: RestContext, ref: string) {
   const { node } = await clusterGet("node", ref, backend.cluster.getNode({ ref }));
   return must(node, `node ${ref}`);
 }

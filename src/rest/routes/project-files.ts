@@ -7,15 +7,13 @@ import { queryInteger } from "../http/query.ts";
 import { created, ok, type Reply, stream } from "../http/reply.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
+import { stackOf } from "./stack-name.ts";
 
 const keysMax = 1_000;
 
 /** POST /stacks/{name}/files/dry-run */
-export async function findFiles(
-  stack: string,
-  request: RestRequest,
-  { backend }: RestContext,
-): Promise<Reply> {
+export async function findFiles(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const stack = stackOf(request);
   const body = await readJson(request);
   const keys = field(body, "Keys");
   if (!Array.isArray(keys) || keys.length > keysMax || keys.some((key) => typeof key !== "string"))
@@ -34,11 +32,8 @@ export async function findFiles(
 }
 
 /** POST /stacks/{name}/files/read */
-export async function readFiles(
-  stack: string,
-  request: RestRequest,
-  { backend }: RestContext,
-): Promise<Reply> {
+export async function readFiles(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const stack = stackOf(request);
   const body = new JsonObject(await readJson(request));
   const wanted = { ID: body.text("ID"), Paths: body.texts("Paths") };
   return stream(
@@ -48,11 +43,8 @@ export async function readFiles(
 }
 
 /** POST /stacks/{name}/files */
-export async function storeFiles(
-  stack: string,
-  request: RestRequest,
-  { backend }: RestContext,
-): Promise<Reply> {
+export async function storeFiles(request: RestRequest, { backend }: RestContext): Promise<Reply> {
+  const stack = stackOf(request);
   const size = queryInteger(request.query, "size", 0);
   if (size < saltBytes || size > encryptedBytesMax)
     throw badRequest(`size must be between ${saltBytes} and ${encryptedBytesMax} bytes`);

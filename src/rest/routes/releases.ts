@@ -33,6 +33,7 @@ import { addressLabelWarnings } from "../translate/services/port-addresses.ts";
 import { checkRights } from "./deploy-rights.ts";
 import { findFiles, readFiles, storeFiles } from "./project-files.ts";
 import { readSpec } from "./services.ts";
+import { stackOf } from "./stack-name.ts";
 import { volumeCall } from "./volume-call.ts";
 
 const handlers: readonly (readonly [method: string, pattern: string, handler: Handler])[] = [
@@ -41,21 +42,13 @@ const handlers: readonly (readonly [method: string, pattern: string, handler: Ha
   ["GET", "/stacks/{name}/releases/{number}", inspect],
   ["POST", "/stacks/{name}/releases", deploy],
   ["POST", "/stacks/{name}/releases/dry-run", deploy],
-  [
-    "POST",
-    "/stacks/{name}/rights/dry-run",
-    (call, context) => checkRights(stackOf(call), call, context),
-  ],
+  ["POST", "/stacks/{name}/rights/dry-run", checkRights],
   ["POST", "/stacks/{name}/rollback", rollback],
   ["POST", "/stacks/{name}/rollback/dry-run", rollback],
-  ["POST", "/stacks/{name}/files", (call, context) => storeFiles(stackOf(call), call, context)],
-  [
-    "POST",
-    "/stacks/{name}/files/dry-run",
-    (call, context) => findFiles(stackOf(call), call, context),
-  ],
+  ["POST", "/stacks/{name}/files", storeFiles],
+  ["POST", "/stacks/{name}/files/dry-run", findFiles],
   ["POST", "/stacks/{name}/logins", lendLogins],
-  ["POST", "/stacks/{name}/files/read", (call, context) => readFiles(stackOf(call), call, context)],
+  ["POST", "/stacks/{name}/files/read", readFiles],
   ["POST", "/stacks/{name}/cancel", cancel],
   ["DELETE", "/stacks/{name}/releases", remove],
   ["GET", "/expiries", listExpiries],
@@ -221,15 +214,6 @@ async function end(request: RestRequest, { backend }: RestContext): Promise<Repl
 function readItem(value: unknown, path: string): { item: JsonObject; json: unknown } {
   const item = new JsonObject(value, path);
   return { item, json: field(value, "Spec") };
-}
-
-/** The stack in the path. Throws status 400. */
-export function stackOf(request: RestRequest): string {
-  const name = param(request, "name");
-  if (/^[a-zA-Z0-9][\w-]{0,62}$/.test(name)) return name;
-  throw badRequest(
-    `"${name.slice(0, 80)}" cannot be the name of a stack: use up to 63 letters, digits, _ and -`,
-  );
 }
 
 /** No client of Docker reads these errors, so they need no prefix of gRPC. */

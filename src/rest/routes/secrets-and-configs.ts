@@ -17,7 +17,7 @@ import { parseFilters } from "../http/filters.ts";
 import { clusterGet } from "../http/http-error.ts";
 import { queryVersion } from "../http/query.ts";
 import { created, empty, ok, stream } from "../http/reply.ts";
-import { type Effect, param, type RestContext, type Route } from "../http/request.ts";
+import { type Effect, type Handler, param, type RestContext, type Route } from "../http/request.ts";
 import { configJson, readConfigSpec } from "../translate/cluster/config.ts";
 import { acceptedFilters, commonFilters } from "../translate/cluster/list-filters.ts";
 import { readSecretSpec, secretJson } from "../translate/cluster/secret.ts";
@@ -77,77 +77,54 @@ function routesOf<T extends Secret | Config, Spec extends NonNullable<T["spec"]>
   const { noun } = kind;
   const find = async ({ backend }: RestContext, ref: string): Promise<T> =>
     must(await clusterGet(noun, ref, kind.get(backend.cluster, ref)), `${noun} ${ref}`);
+  const route = (method: string, path: string, handler: Handler): Route => ({
+    method,
+    pattern: `/${noun}s${path}`,
+    handler,
+    cluster: true,
+  });
   return [
-    {
-      method: "GET",
-      pattern: `/${noun}s`,
-      cluster: true,
-      handler: async ({ query }, { backend }) => {
-        const filters = commonFilters(parseFilters(query, acceptedFilters[noun]));
-        const objects = await kind.list(backend.cluster, filters);
-        return stream("application/json", jsonList(objects, kind.toJson));
-      },
-    },
-    {
-      method: "POST",
-      pattern: `/${noun}s/create`,
-      cluster: true,
-      handler: async (request, { backend }) => {
-        const spec = kind.readSpec(await readJson(request));
-        const object = await kind.create(backend.cluster, spec);
-        return created({ ID: must(object, `the created ${noun}`).id });
-      },
-    },
-    {
-      method: "GET",
-      pattern: `/${noun}s/{id}`,
-      cluster: true,
-      handler: async (request, context) =>
-        ok(kind.toJson(await find(context, param(request, "id")))),
-    },
-    {
-      method: "DELETE",
-      pattern: `/${noun}s/{id}`,
-      cluster: true,
-      handler: async (request, { backend }) => {
-        const ref = param(request, "id");
-        await clusterGet(noun, ref, kind.remove(backend.cluster, ref));
-        return empty(204);
-      },
-    },
-    {
-      method: "POST",
-      pattern: `/${noun}s/{id}/update`,
-      cluster: true,
-      handler: async (request, context) => {
-        const version = { index: queryVersion(request.query) };
-        const spec = kind.readSpec(await readJson(request));
-        const { id, spec: before } = await find(context, param(request, "id"));
-        // This is how clients deploy the files of a stack. They look up its id again before they update the services.
-        const deployedStack = stackOfSpec(spec);
-        const isDeploy = deployedStack !== "" && spec.data.length > 0;
-        const byHand = handEdit(request, context, ["content"]);
-        const update = { version, byHand, spec, ...(isDeploy && { content: { deployedStack } }) };
-        const answer = await kind.update(context.backend.cluster, id, update);
-        request.onEffect?.(effectOf(before, spec, answer.content));
-        return answer.content ? ok(versionJson(noun, answer)) : empty(200);
-      },
-    },
-    {
-      method: "POST",
-      pattern: `/${noun}s/{id}/versions`,
-      cluster: true,
-      handler: async (request, context) => {
-        const data = readBase64(new JsonObject(await readJson(request)), "Data");
-        const { id, meta, spec } = await find(context, param(request, "id"));
-        const version = meta?.version ?? null;
-        const byHand = handEdit(request, context, ["content"]);
-        const update = { version, byHand, spec: { ...spec, data } as Spec, content: {} };
-        const answer = await kind.update(context.backend.cluster, id, update);
-        request.onEffect?.(effectOf(spec, spec, answer.content));
-        return ok(versionJson(noun, answer));
-      },
-    },
+    route("GET", "", async ({ query }, { backend }) => {
+      const filters = commonFilters(parseFilters(query, acceptedFilters[noun]));
+      const objects = await kind.list(backend.cluster, filters);
+      return stream("application/json", jsonList(objects, kind.toJson));
+    }),
+    route("POST", "/create", async (request, { backend }) => {
+      const spec = kind.readSpec(await readJson(request));
+      const object = await kind.create(backend.cluster, spec);
+      return created({ ID: must(object, `the created ${noun}`).id });
+    }),
+    route("GET", "/{id}", async (request, context) =>
+      ok(kind.toJson(await find(context, param(request, "id")))),
+    ),
+    route("DELETE", "/{id}", async (request, { backend }) => {
+      const ref = param(request, "id");
+      await clusterGet(noun, ref, kind.remove(backend.cluster, ref));
+      return empty(204);
+    }),
+    route("POST", "/{id}/update", async (request, context) => {
+      const version = { index: queryVersion(request.query) };
+      const spec = kind.readSpec(await readJson(request));
+      const { id, spec: before } = await find(context, param(request, "id"));
+      // This is how clients deploy the files of a stack. They look up its id again before they update the services.
+      const deployedStack = stackOfSpec(spec);
+      const isDeploy = deployedStack !== "" && spec.data.length > 0;
+      const byHand = handEdit(request, context, ["content"]);
+      const update = { version, byHand, spec, ...(isDeploy && { content: { deployedStack } }) };
+      const answer = await kind.update(context.backend.cluster, id, update);
+      request.onEffect?.(effectOf(before, spec, answer.content));
+      return answer.content ? ok(versionJson(noun, answer)) : empty(200);
+    }),
+    route("POST", "/{id}/versions", async (request, context) => {
+      const data = readBase64(new JsonObject(await readJson(request)), "Data");
+      const { id, meta, spec } = await find(context, param(request, "id"));
+      const version = meta?.version ?? null;
+      const byHand = handEdit(request, context, ["content"]);
+      const update = { version, byHand, spec: { ...spec, data } as Spec, content: {} };
+      const answer = await kind.update(context.backend.cluster, id, update);
+      request.onEffect?.(effectOf(spec, spec, answer.content));
+      return ok(versionJson(noun, answer));
+    }),
   ];
 }
 

@@ -2,26 +2,15 @@ import { isUtf8 } from "node:buffer";
 import { searchedHeader } from "../../api/syntax/log-pattern.ts";
 import type { LogLineJson } from "../../api/wire/log-line.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
-import type { StackSelector } from "../../gen/skep/StackSelector.ts";
-import { badRequest } from "../http/http-error.ts";
-import { queryFlag, queryTail, queryTimeMs } from "../http/query.ts";
+import type { ServiceLogsRequest } from "../backend.ts";
+import { queryFlag, queryStreams, queryTail, queryTimeMs } from "../http/query.ts";
 import { type Reply, stream } from "../http/reply.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
-import {
-  frame,
-  jsonLine,
-  logDetails,
-  logTimestamp,
-  multiplexedType,
-  rawType,
-  withErrorLine,
-} from "../streams.ts";
+import { frame, jsonLine, logDetails, logTimestamp, withErrorLine } from "../streams.ts";
+import { outputType } from "./containers/container-streams.ts";
 
-export interface LogSubject {
-  readonly serviceIds: readonly string[];
-  readonly taskIds: readonly string[];
-  readonly accessLogOf?: string;
-  readonly stack?: StackSelector;
+export interface LogSubject
+  extends Pick<ServiceLogsRequest, "serviceIds" | "taskIds" | "accessLogOf" | "stack"> {
   /** The tasks have terminals, so their output is not framed. */
   readonly tty: boolean;
 }
@@ -30,14 +19,10 @@ export interface LogSubject {
 export async function serviceLogsReply(
   request: RestRequest,
   { backend }: RestContext,
-  subject: LogSubject,
+  { tty, ...subject }: LogSubject,
 ): Promise<Reply> {
   const { query, signal } = request;
-  const stdout = queryFlag(query, "stdout");
-  const stderr = queryFlag(query, "stderr");
-  if (!stdout && !stderr) {
-    throw badRequest("Bad parameters: you must choose at least one stream");
-  }
+  const streams = queryStreams(query);
   const pattern = query.get("grep");
   if (pattern) await backend.node.checkLogPattern(pattern, "swarm");
   const headers = pattern ? { [searchedHeader]: "1" } : {};
@@ -47,18 +32,14 @@ export async function serviceLogsReply(
     names: withKept,
     details: queryFlag(query, "details"),
     timestamps: queryFlag(query, "timestamps"),
-    raw: subject.tty,
+    raw: tty,
   };
   const messages = backend.node.serviceLogs(
     {
-      serviceIds: subject.serviceIds,
-      taskIds: subject.taskIds,
-      ...(subject.accessLogOf && { accessLogOf: subject.accessLogOf }),
-      ...(stack && { stack }),
+      ...subject,
       ...(withKept && { withKept }),
       ...(pattern && { pattern }),
-      stdout,
-      stderr,
+      ...streams,
       follow: queryFlag(query, "follow"),
       tail: queryTail(query),
       sinceMs: queryTimeMs(query, "since"),
@@ -75,8 +56,7 @@ export async function serviceLogsReply(
     (text) => frame("system-error", Buffer.from(`Error grabbing logs: ${text}\n`)),
     signal,
   );
-  const framed = !subject.tty && request.apiVersion >= 42;
-  return { ...stream(framed ? multiplexedType : rawType, chunks), headers };
+  return { ...stream(outputType(request, tty), chunks), headers };
 }
 
 async function* jsonLines(messages: AsyncIterable<LogMessage>) {
@@ -127,13 +107,10 @@ function formatLogMessage(message: LogMessage, options: LineOptions): Uint8Array
     "com.docker.swarm.task.id": context?.taskId ?? "",
     ...(options.names && { "com.docker.swarm.task.name": context?.taskName ?? "" }),
   });
-  const line = Buffer.concat([
-    Buffer.from(
-      (options.timestamps
-        ? `${logTimestamp(timestamp?.seconds ?? 0, timestamp?.nanos ?? 0)} `
-        : "") + (options.details ? `${details} ` : ""),
-    ),
-    message.data,
-  ]);
+  const time = options.timestamps
+    ? `${logTimestamp(timestamp?.seconds ?? 0, timestamp?.nanos ?? 0)} `
+    : "";
+  const prefix = options.details ? `${time}${details} ` : time;
+  const line = Buffer.concat([Buffer.from(prefix), message.data]);
   return options.raw ? line : frame(message.stream === "STDERR" ? "stderr" : "stdout", line);
 }

@@ -1,10 +1,9 @@
-import { must } from "../../base/assert.ts";
 import { errorMessage } from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
 import { lostExitCode, mayHaveStarted, unknownOutcome } from "../../model/task-exec.ts";
 import type { StartRun } from "../backend/runs.ts";
 import { readJson } from "../http/body.ts";
-import { clusterGet, HttpError, notFound } from "../http/http-error.ts";
+import { HttpError, notFound } from "../http/http-error.ts";
 import { created, empty, ok, type Reply, type UpgradeReply } from "../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../http/request.ts";
 import type { RunRecord } from "../run-registry.ts";
@@ -13,6 +12,7 @@ import { readConsoleSize } from "../translate/containers/console-size.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { terminalSize } from "./containers/container-streams.ts";
 import { serveStdio } from "./containers/serve-stdio.ts";
+import { getService } from "./services.ts";
 
 /** One-off tasks, which are not part of Docker's API. The paths below /runs are like those below /exec. */
 export const serviceRunRoutes: readonly Route[] = [
@@ -25,12 +25,10 @@ export const serviceRunRoutes: readonly Route[] = [
 
 async function create(request: RestRequest, context: RestContext): Promise<Reply> {
   const object = new JsonObject(await readJson(request));
-  const { cluster, node } = context.backend;
-  const ref = param(request, "id");
-  const { service } = await clusterGet("service", ref, cluster.getService({ ref }));
-  const start = await node.prepareRun(must(service, `service ${ref}`), {
+  const service = await getService(context, param(request, "id"));
+  const start = await context.backend.node.prepareRun(service, {
     slot: object.integer("Slot"),
-    entrypoint: [...object.texts("Entrypoint")],
+    entrypoint: object.texts("Entrypoint"),
     ...readProcess(object),
   });
   return addRun(context, start, object.flag("AttachStdin"));
@@ -39,8 +37,8 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
 /** Reads the fields that a run has in common with an exec. */
 export function readProcess(object: JsonObject) {
   return {
-    args: [...object.texts("Cmd")],
-    env: [...object.texts("Env")],
+    args: object.texts("Cmd"),
+    env: object.texts("Env"),
     workingDir: object.text("WorkingDir"),
     user: object.text("User"),
     tty: object.flag("Tty"),
@@ -67,8 +65,6 @@ async function start(request: RestRequest, context: RestContext): Promise<Reply>
     stdin: record.attachStdin,
     stdout: true,
     stderr: true,
-    detachKeys: undefined,
-    onDetach() {},
     probeClock: context.clock,
     async open(stdin, signal) {
       try {

@@ -24,7 +24,6 @@ import {
 } from "../translate/services/port-addresses.ts";
 import { keepingPrivileges } from "../translate/services/privileges.ts";
 import { serviceJson } from "../translate/services/service.ts";
-import { withDefaults } from "../translate/services/service-defaults.ts";
 import { readServiceSpec } from "../translate/services/service-spec.ts";
 import { changedFields, handEdit } from "./by-hand.ts";
 import { pinTag } from "./images/pin-tag.ts";
@@ -102,13 +101,11 @@ async function create(
 
 async function inspect(request: RestRequest, context: RestContext): Promise<Reply> {
   const service = await getService(context, param(request, "id"));
-  const transformSpec = queryFlag(request.query, "insertDefaults")
-    ? { transformSpec: withDefaults }
-    : {};
+  const insertsDefaults = queryFlag(request.query, "insertDefaults");
   const status = queryFlag(request.query, "status")
     ? await context.backend.cluster.listServiceCounts({ serviceIds: [service.id] })
     : undefined;
-  return ok(serviceJson(service, { ...transformSpec, counts: status?.counts[0] }));
+  return ok(serviceJson(service, { insertsDefaults, counts: status?.counts[0] }));
 }
 
 async function remove(request: RestRequest, context: RestContext): Promise<Reply> {
@@ -125,8 +122,9 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   if (rollback !== "none" && rollback !== "previous") {
     throw badRequest(`invalid rollback "${rollback}": use "previous" or "none"`);
   }
-  const registryAuthFrom = query.get("registryAuthFrom") ?? "";
-  if (!["", "spec", "previous-spec"].includes(registryAuthFrom)) {
+  const isRollback = rollback === "previous";
+  const registryAuthFrom = query.get("registryAuthFrom") || "spec";
+  if (!["spec", "previous-spec"].includes(registryAuthFrom)) {
     throw badRequest("invalid registryAuthFrom: use spec or previous-spec");
   }
   const json = await readJson(request);
@@ -134,22 +132,20 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   const sent = await readSpec(json, context.backend);
   const service = await getService(context, param(request, "id"));
   const { spec: body, warnings: kept } =
-    rollback === "previous" || namesAddresses(json)
+    isRollback || namesAddresses(json)
       ? { spec: sent, warnings: [] }
       : withKeptAddresses(sent, service.spec);
-  const privileged =
-    rollback === "previous"
-      ? { spec: body, warnings: [] }
-      : keepingPrivileges(body, service.spec, request);
+  const privileged = isRollback
+    ? { spec: body, warnings: [] }
+    : keepingPrivileges(body, service.spec, request);
   const wanted = withRegistryAuth(request, privileged.spec);
-  const pinned =
-    rollback === "previous"
-      ? { spec: wanted, warnings: [] }
-      : await pinTag(request, context.backend, wanted, service);
+  const pinned = isRollback
+    ? { spec: wanted, warnings: [] }
+    : await pinTag(request, context.backend, wanted, service);
   const before = new Set(service.endpoint?.ports.map(({ publishedPort }) => publishedPort));
   const added = body.endpoint?.ports.filter(({ publishedPort }) => !before.has(publishedPort));
   const held = context.backend.node.portWarnings?.(added ?? []);
-  const next = rollback === "previous" ? service.previousSpec : pinned.spec;
+  const next = isRollback ? service.previousSpec : pinned.spec;
   const changes = await changedFields(context, service.spec, next);
   const { warnings } = await context.backend.cluster.updateService({
     byHand: handEdit(
@@ -160,8 +156,8 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
     serviceId: service.id,
     version,
     spec: pinned.spec,
-    rollback: rollback === "previous",
-    registryAuthFrom: registryAuthFrom === "" ? "spec" : registryAuthFrom,
+    rollback: isRollback,
+    registryAuthFrom,
     ...context.dockerDeploys.of(request),
   });
   context.dockerDeploys.noteWrite(request, service.id);
@@ -222,7 +218,8 @@ async function logs(request: RestRequest, context: RestContext): Promise<Reply> 
   });
 }
 
-async function getService({ backend }: RestContext, ref: string): Promise<Service> {
+/** Finds a service by its ID or name. Throws status 404. */
+export async function getService({ backend }: RestContext, ref: string): Promise<Service> {
   const { service } = await clusterGet("service", ref, backend.cluster.getService({ ref }));
   return must(service, `service ${ref}`);
 }

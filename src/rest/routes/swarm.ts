@@ -1,4 +1,4 @@
-import { encodeWarnings, warningHeader } from "../../api/wire/warning-header.ts";
+import { retry } from "../../base/async/retry.ts";
 import { isClusterError } from "../../base/errors.ts";
 import { isManager, requireOfNodes } from "../../model/features/availability.ts";
 import { hasFeature } from "../../model/features/features.ts";
@@ -9,7 +9,7 @@ import { objectChanges } from "../history/journal/field-changes.ts";
 import { readJson } from "../http/body.ts";
 import { badRequest, clusterCall, fromLocal, HttpError } from "../http/http-error.ts";
 import { queryFlag, queryVersion } from "../http/query.ts";
-import { empty, ok, type Reply } from "../http/reply.ts";
+import { empty, ok, okWithWarnings, type Reply, withWarnings } from "../http/reply.ts";
 import type { RestContext, RestRequest, Route } from "../http/request.ts";
 import { clusterJson, clusterSpecJson, readClusterSpec } from "../translate/cluster/cluster.ts";
 import { tlsInfoJson } from "../translate/cluster/node.ts";
@@ -67,26 +67,19 @@ async function init(request: RestRequest, { backend }: RestContext): Promise<Rep
   const nodeId = await swarmCall(backend.node.initSwarm(options));
   if (forceNewCluster && options.spec.encryption?.autoLockManagers)
     await clusterCall(turnOnAutolock(backend));
-  return {
-    kind: "json",
-    status: 200,
-    body: nodeId,
-    headers: warnings(backend.node.swarmWarnings()),
-  };
+  return okWithWarnings(nodeId, backend.node.swarmWarnings());
 }
 
 // A forced cluster keeps its stored settings, but clients tell the user that this one applies.
-async function turnOnAutolock(backend: RestContext["backend"], retries = 5): Promise<void> {
-  const { cluster } = await backend.cluster.getCluster({});
-  const spec = { ...cluster?.spec, encryption: { autoLockManagers: true } };
-  const version = cluster?.meta?.version ?? null;
-  try {
+async function turnOnAutolock(backend: Backend): Promise<void> {
+  const turnOn = async () => {
+    const { cluster } = await backend.cluster.getCluster({});
+    const spec = { ...cluster?.spec, encryption: { autoLockManagers: true } };
+    const version = cluster?.meta?.version ?? null;
     await backend.cluster.updateCluster({ clusterId: cluster?.id ?? "", version, spec });
-  } catch (error) {
-    // A new leader writes to the same object.
-    if (!isClusterError(error, "OUT_OF_DATE") || retries === 0) throw error;
-    await turnOnAutolock(backend, retries - 1);
-  }
+  };
+  // A new leader writes to the same object.
+  await retry(turnOn, { when: (error) => isClusterError(error, "OUT_OF_DATE"), attemptsMax: 6 });
 }
 
 // Docker's range. Lower ports are privileged, and higher ones are ephemeral.
@@ -114,10 +107,10 @@ async function join(request: RestRequest, { backend }: RestContext): Promise<Rep
     throw alreadyMember(backend);
   }
   if (options.remoteAddresses.length === 0) {
-    throw new HttpError(400, "at least 1 RemoteAddr is required to join");
+    throw badRequest("at least 1 RemoteAddr is required to join");
   }
   if (options.joinToken === "")
-    throw new HttpError(400, "a join token is required: give --token (JoinToken)");
+    throw badRequest("a join token is required: give --token (JoinToken)");
   try {
     await backend.node.joinSwarm(options, request.signal);
   } catch (error) {
@@ -125,12 +118,7 @@ async function join(request: RestRequest, { backend }: RestContext): Promise<Rep
     if (isClusterError(error, "DEADLINE_EXCEEDED")) throw new HttpError(503, error.message);
     throw error;
   }
-  return { kind: "empty", status: 200, headers: warnings(backend.node.swarmWarnings()) };
-}
-
-// Docker's clients expect the usual body, so warnings are sent in a header.
-function warnings(texts: readonly string[]): Record<string, string> {
-  return texts.length === 0 ? {} : { [warningHeader]: encodeWarnings(texts) };
+  return withWarnings(empty(200), backend.node.swarmWarnings());
 }
 
 async function leave(request: RestRequest, { backend }: RestContext): Promise<Reply> {
@@ -146,18 +134,16 @@ async function update(request: RestRequest, { backend }: RestContext): Promise<R
   const body = readClusterSpec(await readJson(request));
   const { cluster } = await backend.cluster.getCluster({});
   const addsCollector = logCollectorOf(body) && !logCollectorOf(cluster?.spec);
-  const texts = addsCollector ? await clusterCall(admitCollector(backend)) : [];
-  const updated = await clusterCall(
-    backend.cluster.updateCluster({
-      clusterId: cluster?.id ?? "",
-      version: { index: version },
-      // A leader of an earlier version would not keep them.
-      spec: withKeptSettings(body, cluster?.spec),
-      rotateWorkerToken: queryFlag(request.query, "rotateWorkerToken"),
-      rotateManagerToken: queryFlag(request.query, "rotateManagerToken"),
-      rotateUnlockKey: queryFlag(request.query, "rotateManagerUnlockKey"),
-    }),
-  );
+  const texts = addsCollector ? await admitCollector(backend) : [];
+  const updated = await backend.cluster.updateCluster({
+    clusterId: cluster?.id ?? "",
+    version: { index: version },
+    // A leader of an earlier version would not keep them.
+    spec: withKeptSettings(body, cluster?.spec),
+    rotateWorkerToken: queryFlag(request.query, "rotateWorkerToken"),
+    rotateManagerToken: queryFlag(request.query, "rotateManagerToken"),
+    rotateUnlockKey: queryFlag(request.query, "rotateManagerUnlockKey"),
+  });
   const specOf = (one: typeof cluster) => clusterSpecJson(one?.spec ?? null);
   const rotated = ["WorkerToken", "ManagerToken", "ManagerUnlockKey"]
     .filter((name) => queryFlag(request.query, `rotate${name}`))
@@ -165,7 +151,7 @@ async function update(request: RestRequest, { backend }: RestContext): Promise<R
   request.onEffect?.({
     changes: [...objectChanges(specOf(cluster), specOf(updated.cluster)), ...rotated],
   });
-  return { kind: "empty", status: 200, headers: warnings(texts) };
+  return withWarnings(empty(200), texts);
 }
 
 /** Returns warnings. The managers are checked here too, because a leader of an earlier version would accept the label. */
@@ -193,11 +179,7 @@ async function unlock(request: RestRequest, { backend }: RestContext): Promise<R
 }
 
 function spec(body: unknown): unknown {
-  const found =
-    typeof body === "object" && body !== null
-      ? Object.entries(body).find(([name]) => name.toLowerCase() === "spec")?.[1]
-      : undefined;
-  return found ?? {};
+  return Object.entries(body ?? {}).find(([name]) => name.toLowerCase() === "spec")?.[1] ?? {};
 }
 
 // Docker answers 503, not 409, when the state of the swarm does not allow a request.

@@ -12,7 +12,9 @@ import {
   taskFilters,
 } from "../translate/cluster/list-filters.ts";
 import { taskJson, taskTranslator } from "../translate/services/task.ts";
+import { getNode } from "./nodes.ts";
 import { serviceLogsReply } from "./service-logs.ts";
+import { getService } from "./services.ts";
 
 /** /tasks and the paths below it */
 export const taskRoutes: readonly Route[] = [
@@ -25,15 +27,11 @@ async function list(request: RestRequest, context: RestContext): Promise<Reply> 
   const { cluster } = context.backend;
   const filters = parseFilters(request.query, acceptedFilters.task);
   if (excludesContainers(filters)) return ok([]);
+  const idsOf = (name: string, get: typeof getService | typeof getNode) =>
+    Promise.all(filterList(filters, name).map(async (ref) => (await get(context, ref)).id));
   const [serviceIds, nodeIds] = await Promise.all([
-    resolveAll(filterList(filters, "service"), async (ref) => {
-      const { service } = await clusterGet("service", ref, cluster.getService({ ref }));
-      return must(service, `service ${ref}`).id;
-    }),
-    resolveAll(filterList(filters, "node"), async (ref) => {
-      const { node } = await clusterGet("node", ref, cluster.getNode({ ref }));
-      return must(node, `node ${ref}`).id;
-    }),
+    idsOf("service", getService),
+    idsOf("node", getNode),
   ]);
   const { tasks } = await cluster.listTasks({ filters: taskFilters(filters, serviceIds, nodeIds) });
   const networks = await networksOf(context, tasks);
@@ -58,10 +56,6 @@ async function logs(request: RestRequest, context: RestContext): Promise<Reply> 
 export async function getTask({ backend }: RestContext, ref: string): Promise<Task> {
   const { task } = await clusterGet("task", ref, backend.cluster.getTask({ ref }));
   return must(task, `task ${ref}`);
-}
-
-function resolveAll(refs: readonly string[], resolve: (ref: string) => Promise<string>) {
-  return Promise.all(refs.map(resolve));
 }
 
 // Docker's JSON of a task contains whole networks, but the store has only their IDs.

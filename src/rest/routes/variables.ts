@@ -12,7 +12,8 @@ import {
 import { readReleaseOptions } from "../translate/cluster/release.ts";
 import { JsonObject } from "../translate/fields/json-object.ts";
 import { timestampJson } from "../translate/fields/time.ts";
-import { plainError, stackOf } from "./releases.ts";
+import { plainError } from "./releases.ts";
+import { stackOf } from "./stack-name.ts";
 
 /** The variables of stacks, which are not part of Docker's API. */
 export const variableRoutes: readonly Route[] = [

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../../base/errors.ts";
 
 /** The keys of an autoscaling policy. Only `window` may be repeated. */
 export const policyKeys = [
@@ -31,7 +31,7 @@ const charactersMax = 4_096;
 
 /** Creates the INVALID_ARGUMENT error for a mistake in a policy. */
 export function invalidPolicy(problem: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `invalid autoscale policy: ${problem}`);
+  return invalidArgument(`invalid autoscale policy: ${problem}`);
 }
 
 /** The KEY=VALUE pairs of a policy's text. All methods throw INVALID_ARGUMENT. */

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { byText } from "../../../base/lists.ts";
 
 /** A device node of the host, or a folder with such nodes. */
 export interface DeviceMapping {
@@ -51,7 +52,7 @@ export function gpuText(request: GpuRequest): string {
 /** Pure: the CDI devices of the class "gpu" that meet a request, all of one vendor; undefined if the host lacks them. */
 export function chooseGpus(request: GpuRequest, cdiNames: readonly string[]): string[] | undefined {
   const kinds = new Set(cdiNames.flatMap((name) => /^[^/]+\/gpu=/.exec(name)?.[0] ?? []));
-  for (const kind of [...kinds].sort((a, b) => (a < b ? -1 : Number(a > b)))) {
+  for (const kind of [...kinds].sort(byText)) {
     const ids = cdiNames.flatMap((name) => (name.startsWith(kind) ? name.slice(kind.length) : []));
     const chosen = chooseIds(request, ids);
     if (chosen !== undefined) return chosen.map((id) => kind + id);

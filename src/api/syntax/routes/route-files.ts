@@ -1,5 +1,5 @@
 import { decodeText } from "../../../base/decode-text.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../../base/errors.ts";
 
 /** The options of a route that name a secret or a config. */
 export const fileOptions = { secret: "login", config: "error-page" } as const;
@@ -62,5 +62,5 @@ function namePattern(kind: RouteFileKind): RegExp {
 }
 
 function wrong(subject: string, reason: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `${subject}: ${reason}`);
+  return invalidArgument(`${subject}: ${reason}`);
 }

@@ -1,6 +1,6 @@
 import { familyOf, formatCidr, parseCidr } from "../../../base/cidr.ts";
 import { readGoDurationNanos } from "../../../base/duration.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../../base/errors.ts";
 import { routesLabel } from "../service-labels.ts";
 
 const routesMax = 1000;
@@ -154,7 +154,7 @@ export function readSubnet(text: string): string | undefined {
 /** An INVALID_ARGUMENT error that shows the text on one line. */
 export function refusal(subject: string, text: string, reason: string): ClusterError {
   const shown = JSON.stringify(text.length > shownMax ? `${text.slice(0, shownMax)}…` : text);
-  return new ClusterError("INVALID_ARGUMENT", `${subject} ${shown}: ${reason}`);
+  return invalidArgument(`${subject} ${shown}: ${reason}`);
 }
 
 /** Whether the text is a DNS name, which may begin with "*.". An IP address is none. */

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { invalidArgument } from "../../../base/errors.ts";
 
 const rightLengthMax = 300;
 const forms = [
@@ -17,8 +17,7 @@ export function parseRights(text: string): string[] {
   );
   if (unknown === undefined) return [...new Set(rights)];
   const star = unknown.includes("*") ? "; * may only end a name, or the first part of a host" : "";
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `"${unknown.slice(0, 80)}" is not a right; use admin, read, deploy=STACK, network=NAME, secret=NAME, config=NAME, volume=NAME, env=STACK, port=NUMBER or route=HOST in lower case${star}`,
   );
 }

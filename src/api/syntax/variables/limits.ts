@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { invalidArgument } from "../../../base/errors.ts";
 import { isVariableName, variableNameRule } from "../secret-variable.ts";
 
 export const variablesMax = 1_000;
@@ -33,12 +33,12 @@ export function checkVariables(values: Readonly<Record<string, string>>): void {
     problems.push(`the stack would have ${entries.length} variables; the limit is ${variablesMax}`);
   if (Buffer.byteLength(entries.flat().join("")) > totalBytesMax)
     problems.push("the variables of the stack would be larger than the limit of 256 KiB in all");
-  if (problems[0] !== undefined) throw new ClusterError("INVALID_ARGUMENT", problems[0]);
+  if (problems[0] !== undefined) throw invalidArgument(problems[0]);
 }
 
 /** Throws INVALID_ARGUMENT unless one stack may have env files with these texts. */
 export function checkEnvTexts(texts: readonly string[]): void {
   if (texts.length <= filesMax && Buffer.byteLength(texts.join("")) <= textBytesMax) return;
   const message = `a stack may have ${filesMax} stored env files with 1 MiB in all; \`skep env unset\` removes variables from them`;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }

@@ -1,7 +1,7 @@
 import { stackLabel } from "../../../api/syntax/stack-label.ts";
 import { covers } from "../../../api/syntax/users/rights.ts";
 import type { AnnotationsInput } from "../../../gen/skep/Annotations.ts";
-import { lacksAll, type Need, type RightSource } from "../refusal.ts";
+import { admin, lacksAll, type Need, type RightSource } from "../refusal.ts";
 import { deployedStacks, type Rights } from "../rights.ts";
 
 /** The spec of a service, network, secret or config. */
@@ -90,12 +90,18 @@ export class Deployer {
     this.require([{ right: `deploy=${stack}`, action: `access the stack ${stack}` }]);
   }
 
+  /** Throws a Refusal unless the user may read the variables of the stack. */
+  requireVariables(stack: string): void {
+    if (this.deploys(stack)) return;
+    this.require([{ right: `env=${stack}`, action: `read the variables of the stack ${stack}` }]);
+  }
+
   /** Throws a Refusal unless the object is in one of the user's stacks. `verb` is such as "remove the service". */
   requireOwn(verb: string, spec: Annotated): void {
     const [stack, action] = [stackOf(spec), `${verb} ${nameOf(spec)}`];
     this.require([
       stack === ""
-        ? { right: "admin", action: `${action} without the label ${stackLabel}=STACK` }
+        ? admin(`${action} without the label ${stackLabel}=STACK`)
         : { right: `deploy=${stack}`, action },
     ]);
   }

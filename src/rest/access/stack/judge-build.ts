@@ -3,7 +3,7 @@ import type { BuildRequest } from "../../../model/images/build-request.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
-import type { Need } from "../refusal.ts";
+import { admin, type Need } from "../refusal.ts";
 import { type Deployer, nameOf } from "./deployer.ts";
 import { StackNames } from "./stack-names.ts";
 
@@ -28,7 +28,6 @@ function* buildNeeds(
   names: StackNames,
   services: readonly ServiceSpec[],
 ): Iterable<Need> {
-  const admin = (action: string): Need => ({ right: "admin", action });
   const way = "name it STACK-NAME, as `skep deploy` does for a service without `image`";
   if (tags.length === 0) yield admin(`build an image without a tag; ${way}`);
   for (const tag of tags) {

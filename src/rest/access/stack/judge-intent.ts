@@ -21,10 +21,7 @@ export async function judgeIntent(
   const needs = [
     { right: `deploy=${stack}`, action: `access the stack ${stack}` },
     ...(await deployer.missingFor(stack, async (lenient) => {
-      if (envFrom !== "" && !lenient.deploys(envFrom))
-        lenient.require([
-          { right: `env=${envFrom}`, action: `read the variables of the stack ${envFrom}` },
-        ]);
+      if (envFrom !== "") lenient.requireVariables(envFrom);
       for (const build of intent.builds) await judgeBuild(cluster, lenient, build);
       await judgeNewObjects(cluster, lenient, intent);
       await judgeAll(changed, lenient);

@@ -13,6 +13,7 @@ import type { ClusterApi } from "../../backend/cluster-api.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 import { withDefaults } from "../../translate/services/service-defaults.ts";
 import { serviceSpecJson } from "../../translate/services/service-spec.ts";
+import { admin } from "../refusal.ts";
 import { type Annotated, type Deployer, nameOf } from "./deployer.ts";
 import { serviceNeeds } from "./spec-needs.ts";
 import { StackNames } from "./stack-names.ts";
@@ -76,10 +77,7 @@ export async function judgeSpec(
     const taken = attachment.aliases.find((alias) => names.isForeignService(alias));
     if (taken !== undefined && !deployer.owns(network.spec)) {
       deployer.require([
-        {
-          right: "admin",
-          action: `use the name of the service ${taken} as an alias on a shared network`,
-        },
+        admin(`use the name of the service ${taken} as an alias on a shared network`),
       ]);
     }
     networks.push({ ...attachment, target: network.id });

@@ -15,7 +15,7 @@ import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { adminPrivilegeKeys } from "../../../model/privileges/task-privileges.ts";
 import { confinedOptionLabels } from "../../../model/task-options.ts";
 import { serviceSpecJson } from "../../translate/services/service-spec.ts";
-import type { Need } from "../refusal.ts";
+import { admin, type Need } from "../refusal.ts";
 import { stackOf } from "./deployer.ts";
 import type { StackNames } from "./stack-names.ts";
 
@@ -124,8 +124,4 @@ function* labelNeeds(objects: string, labels: Readonly<Record<string, string>>):
   const stack = labels[stackLabel];
   if (stack !== undefined)
     yield { right: `deploy=${stack}`, action: `give ${objects} the label of that stack` };
-}
-
-function admin(action: string): Need {
-  return { right: "admin", action };
 }

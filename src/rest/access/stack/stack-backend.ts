@@ -1,6 +1,6 @@
 import { must } from "../../../base/assert.ts";
 import type { Backend } from "../../backend.ts";
-import { lacks } from "../refusal.ts";
+import { admin, lacks } from "../refusal.ts";
 import type { Deployer } from "./deployer.ts";
 import { judgeBuild } from "./judge-build.ts";
 import { judgeSpec } from "./judge-service.ts";
@@ -21,7 +21,7 @@ export function stackBackend({ cluster, node, journal }: Backend, deployer: Depl
       get: (_, key) =>
         Reflect.get(allowed, key) ??
         (() => {
-          throw lacks(deployer.user, { right: "admin", action });
+          throw lacks(deployer.user, admin(action));
         }),
     });
   const { networks, images, containers, swarmImages, builder } = node;

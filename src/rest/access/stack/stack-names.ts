@@ -3,7 +3,7 @@ import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
 import { declaredOwnerOf } from "../../../model/volumes/owner.ts";
-import type { Need } from "../refusal.ts";
+import { admin, type Need } from "../refusal.ts";
 import { type Annotated, type Deployer, nameOf, stackOf } from "./deployer.ts";
 
 /** Pure: tells which names belong to a deployer. "shop_eu_db" begins like the stacks "shop" and "shop_eu". */
@@ -30,7 +30,7 @@ export class StackNames {
     const [name, stack] = [nameOf(spec), stackOf(spec)];
     const action = `name a ${kind} ${name}`;
     if (!name.startsWith(`${stack}_`)) {
-      yield { right: "admin", action: `${action}; begin the name with ${stack}_` };
+      yield admin(`${action}; begin the name with ${stack}_`);
     }
     for (const owner of this.owners(name)) yield { right: `deploy=${owner}`, action };
   }

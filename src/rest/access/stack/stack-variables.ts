@@ -6,9 +6,7 @@ export function stackVariables(cluster: ClusterApi, deployer: Deployer): Partial
   return {
     async getVariables({ stack = "" }) {
       if (deployer.deploys(stack)) return await cluster.getVariables({ stack });
-      deployer.require([
-        { right: `env=${stack}`, action: `read the variables of the stack ${stack}` },
-      ]);
+      deployer.requireVariables(stack);
       const { inputs, ...answer } = await cluster.getVariables({ stack });
       const files =
         inputs?.files.filter(({ kind }) => kind.startsWith("dotenv") || kind === "env") ?? [];

@@ -3,7 +3,7 @@ import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
 import type { VolumeBackup } from "../../../model/backups/backup-series.ts";
 import { declaredOwnerOf } from "../../../model/volumes/owner.ts";
 import type { ClusterApi } from "../../backend/cluster-api.ts";
-import type { Need } from "../refusal.ts";
+import { admin, type Need } from "../refusal.ts";
 import type { Deployer } from "./deployer.ts";
 import { readStackNames } from "./judge-service.ts";
 import type { StackNames } from "./stack-names.ts";
@@ -84,7 +84,7 @@ export function volumeNeeds(
   const [name = "", ...service] = id.split("@");
   const labelled = declaredOwnerOf({ labels });
   const owners = [labelled ? [labelled] : names.owners(name), ...service.map(names.owners, names)];
-  if (owners.some((stacks) => stacks.length === 0)) return [{ right: "admin", action }];
+  if (owners.some((stacks) => stacks.length === 0)) return [admin(action)];
   return owners.flat().map((stack) => ({ right: `deploy=${stack}`, action }));
 }
 

@@ -9,7 +9,7 @@ import { queryFlag } from "../../http/query.ts";
 import type { Reply } from "../../http/reply.ts";
 import type { Effect, RestContext, RestRequest, Route } from "../../http/request.ts";
 import { userOf } from "../../translate/cluster/release.ts";
-import { JsonObject } from "../../translate/fields/json-object.ts";
+import { peek } from "../../translate/fields/json-object.ts";
 import { type Deed, deeds } from "./deeds.ts";
 
 interface Call {
@@ -58,7 +58,7 @@ export async function journaled(
   const target = before ?? (await targetOf(deed, ref, context)) ?? newTarget(deed, ref, seen);
   if (target === undefined || (route === "DELETE /volumes/{name}" && !before)) return reply;
   const parameters = deed.parameters?.map((key) => [key, params[key] ?? query.get(key)]) ?? [];
-  const details = [...parameters, ...Object.entries(fromBody(seen.body, deed.details) ?? {})];
+  const details = [...parameters, ...Object.entries(peek(seen.body, deed.details) ?? {})];
   const fact: RequestFact = {
     type: "request",
     route,
@@ -85,21 +85,13 @@ async function targetOf({ target }: Deed, ref: string, context: RestContext) {
 // What this manager's state lacks: it is new, has no object there, or belongs to this node alone.
 function newTarget({ target }: Deed, ref: string, { body, effect }: Seen): Target | undefined {
   if (target === "container") return undefined;
-  if (target === "network" && fromBody(body, (one) => one.text("Driver")) !== "overlay")
+  if (target === "network" && peek(body, (one) => one.text("Driver")) !== "overlay")
     return undefined;
   if (target === undefined) return { id: "", name: ref, about: {} };
   if (ref !== "") return { id: "", name: ref, about: target === "volume" ? { volume: ref } : {} };
-  const name = effect?.name ?? fromBody(body, (one) => one.text("Name")) ?? "";
-  const stack = fromBody(body, (one) => one.textMap("Labels")[stackLabel]);
+  const name = effect?.name ?? peek(body, (one) => one.text("Name")) ?? "";
+  const stack = peek(body, (one) => one.textMap("Labels")[stackLabel]);
   return { id: "", name, about: { stack, services: target === "service" ? [name] : [] } };
-}
-
-function fromBody<T>(body: unknown, read: ((body: JsonObject) => T) | undefined): T | undefined {
-  try {
-    return read?.(new JsonObject(body));
-  } catch {
-    return undefined; // The route has not needed that field.
-  }
 }
 
 // Docker's CLI names no user on the socket, and a uid means something only on its host.

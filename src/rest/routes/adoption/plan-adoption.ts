@@ -1,4 +1,5 @@
 import type { AdoptionItemJson } from "../../../api/wire/adoption.ts";
+import { lastOfEach } from "../../../base/lists.ts";
 import type { AdoptionReport } from "../../../gen/skep/AdoptionReport.ts";
 import type { AdoptionWork } from "../../../gen/skep/AdoptionWork.ts";
 import type { DockerFile } from "../../../gen/skep/DockerFile.ts";
@@ -89,7 +90,7 @@ export function planAdoption(facts: AdoptionFacts): AdoptionPlan | undefined {
     ),
     secrets: swarm?.secrets.filter(({ name }) => asked.includes(name)) ?? [],
     configs: swarm?.configs ?? [],
-    networks: [...new Map(networks.map((one) => [one.name, one])).values()],
+    networks: lastOfEach(networks, ({ name }) => name),
     items,
   };
 }

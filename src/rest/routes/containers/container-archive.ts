@@ -4,7 +4,7 @@ import { findContainer } from "../../find-container.ts";
 import { detachedBody } from "../../http/body.ts";
 import { badRequest, notFound } from "../../http/http-error.ts";
 import { queryFlag } from "../../http/query.ts";
-import { empty, type Reply } from "../../http/reply.ts";
+import { empty, type Reply, stream } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../../http/request.ts";
 import { goFileMode } from "../../translate/containers/file-mode.ts";
 
@@ -31,24 +31,17 @@ async function read(request: RestRequest, context: RestContext): Promise<Reply> 
   const container = await findContainer(context, param(request, "id"));
   const path = pathOf(request);
   const found = await named(request, containers.statPath(container.id, path, request.signal));
-  return {
-    kind: "stream",
-    status: 200,
-    contentType: "application/x-tar",
-    headers: statHeader(found),
-    chunks: await containers.readArchive(container.id, path, request.signal),
-  };
+  const chunks = await containers.readArchive(container.id, path, request.signal);
+  return { ...stream("application/x-tar", chunks), headers: statHeader(found) };
 }
 
 async function exportAll(request: RestRequest, context: RestContext): Promise<Reply> {
   const { containers } = context.backend.node;
   const container = await findContainer(context, param(request, "id"));
-  return {
-    kind: "stream",
-    status: 200,
-    contentType: "application/octet-stream",
-    chunks: await containers.exportFiles(container.id, request.signal),
-  };
+  return stream(
+    "application/octet-stream",
+    await containers.exportFiles(container.id, request.signal),
+  );
 }
 
 async function write(request: RestRequest, context: RestContext): Promise<Reply> {

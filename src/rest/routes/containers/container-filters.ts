@@ -1,6 +1,13 @@
 import type { ContainerData } from "../../backend/containers.ts";
 import { pickContainer } from "../../find-container.ts";
-import { type Filters, filterFlag, filterList, matchesLabels } from "../../http/filters.ts";
+import {
+  anyValueOf,
+  checkChoices,
+  type Filters,
+  filterFlag,
+  filterList,
+  matchesLabels,
+} from "../../http/filters.ts";
 import { badRequest } from "../../http/http-error.ts";
 import { matchesPattern } from "../../http/patterns.ts";
 
@@ -34,11 +41,7 @@ const words: Readonly<Record<string, readonly string[]>> = {
 
 /** Throws status 400 for invalid filter values, like in Docker. */
 export function checkContainerFilters(filters: Filters): void {
-  for (const [name, allowed] of Object.entries(words)) {
-    const wrong = filterList(filters, name).find((value) => !allowed.includes(value));
-    if (wrong === undefined) continue;
-    throw badRequest(`invalid filter '${name}=${wrong}': use ${allowed.join(", ")}`);
-  }
+  for (const [name, allowed] of Object.entries(words)) checkChoices(filters, name, allowed);
   const code = filterList(filters, "exited").find((value) => !/^-?\d+$/.test(value));
   if (code !== undefined) throw badRequest(`invalid filter 'exited=${code}': use an exit code`);
   for (const name of ["publish", "expose"]) {
@@ -56,10 +59,7 @@ export function matchesContainer(
   containers: readonly ContainerData[],
   filters: Filters,
 ): boolean {
-  const oneOf = (name: string, matches: (value: string) => boolean) => {
-    const values = filterList(filters, name);
-    return values.length === 0 || values.some(matches);
-  };
+  const oneOf = anyValueOf(filters);
   const isTask = filterFlag(filters, "is-task");
   return (
     oneOf("id", (id) => container.id.startsWith(id)) &&

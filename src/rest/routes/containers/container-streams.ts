@@ -7,8 +7,8 @@ import type {
 } from "../../backend/containers.ts";
 import { findContainer } from "../../find-container.ts";
 import { parseDetachKeys } from "../../http/detach-keys.ts";
-import { badRequest, HttpError } from "../../http/http-error.ts";
-import { queryFlag, queryInteger, queryTail, queryTimeMs } from "../../http/query.ts";
+import { badRequest } from "../../http/http-error.ts";
+import { queryFlag, queryInteger, queryStreams, queryTail, queryTimeMs } from "../../http/query.ts";
 import { empty, type Reply, stream } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest } from "../../http/request.ts";
 import { frame, logTimestamp, multiplexedType, rawType, withErrorLine } from "../../streams.ts";
@@ -20,11 +20,7 @@ import { serveStdio } from "./serve-stdio.ts";
 export async function logs(request: RestRequest, context: RestContext): Promise<Reply> {
   const { query, signal } = request;
   const container = await findContainer(context, param(request, "id"));
-  const stdout = queryFlag(query, "stdout");
-  const stderr = queryFlag(query, "stderr");
-  if (!stdout && !stderr) {
-    throw badRequest("Bad parameters: you must choose at least one stream");
-  }
+  const streams = queryStreams(query);
   const pattern = query.get("grep");
   if (pattern) await context.backend.node.checkLogPattern(pattern, "node");
   const entries = context.backend.node.containers.logs(container.id, {
@@ -33,8 +29,7 @@ export async function logs(request: RestRequest, context: RestContext): Promise<
     tail: queryTail(query),
     sinceMs: queryTimeMs(query, "since"),
     untilMs: queryTimeMs(query, "until"),
-    stdout,
-    stderr,
+    ...streams,
     signal,
   });
   const timestamps = queryFlag(query, "timestamps");
@@ -117,7 +112,7 @@ export function terminalSize(request: RestRequest): { height: number; width: num
   const height = queryInteger(request.query, "h", 0);
   const width = queryInteger(request.query, "w", 0);
   if (height < 0 || width < 0 || height > 65535 || width > 65535) {
-    throw new HttpError(400, `invalid terminal size ${width}x${height}`);
+    throw badRequest(`invalid terminal size ${width}x${height}`);
   }
   return { height, width };
 }

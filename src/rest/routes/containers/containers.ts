@@ -3,8 +3,8 @@ import { signalNumber } from "../../../model/containers/signal.ts";
 import type { ContainerData } from "../../backend/containers.ts";
 import { findContainer } from "../../find-container.ts";
 import { readJson } from "../../http/body.ts";
-import { filterList, matchesLabels, parseFilters } from "../../http/filters.ts";
-import { fromLocal, HttpError, notImplemented } from "../../http/http-error.ts";
+import { filterList, labelsAllow, parseFilters } from "../../http/filters.ts";
+import { badRequest, fromLocal, HttpError, notImplemented } from "../../http/http-error.ts";
 import { filterByPatterns } from "../../http/patterns.ts";
 import { queryFlag, queryInteger } from "../../http/query.ts";
 import { created, empty, ok, type Reply } from "../../http/reply.ts";
@@ -60,7 +60,7 @@ export const containerRoutes: readonly Route[] = [
   { method: "DELETE", pattern: "/containers/{id}", handler: remove },
   // The name of a link contains a slash.
   { method: "DELETE", pattern: "/containers/{id*}", handler: remove },
-  ...["GET /containers/{id}/attach/ws"].map(notImplementedRoute),
+  { method: "GET", pattern: "/containers/{id}/attach/ws", handler: attachBySocket },
 ];
 
 async function list(request: RestRequest, context: RestContext): Promise<Reply> {
@@ -121,7 +121,8 @@ async function inspect(request: RestRequest, context: RestContext): Promise<Repl
 
 async function top(request: RestRequest, context: RestContext): Promise<Reply> {
   const container = await findContainer(context, param(request, "id"));
-  requireRunning(container);
+  if (container.state !== "running")
+    throw new HttpError(409, `container ${container.id} is not running`);
   const psArgs = request.query.get("ps_args") ?? "-ef";
   const { titles, processes } = await context.backend.node.containers.top(container.id, psArgs);
   return ok({ Titles: titles, Processes: processes });
@@ -208,10 +209,7 @@ async function prune(request: RestRequest, { backend, clock }: RestContext): Pro
   for (const container of await containers.list()) {
     // The cluster manages the containers of tasks, and keeps some stopped ones as history.
     if (container.isTask || !["created", "exited", "dead"].includes(container.state)) continue;
-    if (container.createdAtMs > beforeMs) continue;
-    if (!matchesLabels(container.labels, filterList(filters, "label"))) continue;
-    const unwanted = filterList(filters, "label!");
-    if (unwanted.some((label) => matchesLabels(container.labels, [label]))) continue;
+    if (container.createdAtMs > beforeMs || !labelsAllow(filters, container.labels)) continue;
     const bytes = await ifUnused(async () => {
       const written = await containers.writtenBytes(container.id);
       await containers.remove(container.id, { force: false, volumes: false });
@@ -260,19 +258,11 @@ const newNameError = "Error when allocating new name: ";
 
 function checkName(name: string): void {
   if (/^\/?[a-zA-Z0-9][a-zA-Z0-9_.-]+$/.test(name)) return;
-  throw new HttpError(
-    400,
-    `Invalid container name (${name}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed`,
-  );
+  throw badRequest(`Invalid container name (${name}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed`);
 }
 
 function isActive({ state }: Pick<ContainerData, "state">): boolean {
   return state === "running" || state === "paused" || state === "restarting";
-}
-
-function requireRunning(container: { readonly id: string; readonly state: string }): void {
-  if (container.state === "running") return;
-  throw new HttpError(409, `container ${container.id} is not running`);
 }
 
 function stopOptions(request: RestRequest): { signal: string; graceMs?: number } {
@@ -283,11 +273,6 @@ function stopOptions(request: RestRequest): { signal: string; graceMs?: number }
   return { signal, graceMs: (seconds < 0 ? 86_400 : seconds) * 1000 };
 }
 
-function notImplementedRoute(methodAndPath: string): Route {
-  const [method = "", pattern = ""] = methodAndPath.split(" ");
-  return {
-    method,
-    pattern,
-    handler: () => Promise.reject(notImplemented(`${method} ${pattern}`)),
-  };
+async function attachBySocket(): Promise<Reply> {
+  throw notImplemented("GET /containers/{id}/attach/ws");
 }

@@ -16,7 +16,6 @@ import { created, empty, ok, type Reply } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../../http/request.ts";
 import { readConsoleSize } from "../../translate/containers/console-size.ts";
 import { JsonObject } from "../../translate/fields/json-object.ts";
-import { orNull } from "../../translate/images/image.ts";
 import { getTask } from "../tasks.ts";
 import { emitContainerEvent } from "./container-event.ts";
 import { outputType, terminalSize } from "./container-streams.ts";
@@ -131,8 +130,6 @@ function startedTwice(request: RestRequest, record: ExecRecord, object: JsonObje
     stdin: false,
     stdout: true,
     stderr: true,
-    detachKeys: undefined,
-    onDetach() {},
     open: () => Promise.reject(new Error(text)),
   });
 }
@@ -155,7 +152,7 @@ async function inspect(request: RestRequest, context: RestContext): Promise<Repl
     ProcessConfig: {
       tty: record.options.tty,
       entrypoint,
-      arguments: orNull(rest) ?? [],
+      arguments: rest,
       privileged: record.options.privileged,
       user: record.options.user,
     },

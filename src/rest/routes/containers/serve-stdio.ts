@@ -19,9 +19,9 @@ export interface StdioOptions {
   readonly stdout: boolean;
   readonly stderr: boolean;
   /** Input by which the client leaves while the process continues. Only processes with a terminal have it. */
-  readonly detachKeys: Buffer | undefined;
+  readonly detachKeys?: Buffer | undefined;
   /** Called when the client has typed `detachKeys`. The session is then not closed, and its output is discarded. */
-  readonly onDetach: (session: StdioSession) => void;
+  readonly onDetach?: (session: StdioSession) => void;
   /** With it, framed output gets empty frames, so that the loss of a client is noticed while the process is silent. */
   readonly probeClock?: Clock | undefined;
   /** Starts or attaches to the process. Called after the response headers are sent. */
@@ -55,7 +55,7 @@ export function serveStdio(options: StdioOptions): UpgradeReply {
         await untilAborted(sent, detached).catch((error: unknown) => {
           if (!detached.aborted) throw error;
           sent.catch(() => {}); // No client is left to be told.
-          options.onDetach(session);
+          options.onDetach?.(session);
         });
       } finally {
         signal.removeEventListener("abort", onGone);

@@ -1,11 +1,15 @@
 import type { Readable } from "node:stream";
 import type { ProgressJson } from "../../../api/wire/image.ts";
 import { BoundedQueue } from "../../../base/async/bounded-queue.ts";
+import { defined } from "../../../base/defined.ts";
 import { errorMessage } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { ImageWriter, ImportOptions, PushOptions } from "../../backend/image-writer.ts";
 import type { ImageProgress, LocalImages, PullOptions } from "../../backend/images.ts";
+import { type Reply, stream } from "../../http/reply.ts";
 import { jsonLine } from "../../streams.ts";
+
+type Lines = AsyncGenerator<ProgressJson, void, void>;
 
 /**
  * The response of POST /images/create: progress lines and then the result. An error before the first line is thrown, so
@@ -16,34 +20,30 @@ export async function* pullLines(
   reference: string,
   { notes, ...options }: Omit<PullOptions, "onProgress"> & { readonly notes: readonly string[] },
   log: Logger,
-): AsyncGenerator<string, void, void> {
+): Lines {
   const lines = progressLines(async (report) => {
     const before = await images.find(reference);
     const image = await images.pull(reference, { ...options, onProgress: report });
-    const isNew = before?.id !== image.id;
+    const outcome = before?.id === image.id ? "Image is up to date" : "Downloaded newer image";
     return [
       ...notes.map((note) => ({ status: `WARNING: ${note}` })),
-      {
-        status: isNew
-          ? `Status: Downloaded newer image for ${reference}`
-          : `Status: Image is up to date for ${reference}`,
-      },
+      { status: `Status: ${outcome} for ${reference}` },
     ];
   });
   for await (const line of lines) {
     if (line.error !== undefined) log.debug({ reference, reason: line.error }, "pull failed");
-    yield jsonLine(line);
+    yield line;
   }
 }
 
 /** The response of POST /images/load. `quiet` omits the progress lines. */
-export async function* loadLines(
+export function loadLines(
   images: LocalImages,
   archive: Readable,
   quiet: boolean,
   signal: AbortSignal,
-): AsyncGenerator<string, void, void> {
-  const lines = progressLines(async (report) => {
+): Lines {
+  return progressLines(async (report) => {
     const loaded = await images.load(archive, quiet ? () => {} : report, signal);
     return loaded.flatMap((image) =>
       image.archiveNames.length === 0
@@ -51,23 +51,21 @@ export async function* loadLines(
         : image.archiveNames.map((tag) => ({ stream: `Loaded image: ${tag}\n` })),
     );
   });
-  for await (const line of lines) yield jsonLine(line);
 }
 
 /** The response of POST /images/{name}/push. */
-export async function* pushLines(
+export function pushLines(
   writer: ImageWriter,
   name: string,
   options: Omit<PushOptions, "onProgress">,
-): AsyncGenerator<string, void, void> {
-  const lines = progressLines(async (onProgress) => {
+): Lines {
+  return progressLines(async (onProgress) => {
     const pushed = await writer.push(name, { ...options, onProgress });
     return pushed.flatMap(({ tag, digest, sizeBytes }) => [
       { status: `${tag}: digest: ${digest} size: ${sizeBytes}` },
       { progressDetail: {}, aux: { Tag: tag, Digest: digest, Size: sizeBytes } },
     ]);
   });
-  for await (const line of lines) yield jsonLine(line);
 }
 
 /** The response of an import, which is the id of the image. */
@@ -75,20 +73,19 @@ export async function* importLines(
   writer: ImageWriter,
   source: Readable | URL,
   options: ImportOptions,
-): AsyncGenerator<string, void, void> {
-  yield jsonLine({ status: (await writer.import(source, options)).id });
+): Lines {
+  yield { status: (await writer.import(source, options)).id };
 }
 
-/** Waits for the first chunk, so that an early error rejects, and then returns all chunks. */
-export async function startStream(
-  chunks: AsyncGenerator<string, void, void>,
-): Promise<AsyncIterable<string>> {
-  const first = await chunks.next();
-  return (async function* () {
+/** Waits for the first line, so that an early error rejects, and then replies with all lines. */
+export async function progressReply(lines: Lines): Promise<Reply> {
+  const first = await lines.next();
+  async function* chunks() {
     if (first.done === true) return;
-    yield first.value;
-    yield* chunks;
-  })();
+    yield jsonLine(first.value);
+    for await (const line of lines) yield jsonLine(line);
+  }
+  return stream("application/json", chunks());
 }
 
 // Maximum number of waiting progress lines. Older ones are dropped when the client reads too slowly.
@@ -96,7 +93,7 @@ const progressMax = 256;
 
 async function* progressLines(
   work: (report: (progress: ImageProgress) => void) => Promise<readonly ProgressJson[]>,
-): AsyncGenerator<ProgressJson, void, void> {
+): Lines {
   const queue = new BoundedQueue<ProgressJson>({ itemsMax: progressMax, onFull: "drop-oldest" });
   let reported = false;
   const report = (progress: ImageProgress) => {
@@ -121,12 +118,6 @@ function progressJson(progress: ImageProgress): ProgressJson {
   if (currentBytes === undefined) {
     return { status, ...(id === "" ? {} : { progressDetail: {}, id }) };
   }
-  return {
-    status,
-    progressDetail: {
-      current: currentBytes,
-      ...(totalBytes === undefined ? {} : { total: totalBytes }),
-    },
-    ...(id === "" ? {} : { id }),
-  };
+  const progressDetail = defined({ current: currentBytes, total: totalBytes });
+  return { status, progressDetail, ...(id === "" ? {} : { id }) };
 }

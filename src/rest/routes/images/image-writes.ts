@@ -3,14 +3,14 @@ import { findContainer } from "../../find-container.ts";
 import { detachedBody, readOptionalJson } from "../../http/body.ts";
 import { badRequest, HttpError } from "../../http/http-error.ts";
 import { queryFlag } from "../../http/query.ts";
-import { created, type Reply, stream } from "../../http/reply.ts";
+import { created, type Reply } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest } from "../../http/request.ts";
 import { commitConfig, emptyImageConfig } from "../../translate/containers/commit-config.ts";
 import { JsonObject } from "../../translate/fields/json-object.ts";
 import { applyChanges } from "../../translate/images/config-changes.ts";
 import { imageConfigJson } from "../../translate/images/image.ts";
 import { queryPlatforms } from "./image-platform.ts";
-import { importLines, pushLines, startStream } from "./image-progress.ts";
+import { importLines, progressReply, pushLines } from "./image-progress.ts";
 
 /** POST /images/{name}/push */
 export async function pushImage(request: RestRequest, { backend }: RestContext): Promise<Reply> {
@@ -19,7 +19,7 @@ export async function pushImage(request: RestRequest, { backend }: RestContext):
   const platforms = queryPlatforms(request.query, "platform", backend.node);
   const options = { auth, platforms, signal: request.signal };
   const lines = pushLines(backend.node.imageWriter, name, options);
-  return stream("application/json", await startStream(lines));
+  return await progressReply(lines);
 }
 
 /** POST /commit */
@@ -69,7 +69,7 @@ export async function importImage(request: RestRequest, { backend }: RestContext
     signal,
   };
   const lines = importLines(backend.node.imageWriter, url ?? detachedBody(request), options);
-  return stream("application/json", await startStream(lines));
+  return await progressReply(lines);
 }
 
 // The parameter `tag` replaces a tag in the name.

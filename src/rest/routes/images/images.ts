@@ -8,7 +8,7 @@ import {
 import { parseRegistryAuth } from "../../../model/images/registry-auth.ts";
 import { detachedBody } from "../../http/body.ts";
 import { type Filters, filterFlag, filterList, parseFilters } from "../../http/filters.ts";
-import { HttpError, notFound } from "../../http/http-error.ts";
+import { badRequest, HttpError, notFound } from "../../http/http-error.ts";
 import { filterByPatterns } from "../../http/patterns.ts";
 import { queryFlag } from "../../http/query.ts";
 import { empty, ok, type Reply, stream } from "../../http/reply.ts";
@@ -20,7 +20,7 @@ import { layersSize, sharedSizes } from "../../translate/images/image-sizes.ts";
 import { imageConflict } from "./image-conflict.ts";
 import { createdAtMs, type ImageAge, matchesImage } from "./image-filters.ts";
 import { queryPlatforms } from "./image-platform.ts";
-import { loadLines, pullLines, startStream } from "./image-progress.ts";
+import { loadLines, progressReply, pullLines } from "./image-progress.ts";
 import { commitContainer, importImage, pushImage } from "./image-writes.ts";
 import { resolveName } from "./resolve-name.ts";
 
@@ -108,7 +108,7 @@ async function create(request: RestRequest, context: RestContext): Promise<Reply
 async function pull(request: RestRequest, { backend, log }: RestContext): Promise<Reply> {
   const { query, signal } = request;
   const name = query.get("fromImage") ?? "";
-  if (name === "") throw new HttpError(400, "fromImage is missing");
+  if (name === "") throw badRequest("fromImage is missing");
   const tag = query.get("tag") ?? "";
   const separator = tag.startsWith("sha256:") ? "@" : ":";
   const reference = tag === "" ? withTag(name) : `${name}${separator}${tag}`;
@@ -118,7 +118,7 @@ async function pull(request: RestRequest, { backend, log }: RestContext): Promis
   const notes =
     reference === name || tag !== "" ? [] : [`Only ${reference} is pulled, not all tags`];
   const lines = pullLines(backend.node.images, reference, { auth, platform, signal, notes }, log);
-  return stream("application/json", await startStream(lines));
+  return await progressReply(lines);
 }
 
 async function load(request: RestRequest, { backend }: RestContext): Promise<Reply> {
@@ -127,19 +127,18 @@ async function load(request: RestRequest, { backend }: RestContext): Promise<Rep
   const platforms = queryPlatforms(request.query, "platform", backend.node);
   const other = platforms.find((platform) => !isSamePlatform(own, platform));
   if (other !== undefined) {
-    throw new HttpError(
-      400,
+    throw badRequest(
       `this node loads only images for ${platformText(own)}: load ${platformText(other)} on a node of that platform`,
     );
   }
   const lines = loadLines(backend.node.images, detachedBody(request), quiet, request.signal);
-  return stream("application/json", await startStream(lines));
+  return await progressReply(lines);
 }
 
 async function save(request: RestRequest, context: RestContext): Promise<Reply> {
   const named = param(request, "name");
   const names = named === "" ? request.query.getAll("names").flatMap((x) => x.split(",")) : [named];
-  if (names.length === 0) throw new HttpError(400, "no image is given: set names");
+  if (names.length === 0) throw badRequest("no image is given: set names");
   const onePlatform = Boolean(request.query.get("platform"));
   for (const name of onePlatform ? names : []) await findForPlatform(request, context, name);
   const archive = await context.backend.node.images.save(names, { onePlatform });
@@ -148,7 +147,7 @@ async function save(request: RestRequest, context: RestContext): Promise<Reply> 
 
 async function tag(request: RestRequest, context: RestContext): Promise<Reply> {
   const repo = request.query.get("repo") ?? "";
-  if (repo === "") throw new HttpError(400, "the new name is missing: set repo");
+  if (repo === "") throw badRequest("the new name is missing: set repo");
   const name = param(request, "name");
   await findImage(context, name);
   await context.backend.node.images.tag(name, `${repo}:${request.query.get("tag") || "latest"}`);

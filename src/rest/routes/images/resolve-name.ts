@@ -5,7 +5,7 @@ import { parseRegistryAuth } from "../../../model/images/registry-auth.ts";
 import type { DistributionData } from "../../backend/images.ts";
 import type { MadeImage } from "../../backend/swarm-images.ts";
 import type { Backend } from "../../backend.ts";
-import { HttpError } from "../../http/http-error.ts";
+import { badRequest } from "../../http/http-error.ts";
 import type { RestRequest } from "../../http/request.ts";
 import { withTag } from "../../translate/images/image-name.ts";
 
@@ -30,7 +30,7 @@ export async function resolveName(
     return made.yieldsToRegistry ? await preferRegistry(request, backend, name, made) : made;
   } catch (error) {
     // Clients warn and go on without a digest, unless the status 409 tells them of a conflict.
-    throw isClusterError(error, "FAILED_PRECONDITION") ? new HttpError(400, error.message) : error;
+    throw isClusterError(error, "FAILED_PRECONDITION") ? badRequest(error.message) : error;
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Network } from "../../../gen/skep/Network.ts";
 import type { LocalNetworkData } from "../../backend/networks.ts";
-import { clusterCall, HttpError, notFound } from "../../http/http-error.ts";
+import { badRequest, clusterCall, notFound } from "../../http/http-error.ts";
 import type { RestContext } from "../../http/request.ts";
 import { noFilters } from "../../translate/cluster/list-filters.ts";
 
@@ -21,30 +21,23 @@ export async function findNetwork(
     scope === "swarm" ? [] : context.backend.node.networks.list(),
     scope === "local" ? [] : clusterNetworks(context),
   ]);
-  const all: { id: string; name: string; found: FoundNetwork }[] = [
-    ...local.map((network) => ({
-      id: network.id,
-      name: network.name,
-      found: { kind: "local" as const, network },
-    })),
-    ...cluster.map((network) => ({
-      id: network.id,
-      name: network.spec?.annotations?.name ?? "",
-      found: { kind: "cluster" as const, network },
-    })),
+  const all = [
+    ...local.map((network): FoundNetwork => ({ kind: "local", network })),
+    ...cluster.map((network): FoundNetwork => ({ kind: "cluster", network })),
   ];
-  const exact = all.find(({ id }) => id === ref) ?? all.find(({ name }) => name === ref);
-  if (exact !== undefined) return exact.found;
-  const prefixed = all.filter(({ id }) => id.startsWith(ref));
+  const hasName = ({ kind, network }: FoundNetwork) =>
+    ref === (kind === "local" ? network.name : (network.spec?.annotations?.name ?? ""));
+  const exact = all.find(({ network }) => network.id === ref) ?? all.find(hasName);
+  if (exact !== undefined) return exact;
+  const prefixed = all.filter(({ network }) => network.id.startsWith(ref));
   const [only] = prefixed;
   if (only === undefined) throw notFound(`network ${ref} not found`);
   if (prefixed.length > 1) {
-    throw new HttpError(
-      400,
+    throw badRequest(
       `network ${ref} is ambiguous (${prefixed.length} matches found based on id prefix)`,
     );
   }
-  return only.found;
+  return only;
 }
 
 /** The networks of the cluster. On a worker, these are only the networks that it takes part in. */

@@ -4,6 +4,7 @@ import { hostNetwork } from "../../../model/networks/host-network.ts";
 import { isNodeDriver } from "../../../model/networks/network-drivers.ts";
 import { readJson } from "../../http/body.ts";
 import {
+  anyValueOf,
   type Filters,
   filterFlag,
   filterList,
@@ -189,11 +190,7 @@ function matchesNetwork(
   filters: Filters,
   used: ReadonlySet<string>,
 ): boolean {
-  // A filter that is not set matches every network; one with several values matches if any of them does.
-  const anyValue = (name: string, matches: (value: string) => boolean) => {
-    const values = filterList(filters, name);
-    return values.length === 0 || values.some(matches);
-  };
+  const anyValue = anyValueOf(filters);
   const builtin = isPredefined(network);
   const dangling = filterFlag(filters, "dangling");
   return (

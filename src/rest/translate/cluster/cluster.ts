@@ -111,7 +111,7 @@ export function readClusterSpec(body: unknown): ClusterSpec {
       dispatcher === undefined
         ? null
         : { heartbeatPeriod: readDurationOrUnset(dispatcher, "HeartbeatPeriod") },
-    ca: readCa(object.object("CAConfig")),
+    ca: object.message("CAConfig", readCa),
     encryption:
       encryption === undefined ? null : { autoLockManagers: encryption.flag("AutoLockManagers") },
     taskDefaults: defaults === undefined ? null : { logDriver: readDriver(defaults, "LogDriver") },
@@ -129,8 +129,7 @@ function readRaft(raft: JsonObject): NonNullable<ClusterSpec["raft"]> {
   };
 }
 
-function readCa(object: JsonObject | undefined): CaConfig | null {
-  if (object === undefined) return null;
+function readCa(object: JsonObject): CaConfig {
   return {
     nodeCertExpiry: readDurationOrUnset(object, "NodeCertExpiry"),
     signingCaCert: Buffer.from(object.text("SigningCACert"), "utf8"),

@@ -1,5 +1,5 @@
 import type { ListFilters } from "../../../gen/skep/ListFilters.ts";
-import { type Filters, filterFlag, filterList } from "../../http/filters.ts";
+import { checkChoices, type Filters, filterFlag, filterList } from "../../http/filters.ts";
 import { badRequest } from "../../http/http-error.ts";
 import { roleNames, taskStateNames } from "../fields/enum-names.ts";
 
@@ -71,12 +71,8 @@ const modeNames = ["replicated", "global", "replicated-job", "global-job"];
 
 /** Reads the filters of services. Throws status 400 for an unknown mode. */
 export function serviceFilters(filters: Filters): ListFilters {
-  const modes = filterList(filters, "mode");
-  const unknown = modes.find((mode) => !modeNames.includes(mode));
-  if (unknown !== undefined) {
-    throw badRequest(`invalid filter 'mode=${unknown}': use ${modeNames.join(", ")}`);
-  }
-  return { ...commonFilters(filters), modes };
+  checkChoices(filters, "mode", modeNames);
+  return { ...commonFilters(filters), modes: filterList(filters, "mode") };
 }
 
 /**

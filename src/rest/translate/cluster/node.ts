@@ -15,7 +15,7 @@ import {
   roleNames,
 } from "../fields/enum-names.ts";
 import { JsonObject } from "../fields/json-object.ts";
-import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
+import { omitEmpty } from "../fields/omit-empty.ts";
 import { resourcesJson } from "../services/task-spec.ts";
 
 /** Docker's JSON of a node. */
@@ -39,15 +39,12 @@ export function nodeJson(node: Node): NodeJson {
       State: nameFor(nodeStateNames, status?.state ?? "UNKNOWN"),
       ...omitEmpty({ Message: message, Addr: status?.addr ?? "" }),
     },
-    ...omitUndefined({
-      ManagerStatus:
-        managerStatus === null
-          ? undefined
-          : omitEmpty<NonNullable<NodeJson["ManagerStatus"]>>({
-              Leader: managerStatus.leader,
-              Reachability: nameFor(reachabilityNames, managerStatus.reachability),
-              Addr: managerStatus.addr,
-            }),
+    ...(managerStatus && {
+      ManagerStatus: omitEmpty({
+        Leader: managerStatus.leader,
+        Reachability: nameFor(reachabilityNames, managerStatus.reachability),
+        Addr: managerStatus.addr,
+      }),
     }),
   };
 }

@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import { defined } from "../../../base/defined.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { ContainerConfig } from "../../../model/containers/container-config.ts";
-import { badRequest, HttpError } from "../../http/http-error.ts";
+import { badRequest } from "../../http/http-error.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { readMount } from "../services/mount.ts";
 
@@ -46,10 +46,7 @@ export function readBind(text: string): Mount {
   if (parts.length > 3 || parts.some((part) => part === "")) {
     throw badRequest(`invalid volume specification: '${text}'`);
   }
-  const [source, target, options] =
-    parts.length === 1
-      ? ["", parts[0] ?? "", ""]
-      : [parts[0] ?? "", parts[1] ?? "", parts[2] ?? ""];
+  const [source = "", target = "", options = ""] = parts.length === 1 ? ["", text] : parts;
   if (!target.startsWith("/")) {
     throw badRequest(
       `invalid volume specification: '${text}': invalid mount config for type "${source.startsWith("/") ? "bind" : "volume"}": invalid mount path: '${target}' mount path must be absolute`,
@@ -73,8 +70,7 @@ export function readBind(text: string): Mount {
     return { ...common, type: "BIND", source, bind, volume: null, tmpfs: null };
   }
   if (words.some((word) => propagations.includes(word))) {
-    throw new HttpError(
-      400,
+    throw badRequest(
       `invalid mode: mount propagation applies only to host paths, not to volume ${source}`,
     );
   }

@@ -2,11 +2,12 @@ import type { ContainerSummaryJson } from "../../../api/wire/container.ts";
 import type { ContainerData, ContainerPortData } from "../../backend/containers.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
 import { millisJson } from "../fields/time.ts";
-import { emptyObjects, healthcheckJson, orNull } from "../images/image.ts";
+import { imageConfigJson, orNull } from "../images/image.ts";
 import { containerStatusText } from "./container-status.ts";
 import { endpointJson } from "./endpoint.ts";
 import {
   commonHostConfigJson,
+  ownConfigJson,
   standaloneConfigJson,
   standaloneHostConfigJson,
 } from "./standalone-config.ts";
@@ -108,35 +109,10 @@ function stateJson(container: ContainerData): object {
 }
 
 function configJson(container: ContainerData): object {
-  const { stopTimeoutMs } = container;
+  const exposedPorts = container.ports.map((port) => `${port.targetPort}/${port.protocol}`);
   return {
-    Hostname: container.hostname,
-    Domainname: "",
-    User: container.user,
-    AttachStdin: false,
-    AttachStdout: false,
-    AttachStderr: false,
-    ...omitEmpty({
-      ExposedPorts: emptyObjects(
-        container.ports.map((port) => `${port.targetPort}/${port.protocol}`),
-      ),
-    }),
-    Tty: container.tty,
-    OpenStdin: container.openStdin,
-    StdinOnce: false,
-    Env: container.env,
-    Cmd: orNull(container.cmd),
-    ...omitUndefined({ Healthcheck: healthcheckJson(container.healthcheck) }),
-    Image: container.image,
-    Volumes: null,
-    WorkingDir: container.workingDir,
-    Entrypoint: orNull(container.entrypoint),
-    OnBuild: null,
-    Labels: container.labels,
-    ...omitEmpty({ StopSignal: container.stopSignal }),
-    ...omitUndefined({
-      StopTimeout: stopTimeoutMs === undefined ? undefined : Math.round(stopTimeoutMs / 1000),
-    }),
+    ...imageConfigJson({ ...container, exposedPorts, volumes: [] }),
+    ...ownConfigJson(container),
   };
 }
 

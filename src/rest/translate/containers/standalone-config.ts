@@ -1,37 +1,35 @@
 import type { ContainerConfig } from "../../../model/containers/container-config.ts";
-import type { TaskSettings } from "../../backend/containers.ts";
+import type { ContainerData, TaskSettings } from "../../backend/containers.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
-import { emptyObjects, healthcheckJson, orNull } from "../images/image.ts";
+import { imageConfigJson, orNull } from "../images/image.ts";
 import { mountJson } from "../services/mount.ts";
 import { hostOptionsJson } from "./host-options.ts";
 
 /** `Config` in the inspect output of a standalone container, with the same fields as POST /containers/create. */
 export function standaloneConfigJson(settings: ContainerConfig): object {
-  const { stopTimeoutMs } = settings;
+  const { cmd = [], entrypoint = [] } = settings;
   return {
-    Hostname: settings.hostname,
+    // StopSignal is added below, because it follows MacAddress.
+    ...imageConfigJson({ ...settings, cmd, entrypoint, stopSignal: "" }),
     Domainname: settings.domainname,
-    User: settings.user,
     AttachStdin: settings.attachStdin,
     AttachStdout: settings.attachStdout,
     AttachStderr: settings.attachStderr,
-    ...omitEmpty({ ExposedPorts: emptyObjects(settings.exposedPorts) }),
+    StdinOnce: settings.stdinOnce,
+    ...omitEmpty({ MacAddress: settings.macAddress, StopSignal: settings.stopSignal }),
+    ...ownConfigJson(settings),
+  };
+}
+
+/** The fields of `Config` that all containers set, and images do not. */
+export function ownConfigJson(settings: ContainerConfig | ContainerData): object {
+  const { stopTimeoutMs } = settings;
+  return {
+    Hostname: settings.hostname,
     Tty: settings.tty,
     OpenStdin: settings.openStdin,
-    StdinOnce: settings.stdinOnce,
-    Env: settings.env,
-    Cmd: orNull(settings.cmd ?? []),
-    ...omitUndefined({ Healthcheck: healthcheckJson(settings.healthcheck) }),
     Image: settings.image,
-    Volumes: settings.volumes.length === 0 ? null : emptyObjects(settings.volumes),
-    WorkingDir: settings.workingDir,
-    Entrypoint: orNull(settings.entrypoint ?? []),
-    OnBuild: null,
-    Labels: settings.labels,
-    ...omitEmpty({ MacAddress: settings.macAddress, StopSignal: settings.stopSignal }),
-    ...omitUndefined({
-      StopTimeout: stopTimeoutMs === undefined ? undefined : Math.round(stopTimeoutMs / 1000),
-    }),
+    ...(stopTimeoutMs !== undefined && { StopTimeout: Math.round(stopTimeoutMs / 1000) }),
   };
 }
 

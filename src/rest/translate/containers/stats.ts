@@ -1,5 +1,5 @@
 import type { ContainerData, ContainerStatsData } from "../../backend/containers.ts";
-import { millisJson, zeroTime } from "../fields/time.ts";
+import { millisJson } from "../fields/time.ts";
 
 /** Docker's JSON of a sample for GET /containers/{id}/stats. `previous` is the preceding sample. */
 export function statsJson(
@@ -11,10 +11,10 @@ export function statsJson(
     name: `/${container.name}`,
     id: container.id,
     read: millisJson(stats.readAtMs),
-    preread: previous === undefined ? zeroTime : millisJson(previous.readAtMs),
+    preread: millisJson(previous?.readAtMs ?? 0),
     num_procs: 0,
     cpu_stats: cpuJson(stats),
-    precpu_stats: previous === undefined ? cpuJson(noStats) : cpuJson(previous),
+    precpu_stats: cpuJson(previous),
     memory_stats: {
       usage: stats.memoryUsageBytes,
       stats: stats.memoryDetails,
@@ -49,30 +49,19 @@ export function statsJson(
   };
 }
 
-const noStats = {
-  cpuTotalNanos: 0,
-  cpuUserNanos: 0,
-  cpuKernelNanos: 0,
-  systemCpuNanos: 0,
-  onlineCpus: 0,
-  cpuPeriods: 0,
-  throttledPeriods: 0,
-  throttledNanos: 0,
-};
-
-function cpuJson(stats: typeof noStats): object {
+function cpuJson(stats: ContainerStatsData | undefined): object {
   return {
     cpu_usage: {
-      total_usage: stats.cpuTotalNanos,
-      usage_in_usermode: stats.cpuUserNanos,
-      usage_in_kernelmode: stats.cpuKernelNanos,
+      total_usage: stats?.cpuTotalNanos ?? 0,
+      usage_in_usermode: stats?.cpuUserNanos ?? 0,
+      usage_in_kernelmode: stats?.cpuKernelNanos ?? 0,
     },
-    system_cpu_usage: stats.systemCpuNanos,
-    online_cpus: stats.onlineCpus,
+    system_cpu_usage: stats?.systemCpuNanos ?? 0,
+    online_cpus: stats?.onlineCpus ?? 0,
     throttling_data: {
-      periods: stats.cpuPeriods,
-      throttled_periods: stats.throttledPeriods,
-      throttled_time: stats.throttledNanos,
+      periods: stats?.cpuPeriods ?? 0,
+      throttled_periods: stats?.throttledPeriods ?? 0,
+      throttled_time: stats?.throttledNanos ?? 0,
     },
   };
 }

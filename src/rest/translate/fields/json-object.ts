@@ -1,3 +1,4 @@
+import { isObject } from "../../../base/json-field.ts";
 import { badRequest } from "../../http/http-error.ts";
 import { fieldWithFlag } from "./flag-names.ts";
 
@@ -12,10 +13,7 @@ export class JsonObject {
   /** `path` is the full name of this object in errors; "" for the whole body. */
   constructor(value: unknown, path = "") {
     this.path = path;
-    if (typeof value !== "object" || value === null || Array.isArray(value)) {
-      throw wrongType(path, "an object", value);
-    }
-    for (const [name, field] of Object.entries(value)) {
+    for (const [name, field] of Object.entries(readObject(value, path))) {
       if (field !== null) this.#fields.set(name.toLowerCase(), field);
     }
   }
@@ -25,10 +23,7 @@ export class JsonObject {
   }
 
   text(name: string, absent = ""): string {
-    const value = this.#get(name);
-    if (value === undefined) return absent;
-    if (typeof value !== "string") throw wrongType(this.#pathOf(name), "a string", value);
-    return value;
+    return readText(this.#get(name) ?? absent, this.#pathOf(name));
   }
 
   flag(name: string): boolean {
@@ -70,6 +65,12 @@ export class JsonObject {
     return value === undefined ? undefined : new JsonObject(value, this.#pathOf(name));
   }
 
+  /** What `read` makes of an object; null when it is absent, as in the protocol's messages. */
+  message<T>(name: string, read: (object: JsonObject) => T): T | null {
+    const object = this.object(name);
+    return object === undefined ? null : read(object);
+  }
+
   list<T>(name: string, read: (value: unknown, path: string) => T): T[] {
     const value = this.#get(name);
     if (value === undefined) return [];
@@ -87,12 +88,8 @@ export class JsonObject {
 
   /** Reads a map of strings, such as labels. */
   textMap(name: string): Record<string, string> {
-    const value = this.#get(name);
-    if (value === undefined) return {};
     const path = this.#pathOf(name);
-    if (typeof value !== "object" || value === null || Array.isArray(value)) {
-      throw wrongType(path, "an object", value);
-    }
+    const value = readObject(this.#get(name) ?? {}, path);
     return Object.fromEntries(
       Object.entries(value).map(([key, item]) => [key, readText(item, `${path}.${key}`)]),
     );
@@ -100,12 +97,7 @@ export class JsonObject {
 
   /** The keys of a map with any values, such as ExposedPorts. */
   keys(name: string): string[] {
-    const value = this.#get(name);
-    if (value === undefined) return [];
-    if (typeof value !== "object" || value === null || Array.isArray(value)) {
-      throw wrongType(this.#pathOf(name), "an object", value);
-    }
-    return Object.keys(value);
+    return Object.keys(readObject(this.#get(name) ?? {}, this.#pathOf(name)));
   }
 
   /**
@@ -136,6 +128,20 @@ export class JsonObject {
   #pathOf(name: string): string {
     return this.path === "" ? name : `${this.path}.${name}`;
   }
+}
+
+/** What `read` finds in a body; undefined if that is malformed, which only its route has to report. */
+export function peek<T>(body: unknown, read: ((body: JsonObject) => T) | undefined): T | undefined {
+  try {
+    return read?.(new JsonObject(body));
+  } catch {
+    return undefined;
+  }
+}
+
+function readObject(value: unknown, path: string): Readonly<Record<string, unknown>> {
+  if (!isObject(value)) throw wrongType(path, "an object", value);
+  return value;
 }
 
 function readText(value: unknown, path: string): string {

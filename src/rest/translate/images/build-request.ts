@@ -2,6 +2,7 @@ import { isIP } from "node:net";
 import type { Readable } from "node:stream";
 import { buildSecretsHeader, secretIdPattern, sentDockerfile } from "../../../api/wire/build.ts";
 import { folderContext, imageContextPrefix } from "../../../api/wire/build-session.ts";
+import { tryJson } from "../../../base/json-field.ts";
 import type {
   BuildLimits,
   BuildRequest,
@@ -153,9 +154,7 @@ function entriesOf(name: string, json: string | null): [string, unknown][] {
 }
 
 function parseJson(name: string, json: string | null): unknown {
-  try {
-    return JSON.parse(json || "null");
-  } catch {
-    throw badRequest(`invalid ${name}: it is not JSON`);
-  }
+  const value = tryJson(json || "null");
+  if (value === undefined) throw badRequest(`invalid ${name}: it is not JSON`);
+  return value;
 }

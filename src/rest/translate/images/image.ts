@@ -3,6 +3,7 @@ import type { HealthcheckJson } from "../../../api/wire/service.ts";
 import type { HealthcheckConfig, ImageData } from "../../../model/images/image-config.ts";
 import type { ImageHistoryEntry } from "../../backend/images.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
+import { zeroTime } from "../fields/time.ts";
 
 /** A row of GET /images/json. */
 export function imageSummaryJson(image: ImageData, containers: number): ImageSummaryJson {
@@ -40,7 +41,7 @@ export function imageInspectJson(image: ImageData, parentId = ""): object {
     VirtualSize: image.sizeBytes,
     GraphDriver: { Name: "overlay2", Data: {} },
     RootFS: { Type: "layers", Layers: image.layers },
-    Metadata: { LastTagTime: "0001-01-01T00:00:00Z" },
+    Metadata: { LastTagTime: zeroTime },
     Config: configJson,
     // API 1.45 removed this field, but docker-compose 1.29 needs it to recreate containers.
     ContainerConfig: configJson,
@@ -79,16 +80,14 @@ export function historyJson(entry: ImageHistoryEntry): ImageHistoryJson {
     Id: entry.id,
     Created: Math.floor(entry.createdAtMs / 1000),
     CreatedBy: entry.createdBy,
-    Tags: entry.tags.length === 0 ? null : entry.tags,
+    Tags: orNull(entry.tags),
     Size: entry.sizeBytes,
     Comment: entry.comment,
   };
 }
 
 /** Undefined when there is none. */
-export function healthcheckJson(
-  health: HealthcheckConfig | undefined,
-): HealthcheckJson | undefined {
+function healthcheckJson(health: HealthcheckConfig | undefined): HealthcheckJson | undefined {
   if (health === undefined) return undefined;
   return omitEmpty<HealthcheckJson>({
     Test: [...health.test],
@@ -101,7 +100,7 @@ export function healthcheckJson(
 }
 
 /** Encodes a set like Go: `{"80/tcp":{}}`. */
-export function emptyObjects(names: readonly string[]): Record<string, object> {
+function emptyObjects(names: readonly string[]): Record<string, object> {
   return Object.fromEntries(names.map((name) => [name, {}]));
 }
 

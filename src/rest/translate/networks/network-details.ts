@@ -1,4 +1,5 @@
 import type { NetworkJson } from "../../../api/wire/network.ts";
+import { addressOf } from "../../../base/ip.ts";
 import type { Network } from "../../../gen/skep/Network.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
@@ -52,7 +53,7 @@ export function serviceDetails(
       [
         service.spec?.annotations?.name ?? service.id,
         {
-          VIP: withoutLength(vip?.address ?? ""),
+          VIP: addressOf(vip?.address ?? ""),
           Ports: (service.endpoint?.ports ?? []).map(
             (port) => `Target: ${port.targetPort}, Publish: ${port.publishedPort}`,
           ),
@@ -74,11 +75,7 @@ function taskRow(task: Task, networkId: string, hostAddress: string) {
   return {
     Name: task.annotations?.name || task.id,
     EndpointID: task.id,
-    EndpointIP: withoutLength(attachment?.addresses[0] ?? ""),
+    EndpointIP: addressOf(attachment?.addresses[0] ?? ""),
     Info: { "Host IP": hostAddress },
   };
-}
-
-function withoutLength(cidr: string): string {
-  return cidr.split("/")[0] ?? "";
 }

@@ -98,7 +98,7 @@ export function readNetworkSpec(object: JsonObject): NetworkSpec {
     attachable: object.flag("Attachable"),
     ingress: object.flag("Ingress"),
     ipv6Enabled: object.flag("EnableIPv6"),
-    ipam: readIpam(object.object("IPAM")),
+    ipam: object.message("IPAM", readIpam),
   };
 }
 
@@ -125,8 +125,7 @@ function clusterIpamJson(ipam: IpamOptions | null): ClusterIpamJson {
   });
 }
 
-function readIpam(object: JsonObject | undefined): IpamOptions | null {
-  if (object === undefined) return null;
+function readIpam(object: JsonObject): IpamOptions {
   return {
     driver: { name: object.text("Driver"), options: object.textMap("Options") },
     configs: object.objects("Config", (config) => ({

@@ -9,7 +9,7 @@ export function volumeJson(volume: VolumeData, usage = false): VolumeJson {
     Driver: volume.driver,
     Mountpoint: volume.mountpoint,
     // Docker shows whole seconds.
-    CreatedAt: millisJson(Math.floor(volume.createdAtMs / 1000) * 1000).replace(/\.0+Z$/, "Z"),
+    CreatedAt: millisJson(Math.floor(volume.createdAtMs / 1000) * 1000),
     Labels: orNull(volume.labels),
     Options: orNull(volume.options),
     Scope: volume.isGlobal === true ? "global" : "local",

@@ -72,12 +72,12 @@ export function readContainerSpec(object: JsonObject): ContainerSpec {
     readOnly: object.flag("ReadOnly"),
     stopSignal: object.text("StopSignal"),
     stopGracePeriod: readDuration(object, "StopGracePeriod"),
-    healthcheck: readHealthcheck(object.object("Healthcheck")),
+    healthcheck: object.message("Healthcheck", readHealthcheck),
     mounts: object.objects("Mounts", readMount),
     secrets: object.objects("Secrets", readSecretReference),
     configs: object.objects("Configs", readConfigReference),
     hosts: object.texts("Hosts"),
-    dns: readDns(object.object("DNSConfig")),
+    dns: object.message("DNSConfig", readDns),
     init: init === undefined ? "" : String(init),
     sysctls: object.textMap("Sysctls"),
     capabilityAdd: object.texts("CapabilityAdd"),
@@ -105,8 +105,7 @@ function healthcheckJson(health: HealthConfig): HealthcheckJson {
   });
 }
 
-function readHealthcheck(object: JsonObject | undefined): HealthConfig | null {
-  if (object === undefined) return null;
+function readHealthcheck(object: JsonObject): HealthConfig {
   return {
     test: object.texts("Test"),
     interval: readDurationOrUnset(object, "Interval"),
@@ -125,8 +124,7 @@ function dnsJson(dns: DnsConfig): NonNullable<ContainerSpecJson["DNSConfig"]> {
   });
 }
 
-function readDns(object: JsonObject | undefined): DnsConfig | null {
-  if (object === undefined) return null;
+function readDns(object: JsonObject): DnsConfig {
   return {
     nameservers: object.texts("Nameservers"),
     search: object.texts("Search"),

@@ -22,7 +22,7 @@ export function readSecretReference(object: JsonObject): SecretReference {
   return {
     secretId: object.text("SecretID"),
     secretName: object.text("SecretName"),
-    file: readFileTarget(object.object("File")),
+    file: object.message("File", readFileTarget),
   };
 }
 
@@ -42,7 +42,7 @@ export function readConfigReference(object: JsonObject): ConfigReference {
   return {
     configId: object.text("ConfigID"),
     configName: object.text("ConfigName"),
-    file: readFileTarget(object.object("File")),
+    file: object.message("File", readFileTarget),
     runtime: object.object("Runtime") !== undefined,
   };
 }
@@ -53,8 +53,7 @@ function fileTargetJson(file: FileTarget | null): FileTargetJson | undefined {
     : { Name: file.name, UID: file.uid, GID: file.gid, Mode: file.mode };
 }
 
-function readFileTarget(object: JsonObject | undefined): FileTarget | null {
-  if (object === undefined) return null;
+function readFileTarget(object: JsonObject): FileTarget {
   return {
     name: object.text("Name"),
     uid: object.text("UID"),

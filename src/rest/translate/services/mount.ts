@@ -6,7 +6,7 @@ import type { TmpfsOptions } from "../../../gen/skep/TmpfsOptions.ts";
 import type { VolumeOptions } from "../../../gen/skep/VolumeOptions.ts";
 import { mountTypeNames, nameFor } from "../fields/enum-names.ts";
 import type { JsonObject } from "../fields/json-object.ts";
-import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
+import { omitEmpty } from "../fields/omit-empty.ts";
 
 /** Docker's JSON of a mount. */
 export function mountJson(mount: Mount): MountJson {
@@ -19,18 +19,15 @@ export function mountJson(mount: Mount): MountJson {
       ReadOnly: mount.readOnly,
       Consistency: mount.consistency,
     }),
-    ...omitUndefined({
-      BindOptions: bind === null ? undefined : bindJson(bind),
-      VolumeOptions: volume === null ? undefined : volumeJson(volume),
-      TmpfsOptions:
-        tmpfs === null
-          ? undefined
-          : omitEmpty<NonNullable<MountJson["TmpfsOptions"]>>({
-              SizeBytes: tmpfs.sizeBytes,
-              Mode: tmpfs.mode,
-              // The records of older containers have no options.
-              Options: (tmpfs.options ?? []).map((option) => option.split("=")),
-            }),
+    ...(bind && { BindOptions: bindJson(bind) }),
+    ...(volume && { VolumeOptions: volumeJson(volume) }),
+    ...(tmpfs && {
+      TmpfsOptions: omitEmpty({
+        SizeBytes: tmpfs.sizeBytes,
+        Mode: tmpfs.mode,
+        // The records of older containers have no options.
+        Options: (tmpfs.options ?? []).map((option) => option.split("=")),
+      }),
     }),
   };
 }
@@ -43,8 +40,8 @@ export function readMount(object: JsonObject): Mount {
     readOnly: object.flag("ReadOnly"),
     consistency: object.text("Consistency"),
     bind: readBind(object.object("BindOptions"), object.flag("ReadOnly")),
-    volume: readVolume(object.object("VolumeOptions")),
-    tmpfs: readTmpfs(object.object("TmpfsOptions")),
+    volume: object.message("VolumeOptions", readVolume),
+    tmpfs: object.message("TmpfsOptions", readTmpfs),
   };
 }
 
@@ -85,8 +82,7 @@ function readBind(object: JsonObject | undefined, readOnly: boolean): BindOption
   };
 }
 
-function readVolume(object: JsonObject | undefined): VolumeOptions | null {
-  if (object === undefined) return null;
+function readVolume(object: JsonObject): VolumeOptions {
   const driver = object.object("DriverConfig");
   return {
     noCopy: object.flag("NoCopy"),
@@ -97,8 +93,7 @@ function readVolume(object: JsonObject | undefined): VolumeOptions | null {
   };
 }
 
-function readTmpfs(object: JsonObject | undefined): TmpfsOptions | null {
-  if (object === undefined) return null;
+function readTmpfs(object: JsonObject): TmpfsOptions {
   return {
     sizeBytes: object.integer("SizeBytes"),
     mode: object.integer("Mode", { max: 0xffffffff }),

@@ -7,6 +7,7 @@ import {
   withLabelledAddresses,
 } from "../../../api/syntax/port-addresses/address-label.ts";
 import { portName } from "../../../api/syntax/port-addresses/port-uses.ts";
+import { groupBy } from "../../../base/lists.ts";
 import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { isBound, portUseOf } from "../../../model/networks/service-ports.ts";
@@ -84,27 +85,14 @@ function formerPorts(
   const both = (port: PortConfig) => `${port.publishedPort}:${target(port)}`;
   const remaining = new Set(given.map(both));
   const gone = before.filter((port) => !remaining.has(both(port)));
-  const byBoth = grouped(before, both);
-  const byPublished = grouped(
+  const byBoth = groupBy(before, both);
+  const byPublished = groupBy(
     gone.filter(({ publishedPort }) => publishedPort !== 0),
     published,
   );
-  const byTarget = grouped(gone.filter(isBound), target);
+  const byTarget = groupBy(gone.filter(isBound), target);
   return (port) =>
     byBoth.get(both(port)) ?? byPublished.get(published(port)) ?? byTarget.get(target(port)) ?? [];
-}
-
-function grouped(
-  ports: readonly PortConfig[],
-  keyOf: (port: PortConfig) => string,
-): ReadonlyMap<string, readonly PortConfig[]> {
-  const groups = new Map<string, PortConfig[]>();
-  for (const port of ports) {
-    const group = groups.get(keyOf(port));
-    if (group === undefined) groups.set(keyOf(port), [port]);
-    else group.push(port);
-  }
-  return groups;
 }
 
 // Another order of the same ports would replace the service's tasks.

@@ -17,50 +17,43 @@ import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
 import { timestampJson } from "../fields/time.ts";
 import { autoscaleJson } from "./autoscale.ts";
 import { endpointSpecJson, portJson } from "./endpoint.ts";
+import { withDefaults } from "./service-defaults.ts";
 import { serviceSpecJson } from "./service-spec.ts";
 
 export interface ServiceJsonOptions {
   /** The numbers of tasks for ServiceStatus, which is otherwise omitted. */
   readonly counts?: ServiceCounts | undefined;
-  /** Changes the specs before they are shown, for example to fill in defaults. */
-  readonly transformSpec?: (spec: ServiceSpec) => ServiceSpec;
+  /** Whether the specs are shown with the default values filled in. */
+  readonly insertsDefaults?: boolean;
 }
 
 /** Docker's JSON of a service. */
 export function serviceJson(service: Service, options: ServiceJsonOptions = {}): ServiceJson {
-  const transform = options.transformSpec ?? ((spec) => spec);
-  const { counts } = options;
+  const { counts, insertsDefaults } = options;
+  const specJson = (spec: ServiceSpec) =>
+    serviceSpecJson(insertsDefaults ? withDefaults(spec) : spec);
   return {
     ...objectJson(service.id, service.meta),
-    Spec: service.spec === null ? emptySpec : serviceSpecJson(transform(service.spec)),
-    ...omitUndefined({
-      PreviousSpec:
-        service.previousSpec === null
-          ? undefined
-          : serviceSpecJson(transform(service.previousSpec)),
-    }),
+    Spec: service.spec === null ? emptySpec : specJson(service.spec),
+    ...(service.previousSpec && { PreviousSpec: specJson(service.previousSpec) }),
     Endpoint: service.endpoint === null ? { Spec: {} } : endpointJson(service.endpoint),
     ...omitUndefined({
       UpdateStatus: updateStatusJson(service.updateStatus),
       Rebalancing: service.rebalancing ? true : undefined,
       Stopped: service.stopped ? true : undefined,
       Autoscale: autoscaleJson(service),
-      ServiceStatus:
-        counts === undefined
-          ? undefined
-          : {
-              RunningTasks: counts.runningTasks,
-              DesiredTasks: counts.desiredTasks,
-              CompletedTasks: counts.completedTasks,
-            },
+      ServiceStatus: counts && {
+        RunningTasks: counts.runningTasks,
+        DesiredTasks: counts.desiredTasks,
+        CompletedTasks: counts.completedTasks,
+      },
       Standing: counts?.standing ? standingJson(counts.standing) : undefined,
-      JobStatus:
-        service.jobStatus === null
-          ? undefined
-          : {
-              JobIteration: { Index: service.jobStatus.jobIteration?.index ?? 0 },
-              LastExecution: timestampJson(service.jobStatus.lastExecution),
-            },
+    }),
+    ...(service.jobStatus && {
+      JobStatus: {
+        JobIteration: { Index: service.jobStatus.jobIteration?.index ?? 0 },
+        LastExecution: timestampJson(service.jobStatus.lastExecution),
+      },
     }),
   };
 }

@@ -44,12 +44,11 @@ export function taskSpecJson(spec: TaskSpec): TaskSpecJson {
 
 /** Reads a task spec. Throws status 400 for invalid values. */
 export function readTaskSpec(object: JsonObject): TaskSpec {
-  const container = object.object("ContainerSpec");
   return {
-    container: container === undefined ? null : readContainerSpec(container),
-    resources: readRequirements(object.object("Resources")),
-    restart: readRestartPolicy(object.object("RestartPolicy")),
-    placement: readPlacement(object.object("Placement")),
+    container: object.message("ContainerSpec", readContainerSpec),
+    resources: object.message("Resources", readRequirements),
+    restart: object.message("RestartPolicy", readRestartPolicy),
+    placement: object.message("Placement", readPlacement),
     logDriver: readDriver(object, "LogDriver"),
     networks: object.objects("Networks", readAttachment),
     forceUpdate: readForceUpdate(object),
@@ -93,16 +92,14 @@ function requirementsJson(requirements: ResourceRequirements): ResourceRequireme
   });
 }
 
-function readRequirements(object: JsonObject | undefined): ResourceRequirements | null {
-  if (object === undefined) return null;
+function readRequirements(object: JsonObject): ResourceRequirements {
   return {
-    limits: readResources(object.object("Limits")),
-    reservations: readResources(object.object("Reservations")),
+    limits: object.message("Limits", readResources),
+    reservations: object.message("Reservations", readResources),
   };
 }
 
-function readResources(object: JsonObject | undefined): Resources | null {
-  if (object === undefined) return null;
+function readResources(object: JsonObject): Resources {
   const anyInteger = { min: Number.MIN_SAFE_INTEGER };
   return {
     nanoCpus: object.integer("NanoCPUs", anyInteger),
@@ -121,8 +118,7 @@ function restartPolicyJson(restart: RestartPolicy): RestartPolicyJson {
   });
 }
 
-function readRestartPolicy(object: JsonObject | undefined): RestartPolicy | null {
-  if (object === undefined) return null;
+function readRestartPolicy(object: JsonObject): RestartPolicy {
   return {
     condition: object.enumValue("Condition", restartConditionNames, "RESTART_ANY"),
     delay: readDuration(object, "Delay"),
@@ -144,8 +140,7 @@ function placementJson(placement: Placement): PlacementJson {
   });
 }
 
-function readPlacement(object: JsonObject | undefined): Placement | null {
-  if (object === undefined) return null;
+function readPlacement(object: JsonObject): Placement {
   return {
     constraints: object.texts("Constraints"),
     preferences: object.objects("Preferences", (preference) => ({
