@@ -1,5 +1,5 @@
 import { isIP, isIPv4, SocketAddress } from "node:net";
-import { ClusterError } from "./errors.ts";
+import { invalidArgument } from "./errors.ts";
 import { ipToNumber, numberToIp } from "./ip.ts";
 
 export type IpFamily = 4 | 6;
@@ -31,10 +31,7 @@ export function parseCidr(text: string): Cidr {
   const prefix = Number(length);
   if (!isAddress(ip, family) || prefix > addressBits[family]) {
     const example = family === 4 ? "10.0.0.0/24" : "fd00:1::/64";
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `"${text}" is not an IPv${family} subnet such as ${example}`,
-    );
+    throw invalidArgument(`"${text}" is not an IPv${family} subnet such as ${example}`);
   }
   const hostMask = (1n << BigInt(addressBits[family] - prefix)) - 1n;
   const value = ipToBigInt(ip);
@@ -72,8 +69,7 @@ export function hostAddresses(subnet: Cidr, range: Cidr = subnet): Cidr {
 /** Converts an address of either family to a number. Throws INVALID_ARGUMENT for any other text. */
 export function ipToBigInt(ip: string): bigint {
   if (familyOf(ip) === 4) return BigInt(ipToNumber(ip));
-  if (!isAddress(ip, 6))
-    throw new ClusterError("INVALID_ARGUMENT", `"${ip}" is not an IPv6 address`);
+  if (!isAddress(ip, 6)) throw invalidArgument(`"${ip}" is not an IPv6 address`);
   const [head = "", tail = ""] = ip.split("::").map(hexDigits);
   return BigInt(`0x${head}${tail.padStart(32 - head.length, "0")}`);
 }

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { ClusterError } from "./errors.ts";
+import { invalidArgument } from "./errors.ts";
 
 /**
  * Pure: decodes a text file that a user has written, and converts its line breaks to "\n". The file must be UTF-8, or
@@ -38,10 +38,7 @@ function decoded(bytes: Uint8Array, file: string): string {
   if (wide !== undefined) return wide;
   // UTF-16 without a byte order mark is often valid UTF-8, but contains NUL bytes.
   if (isUtf8(bytes) && !bytes.includes(0)) return new TextDecoder().decode(bytes);
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
-    `${file}:${firstOtherLine(bytes)}: not UTF-8 text; save the file as UTF-8`,
-  );
+  throw invalidArgument(`${file}:${firstOtherLine(bytes)}: not UTF-8 text; save the file as UTF-8`);
 }
 
 // In UTF-8 no multi-byte character contains a line feed byte, so lines can be checked separately.

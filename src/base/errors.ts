@@ -64,6 +64,12 @@ export function errnoCode(error: unknown): string | undefined {
     : undefined;
 }
 
+/** For `catch`: undefined if a file does not exist. Throws any other error again. */
+export function unlessMissing(error: unknown): undefined {
+  if (errnoCode(error) === "ENOENT") return undefined;
+  throw error;
+}
+
 const shortages = ["ENOSPC", "EDQUOT", "EMFILE", "ENFILE", "ENOMEM"];
 const shortageText =
   /no space left on device|disk quota exceeded|too many open files|cannot allocate memory/i;

@@ -1,9 +1,9 @@
 import { isIPv4, isIPv6, SocketAddress } from "node:net";
-import { ClusterError } from "./errors.ts";
+import { invalidArgument } from "./errors.ts";
 
 /** Converts an IPv4 address to an unsigned 32-bit number. Throws INVALID_ARGUMENT for any other text. */
 export function ipToNumber(ip: string): number {
-  if (!isIPv4(ip)) throw new ClusterError("INVALID_ARGUMENT", `"${ip}" is not an IPv4 address`);
+  if (!isIPv4(ip)) throw invalidArgument(`"${ip}" is not an IPv4 address`);
   return ip.split(".").reduce((sum, part) => sum * 256 + Number(part), 0);
 }
 
@@ -25,10 +25,7 @@ export function parseSubnet(cidr: string): Subnet {
   const [ip = "", prefixText = ""] = cidr.split("/");
   const prefix = Number(prefixText);
   if (!isIPv4(ip) || !/^\d{1,2}$/.test(prefixText) || prefix > 32) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `"${cidr}" is not an IPv4 subnet such as 10.0.0.0/24`,
-    );
+    throw invalidArgument(`"${cidr}" is not an IPv4 subnet such as 10.0.0.0/24`);
   }
   const size = 2 ** (32 - prefix);
   const base = Math.floor(ipToNumber(ip) / size) * size;
@@ -72,10 +69,7 @@ export function splitHostPort(text: string, defaultPort: number): { host: string
   const host = match?.[1] ?? match?.[2] ?? "";
   const port = match?.[3] === undefined ? defaultPort : Number(match[3]);
   if (match === null || host === "" || port > 65535) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `"${text}" is not a host:port address such as 10.0.0.1:2377`,
-    );
+    throw invalidArgument(`"${text}" is not a host:port address such as 10.0.0.1:2377`);
   }
   return { host, port };
 }

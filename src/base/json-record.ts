@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { ClusterError, errnoCode } from "./errors.ts";
+import { ClusterError, unlessMissing } from "./errors.ts";
 
 export interface RecordForm<T> {
   /** Gets an object or a list that is not checked yet. If it throws, the record counts as damaged. */
@@ -17,12 +17,8 @@ export async function readJsonRecord<T>(
   path: string,
   form?: RecordForm<T>,
 ): Promise<T | undefined> {
-  try {
-    return parseJsonRecord(await readFile(path, "utf8"), path, form);
-  } catch (error) {
-    if (errnoCode(error) === "ENOENT") return undefined;
-    throw error;
-  }
+  const text = await readFile(path, "utf8").catch(unlessMissing);
+  return text === undefined ? undefined : parseJsonRecord(text, path, form);
 }
 
 /** The same for a text that the caller has read. */

@@ -1,6 +1,7 @@
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32c } from "./crc32c.ts";
+import { errorMessage } from "./errors.ts";
 
 // Formats: LevelDB's doc/table_format.md, doc/log_format.md and db/version_edit.cc.
 
@@ -28,7 +29,7 @@ export async function findDamagedTable(folder: string): Promise<string | undefin
   for (const name of await readdir(folder)) {
     const number = /^(\d+)\.(ldb|sst)$/.exec(name)?.[1];
     if (number === undefined || !needed.has(Number(number))) continue;
-    const problem = await problemOf(join(folder, name));
+    const problem = await readFile(join(folder, name)).then(checkTable).catch(errorMessage);
     if (problem !== undefined) return `${join(folder, name)}: ${problem}`;
   }
   return undefined;
@@ -43,15 +44,6 @@ export async function forgetUnfinishedDatabase(folder: string): Promise<void> {
   const current = await readFile(join(folder, "CURRENT"), "utf8").catch(() => "");
   if (current === `${first}\n` && (await readdir(folder)).includes(first))
     await rm(join(folder, "CURRENT"));
-}
-
-async function problemOf(path: string): Promise<string | undefined> {
-  try {
-    checkTable(await readFile(path));
-    return undefined;
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error);
-  }
 }
 
 /**

@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { cleanPem } from "./decode-text.ts";
-import { ClusterError, errorMessage } from "./errors.ts";
+import { ClusterError, errorMessage, invalidArgument } from "./errors.ts";
 
 const fileBytesMax = 1024 * 1024;
 
@@ -15,8 +15,7 @@ export function readKeyPair(certPath: string, keyPath: string): { cert: string; 
   const cert = readPem("certificate", certPath, (pem) => new X509Certificate(pem));
   const key = readPem("key", keyPath, (pem) => createPrivateKey(pem));
   if (cert.parsed.checkPrivateKey(key.parsed)) return { cert: cert.pem, key: key.pem };
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `the TLS key ${keyPath} does not belong to the certificate ${certPath}; name the key for which it was issued`,
   );
 }

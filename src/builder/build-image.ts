@@ -1,5 +1,5 @@
 import { must } from "../base/assert.ts";
-import { ClusterError } from "../base/errors.ts";
+import { invalidArgument } from "../base/errors.ts";
 import { familiarTag, parseReference } from "../image/reference.ts";
 import type { KeyedImage } from "../model/images/build-request.ts";
 import { imageKey } from "../model/images/image-key.ts";
@@ -118,5 +118,5 @@ async function runAndStore(
 function checkedTag(text: string): string {
   const reference = parseReference(text);
   if (reference.digest === undefined) return familiarTag(reference);
-  throw new ClusterError("INVALID_ARGUMENT", "build tag cannot contain a digest");
+  throw invalidArgument("build tag cannot contain a digest");
 }

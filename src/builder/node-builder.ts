@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { anySignal } from "../base/async/any-signal.ts";
 import { type Clock, sleep } from "../base/clock.ts";
-import { ClusterError, errnoCode, errorMessage } from "../base/errors.ts";
+import { ClusterError, errnoCode, errorMessage, invalidArgument } from "../base/errors.ts";
 import { newContainerId } from "../base/ids.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
@@ -82,7 +82,7 @@ export class NodeBuilder implements Builder {
     if (host.runtime.remap !== undefined && request.networkMode === "host") {
       const message =
         "cannot share the host's network namespace when user namespaces are enabled; build without --network host";
-      throw new ClusterError("INVALID_ARGUMENT", message);
+      throw invalidArgument(message);
     }
     await this.#interrupted;
     const imageId = await this.#limiter.run(async () => {

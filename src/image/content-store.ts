@@ -1,10 +1,11 @@
 import { createHash } from "node:crypto";
-import { access, mkdir, open, readdir, rm, stat } from "node:fs/promises";
+import { mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { renameDurably } from "../base/atomic-file.ts";
 import { ClusterError, errnoCode, isClusterError } from "../base/errors.ts";
+import { exists } from "../base/exists.ts";
 import { streamChunkBytes } from "../base/young-garbage.ts";
 import { DamageMarks } from "./damage-marks.ts";
 import { LayerThread } from "./layers/layer-thread.ts";
@@ -60,11 +61,7 @@ export class ContentStore {
   }
 
   async has(digest: string): Promise<boolean> {
-    if (this.damaged.blobs.has(digest)) return false;
-    return access(this.path(digest)).then(
-      () => true,
-      () => false,
-    );
+    return !this.damaged.blobs.has(digest) && (await exists(this.path(digest)));
   }
 
   async size(digest: string): Promise<number> {
@@ -82,7 +79,7 @@ export class ContentStore {
    * are wrong. A stream that is too long is not read to its end.
    */
   async write(
-    source: AsyncIterable<Uint8Array>,
+    source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
     expected: ExpectedBlob,
   ): Promise<{ digest: string; size: number }> {
     const path = this.temporaryPath();
@@ -133,7 +130,7 @@ export class ContentStore {
   }
 
   async writeBytes(bytes: Uint8Array, expected: ExpectedBlob = {}): Promise<string> {
-    return (await this.write(toIterable(bytes), expected)).digest;
+    return (await this.write([bytes], expected)).digest;
   }
 
   /** Reads a blob of at most 8 MiB into memory. Throws NOT_FOUND. */
@@ -202,10 +199,6 @@ async function* verified(chunks: AsyncIterable<Buffer>, digest: string): AsyncGe
     throw new ClusterError("DATA_LOSS", message);
   }
   if (last !== undefined) yield last;
-}
-
-async function* toIterable(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, void> {
-  yield bytes;
 }
 
 function sizeError(expected: ExpectedBlob, size: number | string): ClusterError {

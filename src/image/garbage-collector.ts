@@ -1,16 +1,11 @@
 import type { Logger } from "../base/log.ts";
-import type { ContentStore } from "./content-store.ts";
+import type { DiskSizesDeps } from "./disk-sizes.ts";
 import { blobsOf, type StoredImage, type StoredLayer } from "./image-index.ts";
-import type { LayerStore } from "./layer-store.ts";
 
-export interface GarbageCollectorDeps {
-  readonly content: ContentStore;
-  readonly layers: LayerStore;
+export interface GarbageCollectorDeps extends DiskSizesDeps {
   readonly images: () => readonly StoredImage[];
   /** The layers of the build cache. */
   readonly cachedLayers: () => readonly StoredLayer[];
-  /** The folders of layers that containers use. */
-  readonly usedLayerPaths?: () => Iterable<string>;
   readonly log: Logger;
 }
 

@@ -4,7 +4,7 @@ import type { Readable } from "node:stream";
 import { goArchitecture } from "../base/architectures.ts";
 import type { Clock } from "../base/clock.ts";
 import { defined } from "../base/defined.ts";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, invalidArgument } from "../base/errors.ts";
 import type { Logger } from "../base/log.ts";
 import { type Random, systemRandom } from "../base/random.ts";
 import { parsePlatformText } from "../model/images/image-platform.ts";
@@ -196,15 +196,11 @@ export class ImageStore {
     const key = JSON.stringify([reference, platform, auth ?? null, isForTask]);
     // SharedWork counts the listeners, so each caller needs its own.
     const listener: OnProgress = (progress) => onProgress(progress);
-    const caller = { onProgress: listener, ...(signal === undefined ? {} : { signal }) };
+    const caller = { onProgress: listener, ...defined({ signal }) };
     return await this.#pulls.run(key, caller, (report, shared) =>
-      this.withContent(async () => {
-        const pullOptions = { platform, onProgress: report, signal: shared };
-        const login = auth === undefined ? {} : { auth };
-        return await this.add(
-          await pullImage(reference, { ...pullOptions, ...login }, this.#pullerDeps),
-          { isForTask },
-        );
+      this.withContent(async (parts) => {
+        const request = { platform, auth, onProgress: report, signal: shared };
+        return await this.add(await pullImage(reference, request, parts), { isForTask });
       }),
     );
   }
@@ -256,7 +252,7 @@ export class ImageStore {
   async tag(reference: string, target: string): Promise<void> {
     const name = parseReference(target);
     if (name.digest !== undefined) {
-      throw new ClusterError("INVALID_ARGUMENT", `"${target}" is not a tag; leave out the digest`);
+      throw invalidArgument(`"${target}" is not a tag; leave out the digest`);
     }
     await this.#list.change((images) => {
       const { id } = mustFind(images, reference);

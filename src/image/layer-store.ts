@@ -1,6 +1,6 @@
 import { createHash, randomUUID } from "node:crypto";
 import { existsSync, renameSync } from "node:fs";
-import { access, mkdir, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { finished } from "node:stream/promises";
 import { CoalescedRun } from "../base/async/coalesced-run.ts";
@@ -8,6 +8,7 @@ import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import { syncFolder } from "../base/atomic-file.ts";
 import { defined } from "../base/defined.ts";
 import { ClusterError, isClusterError } from "../base/errors.ts";
+import { exists } from "../base/exists.ts";
 import { syncFileSystemOf } from "../base/kernel/sync-file-system.ts";
 import type { ContentStore } from "./content-store.ts";
 import { removeFolder } from "./folders.ts";
@@ -63,11 +64,7 @@ export class LayerStore {
 
   /** A damaged layer counts as missing. */
   async has(diffId: string): Promise<boolean> {
-    if (this.#content.damaged.layers.has(diffId)) return false;
-    return access(this.path(diffId)).then(
-      () => true,
-      () => false,
-    );
+    return !this.#content.damaged.layers.has(diffId) && (await exists(this.path(diffId)));
   }
 
   /** Unpacks an uncompressed layer as it arrives, and makes it a blob too. Throws DATA_LOSS unless it is `expected`. */
@@ -122,12 +119,12 @@ export class LayerStore {
   /** Unpacks a stored blob unless the layer exists. Throws DATA_LOSS when its content does not match the diff id. */
   async ensure(diffId: string, blob: string): Promise<void> {
     await this.#mutex.run(diffId, async () => {
-      const exists = await this.has(diffId);
-      if (exists && (blob === diffId || this.#diffIds.get(blob) === diffId)) return;
+      const hasLayer = await this.has(diffId);
+      if (hasLayer && (blob === diffId || this.#diffIds.get(blob) === diffId)) return;
       const size = await this.#content.size(blob);
       const file = this.#content.stream(blob);
       try {
-        if (!exists) return await this.addBlob({ diffId, blob, size }, file);
+        if (!hasLayer) return await this.addBlob({ diffId, blob, size }, file);
         // The blob is saved and pushed in place of the layer, so it must be right even if it is not unpacked.
         const hash = createHash("sha256");
         for await (const chunk of expand(file, size)) hash.update(chunk);
@@ -244,8 +241,7 @@ export class LayerStore {
   async #syncAdopted(): Promise<void> {
     const { count, synced } = this.#adopted;
     if (synced === count) return;
-    const sync = await LayerSync.open(this.#folder, this.#syncTurn);
-    await sync.finish().finally(() => sync.close());
+    await syncFileSystemOf(this.#folder);
     this.#adopted.synced = count;
   }
 

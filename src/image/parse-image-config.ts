@@ -1,5 +1,6 @@
 import { defined } from "../base/defined.ts";
 import { ClusterError } from "../base/errors.ts";
+import { isObject } from "../base/json-field.ts";
 import type { HealthcheckConfig, ImageConfig } from "../model/images/image-config.ts";
 import { normalizePlatform } from "../model/images/image-platform.ts";
 import { isDigest } from "./reference.ts";
@@ -98,9 +99,7 @@ function parseHealthcheck(value: unknown): HealthcheckConfig | undefined {
 }
 
 function fields(value: unknown): Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value)
-    ? (value as Fields)
-    : {};
+  return isObject(value) ? value : {};
 }
 
 function text(value: unknown): string {

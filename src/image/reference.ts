@@ -1,4 +1,4 @@
-import { ClusterError } from "../base/errors.ts";
+import { invalidArgument } from "../base/errors.ts";
 
 const defaultRegistry = "docker.io";
 const defaultRegistryHost = "registry-1.docker.io";
@@ -29,11 +29,10 @@ export interface Reference {
  * registry if it has a dot or a colon, or is "localhost". Throws INVALID_ARGUMENT.
  */
 export function parseReference(text: string): Reference {
-  const fail = (why: string) =>
-    new ClusterError("INVALID_ARGUMENT", `invalid reference format: "${text}" ${why}`);
+  const fail = (why: string) => invalidArgument(`invalid reference format: "${text}" ${why}`);
   // Checked first, because the time of the regular expressions below grows with the square of the length.
   if (text.length > referenceLengthMax) {
-    throw new ClusterError("INVALID_ARGUMENT", "invalid reference format: the name is too long");
+    throw invalidArgument("invalid reference format: the name is too long");
   }
   const [named = "", digest, ...more] = text.split("@");
   if (more.length > 0) throw fail("has more than one @");

@@ -1,3 +1,5 @@
+import { untilAborted } from "../base/async/deadline.ts";
+
 /** Lets concurrent callers share one operation, which is aborted when all of them have gone. */
 export class SharedWork<Progress, Result> {
   readonly #running = new Map<string, Running<Progress, Result>>();
@@ -6,20 +8,14 @@ export class SharedWork<Progress, Result> {
   async run(
     key: string,
     caller: { readonly onProgress: (progress: Progress) => void; readonly signal?: AbortSignal },
-    work: (onProgress: (progress: Progress) => void, signal: AbortSignal) => Promise<Result>,
+    work: Work<Progress, Result>,
   ): Promise<Result> {
     caller.signal?.throwIfAborted();
     const running = this.#running.get(key) ?? this.#begin(key, work);
     running.listeners.add(caller.onProgress);
-    let onAbort = () => {};
-    const aborted = new Promise<never>((_, reject) => {
-      onAbort = () => reject(caller.signal?.reason);
-      caller.signal?.addEventListener("abort", onAbort, { once: true });
-    });
     try {
-      return await Promise.race([running.result, aborted]);
+      return await (caller.signal ? untilAborted(running.result, caller.signal) : running.result);
     } finally {
-      caller.signal?.removeEventListener("abort", onAbort);
       running.listeners.delete(caller.onProgress);
       if (running.listeners.size === 0) {
         if (this.#running.get(key) === running) this.#running.delete(key);
@@ -28,10 +24,7 @@ export class SharedWork<Progress, Result> {
     }
   }
 
-  #begin(
-    key: string,
-    work: (onProgress: (progress: Progress) => void, signal: AbortSignal) => Promise<Result>,
-  ): Running<Progress, Result> {
+  #begin(key: string, work: Work<Progress, Result>): Running<Progress, Result> {
     const listeners = new Set<(progress: Progress) => void>();
     const controller = new AbortController();
     const report = (progress: Progress) => {
@@ -44,6 +37,11 @@ export class SharedWork<Progress, Result> {
     return running;
   }
 }
+
+type Work<Progress, Result> = (
+  onProgress: (progress: Progress) => void,
+  signal: AbortSignal,
+) => Promise<Result>;
 
 interface Running<Progress, Result> {
   readonly listeners: Set<(progress: Progress) => void>;

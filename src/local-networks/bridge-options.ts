@@ -1,4 +1,4 @@
-import { ClusterError } from "../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../base/errors.ts";
 import { loweredMtu, usualMtu } from "../network/kernel/outward-mtu.ts";
 import type { LocalNetwork } from "./local-state.ts";
 
@@ -69,10 +69,7 @@ export function readBridgeOptions(
         if (value !== "nat") throw wrongValue(key, value, '"nat", the only supported mode');
         break;
       default:
-        throw new ClusterError(
-          "INVALID_ARGUMENT",
-          `network option ${key} is not supported by this daemon; remove it`,
-        );
+        throw invalidArgument(`network option ${key} is not supported by this daemon; remove it`);
     }
   }
   return read;
@@ -85,5 +82,5 @@ function flag(key: string, value: string): boolean {
 }
 
 function wrongValue(key: string, value: string, wanted: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `network option ${key}: "${value}" is not ${wanted}`);
+  return invalidArgument(`network option ${key}: "${value}" is not ${wanted}`);
 }

@@ -46,8 +46,7 @@ export class LocalNetworks {
   readonly #timer: RepairTimer;
 
   constructor(options: LocalNetworksOptions) {
-    const { execRoot, dataFolder, instance, isPublished, log } = options;
-    const { pools, avoided, clock, random, defaults = {}, bip } = options;
+    const { execRoot, dataFolder, instance, clock, defaults = {}, log } = options;
     const names = hostNames(instance);
     this.#timer = new RepairTimer(clock, () =>
       this.repair().catch((err: unknown) =>
@@ -65,33 +64,15 @@ export class LocalNetworks {
     });
     this.#store = store;
     this.#kernel = kernel;
-    const networks = () => this.networks;
+    const parts = { ...options, defaults, names, kernel, store };
     this.sandboxes = new SandboxRegistry({
+      ...parts,
       userlandProxy: options.userlandProxy ?? true,
       defaultHostIp: (name) =>
         name === defaultNetworkName ? defaults.hostIp : options.otherHostIp,
-      names,
-      isPublished,
-      networks,
-      kernel,
-      store,
-      random,
-      log,
+      networks: () => this.networks,
     });
-    const sandboxes = () => this.sandboxes.all();
-    this.networks = new NetworkRegistry({
-      names,
-      pools,
-      defaults,
-      bip,
-      avoided,
-      sandboxes,
-      kernel,
-      store,
-      clock,
-      random,
-      log,
-    });
+    this.networks = new NetworkRegistry({ ...parts, sandboxes: () => this.sandboxes.all() });
     this.taskLinks = new TaskLinks(this.networks, this.sandboxes);
   }
 

@@ -47,16 +47,12 @@ export interface LocalNetwork extends LocalSubnet {
 /** A request to create a network; empty strings stand for the defaults. */
 export interface LocalNetworkRequest
   extends LocalSubnet,
-    Pick<LocalNetwork, "moreSubnets" | "ipv6" | "configOnly" | "configFrom"> {
-  readonly name: string;
+    Pick<LocalNetwork, "moreSubnets" | "ipv6" | "configOnly" | "configFrom">,
+    Pick<LocalNetwork, "name" | "internal" | "attachable" | "options" | "labels"> {
   /** "bridge" if absent. */
   readonly driver?: "bridge" | "macvlan" | "ipvlan";
   /** The id of the swarm's network, when the node creates its part of one. */
   readonly swarmId?: string;
-  readonly internal: boolean;
-  readonly attachable: boolean;
-  readonly options: Readonly<Record<string, string>>;
-  readonly labels: Readonly<Record<string, string>>;
 }
 
 /** A container's connection to one network. */

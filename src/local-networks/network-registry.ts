@@ -3,7 +3,7 @@ import { because } from "../api/syntax/reasons/kinds.ts";
 import { must } from "../base/assert.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
 import type { Clock } from "../base/clock.ts";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, invalidArgument } from "../base/errors.ts";
 import { newContainerId } from "../base/ids.ts";
 import { formatSubnet, parseSubnet } from "../base/ip.ts";
 import type { Logger } from "../base/log.ts";
@@ -30,7 +30,7 @@ export interface NetworkRegistryDeps {
   readonly names: HostNames;
   readonly pools: readonly AddressPool[];
   readonly defaults: BridgeDefaults;
-  readonly bip: BipHalves | undefined;
+  readonly bip?: BipHalves | undefined;
   /** Subnets (CIDR) of the swarm; read at each use. */
   readonly avoided: () => readonly string[];
   readonly sandboxes: () => readonly LocalSandbox[];
@@ -110,6 +110,10 @@ export class NetworkRegistry {
 
   all(): readonly LocalNetwork[] {
     return [...this.#networks.values()];
+  }
+
+  get byId(): ReadonlyMap<string, LocalNetwork> {
+    return this.#networks;
   }
 
   /** The networks that have a bridge. The default network has one only while containers are on it. */
@@ -206,8 +210,7 @@ export class NetworkRegistry {
       let network = this.get(id);
       if (network.parent !== undefined) return await this.#deps.kernel.ensureParent(network);
       if (network.configOnly) {
-        throw new ClusterError(
-          "INVALID_ARGUMENT",
+        throw invalidArgument(
           `cannot create endpoint on configuration-only network ${network.name}: create a network from it with --config-from`,
         );
       }
@@ -274,10 +277,9 @@ export class NetworkRegistry {
   async #refreshed(network: LocalNetwork): Promise<LocalNetwork> {
     if (this.usersOf(network.id).length > 0) return network;
     const inUse = await this.#resourcesInUse(network);
-    const { subnet, gateway, ipRange, reserved } = network;
     try {
       const routes = foreignRoutes(network, this.#deps.bip, inUse.routes);
-      planAddresses({ subnet, gateway, ipRange, reserved }, [], { ...inUse, routes });
+      planAddresses(network, [], { ...inUse, routes });
       return network;
     } catch {
       const moved = { ...network, ...planAddresses(anySubnet, this.#deps.pools, inUse) };

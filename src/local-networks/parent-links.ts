@@ -1,4 +1,4 @@
-import { ClusterError } from "../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../base/errors.ts";
 import { isLinkName } from "../model/containers/endpoint-options.ts";
 import type { LocalEndpoint, LocalNetwork } from "./local-state.ts";
 
@@ -97,5 +97,5 @@ function vlanOf(link: string): { readonly trunk: string; readonly id: number } |
 }
 
 function invalid(option: string, reason: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `network option ${option}: ${reason}`);
+  return invalidArgument(`network option ${option}: ${reason}`);
 }

@@ -1,5 +1,5 @@
 import { defined } from "../base/defined.ts";
-import { ClusterError } from "../base/errors.ts";
+import { invalidArgument } from "../base/errors.ts";
 import { macOf } from "../base/ip.ts";
 import { type EndpointOptions, requestedLinkName } from "../model/containers/endpoint-options.ts";
 import { freeLinkName } from "./free-link-name.ts";
@@ -77,14 +77,10 @@ function planAddress6(
 function checkDefaultNetwork({ name }: LocalNetwork, { ip, aliases }: LocalEndpointRequest): void {
   if (name !== defaultNetworkName) return;
   if (ip !== "") {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      "user specified IP address is supported on user defined networks only",
-    );
+    throw invalidArgument("user specified IP address is supported on user defined networks only");
   }
   if (aliases.length > 0) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       "network-scoped alias is supported only for containers in user defined networks",
     );
   }
@@ -99,8 +95,7 @@ export function freeLink(names: readonly string[], options: EndpointOptions = {}
   const requested = requestedLinkName(options);
   if (requested !== undefined) {
     if (!taken.has(requested)) return requested;
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `the container already has an interface named ${requested}; choose another name`,
     );
   }
@@ -112,11 +107,8 @@ export function freeLink(names: readonly string[], options: EndpointOptions = {}
 function planMac({ driver }: LocalNetwork, mac: string, address: string): string {
   if (mac === "") return driver === "ipvlan" ? "" : macOf(address);
   if (driver === "ipvlan") {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      "ipvlan interfaces do not support custom mac address assignment",
-    );
+    throw invalidArgument("ipvlan interfaces do not support custom mac address assignment");
   }
   if (macPattern.test(mac)) return mac.toLowerCase();
-  throw new ClusterError("INVALID_ARGUMENT", `invalid MAC address "${mac}"`);
+  throw invalidArgument(`invalid MAC address "${mac}"`);
 }

@@ -1,5 +1,5 @@
 import { defined } from "../base/defined.ts";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, invalidArgument } from "../base/errors.ts";
 import { checkIpv6Mtu, checkSubnetList, uniqueLocalSubnet } from "../model/networks/subnets.ts";
 import { readBridgeOptions } from "./bridge-options.ts";
 import { type LocalNetwork, type LocalNetworkRequest, subnetsOf } from "./local-state.ts";
@@ -95,8 +95,7 @@ export function withConfiguration(
 
 function checkName(name: string, others: readonly LocalNetwork[]): void {
   if (!namePattern.test(name)) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `invalid network name "${name}": only [a-zA-Z0-9][a-zA-Z0-9_.-]* names can be used`,
     );
   }
@@ -113,7 +112,7 @@ function planBridgeName(
   const { name, mtu } = readBridgeOptions(request.options);
   if (request.ipv6) checkIpv6Mtu(mtu);
   if (subnetsOf(request, 4).length > 1 || subnetsOf(request, 6).length > 1) {
-    throw new ClusterError("INVALID_ARGUMENT", "bridge driver doesn't support multiple subnets");
+    throw invalidArgument("bridge driver doesn't support multiple subnets");
   }
   const bridge = name || spareName;
   if (inUse.links.has(bridge) || inUse.networks.some((network) => network.bridge === bridge)) {

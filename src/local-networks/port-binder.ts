@@ -1,5 +1,5 @@
 import { familyOf } from "../base/cidr.ts";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, invalidArgument } from "../base/errors.ts";
 import { canonicalIp } from "../base/ip.ts";
 import { bindFailure } from "../network/ports/port-check.ts";
 import {
@@ -112,8 +112,7 @@ function addressOf({ hostIp = "" }: PortRequest, hostAddress: string): string {
   if (hostIp === "") return hostAddress;
   const address = canonicalIp(hostIp);
   if (address !== undefined) return address;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `invalid host address ${hostIp} of a published port: use an IPv4 or IPv6 address`,
   );
 }

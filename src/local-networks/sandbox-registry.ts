@@ -21,15 +21,9 @@ import type { NetworkRegistry } from "./network-registry.ts";
 import { type LocalEndpointRequest, planNewEndpoint } from "./plan-new-endpoint.ts";
 import { PortBinder } from "./port-binder.ts";
 
-export interface LocalSandboxRequest {
-  readonly containerId: string;
-  readonly name: string;
-  readonly hostname: string;
-  /** See `LocalSandbox`. */
-  readonly taskNamespace?: string;
+export interface LocalSandboxRequest extends Omit<LocalSandbox, "endpoints" | "ports"> {
   readonly endpoints: readonly LocalEndpointRequest[];
   readonly ports: readonly PortRequest[];
-  readonly linkedIds?: readonly string[];
 }
 
 export interface SandboxRegistryDeps {
@@ -233,14 +227,7 @@ export class SandboxRegistry {
   // A container may have been started before the daemon got its options `ip` and `icc`.
   async #followOptions(before: LocalSandbox, request: LocalSandboxRequest): Promise<LocalSandbox> {
     const { kernel, store, networks } = this.#deps;
-    const way = publishingEndpoint(
-      before,
-      new Map(
-        networks()
-          .all()
-          .map((one) => [one.id, one]),
-      ),
-    );
+    const way = publishingEndpoint(before, networks().byId);
     const ports =
       way === undefined
         ? before.ports
@@ -270,13 +257,12 @@ export class SandboxRegistry {
 
   async #allocate(request: LocalSandboxRequest): Promise<LocalSandbox> {
     const { containerId, name } = request;
-    const networks = this.#deps.networks();
+    const { byId } = this.#deps.networks();
     const endpoints: LocalEndpoint[] = [];
     for (const one of request.endpoints) endpoints.push(this.#newEndpoint(one, endpoints));
     const sandbox = { ...request, endpoints, ports: [] };
     // This reserves the addresses while ports are bound.
     this.#sandboxes.set(containerId, sandbox);
-    const byId = new Map(networks.all().map((network) => [network.id, network]));
     const way = publishingEndpoint(sandbox, byId);
     if (way === undefined || request.ports.length === 0) return sandbox;
     try {

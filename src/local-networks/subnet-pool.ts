@@ -6,7 +6,7 @@ import {
   ipToBigInt,
   parseCidr,
 } from "../base/cidr.ts";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, invalidArgument } from "../base/errors.ts";
 import { formatSubnet, parseSubnet, type Subnet, subnetsOverlap } from "../base/ip.ts";
 import { type LocalNetwork, type LocalSubnet, subnetsOf } from "./local-state.ts";
 
@@ -112,8 +112,7 @@ export function wantedAddress(
   const subnets = subnetsOf(network, family);
   if (!subnets.some(({ subnet }) => cidrContains(hostAddresses(parseCidr(subnet)), address))) {
     const listed = subnets.map(({ subnet }) => subnet).join(", ") || `no IPv${family} subnet`;
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `invalid endpoint settings: no configured subnet contains IP address ${address} (network ${network.name} has ${listed})`,
     );
   }
@@ -141,5 +140,5 @@ function poolOf(base: string, prefix: number): AddressPool {
 }
 
 function wrongPool(text: string, reason: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `invalid default address pool "${text}": ${reason}`);
+  return invalidArgument(`invalid default address pool "${text}": ${reason}`);
 }

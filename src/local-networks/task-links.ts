@@ -33,12 +33,7 @@ export class TaskLinks {
 
   /** Adds the links to the task's namespace. Throws the errors of `NetworkRegistry.create` and `SandboxRegistry.open`. */
   async connect(
-    task: {
-      readonly containerId: string;
-      readonly name: string;
-      readonly hostname: string;
-      readonly taskNamespace: string;
-    },
+    task: Required<Pick<LocalSandbox, "containerId" | "name" | "hostname" | "taskNamespace">>,
     links: readonly TaskLink[],
   ): Promise<void> {
     if (links.length === 0) return;

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { ClusterError } from "../base/errors.ts";
+import { invalidArgument } from "../base/errors.ts";
 
 /** The folders in which a daemon stores its containers. */
 export class FolderLayout {
@@ -36,7 +36,7 @@ export class FolderLayout {
     return join(this.execRoot, "secrets");
   }
 
-  container(id: string): ContainerPaths {
+  container(id: string) {
     const data = join(this.containers, id);
     const bundle = join(this.bundles, id);
     return {
@@ -50,6 +50,7 @@ export class FolderLayout {
       log: join(data, "container.log"),
       config: join(bundle, "config.json"),
       rootfs: join(bundle, "rootfs"),
+      /** The /dev/shm of a container with shareable IPC. */
       shm: join(bundle, "shm"),
       pidFile: join(bundle, "pid"),
       conmonPidFile: join(bundle, "conmon.pid"),
@@ -63,31 +64,11 @@ export class FolderLayout {
 }
 
 /** Paths of one container. */
-export interface ContainerPaths {
-  readonly data: string;
-  readonly bundle: string;
-  readonly spec: string;
-  readonly state: string;
-  readonly upper: string;
-  readonly work: string;
-  readonly etc: string;
-  readonly log: string;
-  readonly config: string;
-  readonly rootfs: string;
-  /** The /dev/shm of a container with shareable IPC. */
-  readonly shm: string;
-  readonly pidFile: string;
-  readonly conmonPidFile: string;
-  readonly attachSocket: string;
-  readonly resizePipe: string;
-  readonly exitFile: string;
-  readonly secrets: string;
-  readonly runcState: string;
-}
+export type ContainerPaths = Readonly<ReturnType<FolderLayout["container"]>>;
 
 /** Throws INVALID_ARGUMENT unless `id` is safe as a file name and for runc. */
 export function validateContainerId(id: string): void {
   if (!/^[a-z0-9][a-z0-9_-]{0,63}$/.test(id)) {
-    throw new ClusterError("INVALID_ARGUMENT", `"${id}" is not a container id`);
+    throw invalidArgument(`"${id}" is not a container id`);
   }
 }

@@ -8,7 +8,7 @@ import { unmount } from "../base/kernel/linux.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
 import type { LogConfig } from "../model/containers/log-config.ts";
-import { cgroupFolders, removeCgroups } from "./cgroups/cgroup-paths.ts";
+import { cgroupFolders, freezerFile, removeCgroups } from "./cgroups/cgroup-paths.ts";
 import { readSupplies } from "./cgroups/supply.ts";
 import { openAttachInput } from "./container/attach-input.ts";
 import { Container } from "./container/container.ts";
@@ -17,8 +17,7 @@ import { type StoredSpec, withoutSecrets, writeSpec } from "./container/containe
 import { ContainerTable } from "./container/container-table.ts";
 import { ContainerUsage } from "./container/container-usage.ts";
 import { ExitWatcher } from "./container/exit-watcher.ts";
-import { hasUserPaths, type MakerDeps, makeContainer } from "./container/make-container.ts";
-import { openFreezer } from "./container/open-freezer.ts";
+import type { MakerDeps } from "./container/make-container.ts";
 import type { ProcessIdentity } from "./container/process-identity.ts";
 import { unknownExit } from "./container/record-exit.ts";
 import { startContainer } from "./container/start-container.ts";
@@ -31,9 +30,8 @@ import {
 } from "./container/stop-container.ts";
 import type { ContainerInfo, ContainerSpec, ExecSpec, ExitStatus } from "./container-spec.ts";
 import { DebugContainers } from "./debug/debug-containers.ts";
-import type { ExecSession } from "./exec/exec.ts";
-import { execIn } from "./exec/exec-in.ts";
-import type { VolumeFreezer } from "./freezer/volume-freezer.ts";
+import { type ExecSession, execIn } from "./exec/exec.ts";
+import { VolumeFreezer } from "./freezer/volume-freezer.ts";
 import type { HostFacts } from "./host-facts.ts";
 import type { LogEntry } from "./logs/log-parser.ts";
 import { type LogOptions, readLog } from "./logs/log-reader.ts";
@@ -85,7 +83,15 @@ export class ContainerRuntime {
     this.containerLogs = new ContainerLogs(deps.clock, log, logDefaults);
     this.#table = new ContainerTable(deps, this.containerLogs, log);
     this.usage = new ContainerUsage(this.#table, deps);
-    this.freezer = openFreezer(this.#table.byId, this.debug.running, deps);
+    this.freezer = new VolumeFreezer({
+      running: () => [
+        ...this.debug.running,
+        ...this.list().flatMap(({ id, state }) => (state === "running" ? this.spec(id) : [])),
+      ],
+      freezerFileOf: (id) => freezerFile(deps.host.cgroupVersion, this.#table.cgroupOf(id)),
+      record: deps.layout.frozen,
+      clock: deps.clock,
+    });
     this.#stopDeps = { freezer: this.freezer, clock: deps.clock, log, disk };
     this.reusable = new ReusableContainers({
       ...deps,
@@ -162,12 +168,7 @@ export class ContainerRuntime {
     const spec = log === undefined ? rest : { ...rest, log: this.containerLogs.withDefaults(log) };
     await this.#table.withNewId(spec.id, async (folders) => {
       try {
-        const record = await this.#table.limiter.run(
-          () => makeContainer(spec, folders, this.#deps),
-          {
-            mayBlock: hasUserPaths(spec),
-          },
-        );
+        const record = await this.#table.make(spec, folders);
         this.#table.byId.set(spec.id, new Container(withoutSecrets(spec), folders, record));
         await this.containerLogs.watch(this.#table.get(spec.id));
       } catch (error) {
@@ -192,8 +193,7 @@ export class ContainerRuntime {
       if (state !== "created") {
         throw new ClusterError("FAILED_PRECONDITION", `container ${id} is ${state} already`);
       }
-      const { runcPath, layout, clock } = this.#deps;
-      const start = () => startContainer(container, { runcPath, runcRoot: layout.runcRoot, clock });
+      const start = () => startContainer(container, this.#deps);
       return await this.freezer.betweenPauses(container.spec, start);
     });
   }

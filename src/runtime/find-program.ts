@@ -1,6 +1,7 @@
-import { access, constants } from "node:fs/promises";
+import { constants } from "node:fs/promises";
 import { join } from "node:path";
 import { ClusterError } from "../base/errors.ts";
+import { exists } from "../base/exists.ts";
 
 const folders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
@@ -8,11 +9,7 @@ const folders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "
 export async function findProgram(name: string, packageName = name): Promise<string> {
   for (const folder of folders) {
     const path = join(folder, name);
-    const usable = await access(path, constants.X_OK).then(
-      () => true,
-      () => false,
-    );
-    if (usable) return path;
+    if (await exists(path, constants.X_OK)) return path;
   }
   throw new ClusterError(
     "FAILED_PRECONDITION",

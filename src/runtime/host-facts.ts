@@ -1,5 +1,6 @@
-import { access, readdir, readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { release } from "node:os";
+import { exists } from "../base/exists.ts";
 import { capabilityNames } from "../base/kernel/capability-names.ts";
 import { type LimitController, limitControllers } from "../model/cgroup-controllers.ts";
 
@@ -93,7 +94,7 @@ export async function findLackingControllers(
   } else {
     // A folder such as "cpu,cpuacct" is empty unless its hierarchy is mounted.
     for (const name of await readdir(root).catch(() => [])) {
-      if (await firstExisting([`${root}/${name}/cgroup.procs`])) present.push(...name.split(","));
+      if (await exists(`${root}/${name}/cgroup.procs`)) present.push(...name.split(","));
     }
   }
   return limitControllers.filter((name) => !present.includes(name));
@@ -117,13 +118,7 @@ async function detectCgroupVersion(): Promise<CgroupVersion> {
 }
 
 async function firstExisting(paths: readonly string[]): Promise<string | undefined> {
-  for (const path of paths) {
-    const found = await access(path).then(
-      () => true,
-      () => false,
-    );
-    if (found) return path;
-  }
+  for (const path of paths) if (await exists(path)) return path;
   return undefined;
 }
 

@@ -28,7 +28,7 @@ export interface RuntimeHostOptions
 
 /** Finds the programs that run containers, and creates the folders, mounts and namespaces that all of them share. */
 export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDeps> {
-  const { cgroupParent, usernsRemap, clock, socketToKeep, beforeRun } = options;
+  const { cgroupParent, usernsRemap, clock } = options;
   const layout = new FolderLayout(options.dataRoot, options.execRoot);
   const [runcPath, conmonPath, host, apparmor] = await Promise.all([
     findProgram("runc"),
@@ -44,20 +44,7 @@ export async function prepareHost(options: RuntimeHostOptions): Promise<MakerDep
   await mountSecrets(layout.secrets);
   await removeDebugLeftovers({ version: host.cgroupVersion, path: cgroupParent }, clock);
   const cdi = new CdiRegistry(options.cdiFolders ?? []);
-  return {
-    defaults: options.defaults,
-    layout,
-    host,
-    runcPath,
-    conmonPath,
-    cgroupParent,
-    apparmor,
-    cdi,
-    clock,
-    remap,
-    socketToKeep,
-    beforeRun,
-  };
+  return { ...options, layout, host, runcPath, conmonPath, apparmor, cdi, remap };
 }
 
 async function readHost(cgroupParent: string): Promise<HostFacts> {

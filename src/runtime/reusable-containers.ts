@@ -1,17 +1,11 @@
 import { existsSync, statSync } from "node:fs";
 import { mkdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { runCommand, tryCommand } from "../base/command.ts";
+import { runCommand } from "../base/command.ts";
 import { ClusterError } from "../base/errors.ts";
+import { exists } from "../base/exists.ts";
 import { unmount } from "../base/kernel/linux.ts";
-import {
-  cgroupFolders,
-  freezerFile,
-  isFrozenText,
-  readParentCpuset,
-  removeCgroups,
-} from "./cgroups/cgroup-paths.ts";
-import { exists } from "./container/adopt-containers.ts";
+import { freezerFile, isFrozenText, readParentCpuset } from "./cgroups/cgroup-paths.ts";
 import { Container } from "./container/container.ts";
 import type { ContainerLogs } from "./container/container-logs.ts";
 import {
@@ -21,12 +15,7 @@ import {
   writeSpec,
 } from "./container/container-record.ts";
 import type { ContainerTable } from "./container/container-table.ts";
-import {
-  hasUserPaths,
-  type MakerDeps,
-  makeContainer,
-  removeRunFolders,
-} from "./container/make-container.ts";
+import type { MakerDeps } from "./container/make-container.ts";
 import { readSecrets } from "./container/read-secrets.ts";
 import { startContainer } from "./container/start-container.ts";
 import type { ContainerResources, ContainerSpec, EtcFiles } from "./container-spec.ts";
@@ -76,23 +65,19 @@ export class ReusableContainers {
 
   /** Runs an exited container again, with a new spec and the same writable layer. An error leaves it as it was. */
   async launch(spec: ContainerSpec): Promise<{ pid: number; startedAtMs: number }> {
-    const { table, layout, clock, runcPath } = this.#parts;
+    const { table, freezer } = this.#parts;
     return await table.mutex.run(spec.id, async () => {
       const before = this.#exited(spec.id);
       const { folders } = before;
       await this.#reset(before);
       try {
-        const created = await table.limiter.run(() => makeContainer(spec, folders, this.#parts), {
-          mayBlock: hasUserPaths(spec),
-        });
+        const created = await table.make(spec, folders);
         const record = { ...created, createdAtMs: before.record.createdAtMs };
         const container = new Container(withoutSecrets(spec), folders, record);
         // Registered before the start, because the program may exit immediately.
         table.byId.set(spec.id, container);
         await this.#parts.logs.watch(container);
-        return await this.#parts.freezer.betweenPauses(spec, () =>
-          startContainer(container, { runcPath, runcRoot: layout.runcRoot, clock }),
-        );
+        return await freezer.betweenPauses(spec, () => startContainer(container, this.#parts));
       } catch (error) {
         table.byId.set(spec.id, before);
         await this.#reset(before);
@@ -152,15 +137,11 @@ export class ReusableContainers {
 
   /** Freezes all processes of a running container. */
   async pause(id: string): Promise<void> {
-    await this.#whileRunning(id, ({ spec }) =>
-      this.#parts.freezer.betweenPauses(spec, () => this.#runc("pause", id)),
-    );
+    await this.#switchFreezer("pause", id);
   }
 
   async unpause(id: string): Promise<void> {
-    await this.#whileRunning(id, ({ spec }) =>
-      this.#parts.freezer.betweenPauses(spec, () => this.#runc("resume", id)),
-    );
+    await this.#switchFreezer("resume", id);
   }
 
   /** Reads the state from the kernel, so that it is right after a restart of the daemon, too. */
@@ -233,18 +214,11 @@ export class ReusableContainers {
     return this.#parts.table.get(id).folders.etc;
   }
 
-  async #reset({ folders, spec, record }: Container): Promise<void> {
-    const { runcPath, layout, host, table } = this.#parts;
-    const cgroups = cgroupFolders(host.cgroupVersion, table.cgroupOf(spec.id));
-    if (!(await removeCgroups(cgroups)) || record.startedAtMs === 0) {
-      // A launch that was interrupted may have left processes that are in no record.
-      if (await exists(folders.runcState)) {
-        const args = ["--root", layout.runcRoot, "delete", "--force", spec.id];
-        await table.limiter.run(() => tryCommand(runcPath, args), { mayBlock: true });
-        await removeCgroups(cgroups);
-      }
-    }
-    await removeRunFolders(folders);
+  async #reset({ spec, record }: Container): Promise<void> {
+    const { table } = this.#parts;
+    // A launch that was interrupted may have left processes that are in no record.
+    const isClean = (await table.removeCgroups(spec.id)) && record.startedAtMs !== 0;
+    await table.endRun(spec.id, { isClean });
   }
 
   #exited(id: string): Container {
@@ -266,8 +240,10 @@ export class ReusableContainers {
     }
   }
 
-  async #runc(...args: string[]): Promise<void> {
-    await runCommand(this.#parts.runcPath, ["--root", this.#parts.layout.runcRoot, ...args]);
+  async #switchFreezer(command: "pause" | "resume", id: string): Promise<void> {
+    const { runcPath, layout, freezer } = this.#parts;
+    const run = () => runCommand(runcPath, ["--root", layout.runcRoot, command, id]);
+    await this.#whileRunning(id, ({ spec }) => freezer.betweenPauses(spec, run));
   }
 }
 

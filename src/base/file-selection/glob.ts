@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { ClusterError } from "../errors.ts";
+import { invalidArgument } from "../errors.ts";
 
 interface Token {
   readonly accepts: (character: string) => boolean;
@@ -34,7 +34,7 @@ export class Glob {
     for (const literal of pattern.split(special)) {
       if (/[[\\]/.test(literal)) {
         const message = `"${pattern}" is not a valid pattern; write [[] for a bracket in a name`;
-        throw new ClusterError("INVALID_ARGUMENT", message);
+        throw invalidArgument(message);
       }
       if (literal.length > this.#literal.length) this.#literal = literal;
     }

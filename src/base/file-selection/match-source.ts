@@ -1,6 +1,6 @@
 import type { Stats } from "node:fs";
 import { posix } from "node:path";
-import { ClusterError } from "../errors.ts";
+import { invalidArgument } from "../errors.ts";
 import { Glob, hasWildcard, PathFilter } from "./glob.ts";
 
 /** The limit that Linux has for the symbolic links in one path. */
@@ -95,7 +95,7 @@ export function followLinks(tree: Omit<FileTree, "namesIn">, path: BytePath): By
     links += 1;
     if (links > linksMax) {
       const message = `${textOf(path)} leads through more than ${linksMax} symbolic links`;
-      throw new ClusterError("INVALID_ARGUMENT", message);
+      throw invalidArgument(message);
     }
     const target = tree.targetOf(next);
     if (target.startsWith("/")) parts = [];
@@ -120,7 +120,7 @@ function checkKept(tree: FileTree, path: BytePath, onMissing: OnMissing): void {
   if (tree.typeOf(posix.join(parent, posix.basename(path))) === undefined) onMissing(path, false);
   if (parent === posix.dirname(path)) return;
   const message = `--parents cannot keep ${textOf(path)}, which leads through a symbolic link; name its real path`;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }
 
 // Links are followed before the first wildcard, but not after it.

@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { ClusterError } from "../errors.ts";
+import { invalidArgument } from "../errors.ts";
 import { bareHost, isInSubnets, loopbackSubnets, portOf } from "./addresses.ts";
 
 /** The values of HTTP_PROXY, HTTPS_PROXY and NO_PROXY. Each is "" when it is not set. */
@@ -26,8 +26,7 @@ export function chooseProxy(url: URL, proxies: Proxies | undefined): URL | undef
 export function parseProxy(text: string): URL {
   const full = text.includes("://") ? text : `http://${text}`;
   if (/^https?:/i.test(full) && URL.canParse(full)) return new URL(full);
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `the daemon's proxy "${withoutCredentials(text)}" is not an HTTP or HTTPS URL such as http://proxy:3128`,
   );
 }

@@ -1,12 +1,8 @@
 import { readFile } from "node:fs/promises";
-import { errnoCode } from "../errors.ts";
+import { unlessMissing } from "../errors.ts";
 
 /** Differs after each boot, so that files which were not synced can be dated by it. "" on a machine without /proc. */
 export async function readBootId(): Promise<string> {
-  try {
-    return (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
-  } catch (error) {
-    if (errnoCode(error) === "ENOENT") return "";
-    throw error;
-  }
+  const text = await readFile("/proc/sys/kernel/random/boot_id", "utf8").catch(unlessMissing);
+  return text?.trim() ?? "";
 }

@@ -3,6 +3,7 @@ import { constants } from "node:os";
 import koffi from "koffi";
 import { ipToNumber } from "../ip.ts";
 import { systemError } from "./linux.ts";
+import { nested, number } from "./netlink-attribute.ts";
 
 const sysSocket = koffi.load(null).func("int socket(int domain, int type, int protocol)");
 const [netlinkFamily, netfilterProtocol, ipv4Family, tcpProtocol] = [16, 12, 2, 6];
@@ -52,7 +53,7 @@ export class ConntrackSocket {
 
   /** Does nothing if there is no such entry. */
   expireIn(from: TcpEnd, to: TcpEnd, seconds: number): void {
-    const attributes = [tuple(from, to), integer(entryFields.timeout, 4, seconds)];
+    const attributes = [tuple(from, to), number(entryFields.timeout, seconds)];
     this.#ask(messages.update, isRequest | wantsAcknowledgement, attributes);
   }
 
@@ -78,32 +79,18 @@ export class ConntrackSocket {
 }
 
 function tuple(from: TcpEnd, to: TcpEnd): Buffer {
-  return nested(entryFields.tuple, [
-    nested(tupleFields.addresses, [
-      integer(addressFields.source, 4, ipToNumber(from.ip)),
-      integer(addressFields.destination, 4, ipToNumber(to.ip)),
-    ]),
-    nested(tupleFields.protocol, [
-      integer(protocolFields.number, 1, tcpProtocol),
-      integer(protocolFields.sourcePort, 2, from.port),
-      integer(protocolFields.destinationPort, 2, to.port),
-    ]),
-  ]);
-}
-
-function integer(type: number, bytes: 1 | 2 | 4, value: number): Buffer {
-  const attribute = Buffer.alloc(8);
-  attribute.writeUInt16LE(4 + bytes, 0);
-  attribute.writeUInt16LE(type, 2);
-  attribute.writeUIntBE(value, 4, bytes);
-  return attribute;
-}
-
-function nested(type: number, parts: readonly Buffer[]): Buffer {
-  const attribute = Buffer.concat([Buffer.alloc(4), ...parts]);
-  attribute.writeUInt16LE(attribute.length, 0);
-  attribute.writeUInt16LE(type | isNested, 2);
-  return attribute;
+  const addresses = nested(
+    tupleFields.addresses,
+    number(addressFields.source, ipToNumber(from.ip)),
+    number(addressFields.destination, ipToNumber(to.ip)),
+  );
+  const protocol = nested(
+    tupleFields.protocol,
+    number(protocolFields.number, tcpProtocol, 1),
+    number(protocolFields.sourcePort, from.port, 2),
+    number(protocolFields.destinationPort, to.port, 2),
+  );
+  return nested(entryFields.tuple, addresses, protocol);
 }
 
 /** Throws a RangeError if there is no attribute of this type. */

@@ -8,6 +8,7 @@ import { ClusterError } from "../errors.ts";
 const cloneNewNet = 0x40000000;
 const msBind = 4096;
 const mntDetach = 2;
+const ownNetwork = "/proc/thread-self/ns/net";
 /** LOCK_EX | LOCK_NB of flock(2): an exclusive lock, without waiting for it. */
 const lockExclusiveNow = 2 | 4;
 
@@ -78,14 +79,11 @@ export function holdAlone(path: string): boolean {
 /** Creates a network namespace and mounts it at `path`, which must not exist. */
 export function createNetworkNamespace(path: string): void {
   closeSync(openSync(path, "wx", 0o600));
-  const originalFd = openSync("/proc/thread-self/ns/net", "r");
+  const originalFd = openSync(ownNetwork, "r");
   try {
     check(sysUnshare(cloneNewNet), "make a network namespace");
     try {
-      check(
-        sysMount("/proc/thread-self/ns/net", path, "none", msBind, null),
-        `keep network namespace ${path}`,
-      );
+      check(sysMount(ownNetwork, path, "none", msBind, null), `keep network namespace ${path}`);
     } finally {
       returnTo(originalFd);
     }
@@ -96,7 +94,7 @@ export function createNetworkNamespace(path: string): void {
 
 /** Runs the synchronous `fn` with this thread in the network namespace at `path`. */
 export function inNetworkNamespace<T>(path: string, fn: () => T): T {
-  const originalFd = openSync("/proc/thread-self/ns/net", "r");
+  const originalFd = openSync(ownNetwork, "r");
   try {
     const target = openSync(path, "r");
     try {
@@ -125,7 +123,12 @@ function check(result: number, operation: string): void {
 
 /** An INTERNAL error that names the operation and the errno. */
 export function systemError(operation: string, errno = koffi.errno()): ClusterError {
-  const name =
-    Object.entries(koffi.os.errno).find(([, value]) => value === errno)?.[0] ?? `errno ${errno}`;
+  const name = errnoName(errno);
   return new ClusterError("INTERNAL", `cannot ${operation}: ${name}`, { details: { errno: name } });
+}
+
+/** Such as "ENOENT". */
+export function errnoName(errno: number): string {
+  const known = Object.entries(koffi.os.errno).find(([, value]) => value === errno);
+  return known?.[0] ?? `errno ${errno}`;
 }

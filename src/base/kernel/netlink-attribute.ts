@@ -6,3 +6,15 @@ export function attribute(type: number, value: Buffer): Buffer {
   bytes.set(value, 4);
   return bytes;
 }
+
+/** An attribute that consists of others. */
+export function nested(type: number, ...attributes: Buffer[]): Buffer {
+  return attribute(0x8000 | type, Buffer.concat(attributes));
+}
+
+/** An attribute with a number in network byte order. */
+export function number(type: number, value: number, length: 1 | 2 | 4 = 4): Buffer {
+  const bytes = Buffer.alloc(length);
+  bytes.writeUIntBE(value, 0, length);
+  return attribute(type, bytes);
+}

@@ -1,4 +1,4 @@
-import { attribute } from "./netlink-attribute.ts";
+import { attribute, nested, number } from "./netlink-attribute.ts";
 
 // The few netlink messages of linux/netfilter/nf_tables.h for what happens too often to run
 // `nft` each time. `nft --debug=netlink` shows the expressions of which a rule consists.
@@ -176,16 +176,6 @@ function data(type: number, bytes: readonly number[]): Buffer {
   return nested(type, attribute(1, Buffer.from(bytes)));
 }
 
-function nested(type: number, ...attributes: Buffer[]): Buffer {
-  return attribute(0x8000 | type, Buffer.concat(attributes));
-}
-
 function text(type: number, value: string): Buffer {
   return attribute(type, Buffer.from(`${value}\0`));
-}
-
-function number(type: number, value: number): Buffer {
-  const bytes = Buffer.alloc(4);
-  bytes.writeUInt32BE(value);
-  return attribute(type, bytes);
 }

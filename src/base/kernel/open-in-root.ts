@@ -1,6 +1,6 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
 import koffi from "koffi";
-import { ClusterError } from "../errors.ts";
+import { ClusterError, invalidArgument } from "../errors.ts";
 
 // openat2(2) with RESOLVE_IN_ROOT resolves symbolic links as if the container's root were "/". So a link in a
 // container can never lead to a file of the host.
@@ -44,7 +44,7 @@ export function openInRoot(root: string, path: string | Buffer, flags = 0): numb
         return undefined;
       if (errno !== koffi.os.errno["EAGAIN"]) break;
     }
-    throw new ClusterError("INVALID_ARGUMENT", `cannot open ${path} in the container's root`);
+    throw invalidArgument(`cannot open ${path} in the container's root`);
   } finally {
     closeFd(folder);
   }

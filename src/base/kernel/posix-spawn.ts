@@ -2,6 +2,7 @@ import { closeSync, openSync, writeSync } from "node:fs";
 import { Socket } from "node:net";
 import koffi from "koffi";
 import { ClusterError } from "../errors.ts";
+import { errnoName } from "./linux.ts";
 
 // Node starts child processes with fork(2), which copies the page tables and so blocks the event loop of a large
 // process for some milliseconds. posix_spawn(3) of glibc shares the memory until exec, and takes a third of a
@@ -151,11 +152,5 @@ function readerOf(fd: number): Socket {
 function environment(env: Readonly<Record<string, string | undefined>>): string[] {
   return Object.entries(env).flatMap(([name, value]) =>
     value === undefined ? [] : [`${name}=${value}`],
-  );
-}
-
-function errnoName(errno: number): string {
-  return (
-    Object.entries(koffi.os.errno).find(([, value]) => value === errno)?.[0] ?? `errno ${errno}`
   );
 }

@@ -1,7 +1,7 @@
 import { chmodSync, closeSync, existsSync, unlinkSync } from "node:fs";
 import { connect } from "node:net";
 import koffi from "koffi";
-import { ClusterError } from "../errors.ts";
+import { ClusterError, invalidArgument } from "../errors.ts";
 import { systemError } from "./linux.ts";
 
 const afUnix = 1;
@@ -21,10 +21,7 @@ const sysListen = libc.func("int listen(int fd, int backlog)");
  */
 export async function listenAt(path: string): Promise<number> {
   if (Buffer.byteLength(path) > pathBytesMax) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `the path of a socket has at most ${pathBytesMax} bytes`,
-    );
+    throw invalidArgument(`the path of a socket has at most ${pathBytesMax} bytes`);
   }
   await removeStaleSocket(path);
   const address = Buffer.concat([Buffer.alloc(2), Buffer.from(`${path}\0`)]);

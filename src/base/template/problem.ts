@@ -1,10 +1,10 @@
-import { ClusterError } from "../errors.ts";
+import { type ClusterError, invalidArgument } from "../errors.ts";
 
 const shownMax = 200;
 
 /** Creates an INVALID_ARGUMENT error for a template. */
 export function problem(reason: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `template: ${reason}`);
+  return invalidArgument(`template: ${reason}`);
 }
 
 /** Shortens a text for error messages. */

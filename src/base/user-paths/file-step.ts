@@ -5,7 +5,7 @@ import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { must } from "../assert.ts";
 import { untilAborted } from "../async/deadline.ts";
-import { ClusterError, type ErrorCode, errorMessage, isClusterError } from "../errors.ts";
+import { ClusterError, errorMessage, isClusterError } from "../errors.ts";
 
 /** With this first argument, skepd only runs one step. */
 export const fileStepArgument = "file-step";
@@ -72,10 +72,10 @@ export async function serveFileStep(steps: readonly FileStep<never>[]): Promise<
 
 function errorOf(stderr: string): ClusterError {
   try {
-    const told = JSON.parse(stderr.split("\n").at(-1) ?? "") as {
-      code: ErrorCode;
-      message: string;
-    };
+    const told = JSON.parse(stderr.split("\n").at(-1) ?? "") as Pick<
+      ClusterError,
+      "code" | "message"
+    >;
     return new ClusterError(told.code, told.message);
   } catch {
     return new ClusterError("INTERNAL", `a process of the daemon has failed: ${stderr.trim()}`);

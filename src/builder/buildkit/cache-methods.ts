@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { CacheQuery } from "../../gen/skep/buildkit/CacheQuery.ts";
 import type { CacheRecordInput } from "../../gen/skep/buildkit/CacheRecord.ts";
 import type { BuildCacheUsage, Builder, OnBuildAction } from "../../model/images/build-request.ts";
@@ -36,7 +36,7 @@ function readQuery(request: Buffer): CacheQuery {
   const filter = query.filters.find((text) => text !== "");
   if (filter === undefined) return query;
   const message = `Skep's build cache is one record, so the filter "${filter}" is not supported; only "until" is`;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }
 
 function recordOf({ bytes, isInUse, createdMs, lastUsedMs }: BuildCacheUsage): CacheRecordInput {

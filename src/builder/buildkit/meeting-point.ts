@@ -1,7 +1,7 @@
 import { EventEmitter, once } from "node:events";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 
 /** More are refused. Each build of a client needs one. */
 const entriesMax = 1024;
@@ -22,7 +22,7 @@ export class MeetingPoint<T> {
   /** Throws if `add` would refuse this id. */
   checkFree(id: string): void {
     if (!/^[\w.:-]{1,128}$/.test(id)) {
-      throw new ClusterError("INVALID_ARGUMENT", `the client has sent no valid ${this.#noun} id`);
+      throw invalidArgument(`the client has sent no valid ${this.#noun} id`);
     }
     if (this.#entries.has(id)) {
       throw new ClusterError("ALREADY_EXISTS", `${this.#noun} ${id} exists already`);

@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { BuildCall } from "../../gen/skep/buildkit/BuildCall.ts";
 import type { JobRequest } from "../../gen/skep/buildkit/JobRequest.ts";
 import type { BuildLimits, BuildRequest } from "../../model/images/build-request.ts";
@@ -160,5 +160,5 @@ function listOf(text: string): string[] {
 }
 
 function invalid(name: string, problem: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `invalid ${name}: ${problem}`);
+  return invalidArgument(`invalid ${name}: ${problem}`);
 }

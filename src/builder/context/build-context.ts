@@ -5,7 +5,7 @@ import { basename, dirname, join, normalize } from "node:path";
 import type { Readable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { decodeLeniently } from "../../base/decode-text.ts";
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument, isClusterError } from "../../base/errors.ts";
 import { Dockerignore } from "../../base/file-selection/dockerignore.ts";
 import { withinTime } from "../../base/time-limit.ts";
 import { decompress } from "../../image/layers/decompress.ts";
@@ -47,7 +47,7 @@ export class BuildContext {
       (await this.#bytes(name)) ??
       (name === "Dockerfile" ? await this.#bytes("dockerfile") : undefined);
     if (bytes !== undefined) return bytes.toString();
-    throw new ClusterError("INVALID_ARGUMENT", `Cannot locate specified Dockerfile: ${name}`);
+    throw invalidArgument(`Cannot locate specified Dockerfile: ${name}`);
   }
 
   /**
@@ -94,7 +94,7 @@ export class BuildContext {
     const found = await lstat(file);
     if (!found.isFile()) return undefined;
     if (found.size <= buildTextBytesMax) return await readFile(file);
-    throw new ClusterError("INVALID_ARGUMENT", `${path} is larger than ${buildTextBytesMax} bytes`);
+    throw invalidArgument(`${path} is larger than ${buildTextBytesMax} bytes`);
   }
 
   /** A digest of the names, modes and content of everything at and below these paths. Releases store it, so it must not change. */
@@ -124,7 +124,7 @@ function inTime<T>(match: () => T): T {
   const result = withinTime(matchMaxMs, () => ({ value: match() }));
   if (result !== undefined) return result.value;
   const message = `${ignoreFile} takes too long to match; use fewer wildcards in a line`;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }
 
 // The client has accepted the line, and its parser knows some rare forms more.

@@ -1,7 +1,7 @@
 import { realpath, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { must } from "../../base/assert.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { WantedFiles } from "../../base/file-selection/match-source.ts";
 import type { LayerThread } from "../../image/layers/layer-thread.ts";
 import type { BuildRequest, BuildSource } from "../../model/images/build-request.ts";
@@ -95,7 +95,7 @@ export class BuildInputs {
       const bytes = number < secretsMax ? await this.#source.secret(id) : undefined;
       if (number < secretsMax && (bytes?.length ?? 0) <= secretBytesMax) return bytes;
       const message = `secret ${id}: a build may have ${secretsMax} secrets of ${secretBytesMax} bytes each`;
-      throw new ClusterError("INVALID_ARGUMENT", message);
+      throw invalidArgument(message);
     });
   }
 
@@ -103,8 +103,7 @@ export class BuildInputs {
   async sshSocket(id: string, owner: Ownership = rootOnly): Promise<string | undefined> {
     const key = JSON.stringify([id, owner.uid, owner.gid, owner.mode]);
     return await this.#once(this.#sockets, key, async (number) => {
-      if (number >= secretsMax)
-        throw new ClusterError("INVALID_ARGUMENT", `a build may have ${secretsMax} ssh mounts`);
+      if (number >= secretsMax) throw invalidArgument(`a build may have ${secretsMax} ssh mounts`);
       const connect = await this.#source.sshAgent(id);
       if (connect === undefined) return undefined;
       const path = join(this.#deps.runFolder, `ssh-agent-${number}`);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
 import { runCommand } from "../../base/command.ts";
-import { errnoCode } from "../../base/errors.ts";
+import { unlessMissing } from "../../base/errors.ts";
 import { readJsonRecord } from "../../base/json-record.ts";
 import { removeFolder } from "../../image/folders.ts";
 import type { LayerThread } from "../../image/layers/layer-thread.ts";
@@ -129,8 +129,4 @@ function* markLines(marks: Marks): Generator<string> {
     line = [];
   }
   yield `${JSON.stringify(line)}\n`;
-}
-
-function unlessMissing(error: unknown): void {
-  if (errnoCode(error) !== "ENOENT") throw error;
 }

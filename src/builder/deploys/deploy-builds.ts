@@ -10,10 +10,10 @@ import { isFormerBuildKey } from "../../model/images/older-versions/build-key.ts
 import { type Base, type FindInSwarm, platformOf } from "../bases/base-images.ts";
 import type { BuildInputs } from "../context/build-inputs.ts";
 import type { BuildPlan } from "../dockerfile/plan.ts";
-import { contextReads } from "../dockerfile/reads.ts";
+import { contextReads, downloads } from "../dockerfile/reads.ts";
 import { digestRead, type FileOperations } from "../files/file-operations.ts";
 import { buildKeyOf, compareBase, isSameButForPulls } from "./build-key.ts";
-import { basesOfFormerKey, downloads } from "./older-versions/former-key.ts";
+import { basesOfFormerKey } from "./older-versions/former-key.ts";
 
 type DeployImages = Pick<ImageStore, "storedImages" | "find" | "tag" | "update" | "upkeep">;
 

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import type { SourcePattern } from "../../base/file-selection/match-source.ts";
 import type { Instruction } from "./instructions.ts";
-import type { Action, CopyAction, Root, Stage } from "./plan.ts";
+import type { Action, CopyAction, Root, Stage, Step } from "./plan.ts";
 import { jsonWords, splitWords } from "./words.ts";
 
 /** With more paths, the whole context is fetched. */
@@ -40,6 +40,11 @@ export function contextReads(stages: readonly Stage[]): Map<string, Read[]> {
     }
   }
   return reads;
+}
+
+/** Pure: whether a step fetches something of which no key can tell. */
+export function downloads({ action }: Step): boolean {
+  return action.kind === "copy" && action.sources.some(({ kind }) => ["url", "git"].includes(kind));
 }
 
 /** Pure: the patterns by which a read selects its files. */

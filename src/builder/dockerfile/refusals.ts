@@ -1,13 +1,13 @@
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument, isClusterError } from "../../base/errors.ts";
 
 /** An error in a line of a Dockerfile, in the form that Docker has for it. */
 export function parseError(line: number, problem: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `dockerfile parse error on line ${line}: ${problem}`);
+  return invalidArgument(`dockerfile parse error on line ${line}: ${problem}`);
 }
 
 /** An error in an instruction, to which `atLine` adds the line. */
 export function refusal(problem: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", problem);
+  return invalidArgument(problem);
 }
 
 export function atLine<T>(line: number, read: () => T): T {

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { checkSyntax, triggerProblem } from "./check-syntax.ts";
 import { type Dockerfile, type Instruction, parseDockerfile } from "./instructions.ts";
 import { atLine, parseError, quoted, refusal } from "./refusals.ts";
@@ -47,7 +47,7 @@ export function targetOf(stages: readonly WrittenStage[], target: string): Writt
     stages.length === 0
       ? "the Dockerfile has no FROM instruction"
       : `target stage ${quoted(target)} could not be found`;
-  throw new ClusterError("INVALID_ARGUMENT", problem);
+  throw invalidArgument(problem);
 }
 
 /** Pure: the instructions of a base's ONBUILD triggers, which get the line of FROM. Throws INVALID_ARGUMENT. */

@@ -22,6 +22,7 @@ import type { Owner } from "../../api/syntax/project-files/archive.ts";
 import { must } from "../../base/assert.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { type BytePath, textOf } from "../../base/file-selection/match-source.ts";
+import { deviceNumbers } from "../../base/kernel/device-numbers.ts";
 import { makeNode, setXattr } from "../../image/layers/linux-files.ts";
 import { changeMode } from "./change-mode.ts";
 import {
@@ -201,11 +202,7 @@ class Copier implements Visitor {
 
 function makeDevice(at: HostPath, stats: Stats, path: BytePath): void {
   const device = stats.isBlockDevice() ? "block-device" : "character-device";
-  // Linux has 12 bits for the major number, which lie within the 20 of the minor one.
-  const [major, minor] = [
-    (stats.rdev >>> 8) & 0xfff,
-    (stats.rdev & 0xff) | ((stats.rdev >>> 20) << 8),
-  ];
+  const { major, minor } = deviceNumbers(stats.rdev);
   try {
     makeNode(at, stats.isFIFO() ? "fifo" : device, 0o600, major, minor);
   } catch (cause) {

@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { posix } from "node:path";
 import { unescape as decodePercents } from "node:querystring";
 import { defined } from "../../base/defined.ts";
-import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import { ClusterError, errorMessage, invalidArgument, isClusterError } from "../../base/errors.ts";
 import { collectingBehind } from "../../base/young-garbage.ts";
 import { HttpClient } from "../../image/registry/http/http-client.ts";
 import type { RegistryDeps } from "../../image/registry/registry-settings.ts";
@@ -115,5 +115,5 @@ async function authorizationOf(url: URL, { secret }: FileScope): Promise<string 
 
 function parseUrl(text: string): URL {
   if (URL.canParse(text)) return new URL(text);
-  throw new ClusterError("INVALID_ARGUMENT", `${shownUrl(text)} is not a valid URL`);
+  throw invalidArgument(`${shownUrl(text)} is not a valid URL`);
 }

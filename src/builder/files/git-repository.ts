@@ -55,20 +55,10 @@ export class GitRepository {
   async resolve(): Promise<Revision> {
     const { remote, checksum } = this.#source;
     const ref = this.#source.ref || "HEAD";
+    const list = ["git", "ls-remote", "--symref", "--", remote, ref, `${ref}^{}`];
     const found = /^[0-9a-f]{40}$/.test(ref)
       ? { ref, commit: ref, object: ref }
-      : findRevision(
-          await this.#git(
-            this.#scope.folder,
-            "ls-remote",
-            "--symref",
-            "--",
-            remote,
-            ref,
-            `${ref}^{}`,
-          ),
-          ref,
-        );
+      : findRevision(await this.#run(this.#scope.folder, list), ref);
     if (found === undefined) {
       const message = `${shownUrl(remote)} has no branch or tag ${ref}; a commit needs all its 40 digits`;
       throw new ClusterError("NOT_FOUND", message);
@@ -83,27 +73,20 @@ export class GitRepository {
   /** Creates `folder` with the files of a revision and of its submodules. Throws UNAVAILABLE. */
   async checkOut({ ref, commit }: Revision, folder: string): Promise<void> {
     const { remote, keepGitDir, subdir } = this.#source;
-    const git = (...args: string[]) => this.#git(folder, ...args);
+    const git = (...args: string[]) => this.#run(folder, ["git", ...args]);
+    const tryGit = (...args: string[]) => this.#try(folder, ["git", ...args]);
     await mkdir(folder);
     await git("init", "--quiet", "--template=", "--initial-branch=master");
     await git("remote", "add", "--", "origin", remote);
     const fetch = ["fetch", "--quiet", "--update-head-ok"];
     const refspec = ref.startsWith("refs/") ? `+${ref}:${ref}` : ref;
-    const shallow = await this.#try(folder, [
-      "git",
-      ...fetch,
-      "--depth=1",
-      "--no-tags",
-      "origin",
-      refspec,
-    ]);
+    const shallow = await tryGit(...fetch, "--depth=1", "--no-tags", "origin", refspec);
     // A server of plain files has no shallow copies, and some servers give a commit only as part of a branch.
     if (shallow.exitCode !== 0)
       await git(...fetch, "origin", ...(ref === commit ? ["--tags"] : [refspec]));
     await git("checkout", "--quiet", "--force", "--detach", commit);
     const submodules = ["submodule", "--quiet", "update", "--init", "--recursive"];
-    if ((await this.#try(folder, ["git", ...submodules, "--depth=1"])).exitCode !== 0)
-      await git(...submodules);
+    if ((await tryGit(...submodules, "--depth=1")).exitCode !== 0) await git(...submodules);
     if (keepGitDir && /^[./]*$/.test(subdir)) {
       await git("remote", "set-url", "--", "origin", remote.replace(/^(https?:\/\/)[^/]*@/, "$1"));
       await this.#run(folder, ["rm", "-rf", ".git/FETCH_HEAD", ".git/logs"]);
@@ -121,10 +104,6 @@ export class GitRepository {
         "+",
       ]);
     }
-  }
-
-  #git(cwd: string, ...args: string[]): Promise<string> {
-    return this.#run(cwd, ["git", ...args]);
   }
 
   async #run(cwd: string, command: readonly string[]): Promise<string> {

@@ -1,5 +1,5 @@
 import type { Owner } from "../../api/syntax/project-files/archive.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 
 const idMax = 2 ** 32 - 2;
 
@@ -31,7 +31,7 @@ export function lookupOwner(
   const [uid = 0, primary = 0] = idsOf(user, "user");
   const gid = group === "" ? primary : (idsOf(group, "group")[0] ?? 0);
   if (Math.max(uid, gid) > idMax) {
-    throw new ClusterError("INVALID_ARGUMENT", `the owner ${text} has an id above ${idMax}`);
+    throw invalidArgument(`the owner ${text} has an id above ${idMax}`);
   }
   return { owner: { uid, gid }, warnings };
 }

@@ -1,5 +1,5 @@
 import { constants, fstatSync, readlinkSync, type Stats } from "node:fs";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import {
   type BytePath,
   bytesOf,
@@ -27,7 +27,7 @@ export function resolveInRoot(root: string, path: string): Resolved {
   const text = textOf(found.path);
   // As a text, such a name would be that of another file, which may be a link.
   if (toBytePath(text) === found.path) return { ...found, path: text };
-  throw new ClusterError("INVALID_ARGUMENT", `${path} leads to a name that is not UTF-8`);
+  throw invalidArgument(`${path} leads to a name that is not UTF-8`);
 }
 
 /** The same for a `BytePath`. */

@@ -9,7 +9,7 @@ import {
   symlinkSync,
 } from "node:fs";
 import { posix } from "node:path";
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument, isClusterError } from "../../base/errors.ts";
 import { type BytePath, textOf } from "../../base/file-selection/match-source.ts";
 import { createFile, setMetadata } from "../../image/layers/blocking-files.ts";
 import { decompress, peek } from "../../image/layers/decompress.ts";
@@ -161,7 +161,7 @@ class ArchiveWriter {
         makeNodeEntry(at, type, header);
         break;
       default:
-        throw new ClusterError("INVALID_ARGUMENT", `entry "${header.name}" is of an unknown type`);
+        throw invalidArgument(`entry "${header.name}" is of an unknown type`);
     }
     setMetadata(at, { ...header, type });
   }

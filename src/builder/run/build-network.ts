@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { hostsText } from "../../local-networks/resolver-files.ts";
 import type { BuildRequest } from "../../model/images/build-request.ts";
 import { withHostGateway } from "../../model/networks/host-network.ts";
@@ -46,7 +46,7 @@ export class BuildNetworks {
     const kind = networkKind(networkMode);
     if (kind === "container") {
       const message = "a build cannot join the network of a container; name a network instead";
-      throw new ClusterError("INVALID_ARGUMENT", message);
+      throw invalidArgument(message);
     }
     const name = ["", "default"].includes(networkMode) ? "bridge" : networkMode;
     if (kind !== "host") this.#networkIds = kind === "none" ? [] : [networks.find(name).id];

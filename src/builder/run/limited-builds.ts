@@ -1,5 +1,6 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { BuildPlan, Step } from "../dockerfile/plan.ts";
+import { downloads } from "../dockerfile/reads.ts";
 
 export interface BuildBounds {
   /** Whether the user may only deploy a stack. */
@@ -15,9 +16,7 @@ export interface BuildBounds {
 export function checkSteps({ stages }: Pick<BuildPlan, "stages">, bounds: BuildBounds): void {
   for (const step of stages.flatMap(({ steps }) => steps)) {
     const { action } = step;
-    const isDownload =
-      action.kind === "copy" && action.sources.some(({ kind }) => kind === "url" || kind === "git");
-    if (isDownload && bounds.isLimited)
+    if (downloads(step) && bounds.isLimited)
       throw denial(step, "ADD of a URL", "download it with RUN, and use COPY for files");
     if (action.kind !== "run") continue;
     if (action.security === "insecure")
@@ -36,5 +35,5 @@ function denial({ line }: Step, what: string, way: string): ClusterError {
 
 function refusal({ line }: Step, problem: string): ClusterError {
   const message = `Dockerfile line ${line}: ${problem}; leave the flag out`;
-  return new ClusterError("INVALID_ARGUMENT", message);
+  return invalidArgument(message);
 }

@@ -1,5 +1,5 @@
 import { chmod, lstat, mkdir, readdir, rmdir, unlink, writeFile } from "node:fs/promises";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { resolveInRoot } from "../files/resolve-path.ts";
 
 export interface MountPoint {
@@ -36,7 +36,7 @@ export async function makeMountPoints(
       const found = await lstat(root + part).catch(() => undefined);
       if (found?.isDirectory()) continue;
       if (found !== undefined)
-        throw new ClusterError("INVALID_ARGUMENT", `cannot mount at ${target}: ${part} is a file`);
+        throw invalidArgument(`cannot mount at ${target}: ${part} is a file`);
       if (isFolder || length < parts.length) await makeFolder(root + part);
       else await writeFile(root + part, "", { flag: "wx" });
       made.add(part);

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { runCommand } from "../../base/command.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { unmount } from "../../base/kernel/linux.ts";
 import { formatMemory } from "../../base/size.ts";
 import { builderLabel } from "../../model/build-nodes.ts";
@@ -122,7 +122,7 @@ async function wantedCache(
   const digest = id ?? (await files.digestPath(path, { folder: root, isContext: true }));
   const seed = async (target: string): Promise<void> => {
     const { source, isFolder } = folder.bind(root, path);
-    if (!isFolder) throw new ClusterError("INVALID_ARGUMENT", `the cache ${path} is not a folder`);
+    if (!isFolder) throw invalidArgument(`the cache ${path} is not a folder`);
     await runCommand("cp", ["-a", "--", `${source}/.`, target], {
       timeoutMs: seedTimeoutMs,
       signal,

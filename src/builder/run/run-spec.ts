@@ -1,7 +1,9 @@
 import { defined } from "../../base/defined.ts";
 import { oomScoreRange } from "../../base/kernel/oom-score.ts";
+import { lastOfEach } from "../../base/lists.ts";
 import type { BuildLimits } from "../../model/images/build-request.ts";
 import type { ContainerSpec, UlimitSpec } from "../../runtime/container-spec.ts";
+import { variableName } from "../../runtime/oci/oci-spec.ts";
 import type { RunAction } from "../dockerfile/plan.ts";
 import { type BuildNetwork, buildHostname } from "./build-network.ts";
 import type { RunMounts } from "./run-mounts.ts";
@@ -26,7 +28,7 @@ export function runSpec(
     name: id,
     layerPaths: [],
     args: action.argv,
-    env: [...new Map(variables.map((text) => [text.split("=", 1)[0], text])).values()],
+    env: lastOfEach(variables, variableName),
     cwd: action.cwd,
     user: action.user,
     groups: [],

@@ -1,12 +1,13 @@
 import { posix } from "node:path";
 import type { Readable } from "node:stream";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { Platform } from "../../model/images/image-platform.ts";
 import type { ContentStore } from "../content-store.ts";
 import type { StoredList } from "../image-index.ts";
 import { choosePlatform, type Descriptor, parseManifest } from "../manifest.ts";
 import { isDigest } from "../reference.ts";
 import { completeList } from "../stored-list.ts";
+import { blobPath } from "./archive-writer.ts";
 import { type Archive, type ArchiveStores, storeFiles } from "./store-files.ts";
 
 const imagesMax = 1_000;
@@ -46,8 +47,7 @@ export async function readArchive(
   }
   if (indexDigest !== undefined)
     return await readOciArchive(archive, indexDigest, content, platform);
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     "the archive contains no image: it has neither manifest.json nor index.json",
   );
 }
@@ -112,15 +112,12 @@ function parseImageList(bytes: Buffer): readonly unknown[] {
     });
   }
   if (Array.isArray(value)) return value;
-  throw new ClusterError("INVALID_ARGUMENT", "the archive's manifest.json is not a list");
+  throw invalidArgument("the archive's manifest.json is not a list");
 }
 
 function checkCount(images: number): void {
   if (images <= imagesMax) return;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
-    `the archive has ${images} images; load at most ${imagesMax} at once`,
-  );
+  throw invalidArgument(`the archive has ${images} images; load at most ${imagesMax} at once`);
 }
 
 async function readOciArchive(
@@ -131,7 +128,7 @@ async function readOciArchive(
 ): Promise<ArchivedImage[]> {
   const index = parseManifest(await content.readBytes(indexDigest));
   if (index.kind !== "index")
-    throw new ClusterError("INVALID_ARGUMENT", "the archive's index.json is not an image index");
+    throw invalidArgument("the archive's index.json is not an image index");
   const images: ArchivedImage[] = [];
   for (const descriptor of index.manifests) {
     const digest = await imageManifestOf(descriptor, content, platform);
@@ -143,8 +140,7 @@ async function readOciArchive(
       );
     }
     // A layer may be absent if the node has it already, but it must not be one that was refused.
-    for (const layer of manifest.layers)
-      findFile(archive, `blobs/${layer.digest.replace(":", "/")}`);
+    for (const layer of manifest.layers) findFile(archive, blobPath(layer.digest));
     images.push({
       config: manifest.config.digest,
       manifest: digest,

@@ -1,6 +1,12 @@
 import { posix } from "node:path";
 import type { Readable } from "node:stream";
-import { ClusterError, isClusterError, isDiskFailure, isShortage } from "../../base/errors.ts";
+import {
+  ClusterError,
+  invalidArgument,
+  isClusterError,
+  isDiskFailure,
+  isShortage,
+} from "../../base/errors.ts";
 import type { ContentStore } from "../content-store.ts";
 import type { LayerStore } from "../layer-store.ts";
 import { decompress, peek } from "../layers/decompress.ts";
@@ -34,10 +40,7 @@ export async function storeFiles(source: Readable, stores: ArchiveStores): Promi
     for await (const entry of readTar(decompress(source))) {
       const { name, type, linkname } = entry.header;
       if (name.length > nameLengthMax || linkname.length > nameLengthMax) {
-        throw new ClusterError(
-          "INVALID_ARGUMENT",
-          `the archive has a path of more than ${nameLengthMax} characters`,
-        );
+        throw invalidArgument(`the archive has a path of more than ${nameLengthMax} characters`);
       }
       const path = posix.normalize(name).replace(/^\.?\//, "");
       if (files.size + links.size + refused.size > entriesMax) {

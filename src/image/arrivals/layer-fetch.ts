@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { anySignal } from "../../base/async/any-signal.ts";
 import { ClusterError, isShortage } from "../../base/errors.ts";
+import { lastOfEach } from "../../base/lists.ts";
 import type { ContentStore } from "../content-store.ts";
 import type { OnProgress } from "../image.ts";
 import type { StoredLayer } from "../image-index.ts";
@@ -48,7 +49,7 @@ export class LayerFetch {
    */
   async run(layers: readonly StoredLayer[], download: Download): Promise<void> {
     const { arrivals, content } = this.#stores;
-    const distinct = [...new Map(layers.map((layer) => [layer.blob, layer])).values()];
+    const distinct = lastOfEach(layers, ({ blob }) => blob);
     const running = new Set<Promise<unknown>>();
     const errors: unknown[] = [];
     const surveyed = Promise.all(
@@ -148,6 +149,7 @@ export class LayerFetch {
   }
 
   #reporter({ blob, size: totalBytes }: StoredLayer, partial: PartialBlob): () => void {
+    const id = blob.slice(7, 19);
     let reported = 0;
     return () => {
       const currentBytes = partial.size;
@@ -159,13 +161,7 @@ export class LayerFetch {
         image.doneBytes += this.#blobs.get(digest)?.size ?? 0;
         image.totalBytes += size;
       }
-      this.#onProgress({
-        id: blob.slice(7, 19),
-        status: "Downloading",
-        currentBytes,
-        totalBytes,
-        image,
-      });
+      this.#onProgress({ id, status: "Downloading", currentBytes, totalBytes, image });
     };
   }
 }

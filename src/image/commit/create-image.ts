@@ -1,5 +1,5 @@
 import { defined } from "../../base/defined.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { Platform } from "../../model/images/image-platform.ts";
 import { historyRecords } from "../history-records.ts";
 import type { Image } from "../image.ts";
@@ -32,8 +32,7 @@ export async function createImage(
   layer: AsyncIterable<Uint8Array>,
 ): Promise<Image> {
   const { name, base } = image;
-  if (name.includes("@"))
-    throw new ClusterError("INVALID_ARGUMENT", `"${name}" is not a tag; leave out the digest`);
+  if (name.includes("@")) throw invalidArgument(`"${name}" is not a tag; leave out the digest`);
   const tags = name === "" ? [] : [familiarTag(parseReference(name))];
   return await store.withContent(async ({ content, layers }) => {
     const lower = "id" in base ? mustFind(store.storedImages(), base.id).layers : [];

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { Stats } from "node:fs";
 import type tar from "tar-stream";
+import { deviceNumbers } from "../../base/kernel/device-numbers.ts";
 
 export type EntryHeader = Partial<tar.Header> & { readonly name: string };
 
@@ -25,6 +26,7 @@ export function entryHeader(
     if (/^(user\.[^=]+|security\.capability)$/.test(key) && isUtf8(value))
       pax[`SCHILY.xattr.${key}`] = value.toString();
   }
+  const { major, minor } = deviceNumbers(stats.rdev);
   const header = {
     name: stats.isDirectory() ? `${name}/` : name,
     // tar-stream takes the type from the upper bits. They also keep it from replacing the mode 000 by a default.
@@ -33,9 +35,8 @@ export function entryHeader(
     uid: fitting("uid", stats.uid, headerIdMax),
     gid: fitting("gid", stats.gid, headerIdMax),
     mtime: new Date(1000 * fitting("mtime", Math.floor(stats.mtimeMs / 1000), headerSecondsMax)),
-    // Decoded as by major(3) and minor(3).
-    devmajor: (stats.rdev >>> 8) & 0xfff,
-    devminor: (stats.rdev & 0xff) | ((stats.rdev >>> 12) & 0xfff00),
+    devmajor: major,
+    devminor: minor,
   };
   return Object.keys(pax).length === 0 ? header : { ...header, pax };
 }

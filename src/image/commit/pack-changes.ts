@@ -2,14 +2,13 @@ import { isUtf8 } from "node:buffer";
 import { constants, createReadStream, type Stats } from "node:fs";
 import { open, readdir, readlink } from "node:fs/promises";
 import tar from "tar-stream";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { ClusterError, unlessMissing } from "../../base/errors.ts";
+import { openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { opaqueXattr, readXattrs } from "../layers/linux-files.ts";
 import { feedTar } from "../layers/tar-feed.ts";
 import { BinaryCapabilities } from "./binary-capabilities.ts";
 import { type EntryHeader, entryHeader } from "./entry-header.ts";
 
-/** O_PATH of open(2), which opens neither a device nor the target of a link. */
-const openPathOnly = 0o10000000;
 const depthMax = 255;
 
 interface Entry {
@@ -67,13 +66,13 @@ async function* entriesBelow(
     if (!isUtf8(bytes)) throw refusal(name, "its name is not UTF-8; rename it");
     if (walk.hidden.includes(`/${name}`)) continue;
     const path = `${folder}/${bytes}`;
-    const file = await open(path, openPathOnly | constants.O_NOFOLLOW).catch(ignoreRemoved);
+    const file = await open(path, openPathOnly | constants.O_NOFOLLOW).catch(unlessMissing);
     if (file === undefined) continue;
     try {
       const stats = await file.stat();
       if (stats.isCharacterDevice() && stats.rdev === 0) yield whiteout(`${prefix}.wh.${bytes}`);
       else if (stats.isSymbolicLink()) {
-        const linkname = await readlink(path).catch(ignoreRemoved);
+        const linkname = await readlink(path).catch(unlessMissing);
         if (linkname !== undefined)
           yield { header: { ...entryHeader(name, stats, new Map()), linkname } };
       } else if (!stats.isSocket()) yield* entriesOf(file.fd, name, stats, walk);
@@ -120,11 +119,6 @@ async function* readExactly(
   yield* file;
   if (file.bytesRead < size)
     throw refusal(name, "it shrank while it was read; try again, or stop the container first");
-}
-
-function ignoreRemoved(error: unknown): undefined {
-  if (errnoCode(error) === "ENOENT") return undefined;
-  throw error;
 }
 
 function whiteout(name: string): Entry {

@@ -1,6 +1,7 @@
 import { constants } from "node:fs";
 import { chmod, type FileHandle, lchown, lutimes, open } from "node:fs/promises";
 import { ClusterError } from "../../base/errors.ts";
+import { layerRefusal } from "./entry-path.ts";
 import { onDisk } from "./file-names.ts";
 import { makeNode, setXattr } from "./linux-files.ts";
 import type { TarHeader } from "./tar-header.ts";
@@ -72,10 +73,7 @@ export function makeNodeEntry(
 /** Throws DATA_LOSS for a number that cannot be the id of a user or group. */
 export function ownerId(value: number): number {
   if (!Number.isInteger(value) || value < 0 || value > idMax) {
-    throw new ClusterError(
-      "DATA_LOSS",
-      `the layer is refused: the owner of an entry has the invalid id ${value}`,
-    );
+    throw layerRefusal(`the owner of an entry has the invalid id ${value}`);
   }
   return value;
 }
@@ -84,10 +82,7 @@ export function ownerId(value: number): number {
 export function linkTarget(header: TarHeader): string {
   const target = header.linkname;
   if (target === "" || target.includes("\0") || onDisk(target).length > linkBytesMax) {
-    throw new ClusterError(
-      "DATA_LOSS",
-      `the layer is refused: the link "${header.name}" has an empty or invalid target`,
-    );
+    throw layerRefusal(`the link "${header.name}" has an empty or invalid target`);
   }
   return target;
 }

@@ -17,14 +17,11 @@ export function parseEntryPath(name: string): EntryPath {
     .split("/")
     .filter((part) => part !== "" && part !== ".");
   if (parts.includes("..") || name.includes("\0")) {
-    throw new ClusterError(
-      "DATA_LOSS",
-      `the layer is refused: entry "${name}" leads out of its root`,
-    );
+    throw layerRefusal(`entry "${name}" leads out of its root`);
   }
   const tooLong = parts.some((part) => onDisk(part).length > 255);
   if (parts.length > depthMax || tooLong || onDisk(name).length > pathBytesMax) {
-    throw new ClusterError("DATA_LOSS", "the layer is refused: an entry's path is too long");
+    throw layerRefusal("an entry's path is too long");
   }
   return parts;
 }
@@ -47,10 +44,12 @@ export function classifyEntry(path: EntryPath): EntryKind {
   if (!base.startsWith(whiteoutPrefix)) return { kind: "plain" };
   const name = base.slice(whiteoutPrefix.length);
   if (name === "" || name === "." || name === "..") {
-    throw new ClusterError(
-      "DATA_LOSS",
-      `the layer is refused: "${path.join("/")}" marks no valid name as removed`,
-    );
+    throw layerRefusal(`"${path.join("/")}" marks no valid name as removed`);
   }
   return { kind: "whiteout", name };
+}
+
+/** The error for a layer with an entry that must not be unpacked. */
+export function layerRefusal(reason: string): ClusterError {
+  return new ClusterError("DATA_LOSS", `the layer is refused: ${reason}`);
 }

@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { setImmediate } from "node:timers/promises";
 import { ClusterError } from "../../base/errors.ts";
+import { deviceNumbers } from "../../base/kernel/device-numbers.ts";
 import { hasXattrs, opaqueXattr, readXattrs } from "./linux-files.ts";
 import { type OutlinePaths, OutlineWriter } from "./outline-file.ts";
 import { blockBytes } from "./tar-header.ts";
@@ -128,9 +129,7 @@ class Scanner {
       this.#addEntry({ ...entryOf("symlink", name, stats), linkname }, stats);
     } else {
       const device = stats.isBlockDevice() ? "block-device" : "character-device";
-      // Decoded as by major(3) and minor(3).
-      const devmajor = (stats.rdev >>> 8) & 0xfff;
-      const devminor = (stats.rdev & 0xff) | ((stats.rdev >>> 12) & 0xfff00);
+      const { major: devmajor, minor: devminor } = deviceNumbers(stats.rdev);
       const entry = entryOf(stats.isFIFO() ? "fifo" : device, name, stats);
       this.#addEntry({ ...entry, devmajor, devminor });
     }

@@ -1,4 +1,5 @@
-import { ClusterError } from "../../base/errors.ts";
+import type { ClusterError } from "../../base/errors.ts";
+import { layerRefusal } from "./entry-path.ts";
 import { decodePath, onDisk } from "./file-names.ts";
 import type { TarEntry } from "./read-tar.ts";
 import { blockBytes, type TarHeader } from "./tar-header.ts";
@@ -63,8 +64,5 @@ function parseNumber(text: string, name: string): number {
 }
 
 function damaged(name: string): ClusterError {
-  return new ClusterError(
-    "DATA_LOSS",
-    `the layer is refused: the sparse file "${name}" has a wrong map of holes`,
-  );
+  return layerRefusal(`the sparse file "${name}" has a wrong map of holes`);
 }

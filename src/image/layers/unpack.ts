@@ -11,7 +11,7 @@ import {
 import { ClusterError, errnoCode } from "../../base/errors.ts";
 import { createFile, setMetadata } from "./blocking-files.ts";
 import { isWhiteoutDevice, linkTarget, makeNodeEntry, timeOf } from "./entry-files.ts";
-import { classifyEntry, type EntryPath, parseEntryPath } from "./entry-path.ts";
+import { classifyEntry, type EntryPath, layerRefusal, parseEntryPath } from "./entry-path.ts";
 import { decodePath, onDisk } from "./file-names.ts";
 import { makeNode, opaqueXattr, setXattr } from "./linux-files.ts";
 import { OutlineWriter } from "./outline-file.ts";
@@ -128,7 +128,7 @@ class LayerWriter {
     const target = this.#hostPath(path);
     const type = header.type;
     if (path.length === 0 && type !== "directory") {
-      throw new ClusterError("DATA_LOSS", "the layer is refused: its root is not a folder");
+      throw layerRefusal("its root is not a folder");
     }
     const before = statOrAbsent(target);
     // An earlier entry of this layer may have hidden the name in lower layers.
@@ -165,10 +165,7 @@ class LayerWriter {
         setMetadata(target, header);
         return;
       default:
-        throw new ClusterError(
-          "DATA_LOSS",
-          `the layer is refused: entry "${header.name}" is of an unknown type`,
-        );
+        throw layerRefusal(`entry "${header.name}" is of an unknown type`);
     }
   }
 
@@ -177,10 +174,7 @@ class LayerWriter {
     const source = this.#resolveParents(parseEntryPath(name));
     const found = statOrAbsent(this.#hostPath(source));
     if (found === undefined || found.isDirectory()) {
-      throw new ClusterError(
-        "DATA_LOSS",
-        `the layer is refused: it has a hard link to "${name}", which is no file of the layer`,
-      );
+      throw layerRefusal(`it has a hard link to "${name}", which is no file of the layer`);
     }
     linkSync(this.#hostPath(source), target);
   }
@@ -214,7 +208,9 @@ class LayerWriter {
         rmSync(hostPath);
         mkdirSync(hostPath, { mode: 0o755 });
         this.#markOpaque(hostPath);
-      } else this.#mustBeFolder(found, parts);
+      } else if (!found.isDirectory()) {
+        throw layerRefusal(`it has an entry below "${parts.join("/")}", which is not a folder`);
+      }
       this.#folders.add(parts.join("/"));
     }
   }
@@ -238,9 +234,8 @@ class LayerWriter {
       }
       links += 1;
       if (links > linksMax) {
-        throw new ClusterError(
-          "DATA_LOSS",
-          `the layer is refused: "${path.join("/")}" leads through more than ${linksMax} symbolic links`,
+        throw layerRefusal(
+          `"${path.join("/")}" leads through more than ${linksMax} symbolic links`,
         );
       }
       const target = decodePath(readlinkSync(this.#hostPath(next), "buffer"));
@@ -248,14 +243,6 @@ class LayerWriter {
       pending.unshift(...target.split("/").filter((name) => name !== "" && name !== "."));
     }
     return [...resolved, ...path.slice(-1)];
-  }
-
-  #mustBeFolder(found: Stats | undefined, parts: EntryPath): void {
-    if (found?.isDirectory() === true) return;
-    throw new ClusterError(
-      "DATA_LOSS",
-      `the layer is refused: it has an entry below "${parts.join("/")}", which is not a folder`,
-    );
   }
 
   /** Forgets a folder that another entry has replaced, and all folders below it. */

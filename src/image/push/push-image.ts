@@ -1,4 +1,5 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { lastOfEach } from "../../base/lists.ts";
 import { checkHasPlatforms, type Platform } from "../../model/images/image-platform.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
 import type { OnProgress } from "../image.ts";
@@ -37,8 +38,7 @@ export async function pushImages(
   { auth, platforms = [], onProgress, signal }: PushOptions,
 ): Promise<PushedTag[]> {
   const { registry, repository, digest } = parseReference(text);
-  if (digest !== undefined)
-    throw new ClusterError("INVALID_ARGUMENT", "cannot push a digest reference; name a tag");
+  if (digest !== undefined) throw invalidArgument("cannot push a digest reference; name a tag");
   return await store.withContent(async (parts) => {
     const names = tagsNamed(store.storedImages(), text);
     if (names.length === 0)
@@ -56,12 +56,7 @@ export async function pushImages(
       const reference = parseReference(name);
       const onWait = (status: string) => onProgress({ id: "", status });
       const client = new RegistryClient(reference, { action: "push", auth, signal, onWait }, parts);
-      const { manifest, sent } = await pushImage(image, {
-        client,
-        content: parts.content,
-        images,
-        onProgress,
-      });
+      const { manifest, sent } = await pushImage(image, { ...parts, client, images, onProgress });
       // The registry has the image, so a full disk on this node must not fail the push.
       await parts.content
         .writeBytes(manifest.bytes)
@@ -92,9 +87,7 @@ async function pushImage(
 ): Promise<{ manifest: ManifestBytes; sent: SentLayers }> {
   if (image.list) return { manifest: await pushList(image.list, deps), sent: new Map() };
   const { client, content, onProgress } = deps;
-  const distinct = [
-    ...new Map(image.layers.map((layer) => [layer.blob, layer])).values(),
-  ].reverse();
+  const distinct = lastOfEach(image.layers, ({ blob }) => blob).reverse();
   for (const { diffId } of distinct) onProgress({ id: diffId.slice(7, 19), status: "Preparing" });
   // The small configuration goes first, so that the login is settled before several uploads run at once.
   if (!(await hasBlob(client, image.id)))

@@ -6,9 +6,10 @@ import type { StoredImage, StoredLayer } from "../image-index.ts";
 import { decompress } from "../layers/decompress.ts";
 import { parseReference, type Reference } from "../reference.ts";
 import type { RegistryClient } from "../registry/registry-client.ts";
-import { byteReporter } from "../registry/transfer-layers.ts";
 import { describeBlob, type LayerBlob } from "../stored-manifest.ts";
 import { hasBlob, mountBlob, uploadBlob } from "./uploads.ts";
+
+const progressStepBytes = 512 * 1024;
 
 export interface PushDeps {
   readonly client: RegistryClient;
@@ -34,10 +35,10 @@ export async function pushLayer(layer: StoredLayer, deps: PushDeps): Promise<Lay
     return known;
   }
   async function* open(): AsyncGenerator<Uint8Array, void, void> {
-    const report = byteReporter({ id, status: "Pushing", totalBytes: stored.size }, onProgress);
+    const progress = { id, status: "Pushing", totalBytes: stored.size };
     const file = content.stream(layer.blob);
     try {
-      const source = counted(file, report);
+      const source = counted(file, (currentBytes) => onProgress({ ...progress, currentBytes }));
       yield* isReady ? source : gzip(decompress(source));
     } finally {
       file.destroy();
@@ -89,9 +90,13 @@ async function* counted(
   report: (bytes: number) => void,
 ): AsyncGenerator<Uint8Array, void, void> {
   let bytes = 0;
+  let reported = 0;
   for await (const chunk of source) {
     bytes += chunk.length;
-    report(bytes);
+    if (bytes - reported >= progressStepBytes) {
+      reported = bytes;
+      report(bytes);
+    }
     yield chunk;
   }
 }

@@ -1,5 +1,4 @@
 import { backoffMs } from "../../base/async/backoff.ts";
-import { retry } from "../../base/async/retry.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { type ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
@@ -83,11 +82,6 @@ export class Patience {
 
   constructor(deps: PatienceDeps) {
     this.#deps = deps;
-  }
-
-  /** Repeats `work` until it succeeds or is given up. */
-  async run<T>(work: () => Promise<T>): Promise<T> {
-    return await retry(work, { onRetry: (error) => this.after(error) });
   }
 
   /** Resolves when it is time for the next try. Throws `error` when there is none. */

@@ -28,7 +28,7 @@ export interface PullerDeps extends RegistryClientDeps, FetchStores {
 }
 
 interface Caller {
-  readonly auth?: RegistryAuth;
+  readonly auth?: RegistryAuth | undefined;
   readonly signal?: AbortSignal;
   readonly patienceMs?: number;
   readonly onProgress?: OnProgress;

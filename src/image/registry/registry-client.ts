@@ -89,7 +89,8 @@ export class RegistryClient {
 
   /** Repeats `work` after errors that may pass. */
   async retry<T>(work: () => Promise<T>): Promise<T> {
-    return await this.#patience().run(work);
+    const patience = this.#patience();
+    return await retry(work, { onRetry: (error) => patience.after(error) });
   }
 
   async #refusal(subject: string, answer: RegistryAnswer): Promise<ClusterError> {

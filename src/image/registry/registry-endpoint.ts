@@ -1,6 +1,7 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import { ClusterError } from "../../base/errors.ts";
+import { untilAborted } from "../../base/async/deadline.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { bareHost, isInSubnets, loopbackSubnets } from "../../base/http/addresses.ts";
 import { chooseProxy } from "../../base/http/choose-proxy.ts";
 import { isLoopbackRegistry, registryHost } from "../reference.ts";
@@ -25,8 +26,7 @@ export async function findEndpoint(
 ): Promise<Endpoint> {
   const isMirror = server.includes("://");
   const root = isMirror ? server.replace(/\/$/, "") : `https://${registryHost(server)}`;
-  if (!URL.canParse(root))
-    throw new ClusterError("INVALID_ARGUMENT", `"${server}" is not the address of a registry`);
+  if (!URL.canParse(root)) throw invalidArgument(`"${server}" is not the address of a registry`);
   const base = new URL(`${root}/v2/`);
   const host = isMirror ? base.host : server;
   const trust = await trustOf(host, base, signal, deps);
@@ -65,14 +65,11 @@ async function trustOf(
   if (isInsecureRegistry(host, insecureRegistries)) return { isInsecure: true };
   const isProxied = chooseProxy(base, proxies) !== undefined;
   if (host === "docker.io" || isIP(bareHost(host)) !== 0 || isProxied) return {};
-  const found = await new Promise<readonly string[]>((done, fail) => {
-    signal?.throwIfAborted();
-    const abort = () => fail(signal?.reason);
-    signal?.addEventListener("abort", abort);
-    void resolve(base.hostname)
-      .then(done, (error: unknown) => fail(unreachable(host, error)))
-      .finally(() => signal?.removeEventListener("abort", abort));
+  signal?.throwIfAborted();
+  const resolved = resolve(base.hostname).catch((error: unknown) => {
+    throw unreachable(host, error);
   });
+  const found = await (signal ? untilAborted(resolved, signal) : resolved);
   const addresses = found.filter((one) =>
     isInSubnets(one, [...loopbackSubnets, ...insecureRegistries]),
   );

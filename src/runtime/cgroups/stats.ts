@@ -105,74 +105,56 @@ export async function readStats(
   pid: number,
   nowMs: number,
 ): Promise<ContainerStats> {
-  const common = version === "v2" ? await readV2(read) : await readV1(read);
-  const netDev = pid > 0 ? await readFile(`/proc/${pid}/net/dev`, "utf8").catch(() => "") : "";
-  return { readAtMs: nowMs, ...common, networks: parseNetDev(netDev) };
-}
-
-type CgroupStats = Omit<ContainerStats, "readAtMs" | "networks">;
-
-async function readV1(read: CgroupReader): Promise<CgroupStats> {
-  const [usage, stat, limit, cpu, cpuStat, throttle, pids, pidsMax, io] = await Promise.all([
-    read("memory", "memory.usage_in_bytes"),
-    read("memory", "memory.stat"),
-    read("memory", "memory.limit_in_bytes"),
-    read("cpuacct", "cpuacct.usage"),
-    read("cpuacct", "cpuacct.stat"),
-    read("cpu", "cpu.stat"),
-    read("pids", "pids.current"),
-    read("pids", "pids.max"),
-    read("blkio", "blkio.throttle.io_service_bytes"),
+  const isV2 = version === "v2";
+  const [usage, memory, memoryLimitBytes, cpu, pids, pidsLimit, block] = await Promise.all([
+    read("memory", isV2 ? "memory.current" : "memory.usage_in_bytes").then(parseLimit),
+    read("memory", "memory.stat").then(parseFlatKeyed),
+    read("memory", isV2 ? "memory.max" : "memory.limit_in_bytes").then(parseLimit),
+    isV2 ? readCpuV2(read) : readCpuV1(read),
+    read("pids", "pids.current").then(parseLimit),
+    read("pids", "pids.max").then(parseLimit),
+    read("blkio", isV2 ? "io.stat" : "blkio.throttle.io_service_bytes").then(parseBlockIo),
   ]);
-  const memory = parseFlatKeyed(stat);
-  const ticks = parseFlatKeyed(cpuStat);
-  const throttling = parseFlatKeyed(throttle);
-  const block = parseBlockIo(io);
-  const inactive = memory["total_inactive_file"] ?? 0;
-  const nanosPerTick = 1e7; // USER_HZ is 100 on all platforms that Node supports.
+  const inactive = memory[isV2 ? "inactive_file" : "total_inactive_file"] ?? 0;
+  const netDev = pid > 0 ? await readFile(`/proc/${pid}/net/dev`, "utf8").catch(() => "") : "";
   return {
-    cpuNanos: parseLimit(cpu),
-    cpuUserNanos: (ticks["user"] ?? 0) * nanosPerTick,
-    cpuSystemNanos: (ticks["system"] ?? 0) * nanosPerTick,
-    memoryBytes: Math.max(0, parseLimit(usage) - inactive),
-    memoryLimitBytes: parseLimit(limit),
-    memoryUsageBytes: parseLimit(usage),
+    readAtMs: nowMs,
+    ...cpu,
+    memoryBytes: Math.max(0, usage - inactive),
+    memoryLimitBytes,
+    memoryUsageBytes: usage,
     memoryDetails: memory,
-    pids: parseLimit(pids),
-    pidsLimit: parseLimit(pidsMax),
+    pids,
+    pidsLimit,
     blockReadBytes: block.read,
     blockWriteBytes: block.write,
+    networks: parseNetDev(netDev),
+  };
+}
+
+async function readCpuV1(read: CgroupReader) {
+  const [cpuNanos, ticks, throttling] = await Promise.all([
+    read("cpuacct", "cpuacct.usage").then(parseLimit),
+    read("cpuacct", "cpuacct.stat").then(parseFlatKeyed),
+    read("cpu", "cpu.stat").then(parseFlatKeyed),
+  ]);
+  const nanosPerTick = 1e7; // USER_HZ is 100 on all platforms that Node supports.
+  return {
+    cpuNanos,
+    cpuUserNanos: (ticks["user"] ?? 0) * nanosPerTick,
+    cpuSystemNanos: (ticks["system"] ?? 0) * nanosPerTick,
     cpuPeriods: throttling["nr_periods"] ?? 0,
     throttledPeriods: throttling["nr_throttled"] ?? 0,
     throttledNanos: throttling["throttled_time"] ?? 0,
   };
 }
 
-async function readV2(read: CgroupReader): Promise<CgroupStats> {
-  const [usage, stat, limit, cpu, pids, pidsMax, io] = await Promise.all([
-    read("memory", "memory.current"),
-    read("memory", "memory.stat"),
-    read("memory", "memory.max"),
-    read("cpu", "cpu.stat"),
-    read("pids", "pids.current"),
-    read("pids", "pids.max"),
-    read("blkio", "io.stat"),
-  ]);
-  const memory = parseFlatKeyed(stat);
-  const time = parseFlatKeyed(cpu);
-  const block = parseBlockIo(io);
+async function readCpuV2(read: CgroupReader) {
+  const time = parseFlatKeyed(await read("cpu", "cpu.stat"));
   return {
     cpuNanos: (time["usage_usec"] ?? 0) * 1000,
     cpuUserNanos: (time["user_usec"] ?? 0) * 1000,
     cpuSystemNanos: (time["system_usec"] ?? 0) * 1000,
-    memoryBytes: Math.max(0, parseLimit(usage) - (memory["inactive_file"] ?? 0)),
-    memoryLimitBytes: parseLimit(limit),
-    memoryUsageBytes: parseLimit(usage),
-    memoryDetails: memory,
-    pids: parseLimit(pids),
-    pidsLimit: parseLimit(pidsMax),
-    blockReadBytes: block.read,
-    blockWriteBytes: block.write,
     cpuPeriods: time["nr_periods"] ?? 0,
     throttledPeriods: time["nr_throttled"] ?? 0,
     throttledNanos: (time["throttled_usec"] ?? 0) * 1000,

@@ -1,6 +1,7 @@
 import { access, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { errnoCode } from "../../base/errors.ts";
+import { exists } from "../../base/exists.ts";
 import type { ContainerPaths, FolderLayout } from "../container-paths.ts";
 import { Container } from "./container.ts";
 import { type ContainerRecord, readStored } from "./container-record.ts";
@@ -63,11 +64,4 @@ async function currentRecord(
   const isCreated = await exists(join(folders.runcState, "exec.fifo"));
   const startedAtMs = record.startedAtMs > 0 || isCreated ? record.startedAtMs : record.createdAtMs;
   return { ...record, startedAtMs };
-}
-
-export async function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
 }

@@ -3,22 +3,20 @@ import type { Readable } from "node:stream";
 import { setPatientTimer } from "../../base/async/patient-timer.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError, type ErrorCode } from "../../base/errors.ts";
+import { tryJson } from "../../base/json-field.ts";
 import { withoutInheritedFiles } from "../../base/without-inherited-files.ts";
-import type { ContainerPaths } from "../container-paths.ts";
+import type { ContainerPaths, FolderLayout } from "../container-paths.ts";
+import type { ContainerSpec } from "../container-spec.ts";
 
+const createTimeoutMs = 60_000;
 const syncBytesMax = 64 * 1024;
 
 export interface ConmonOptions {
   readonly conmonPath: string;
   readonly runcPath: string;
-  readonly runcRoot: string;
-  readonly exitsFolder: string;
-  readonly id: string;
-  readonly name: string;
+  readonly layout: FolderLayout;
+  readonly spec: Pick<ContainerSpec, "id" | "name" | "tty" | "openStdin" | "keepStdinOpen">;
   readonly folders: ContainerPaths;
-  readonly tty: boolean;
-  readonly openStdin: boolean;
-  readonly keepStdinOpen: boolean;
   readonly logMaxBytes: number;
   /** A socket that conmon keeps open until the container ends. The container does not get it. */
   readonly keptSocket?: number | undefined;
@@ -26,20 +24,20 @@ export interface ConmonOptions {
 
 /** The arguments of conmon for one container. */
 export function conmonArgs(options: ConmonOptions): string[] {
-  const { folders } = options;
+  const { spec, layout, folders } = options;
   return [
-    ...["--api-version", "1", "--cid", options.id, "--cuuid", options.id, "--name", options.name],
+    ...["--api-version", "1", "--cid", spec.id, "--cuuid", spec.id, "--name", spec.name],
     ...["--runtime", options.runcPath],
-    ...["--runtime-arg", "--root", "--runtime-arg", options.runcRoot],
+    ...["--runtime-arg", "--root", "--runtime-arg", layout.runcRoot],
     ...["--bundle", folders.bundle, "--container-pidfile", folders.pidFile],
     ...["--conmon-pidfile", folders.conmonPidFile],
     // conmon reports no exit code if it cannot write to the second folder, so that must not be on the data root.
-    ...["--exit-dir", options.exitsFolder, "--persist-dir", folders.bundle],
+    ...["--exit-dir", layout.exits, "--persist-dir", folders.bundle],
     ...["--log-path", `k8s-file:${folders.log}`, "--log-size-max", String(options.logMaxBytes)],
     ...["--log-level", "error", "--full-attach", "--no-sync-log"],
-    ...(options.tty ? ["--terminal"] : []),
-    ...(options.openStdin ? ["--stdin"] : []),
-    ...(options.openStdin && options.keepStdinOpen ? ["--leave-stdin-open"] : []),
+    ...(spec.tty ? ["--terminal"] : []),
+    ...(spec.openStdin ? ["--stdin"] : []),
+    ...(spec.openStdin && spec.keepStdinOpen ? ["--leave-stdin-open"] : []),
   ];
 }
 
@@ -48,10 +46,7 @@ export function conmonArgs(options: ConmonOptions): string[] {
  * with the pid of the container's first process, which waits for `start`. Throws INTERNAL with the message of the OCI
  * runtime when that fails, FAILED_PRECONDITION when the image's program cannot be run.
  */
-export async function launchConmon(
-  options: ConmonOptions,
-  deps: { readonly clock: Clock; readonly timeoutMs: number },
-): Promise<number> {
+export async function launchConmon(options: ConmonOptions, clock: Clock): Promise<number> {
   // Otherwise the space of deleted database files would stay in use for as long as the container runs.
   const [shell, ...closing] = withoutInheritedFiles(options.keptSocket === undefined ? 4 : 5);
   const child = spawn(shell, [...closing, options.conmonPath, ...conmonArgs(options)], {
@@ -74,18 +69,13 @@ export async function launchConmon(
       child.stderr?.destroy();
       finish();
     };
-    const fail = (reason: string) =>
-      settle(() =>
-        reject(
-          new ClusterError(
-            launchErrorCode(reason),
-            `cannot create container ${options.name}: ${reason}`,
-          ),
-        ),
-      );
-    const timer = setPatientTimer(deps.clock, deps.timeoutMs, 2, () => {
+    const fail = (reason: string) => {
+      const message = `cannot create container ${options.spec.name}: ${reason}`;
+      settle(() => reject(new ClusterError(launchErrorCode(reason), message)));
+    };
+    const timer = setPatientTimer(clock, createTimeoutMs, 2, () => {
       child.kill("SIGKILL");
-      fail(`conmon did not answer within ${deps.timeoutMs} ms`);
+      fail(`conmon did not answer within ${createTimeoutMs} ms`);
     });
     child.on("error", (error) => fail(`cannot run conmon: ${error.message}`));
     sync.on("data", (chunk: Buffer) => {
@@ -112,17 +102,13 @@ function launchErrorCode(reason: string): ErrorCode {
 
 /** Parses conmon's message on the sync pipe: a pid, or -1 with the error of the OCI runtime. */
 export function parseSyncMessage(text: string): { pid: number; message: string } {
-  try {
-    const value: unknown = JSON.parse(text.split("\n", 1)[0] ?? "");
-    if (typeof value === "object" && value !== null) {
-      const pid = "data" in value && typeof value.data === "number" ? value.data : -1;
-      const message = "message" in value && typeof value.message === "string" ? value.message : "";
-      return { pid, message: runtimeReason(message) };
-    }
-  } catch {
-    // Not JSON: handled below.
+  const value = tryJson(text.split("\n", 1)[0] ?? "");
+  if (typeof value !== "object" || value === null) {
+    return { pid: -1, message: `conmon answered "${text.slice(0, 200)}"` };
   }
-  return { pid: -1, message: `conmon answered "${text.slice(0, 200)}"` };
+  const pid = "data" in value && typeof value.data === "number" ? value.data : -1;
+  const message = "message" in value && typeof value.message === "string" ? value.message : "";
+  return { pid, message: runtimeReason(message) };
 }
 
 /**

@@ -46,38 +46,17 @@ export async function writeRecord(folders: ContainerPaths, record: ContainerReco
 export async function readStored(
   folders: ContainerPaths,
 ): Promise<{ spec: StoredSpec | undefined; record: ContainerRecord | undefined }> {
-  const [spec, record] = [await readJson(folders.spec), await readJson(folders.state)];
-  return {
-    spec: isStoredSpec(spec)
-      ? { ...spec, layerPaths: await realPaths(spec.layerPaths) }
-      : undefined,
-    record: isRecord(record) ? record : undefined,
-  };
-}
-
-async function readJson(path: string): Promise<unknown> {
-  return await readJsonRecord(path).catch(() => undefined);
+  const spec = await readJsonRecord<StoredSpec>(folders.spec, {
+    isValid: (one) => "id" in one && "labels" in one && Array.isArray(one.layerPaths),
+  }).catch(() => undefined);
+  const record = await readJsonRecord<ContainerRecord>(folders.state, {
+    isValid: (one) => "process" in one && "startedAtMs" in one,
+  }).catch(() => undefined);
+  return { spec: spec && { ...spec, layerPaths: await realPaths(spec.layerPaths) }, record };
 }
 
 // The image store compares these paths to find the layers in use. They may have been stored with a symbolic link in
 // them.
 async function realPaths(paths: readonly string[]): Promise<string[]> {
   return await Promise.all(paths.map((path) => realpath(path).catch(() => path)));
-}
-
-function isStoredSpec(value: unknown): value is StoredSpec {
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    "id" in value &&
-    "labels" in value &&
-    "layerPaths" in value &&
-    Array.isArray(value.layerPaths)
-  );
-}
-
-function isRecord(value: unknown): value is ContainerRecord {
-  return (
-    typeof value === "object" && value !== null && "process" in value && "startedAtMs" in value
-  );
 }

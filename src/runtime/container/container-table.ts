@@ -1,17 +1,21 @@
+import { rm, unlink } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { runAll } from "../../base/async/run-all.ts";
 import { tryCommand } from "../../base/command.ts";
 import { ClusterError, isShortage } from "../../base/errors.ts";
+import { exists } from "../../base/exists.ts";
 import type { Logger } from "../../base/log.ts";
+import { cgroupFolders, removeCgroups } from "../cgroups/cgroup-paths.ts";
 import type { ContainerPaths } from "../container-paths.ts";
 import { validateContainerId } from "../container-paths.ts";
+import type { ContainerSpec } from "../container-spec.ts";
 import { Limiter } from "../limiter.ts";
 import { readContainers } from "./adopt-containers.ts";
 import type { Container } from "./container.ts";
 import type { ContainerLogs } from "./container-logs.ts";
-import { destroyContainer, endRun } from "./destroy-container.ts";
-import type { MakerDeps } from "./make-container.ts";
+import type { ContainerRecord } from "./container-record.ts";
+import { hasUserPaths, type MakerDeps, makeContainer, removeRunFolders } from "./make-container.ts";
 import { recordExit } from "./record-exit.ts";
 
 /** The containers that exist on this node, and the locks that all changes of them share. */
@@ -19,7 +23,7 @@ export class ContainerTable {
   readonly byId = new Map<string, Container>();
   readonly mutex = new KeyedMutex();
   // More concurrent launches would only slow each other down.
-  readonly limiter = new Limiter(Math.max(2, availableParallelism() * 2));
+  readonly #limiter = new Limiter(Math.max(2, availableParallelism() * 2));
   readonly #deps: MakerDeps;
   readonly #logs: ContainerLogs;
   readonly #log: Logger;
@@ -38,6 +42,12 @@ export class ContainerTable {
         throw new ClusterError("ALREADY_EXISTS", `container ${id} exists already`);
       await make(this.#deps.layout.container(id));
     });
+  }
+
+  /** Runs `makeContainer` when it is its turn. */
+  async make(spec: ContainerSpec, folders: ContainerPaths): Promise<ContainerRecord> {
+    const mayBlock = hasUserPaths(spec);
+    return await this.#limiter.run(() => makeContainer(spec, folders, this.#deps), { mayBlock });
   }
 
   get(id: string): Container {
@@ -64,7 +74,7 @@ export class ContainerTable {
     for (const id of damaged) {
       const folder = this.#deps.layout.container(id).data;
       this.#log.warn({ folder }, "a record of a container cannot be read; its files are kept");
-      await endRun(id, false, { ...this.#deps, limiter: this.limiter });
+      await this.endRun(id, { isClean: false });
     }
     for (const id of incomplete) {
       this.#log.info({ containerId: id }, "removing an incomplete container");
@@ -99,6 +109,28 @@ export class ContainerTable {
   async destroy(id: string): Promise<void> {
     await this.#logs.forget(id);
     const hasExited = this.byId.get(id)?.record.exit !== undefined;
-    await destroyContainer(id, hasExited, { ...this.#deps, limiter: this.limiter });
+    // After an exit only empty cgroups and files remain, so that `runc delete` is not needed.
+    await this.endRun(id, { isClean: hasExited && (await this.removeCgroups(id)) });
+    const { state, spec, data } = this.#deps.layout.container(id);
+    // A restarted daemon removes a folder without records.
+    for (const path of [state, spec]) await unlink(path).catch(() => {});
+    await rm(data, { recursive: true, force: true });
+  }
+
+  /** Removes the mounts of a container and, unless `isClean`, its processes and cgroups. Its writable layer and log stay. */
+  async endRun(id: string, { isClean }: { readonly isClean: boolean }): Promise<void> {
+    const { layout, runcPath } = this.#deps;
+    const folders = layout.container(id);
+    if (!isClean && (await exists(folders.runcState))) {
+      const args = ["--root", layout.runcRoot, "delete", "--force", id];
+      await this.#limiter.run(() => tryCommand(runcPath, args), { mayBlock: true });
+      await this.removeCgroups(id);
+    }
+    await removeRunFolders(folders);
+  }
+
+  /** Returns false when one of the container's cgroups is still in use. */
+  removeCgroups(id: string): Promise<boolean> {
+    return removeCgroups(cgroupFolders(this.#deps.host.cgroupVersion, this.cgroupOf(id)));
   }
 }

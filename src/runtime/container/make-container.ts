@@ -14,7 +14,8 @@ import { prepareLog } from "../logs/prepare-log.ts";
 import { type ContainerDefaults, withDefaults } from "../oci/container-defaults.ts";
 import { devicesOf, distinctDevices, findThrottled } from "../oci/devices.ts";
 import { ociJson } from "../oci/limits.ts";
-import { buildOciSpec } from "../oci/oci-spec.ts";
+import type { EtcPaths } from "../oci/oci-mounts.ts";
+import { buildOciSpec, variableName } from "../oci/oci-spec.ts";
 import type { OciSpec } from "../oci/oci-types.ts";
 import { withReadOnlyBinds } from "../oci/read-only-binds.ts";
 import { linkFiles, pinLinks } from "../rootfs/linked-files.ts";
@@ -28,7 +29,6 @@ import { prepareIpc } from "./ipc.ts";
 import { identifyProcess } from "./process-identity.ts";
 
 const userFileBytesMax = 1024 * 1024;
-const createTimeoutMs = 60_000;
 
 export interface MakerDeps {
   readonly layout: FolderLayout;
@@ -89,7 +89,11 @@ export async function makeContainer(
   };
   const pid = await (remap?.launch(actual, folders, config, launch) ?? launch(config));
   const record = {
-    ...(await newRecord(folders, pid, deps.clock.now())),
+    createdAtMs: deps.clock.now(),
+    process: (await identifyProcess(pid)) ?? { pid, startTicks: "" },
+    conmon: await readConmonIdentity(folders),
+    startedAtMs: 0,
+    exit: undefined,
     ...(remap && { idMaps: remap.maps }),
     ...defined({ apparmorProfile: config.process.apparmorProfile }),
   };
@@ -111,23 +115,9 @@ async function launchProcess(
 ): Promise<number> {
   const final = await withReadOnlyBinds(config, spec.mounts);
   await writeConfig(folders, final, spec.secretEnv);
-  return await launchConmon(
-    {
-      conmonPath: deps.conmonPath,
-      runcPath: deps.runcPath,
-      runcRoot: deps.layout.runcRoot,
-      exitsFolder: deps.layout.exits,
-      id: spec.id,
-      name: spec.name,
-      folders,
-      keptSocket: deps.socketToKeep?.(spec.id),
-      tty: spec.tty,
-      openStdin: spec.openStdin,
-      keepStdinOpen: spec.keepStdinOpen === true,
-      logMaxBytes: await prepareLog(spec, folders.log, deps.clock.now()),
-    },
-    { clock: deps.clock, timeoutMs: createTimeoutMs },
-  );
+  const keptSocket = deps.socketToKeep?.(spec.id);
+  const logMaxBytes = await prepareLog(spec, folders.log, deps.clock.now());
+  return await launchConmon({ ...deps, spec, folders, keptSocket, logMaxBytes }, deps.clock);
 }
 
 // The exec root may be on a disk, so a configuration with secrets lies beside the container's secret files.
@@ -142,7 +132,7 @@ async function writeConfig(
   }
   const { env: plain } = config.process;
   const env = [
-    ...plain.filter((text) => !Object.hasOwn(secretEnv, text.split("=", 1)[0] ?? "")),
+    ...plain.filter((text) => !Object.hasOwn(secretEnv, variableName(text))),
     ...Object.entries(secretEnv).map(([name, value]) => `${name}=${value}`),
   ];
   const path = join(folders.secrets, "config.json");
@@ -171,30 +161,12 @@ export function resolveUser(rootfs: string, user: string, groups: readonly strin
   return lookupUser(user, groups, passwd, group);
 }
 
-async function newRecord(
-  folders: ContainerPaths,
-  pid: number,
-  nowMs: number,
-): Promise<ContainerRecord> {
-  const identity = await identifyProcess(pid);
-  return {
-    createdAtMs: nowMs,
-    process: identity ?? { pid, startTicks: "" },
-    conmon: await readConmonIdentity(folders),
-    startedAtMs: 0,
-    exit: undefined,
-  };
-}
-
 async function readConmonIdentity(folders: ContainerPaths): Promise<ContainerRecord["conmon"]> {
   const text = await readFile(folders.conmonPidFile, "utf8").catch(() => "");
   return identifyProcess(Number(text));
 }
 
-async function writeEtcFiles(
-  folder: string,
-  spec: ContainerSpec,
-): Promise<{ hosts: string; hostname: string; resolvConf: string }> {
+async function writeEtcFiles(folder: string, spec: ContainerSpec): Promise<EtcPaths> {
   const paths = {
     hosts: join(folder, "hosts"),
     hostname: join(folder, "hostname"),

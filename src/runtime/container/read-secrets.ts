@@ -1,8 +1,8 @@
 import { readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { exists } from "../../base/exists.ts";
 import type { ContainerSpec, FileSpec } from "../container-spec.ts";
 import type { IdRange, OciSpec } from "../oci/oci-types.ts";
-import { exists } from "./adopt-containers.ts";
 import type { Container } from "./container.ts";
 
 /** Reads what the stored spec lacks from the tmpfs of the container's last run, which outlasts the daemon. */

@@ -1,9 +1,9 @@
 import { join } from "node:path";
+import { exists } from "../../base/exists.ts";
 import { readOomKills } from "../cgroups/counters.ts";
 import type { ContainerPaths } from "../container-paths.ts";
 import type { ExitStatus } from "../container-spec.ts";
 import type { CgroupVersion } from "../host-facts.ts";
-import { exists } from "./adopt-containers.ts";
 import type { Container } from "./container.ts";
 import type { ContainerRecord } from "./container-record.ts";
 import { readExitFile } from "./exit-file.ts";

@@ -3,8 +3,9 @@ import { type FileHandle, open, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { runCommand } from "../../base/command.ts";
-import { errnoCode } from "../../base/errors.ts";
+import { errnoCode, unlessMissing } from "../../base/errors.ts";
 import type { Container } from "./container.ts";
+import type { MakerDeps } from "./make-container.ts";
 import { isAlive, type ProcessIdentity } from "./process-identity.ts";
 
 const pollMs = 1;
@@ -13,11 +14,11 @@ const triesMax = 2000;
 /** Starts the program of a created container: directly if possible, else with `runc start`. */
 export async function startContainer(
   container: Container,
-  deps: { readonly runcPath: string; readonly runcRoot: string; readonly clock: Clock },
+  deps: Pick<MakerDeps, "runcPath" | "layout" | "clock">,
 ): Promise<{ pid: number; startedAtMs: number }> {
   const { folders, record, spec } = container;
   if (!spec.isIdle && !(await releaseInit(folders.runcState, record.process, deps.clock))) {
-    await runCommand(deps.runcPath, ["--root", deps.runcRoot, "start", spec.id]);
+    await runCommand(deps.runcPath, ["--root", deps.layout.runcRoot, "start", spec.id]);
   }
   const startedAtMs = deps.clock.now();
   container.record = { ...container.record, startedAtMs };
@@ -35,13 +36,8 @@ async function releaseInit(
   clock: Clock,
 ): Promise<boolean> {
   const path = join(runcState, "exec.fifo");
-  let pipe: FileHandle;
-  try {
-    pipe = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
-  } catch (error) {
-    if (errnoCode(error) === "ENOENT") return false;
-    throw error;
-  }
+  const pipe = await open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch(unlessMissing);
+  if (pipe === undefined) return false;
   try {
     const byte = Buffer.alloc(1);
     for (let tries = 0; tries < triesMax; tries += 1) {

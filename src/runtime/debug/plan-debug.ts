@@ -1,9 +1,10 @@
+import { lastOfEach } from "../../base/lists.ts";
 import type { StoredSpec } from "../container/container-record.ts";
 import type { ExecSpec } from "../container-spec.ts";
 import { buildExecProcess } from "../exec/exec-process.ts";
 import type { HostFacts } from "../host-facts.ts";
 import { buildMounts } from "../oci/oci-mounts.ts";
-import { defaultPath } from "../oci/oci-spec.ts";
+import { defaultPath, variableName } from "../oci/oci-spec.ts";
 import type { OciMount, OciProcess, OciSpec } from "../oci/oci-types.ts";
 import type { ProcessUser } from "../rootfs/user-lookup.ts";
 import { withHostSysfs } from "../userns/remap-spec.ts";
@@ -65,7 +66,7 @@ function processOf({ task, debug, user, host }: DebugInput): OciProcess {
   const exec = {
     ...debug,
     cwd: "/",
-    env: [...new Map(env.map((entry) => [entry.split("=", 1)[0], entry])).values()],
+    env: lastOfEach(env, variableName),
     args: [
       ...(host.initPath === undefined ? [] : [initFile, "--"]),
       ...["/bin/sh", "-c", script, "sh", debug.cwd || taskFolder],

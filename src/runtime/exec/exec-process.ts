@@ -1,7 +1,7 @@
 import type { ExecSpec } from "../container-spec.ts";
 import type { HostFacts } from "../host-facts.ts";
 import { resolveCapabilities } from "../oci/capabilities.ts";
-import { validateCwd } from "../oci/oci-spec.ts";
+import { validateCwd, variableName } from "../oci/oci-spec.ts";
 import type { OciProcess } from "../oci/oci-types.ts";
 import type { ProcessUser } from "../rootfs/user-lookup.ts";
 
@@ -16,7 +16,7 @@ export function buildExecProcess(
 ): OciProcess {
   const bounding =
     exec.privileged === true
-      ? resolveCapabilities({ add: ["ALL"], drop: [] }, host.capabilities).granted
+      ? resolveCapabilities({ add: ["ALL"], drop: [] }, host.capabilities)
       : base.capabilities.bounding;
   const { oomScoreAdj: _inherited, consoleSize: _ofMainProcess, ...kept } = base;
   const uid = user?.uid ?? base.user.uid;
@@ -44,8 +44,4 @@ export function buildExecProcess(
         : { uid: user.uid, gid: user.gid, additionalGids: [...user.additionalGids] },
     capabilities: { bounding, effective, permitted: effective },
   };
-}
-
-function variableName(entry: string): string {
-  return entry.split("=", 1)[0] ?? "";
 }

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync } from "node:fs";
-import { readFile, unlink, writeFile } from "node:fs/promises";
+import { readFile, realpath, unlink, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import { PassThrough, type Readable, Writable } from "node:stream";
 import { finished } from "node:stream/promises";
 import { ReadStream } from "node:tty";
@@ -10,8 +11,12 @@ import { ClusterError } from "../../base/errors.ts";
 import { dropOomProtection } from "../../base/kernel/oom-protection.ts";
 import { posixSpawn } from "../../base/kernel/posix-spawn.ts";
 import { signalNumber } from "../../model/containers/signal.ts";
+import type { Container } from "../container/container.ts";
+import { type MakerDeps, resolveUser } from "../container/make-container.ts";
+import type { ExecSpec } from "../container-spec.ts";
 import { ociJson } from "../oci/limits.ts";
-import type { OciProcess } from "../oci/oci-types.ts";
+import type { OciProcess, OciSpec } from "../oci/oci-types.ts";
+import { buildExecProcess } from "./exec-process.ts";
 import { launchExitCode } from "./launch-exit-code.ts";
 import { openPty, ptyInput, resizePty } from "./pty.ts";
 
@@ -29,31 +34,31 @@ export interface ExecSession {
   kill(signal: string): Promise<void>;
 }
 
-export interface ExecLaunch {
-  readonly runcPath: string;
-  readonly runcRoot: string;
-  readonly containerId: string;
-  /** Part of the names of temporary files in `folder`, so it must be unique there. */
-  readonly execId: string;
-  readonly folder: string;
-  readonly process: OciProcess;
-  readonly openStdin: boolean;
-  readonly isProbe: boolean;
-  readonly clock: Clock;
-}
-
-/** Runs a process in a running container with `runc exec`. */
-export async function launchExec(launch: ExecLaunch): Promise<ExecSession> {
-  const specPath = `${launch.folder}/exec-${launch.execId}.json`;
-  const pidPath = `${launch.folder}/exec-${launch.execId}.pid`;
-  await writeFile(specPath, ociJson(launch.process), { mode: 0o600 });
+/**
+ * Runs a command in a running container with `runc exec`, with the settings of its first process where `exec` has none.
+ * `execId` is part of the names of temporary files, so it must be unique.
+ */
+export async function execIn(
+  { folders, spec }: Container,
+  execId: string,
+  exec: ExecSpec,
+  deps: MakerDeps,
+): Promise<ExecSession> {
+  // The command inherits secret variables, so its file must lie where the configuration does.
+  const configPath = await realpath(folders.config);
+  const specPath = `${dirname(configPath)}/exec-${execId}.json`;
+  const pidPath = `${dirname(configPath)}/exec-${execId}.pid`;
+  const config = JSON.parse(await readFile(configPath, "utf8")) as OciSpec;
+  const user = exec.user === "" ? undefined : resolveUser(folders.rootfs, exec.user, []);
+  const command = buildExecProcess(config.process, exec, user, deps.host);
+  await writeFile(specPath, ociJson(await deps.apparmor.confineExec(command)), { mode: 0o600 });
   const args = [
     // With a separate log, runc prints plain error messages to stderr.
-    ...["--root", launch.runcRoot, "--log", "/dev/null"],
+    ...["--root", deps.layout.runcRoot, "--log", "/dev/null"],
     ...["exec", "--process", specPath, "--pid-file", pidPath],
-    launch.containerId,
+    spec.id,
   ];
-  const streams = await spawnRunc(launch, args).catch(async (error: unknown) => {
+  const streams = await spawnRunc(args, exec, deps).catch(async (error: unknown) => {
     await unlink(specPath);
     throw error;
   });
@@ -67,15 +72,16 @@ export async function launchExec(launch: ExecLaunch): Promise<ExecSession> {
     // runc exits with 255 and writes no pid file when it cannot run the command.
     return code === 255 && !existsSync(pidPath) ? streams.firstOutput().then(launchExitCode) : code;
   });
-  const cleaned = cleanUpAfter(exitCode, [specPath, pidPath], () => {
+  const cleaned = exitCode.finally(async () => {
     exited = true;
+    await Promise.all([specPath, pidPath].map((path) => unlink(path).catch(() => {})));
   });
   cleaned.catch(() => {}); // Callers of `wait` get the error; there may be none.
   const pid = async () => {
     for (let tries = 0; tries < 100 && !exited; tries += 1) {
       const text = await readFile(pidPath, "utf8").catch(() => "");
       if (/^\d+$/.test(text)) return Number(text);
-      await sleep(launch.clock, 20);
+      await sleep(deps.clock, 20);
     }
     return lastPid;
   };
@@ -93,27 +99,10 @@ export async function launchExec(launch: ExecLaunch): Promise<ExecSession> {
   };
 }
 
-async function cleanUpAfter(
-  done: Promise<number>,
-  paths: readonly string[],
-  onExit: () => void,
-): Promise<number> {
-  try {
-    return await done;
-  } finally {
-    onExit();
-    await Promise.all(paths.map((path) => unlink(path).catch(() => {})));
-  }
-}
-
-interface ExecStreams {
+interface ExecStreams extends Pick<ExecSession, "stdout" | "stderr" | "stdin" | "resize"> {
   /** Both are those of runc. */
   readonly pid: number | undefined;
   readonly exitCode: Promise<number>;
-  readonly stdout: Readable;
-  readonly stderr: Readable;
-  readonly stdin: Writable;
-  readonly resize: (rows: number, columns: number) => void;
   /**
    * Resolves with the beginning of the output once that has ended. It is runc's error message if the command could not
    * be run.
@@ -123,13 +112,10 @@ interface ExecStreams {
 
 type ChildStreams = ExecStreams & { readonly child: ChildProcess };
 
-async function spawnRunc(launch: ExecLaunch, args: readonly string[]): Promise<ExecStreams> {
-  const { runcPath, clock } = launch;
-  if (launch.process.terminal)
-    return spawnWithTerminal(runcPath, args, launch.process.consoleSize, clock);
-  return launch.isProbe
-    ? spawnProbe(runcPath, args)
-    : spawnWithPipes(runcPath, args, launch.openStdin);
+async function spawnRunc(args: string[], exec: ExecSpec, deps: MakerDeps): Promise<ExecStreams> {
+  const { runcPath, clock } = deps;
+  if (exec.tty) return spawnWithTerminal(runcPath, args, exec.consoleSize, clock);
+  return exec.isProbe ? spawnProbe(runcPath, args) : spawnWithPipes(runcPath, args, exec.openStdin);
 }
 
 /** Runs runc, or a program that passes its streams on to runc. That may get a `channel` for messages. */
@@ -231,9 +217,7 @@ function beginningOf(stream: Readable | null): () => Promise<string> {
 }
 
 function emptyReadable(): Readable {
-  const stream = new PassThrough();
-  stream.end();
-  return stream;
+  return new PassThrough().end();
 }
 
 function sink(): Writable {

@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync } from "node:fs";
-import { errnoCode } from "../../base/errors.ts";
+import { unlessMissing } from "../../base/errors.ts";
 import { keptFiles } from "./kept-files.ts";
 
 /** Limits of the replaced log files that one slow reader keeps open, which take up disk space until then. */
@@ -110,7 +110,6 @@ export function openIfThere(path: string): number | undefined {
   try {
     return openSync(path, "r");
   } catch (error) {
-    if (errnoCode(error) === "ENOENT") return undefined;
-    throw error;
+    return unlessMissing(error);
   }
 }

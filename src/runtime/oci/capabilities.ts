@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import {
   capabilityName,
   capabilityNames,
@@ -7,29 +7,25 @@ import {
 import { defaultCapabilities } from "../../model/containers/default-capabilities.ts";
 
 /**
- * Adds and drops capabilities ("NET_ADMIN", "cap_net_admin", "ALL") from the default set. `granted` has those that this
- * process can grant, `missing` those of `add` that it cannot. Throws INVALID_ARGUMENT for an unknown name.
+ * Adds and drops capabilities ("NET_ADMIN", "cap_net_admin", "ALL") from the default set. Returns those that this
+ * process can grant. Throws INVALID_ARGUMENT for an unknown name.
  */
 export function resolveCapabilities(
   wanted: { readonly add: readonly string[]; readonly drop: readonly string[] },
   available: ReadonlySet<string>,
-): { readonly granted: string[]; readonly missing: string[] } {
+): string[] {
   const add = wanted.add.map(canonicalName);
   const drop = new Set(wanted.drop.map(canonicalName));
   const base = add.includes("ALL") ? capabilityNames : drop.has("ALL") ? [] : defaultCapabilities;
   const chosen = new Set([...base, ...add.filter((name) => name !== "ALL")]);
   for (const name of drop) if (!add.includes(name)) chosen.delete(name);
-  const ordered = capabilityNames.filter((name) => chosen.has(name));
-  return {
-    granted: ordered.filter((name) => available.has(name)),
-    missing: add.filter((name) => name !== "ALL" && !available.has(name)),
-  };
+  return capabilityNames.filter((name) => chosen.has(name) && available.has(name));
 }
 
 function canonicalName(text: string): string {
   const name = capabilityName(text);
   if (!isCapability(name)) {
-    throw new ClusterError("INVALID_ARGUMENT", `"${text}" is not a capability of this kernel`);
+    throw invalidArgument(`"${text}" is not a capability of this kernel`);
   }
   return name;
 }

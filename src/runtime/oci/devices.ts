@@ -1,7 +1,9 @@
-import { constants } from "node:fs";
+import type { Stats } from "node:fs";
 import { lstat, readdir, stat } from "node:fs/promises";
 import { join, normalize } from "node:path";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { errnoCode, invalidArgument } from "../../base/errors.ts";
+import { deviceNumbers } from "../../base/kernel/device-numbers.ts";
+import { lastOfEach } from "../../base/lists.ts";
 import { pathAnswers } from "../../base/user-paths/path-answers.ts";
 import type { Throttle } from "../../model/containers/host-options.ts";
 import type { ContainerSpec, DeviceSpec } from "../container-spec.ts";
@@ -37,7 +39,7 @@ export async function devicesOf({
 
 /** Of several devices with the same path in the container, the last one counts. */
 export function distinctDevices(devices: readonly HostDevice[]): HostDevice[] {
-  return [...new Map(devices.map((device) => [device.path, device])).values()];
+  return lastOfEach(devices, ({ path }) => path);
 }
 
 /** Finds the numbers of throttled devices. Throws INVALID_ARGUMENT for a path that is not a block device. */
@@ -50,8 +52,7 @@ export async function findThrottled(
     await checkAnswers(path);
     const stats = await stat(path).catch(() => undefined);
     if (!stats?.isBlockDevice()) {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
+      throw invalidArgument(
         `cannot limit the rate of ${path}: it is not a block device; name a disk, such as /dev/sda`,
       );
     }
@@ -64,24 +65,16 @@ export async function findThrottled(
 
 async function findDevice({ hostPath, path, access }: DeviceSpec): Promise<HostDevice[]> {
   await checkAnswers(hostPath);
-  let stats: Awaited<ReturnType<typeof stat>>;
-  try {
-    // Follows links such as /dev/cdrom.
-    stats = await stat(hostPath);
-  } catch (error) {
+  const subject = `error gathering device information while adding custom device "${hostPath}"`;
+  // Follows links such as /dev/cdrom.
+  const stats = await stat(hostPath).catch((error: unknown) => {
     if (errnoCode(error) !== "ENOENT" && errnoCode(error) !== "ENOTDIR") throw error;
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `error gathering device information while adding custom device "${hostPath}": no such file or directory`,
-    );
-  }
+    throw invalidArgument(`${subject}: no such file or directory`);
+  });
   if (stats.isDirectory()) return await devicesIn(hostPath, path, access, 0);
   const device = deviceOf(stats, path, access);
   if (device !== undefined) return [device];
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
-    `error gathering device information while adding custom device "${hostPath}": not a device node`,
-  );
+  throw invalidArgument(`${subject}: not a device node`);
 }
 
 // A mistaken path may lie on a file server.
@@ -112,32 +105,9 @@ async function devicesIn(
   return found.flat();
 }
 
-function deviceOf(
-  stats: Awaited<ReturnType<typeof stat>>,
-  path: string,
-  access: string,
-): HostDevice | undefined {
-  const mode = Number(stats.mode);
-  const kind = mode & constants.S_IFMT;
-  if (kind !== constants.S_IFCHR && kind !== constants.S_IFBLK) return undefined;
-  const { major, minor } = deviceNumbers(Number(stats.rdev));
-  return {
-    path,
-    type: kind === constants.S_IFCHR ? "c" : "b",
-    major,
-    minor,
-    fileMode: mode & 0o777,
-    uid: Number(stats.uid),
-    gid: Number(stats.gid),
-    access,
-  };
-}
-
-/** Splits st_rdev into the major and minor number (as glibc's gnu_dev_major and gnu_dev_minor). */
-export function deviceNumbers(rdev: number): { major: number; minor: number } {
-  const value = BigInt(rdev);
-  return {
-    major: Number(((value >> 8n) & 0xfffn) | ((value >> 32n) & 0xfffff000n)),
-    minor: Number((value & 0xffn) | ((value >> 12n) & 0xffffff00n)),
-  };
+function deviceOf(stats: Stats, path: string, access: string): HostDevice | undefined {
+  if (!stats.isCharacterDevice() && !stats.isBlockDevice()) return undefined;
+  const { rdev, mode, uid, gid } = stats;
+  const type = stats.isBlockDevice() ? "b" : "c";
+  return { path, type, ...deviceNumbers(rdev), fileMode: mode & 0o777, uid, gid, access };
 }

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
-import { ClusterError } from "../../base/errors.ts";
-import type { ContainerSpec, MountSpec } from "../container-spec.ts";
+import { invalidArgument } from "../../base/errors.ts";
+import type { ContainerSpec, EtcFiles, MountSpec } from "../container-spec.ts";
 import type { HostFacts } from "../host-facts.ts";
 import type { OciMount } from "./oci-types.ts";
 
@@ -16,16 +16,14 @@ export interface SharedIpc {
   readonly shmPath: string;
 }
 
+/** Host paths of the generated files for /etc. */
+export type EtcPaths = Readonly<Record<keyof EtcFiles, string>>;
+
 /** A container's spec with the paths on the host that it mounts. */
 export interface MountsInput {
   readonly spec: ContainerSpec;
   readonly host: HostFacts;
-  /** Host paths of the generated files for /etc. */
-  readonly etcPaths: {
-    readonly hosts: string;
-    readonly hostname: string;
-    readonly resolvConf: string;
-  };
+  readonly etcPaths: EtcPaths;
   /** Host paths of the entries of `spec.files`, in the same order. */
   readonly filePaths: readonly string[];
   readonly ipc?: SharedIpc | undefined;
@@ -48,41 +46,16 @@ export function rootfsPropagation(mounts: readonly MountSpec[]): { rootfsPropaga
 /** The mounts of config.json, in the order in which runc makes them. */
 export function buildMounts(input: MountsInput): OciMount[] {
   const { spec, host, etcPaths } = input;
-  const tmpfs = (destination: string, options: string[]): OciMount => ({
-    destination,
-    type: "tmpfs",
-    source: "tmpfs",
-    options,
-  });
   const systemMode = spec.privileged === true ? "rw" : "ro";
-  const mounts: OciMount[] = [
-    { destination: "/proc", type: "proc", source: "proc", options: ["nosuid", "noexec", "nodev"] },
-    tmpfs("/dev", ["nosuid", "strictatime", "mode=755", "size=65536k"]),
-    {
-      destination: "/dev/pts",
-      type: "devpts",
-      source: "devpts",
-      options: ["nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"],
-    },
-    {
-      destination: "/sys",
-      type: "sysfs",
-      source: "sysfs",
-      options: ["nosuid", "noexec", "nodev", systemMode],
-    },
-    {
-      destination: "/sys/fs/cgroup",
-      type: "cgroup",
-      source: "cgroup",
-      options: [systemMode, "nosuid", "noexec", "nodev"],
-    },
+  const terminals = ["nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"];
+  const mounts = [
+    virtual("proc", "/proc", ["nosuid", "noexec", "nodev"]),
+    virtual("tmpfs", "/dev", ["nosuid", "strictatime", "mode=755", "size=65536k"]),
+    virtual("devpts", "/dev/pts", terminals),
+    virtual("sysfs", "/sys", ["nosuid", "noexec", "nodev", systemMode]),
+    virtual("cgroup", "/sys/fs/cgroup", [systemMode, "nosuid", "noexec", "nodev"]),
     // Shows the message queues of the container's IPC namespace, which may be the host's.
-    {
-      destination: "/dev/mqueue",
-      type: "mqueue",
-      source: "mqueue",
-      options: ["nosuid", "noexec", "nodev"],
-    },
+    virtual("mqueue", "/dev/mqueue", ["nosuid", "noexec", "nodev"]),
     ...shmMounts(input),
   ];
   if (spec.init && host.initPath !== undefined) {
@@ -129,15 +102,10 @@ function userMount(mount: MountSpec): OciMount {
   const target = validateTarget(mount.target);
   const mode = modeOptions(mount.readOnly);
   if (mount.type === "tmpfs") {
-    return {
-      destination: target,
-      type: "tmpfs",
-      source: "tmpfs",
-      options: ["nosuid", "nodev", "noexec", ...mode, ...mount.options],
-    };
+    return virtual("tmpfs", target, ["nosuid", "nodev", "noexec", ...mode, ...mount.options]);
   }
   if (!posix.isAbsolute(mount.source)) {
-    throw new ClusterError("INVALID_ARGUMENT", `mount source "${mount.source}" must be absolute`);
+    throw invalidArgument(`mount source "${mount.source}" must be absolute`);
   }
   const isPlain = !mount.options.some((option) => option === "bind" || option === "rbind");
   const hasPropagation = mount.options.some((option) => propagationPattern.test(option));
@@ -154,6 +122,11 @@ function userMount(mount: MountSpec): OciMount {
   };
 }
 
+/** A file system without a device. */
+function virtual(type: string, destination: string, options: string[]): OciMount {
+  return { destination, type, source: type, options };
+}
+
 function bind(source: string, destination: string, readOnly: boolean): OciMount {
   const options = ["rbind", ...modeOptions(readOnly), "rprivate"];
   return { destination, type: "bind", source, options };
@@ -167,10 +140,7 @@ function modeOptions(readOnly: boolean): string[] {
 function validateTarget(target: string): string {
   const path = posix.normalize(`${target}/`).slice(0, -1);
   if (!path.startsWith("/")) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `mount target "${target}" must be an absolute path below /`,
-    );
+    throw invalidArgument(`mount target "${target}" must be an absolute path below /`);
   }
   return path;
 }

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { defined } from "../../base/defined.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { oomScoreRange } from "../../base/kernel/oom-score.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import type { HostFacts } from "../host-facts.ts";
@@ -108,7 +108,7 @@ function buildNamespaces({ spec, ipc }: OciSpecInput): OciNamespace[] {
 function buildProcess(input: OciSpecInput): OciProcess {
   const { spec, host, user } = input;
   if (spec.args.length === 0) {
-    throw new ClusterError("INVALID_ARGUMENT", `container ${spec.name}: no command specified`);
+    throw invalidArgument(`container ${spec.name}: no command specified`);
   }
   if (spec.init && host.initPath === undefined) {
     throw new ClusterError(
@@ -117,7 +117,7 @@ function buildProcess(input: OciSpecInput): OciProcess {
     );
   }
   const wanted = spec.privileged === true ? { add: ["ALL"], drop: [] } : spec.capabilities;
-  const { granted } = resolveCapabilities(wanted, host.capabilities);
+  const granted = resolveCapabilities(wanted, host.capabilities);
   const effective = user.uid === 0 ? granted : [];
   const oomScoreAdj = allowedOomScore(spec.oomScoreAdj, host);
   return {
@@ -141,30 +141,31 @@ function buildProcess(input: OciSpecInput): OciProcess {
 export function validateCwd(cwd: string): string {
   const path = posix.normalize(cwd === "" ? "/" : cwd);
   if (!path.startsWith("/")) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `working directory "${cwd}" must be an absolute path`,
-    );
+    throw invalidArgument(`working directory "${cwd}" must be an absolute path`);
   }
   if (/^\/(proc|sys|dev)(\/|$)/.test(path)) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `working directory "${cwd}" is not allowed: it is in /proc, /sys or /dev`,
     );
   }
   return path.length > 1 && path.endsWith("/") ? path.slice(0, -1) : path;
 }
 
+/** The name of "NAME=value". */
+export function variableName(entry: string): string {
+  return entry.split("=", 1)[0] ?? "";
+}
+
 /** Adds PATH, HOSTNAME, HOME and TERM to the container's environment unless it sets or unsets them. */
 function buildEnv(spec: ContainerSpec, user: ProcessUser): string[] {
-  const names = new Set(spec.env.map((entry) => entry.split("=", 1)[0]));
+  const names = new Set(spec.env.map(variableName));
   const defaults = [
     `PATH=${defaultPath}`,
     `HOSTNAME=${spec.hostname}`,
     ...(spec.tty ? ["TERM=xterm"] : []),
     `HOME=${user.home}`,
   ];
-  const missing = defaults.filter((entry) => !names.has(entry.split("=", 1)[0] ?? ""));
+  const missing = defaults.filter((entry) => !names.has(variableName(entry)));
   return [...missing, ...spec.env.filter((entry) => entry.includes("="))];
 }
 

@@ -1,5 +1,5 @@
 import { closeSync, openSync } from "node:fs";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { mount, mountFlags } from "../../base/kernel/linux.ts";
 
 /** The kernel takes mount options of at most one page. */
@@ -50,7 +50,7 @@ export function mountOverlay(
 export function overlayOptions(layerPaths: readonly string[], writable?: WritableLayer): string {
   for (const path of [...layerPaths, writable?.upper ?? "", writable?.work ?? ""]) {
     if (/[,:\\]/.test(path)) {
-      throw new ClusterError("INVALID_ARGUMENT", `folder ${path} must not contain "," ":" or "\\"`);
+      throw invalidArgument(`folder ${path} must not contain "," ":" or "\\"`);
     }
   }
   // An image may have a layer twice, which overlayfs refuses. The upper copy hides all of the lower one.

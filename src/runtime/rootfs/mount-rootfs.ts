@@ -1,6 +1,6 @@
 import { lstat, mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { ClusterError, unlessMissing } from "../../base/errors.ts";
 import { mountOverlay } from "./mount-overlay.ts";
 
 /** Mounts image layers and a writable layer at `folders.rootfs`. Creates the folders. */
@@ -19,10 +19,7 @@ export async function mountRootfs(
  */
 export async function checkRootfs(rootfs: string): Promise<void> {
   for (const name of ["dev", "proc", "sys"]) {
-    const found = await lstat(join(rootfs, name)).catch((error: unknown) => {
-      if (errnoCode(error) === "ENOENT") return undefined;
-      throw error;
-    });
+    const found = await lstat(join(rootfs, name)).catch(unlessMissing);
     if (found !== undefined && !found.isDirectory()) {
       throw new ClusterError(
         "FAILED_PRECONDITION",

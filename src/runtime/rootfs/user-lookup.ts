@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 
 const idMax = 2 ** 31 - 1;
 
@@ -34,7 +34,7 @@ export function lookupUser(
   passwdText: string,
   groupText: string,
 ): ProcessUser {
-  const [userPart = "", groupPart = ""] = splitOnce(user, ":");
+  const [userPart = "", groupPart = ""] = user.split(/:(.*)/s);
   const passwd = parsePasswd(passwdText);
   const groups = parseGroups(groupText);
   const wanted = userPart === "" ? "0" : userPart;
@@ -43,7 +43,7 @@ export function lookupUser(
     (one) => one.name === wanted || (numericUid !== undefined && one.uid === numericUid),
   );
   if (entry === undefined && numericUid === undefined) {
-    throw new ClusterError("INVALID_ARGUMENT", `user ${wanted} is not in the image's /etc/passwd`);
+    throw invalidArgument(`user ${wanted} is not in the image's /etc/passwd`);
   }
   const uid = entry?.uid ?? numericUid ?? 0;
   const gid = groupPart === "" ? (entry?.gid ?? 0) : groupId(groupPart, groups);
@@ -56,7 +56,7 @@ export function lookupUser(
     uid,
     gid,
     additionalGids: [...additional].sort((a, b) => a - b),
-    home: entry?.home === undefined || entry.home === "" ? "/" : entry.home,
+    home: entry?.home || "/",
   };
 }
 
@@ -64,7 +64,7 @@ function groupId(name: string, groups: readonly GroupEntry[]): number {
   const found = groups.find((group) => group.name === name);
   const gid = found?.gid ?? numericId(name, "group");
   if (gid === undefined) {
-    throw new ClusterError("INVALID_ARGUMENT", `group ${name} is not in the image's /etc/group`);
+    throw invalidArgument(`group ${name} is not in the image's /etc/group`);
   }
   return gid;
 }
@@ -73,7 +73,7 @@ function numericId(text: string, kind: string): number | undefined {
   if (!/^\d+$/.test(text)) return undefined;
   const id = Number(text);
   if (id > idMax) {
-    throw new ClusterError("INVALID_ARGUMENT", `${kind} ${text} is above ${idMax}`);
+    throw invalidArgument(`${kind} ${text} is above ${idMax}`);
   }
   return id;
 }
@@ -100,9 +100,4 @@ function parseGroups(text: string): GroupEntry[] {
 
 function isId(text: string): boolean {
   return /^\d{1,10}$/.test(text) && Number(text) <= idMax;
-}
-
-function splitOnce(text: string, separator: string): [string, string] {
-  const index = text.indexOf(separator);
-  return index < 0 ? [text, ""] : [text.slice(0, index), text.slice(index + 1)];
 }

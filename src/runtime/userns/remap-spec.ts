@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import type { OciMount, OciSpec } from "../oci/oci-types.ts";
 import { type IdMaps, idCount } from "./id-map.ts";
@@ -14,10 +14,7 @@ type HostNeeds = Pick<
 export function checkRemappable(spec: HostNeeds): void {
   const problem = conflictOf(spec);
   if (problem === undefined) return;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
-    `${problem}; use --userns host, or a node without --userns-remap`,
-  );
+  throw invalidArgument(`${problem}; use --userns host, or a node without --userns-remap`);
 }
 
 /**
@@ -87,8 +84,7 @@ function conflictOf({
 
 function checkMapped(kind: "uid" | "gid", id: number, count: number): void {
   if (id < count) return;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `${kind} ${id} is outside the ${count} ids of --userns-remap; use a lower one, or enlarge the range in /etc/sub${kind}`,
   );
 }

@@ -71,34 +71,31 @@ export class UserRemap {
     // A service has no --userns host, so its tasks may use the host's network and stay remapped.
     checkRemappable({ ...spec, hostNetwork: false });
     await this.#chownFiles(spec, folders);
-    return await withIdmappedMounts(
-      join(this.#mountsFolder, spec.id),
-      this.mountMapPath,
-      async (map) => {
-        const layers: string[] = [];
-        for (const path of new Set(spec.layerPaths)) layers.push(await map(path));
-        // overlayfs needs its upper and work folders in the same mount.
-        const data = await map(folders.data);
-        const mapped = (path: string) => join(data, basename(path));
-        unmount(folders.rootfs);
-        mountOverlay(layers, folders.rootfs, {
-          upper: mapped(folders.upper),
-          work: mapped(folders.work),
-        });
-        const sources = new Map<string, string>();
-        for (const { source, isManaged } of spec.mounts) {
-          if (isManaged) sources.set(source, await map(source));
-        }
-        const mounts = await withLockedFlags(
-          spec.hostNetwork ? config.mounts.map(withHostSysfs) : config.mounts,
-        );
-        const pid = await launch(
-          remapOciSpec({ ...config, mounts }, this.maps, this.namespacePath, sources),
-        );
-        await chownPipes(pid, hostOwner(this.maps, config.process.user));
-        return pid;
-      },
-    );
+    const folder = join(this.#mountsFolder, spec.id);
+    return await withIdmappedMounts(folder, this.mountMapPath, async (map) => {
+      const layers: string[] = [];
+      for (const path of new Set(spec.layerPaths)) layers.push(await map(path));
+      // overlayfs needs its upper and work folders in the same mount.
+      const data = await map(folders.data);
+      const mapped = (path: string) => join(data, basename(path));
+      unmount(folders.rootfs);
+      mountOverlay(layers, folders.rootfs, {
+        upper: mapped(folders.upper),
+        work: mapped(folders.work),
+      });
+      const sources = new Map<string, string>();
+      for (const { source, isManaged } of spec.mounts) {
+        if (isManaged) sources.set(source, await map(source));
+      }
+      const mounts = await withLockedFlags(
+        spec.hostNetwork ? config.mounts.map(withHostSysfs) : config.mounts,
+      );
+      const pid = await launch(
+        remapOciSpec({ ...config, mounts }, this.maps, this.namespacePath, sources),
+      );
+      await chownPipes(pid, hostOwner(this.maps, config.process.user));
+      return pid;
+    });
   }
 
   async #chownFiles(spec: ContainerSpec, folders: ContainerPaths): Promise<void> {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { isClusterError } from "../../../src/base/errors.ts";
+import { deviceNumbers } from "../../../src/base/kernel/device-numbers.ts";
 import { readSecurityOptions } from "../../../src/rest/translate/containers/security-options.ts";
 import type { ContainerSpec } from "../../../src/runtime/container-spec.ts";
 import { buildExecProcess } from "../../../src/runtime/exec/exec-process.ts";
 import type { HostFacts } from "../../../src/runtime/host-facts.ts";
-import { deviceNumbers } from "../../../src/runtime/oci/devices.ts";
 import { ociJson } from "../../../src/runtime/oci/limits.ts";
 import { validateCwd } from "../../../src/runtime/oci/oci-spec.ts";
 import type { OciSpec } from "../../../src/runtime/oci/oci-types.ts";

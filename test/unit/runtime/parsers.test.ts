@@ -96,18 +96,13 @@ describe("the output of conmon and the kernel", () => {
   }
 
   it("passes the paths of a container to conmon", () => {
-    const folders = new FolderLayout("/d", "/e").container("c1");
+    const layout = new FolderLayout("/d", "/e");
     const args = conmonArgs({
       conmonPath: "conmon",
       runcPath: "/runc",
-      runcRoot: "/e/runc",
-      exitsFolder: "/e/exits",
-      id: "c1",
-      name: "web",
-      folders,
-      tty: true,
-      keepStdinOpen: false,
-      openStdin: false,
+      layout,
+      folders: layout.container("c1"),
+      spec: { id: "c1", name: "web", tty: true, keepStdinOpen: false, openStdin: false },
       logMaxBytes: 99,
     }).join(" ");
     for (const part of [

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../../base/errors.ts";
 
 /** A call with a larger message fails. Clients send archives in parts of up to 3 MiB. */
 const messageBytesMax = 4 * 1024 * 1024;
@@ -44,5 +44,5 @@ function frameBytes(bytes: Buffer): number {
 }
 
 function refused(problem: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `a message of the client ${problem}`);
+  return invalidArgument(`a message of the client ${problem}`);
 }

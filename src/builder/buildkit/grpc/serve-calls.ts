@@ -1,7 +1,12 @@
 import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
 import type { Duplex } from "node:stream";
-import { ClusterError, errorMessage, isClusterError } from "../../../base/errors.ts";
+import {
+  ClusterError,
+  errorMessage,
+  invalidArgument,
+  isClusterError,
+} from "../../../base/errors.ts";
 import { toGrpcError } from "../../../rpc/status.ts";
 import { frame, grpcHeaders, unframe } from "./frames.ts";
 
@@ -71,5 +76,5 @@ async function answer(
 
 async function onlyRequest(stream: ServerHttp2Stream): Promise<Buffer> {
   for await (const message of unframe(stream.iterator({ destroyOnReturn: false }))) return message;
-  throw new ClusterError("INVALID_ARGUMENT", "the call has no request");
+  throw invalidArgument("the call has no request");
 }

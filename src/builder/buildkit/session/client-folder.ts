@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { OutgoingHttpHeaders } from "node:http2";
-import { ClusterError } from "../../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../../base/errors.ts";
 import type { FileEntry } from "../../../gen/skep/buildkit/FileEntry.ts";
 import type { FilePacket } from "../../../gen/skep/buildkit/FilePacket.ts";
 import {
@@ -144,7 +144,7 @@ function readEntry(entry: FileEntry, index: number): Entry[] {
   const name = String(entry.path);
   if (!isUtf8(entry.path) || !isUtf8(entry.linkTarget)) {
     const message = `${name} in the build context has a name that is not UTF-8; rename it, or add it to .dockerignore`;
-    throw new ClusterError("INVALID_ARGUMENT", message);
+    throw invalidArgument(message);
   }
   const type = isFolder ? "directory" : isLink ? "symlink" : "file";
   const special = (has(23) ? 0o4000 : 0) | (has(22) ? 0o2000 : 0) | (has(20) ? 0o1000 : 0);
@@ -176,5 +176,5 @@ function changed({ name }: Entry): ClusterError {
 }
 
 function unexpected(): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", "the client has not sent the files that were wanted");
+  return invalidArgument("the client has not sent the files that were wanted");
 }

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { Duplex, Readable } from "node:stream";
 import { decodeLeniently } from "../../../base/decode-text.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { invalidArgument } from "../../../base/errors.ts";
 import { ignorePatterns } from "../../../base/file-selection/dockerignore.ts";
 import { type BuildSource, buildTextBytesMax } from "../../../model/images/build-request.ts";
 import type { OfferedEntry as Entry, OfferedFolder } from "../../../model/images/offered-folder.ts";
@@ -40,7 +40,7 @@ export async function sessionSource(session: Session, inputs: Inputs): Promise<B
   const dockerfile =
     upload !== "" && !isDockerfileApart ? undefined : await read("dockerfile", name);
   if (dockerfile === undefined && upload === "") {
-    throw new ClusterError("INVALID_ARGUMENT", `Cannot locate specified Dockerfile: ${name}`);
+    throw invalidArgument(`Cannot locate specified Dockerfile: ${name}`);
   }
   const folder = async (context: string, paths: readonly string[]): Promise<OfferedFolder> => {
     if (paths.length === 0) return emptyFolder;
@@ -127,7 +127,7 @@ async function readFile(
     const file = followLinks(await folder.list(), path);
     if (file?.type !== "file") return undefined;
     if (file.size <= buildTextBytesMax) return (await folder.readWhole([file])).get(file.index);
-    throw new ClusterError("INVALID_ARGUMENT", `${path} is larger than ${buildTextBytesMax} bytes`);
+    throw invalidArgument(`${path} is larger than ${buildTextBytesMax} bytes`);
   } finally {
     folder.close();
   }

@@ -1,12 +1,12 @@
-import { goArchitecture } from "../../../base/architectures.ts";
 import type { ImageStore } from "../../../image/image-store.ts";
 import type { BuildRequest, KeyedImage } from "../../../model/images/build-request.ts";
-import { parsePlatformText, platformText } from "../../../model/images/image-platform.ts";
+import { platformText } from "../../../model/images/image-platform.ts";
 import type { Base } from "../../bases/base-images.ts";
 import { platformOf } from "../../bases/base-images.ts";
 import { BuildContext } from "../../context/build-context.ts";
 import type { BuildInputs } from "../../context/build-inputs.ts";
-import type { BuildPlan, Step } from "../../dockerfile/plan.ts";
+import type { BuildPlan } from "../../dockerfile/plan.ts";
+import { downloads } from "../../dockerfile/reads.ts";
 
 /**
  * The key that versions up to 0.4.0 gave a build; "" if a step downloads something. It covers the whole context as soon
@@ -33,14 +33,9 @@ export async function formerKeyOf(
   return await digest("", keyInputs.paths, salt);
 }
 
-/** Pure: whether a step fetches something of which no key can tell. */
-export function downloads({ action }: Step): boolean {
-  return action.kind === "copy" && action.sources.some(({ kind }) => ["url", "git"].includes(kind));
-}
-
 function platforms(target: string): Record<string, string> {
   const factsOf = (prefix: string, text: string): Record<string, string> => {
-    const platform = parsePlatformText(text, goArchitecture(process.arch));
+    const platform = platformOf(text);
     return {
       [`${prefix}PLATFORM`]: platformText(platform),
       [`${prefix}OS`]: platform.os,

@@ -3,7 +3,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
 import { cleanPem } from "../../../base/decode-text.ts";
-import { ClusterError, errnoCode, errorMessage } from "../../../base/errors.ts";
+import { ClusterError, errorMessage, unlessMissing } from "../../../base/errors.ts";
 import type { RegistrySettings } from "../registry-settings.ts";
 
 /**
@@ -41,13 +41,8 @@ export async function readSecureContext(
 
 async function filesOf(host: string, roots: readonly string[]): Promise<string[]> {
   for (const folder of roots.map((root) => join(root, host))) {
-    const names = await withPathInError(folder, () =>
-      readdir(folder).catch((error: unknown) => {
-        if (errnoCode(error) === "ENOENT") return [];
-        throw error;
-      }),
-    );
-    if (names.length > 0) return names.sort().map((name) => join(folder, name));
+    const names = await withPathInError(folder, () => readdir(folder).catch(unlessMissing));
+    if (names?.length) return names.sort().map((name) => join(folder, name));
   }
   return [];
 }

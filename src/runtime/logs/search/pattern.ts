@@ -1,7 +1,7 @@
 import { RE2JS } from "re2js";
 import { patternLengthMax } from "../../../api/syntax/log-pattern.ts";
 import { withoutColours } from "../../../base/colour-codes.ts";
-import { ClusterError, errorMessage } from "../../../base/errors.ts";
+import { type ClusterError, errorMessage, invalidArgument } from "../../../base/errors.ts";
 import type { Pattern } from "./sift.ts";
 
 /** The work for each character can grow with the instructions of a pattern, so one with more is refused. */
@@ -44,5 +44,5 @@ function compile(pattern: string): RE2JS {
 }
 
 function refusal(reason: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `invalid pattern: ${reason}`);
+  return invalidArgument(`invalid pattern: ${reason}`);
 }
