@@ -3,10 +3,11 @@ import { timestampMs } from "../../../model/time.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { Decision, Reconciler } from "../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import type { RouteAnswers } from "../traffic/route-answers.ts";
 import { applyMove } from "./apply-move.ts";
 import { isStackGone } from "./kept.ts";
 import { nextMove } from "./next-move.ts";
-import { checkRoutes, nextLookMs, probeOnly, type RouteAnswers } from "./route-checks.ts";
+import { checkRoutes, nextLookMs, probeOnly } from "./route-checks.ts";
 import type { Writes } from "./writes.ts";
 
 /** A first deploy that fails may leave no object, and its client must still find the release. */

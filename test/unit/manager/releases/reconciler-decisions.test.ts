@@ -3,7 +3,7 @@ import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../../src/gen/skep/Service.ts";
 import { releaseWrites } from "../../../../src/platform/manager/control/release-writes.ts";
 import { releaseReconciler } from "../../../../src/platform/manager/releases/release-reconciler.ts";
-import type { RouteAnswers } from "../../../../src/platform/manager/releases/route-checks.ts";
+import type { RouteAnswers } from "../../../../src/platform/manager/traffic/route-answers.ts";
 import type { StoreEvent } from "../../../../src/store/objects.ts";
 import { aNode } from "../../../support/fakes/builders.ts";
 import {

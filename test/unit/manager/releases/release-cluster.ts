@@ -23,9 +23,9 @@ import { createControl } from "../../../../src/platform/manager/control/all-meth
 import { removals } from "../../../../src/platform/manager/control/expiries.ts";
 import { releaseWrites } from "../../../../src/platform/manager/control/release-writes.ts";
 import { releaseReconciler } from "../../../../src/platform/manager/releases/release-reconciler.ts";
-import type { RouteAnswers } from "../../../../src/platform/manager/releases/route-checks.ts";
 import { endReconciler } from "../../../../src/platform/manager/stacks/expiry/end-reconciler.ts";
 import { versionCollector } from "../../../../src/platform/manager/stacks/file-versions/collector.ts";
+import type { RouteAnswers } from "../../../../src/platform/manager/traffic/route-answers.ts";
 import type { ClusterApi } from "../../../../src/rest/backend/cluster-api.ts";
 import { ReconcileLoop } from "../../../../src/store/reconcile-loop.ts";
 import { LeaderLoops } from "../../../support/fakes/leader-loops.ts";

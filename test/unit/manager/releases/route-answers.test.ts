@@ -4,10 +4,8 @@ import type { ReleaseStepInput } from "../../../../src/gen/skep/ReleaseStep.ts";
 import type { RouteCheckInput } from "../../../../src/gen/skep/RouteCheck.ts";
 import type { Service } from "../../../../src/gen/skep/Service.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
-import {
-  checkRoutes,
-  type RouteAnswers,
-} from "../../../../src/platform/manager/releases/route-checks.ts";
+import { checkRoutes } from "../../../../src/platform/manager/releases/route-checks.ts";
+import type { RouteAnswers } from "../../../../src/platform/manager/traffic/route-answers.ts";
 import { aTask } from "../../../support/fakes/builders.ts";
 import { aNamedService, aRoutedService, stateWith } from "../../../support/fakes/states.ts";
 import { having, partOf, table } from "../../../support/tables.ts";
