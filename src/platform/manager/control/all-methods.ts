@@ -2,14 +2,13 @@ import { coreMethods } from "../../../manager/control/local-control.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { addressMethods } from "./addresses.ts";
 import { admissions } from "./admissions.ts";
-import { adoptionMethods } from "./adoption.ts";
 import { certificateMethods } from "./certificates.ts";
 import type { PlatformControlDeps } from "./deps.ts";
-import { diskMethods } from "./disks.ts";
 import { dryRunMethods } from "./dry-run-control.ts";
 import { expiryMethods } from "./expiries.ts";
 import { forecastMethods } from "./forecast.ts";
 import { metricsMethods } from "./metrics.ts";
+import { nodeCheckMethods } from "./node-checks.ts";
 import { problemMethods } from "./problems.ts";
 import { releaseMethods } from "./releases.ts";
 import { repositoryMethods } from "./repository.ts";
@@ -27,10 +26,9 @@ export function createControl(deps: PlatformControlDeps): ControlMethods {
     ...core,
     ...withServiceNotes(core, deps),
     ...withTaskNotes(core, deps),
-    ...diskMethods(deps),
+    ...nodeCheckMethods(deps),
     ...expiryMethods(deps),
     ...forecastMethods(deps),
-    ...adoptionMethods(deps),
     ...routeMethods(deps),
     ...variableMethods(deps),
     ...addressMethods(deps),

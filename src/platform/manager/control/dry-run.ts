@@ -1,5 +1,7 @@
 import { errorMessage } from "../../../base/errors.ts";
+import { groupBy } from "../../../base/lists.ts";
 import { Budget } from "../../../base/template/budget.ts";
+import type { DryRunRequest } from "../../../gen/skep/DryRunRequest.ts";
 import type { DryRunResponse } from "../../../gen/skep/DryRunResponse.ts";
 import type { DryRunService } from "../../../gen/skep/DryRunService.ts";
 import type { DryRunTask } from "../../../gen/skep/DryRunTask.ts";
@@ -7,6 +9,7 @@ import type { SecretSpec } from "../../../gen/skep/SecretSpec.ts";
 import type { Service, ServiceInput } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { fileTables, withFileIds } from "../../../manager/common/file-references.ts";
 import { tryResolve } from "../../../manager/common/resolve.ts";
 import { limitWarnings } from "../../../manager/control/limit-warnings.ts";
 import { logWarnings } from "../../../manager/control/log-warnings.ts";
@@ -26,7 +29,6 @@ import { proxyGapWarnings } from "../../../model/proxy-gap.ts";
 import { sameServiceSpec } from "../../../model/specs/same-specs.ts";
 import { atLeast } from "../../../model/task-state.ts";
 import { validateServiceSpec } from "../../../model/validate/service.ts";
-import { hostnameOf } from "../../../model/volumes/copies.ts";
 import { privilegeWarnings } from "../../../model/withheld-keys.ts";
 import { messageCodec } from "../../../rpc/load-proto.ts";
 import { nodeInfoOf } from "../../../scheduler/node-info.ts";
@@ -36,17 +38,12 @@ import { checkServiceEdit } from "../data/handover/check-edit.ts";
 import { checkChangedDrivers } from "../data/volumes/changed-drivers.ts";
 import { pinForPreview, previewNotes, previewService } from "../data/volumes/preview.ts";
 import { volumeWarnings } from "../data/volumes/spec-warnings.ts";
+import { hostOf } from "../health/journal/about.ts";
+import { withNetworks } from "../releases/content.ts";
 import { checkRouteClaims } from "../routes/claims.ts";
 import { routeWarnings } from "../routes/route-warnings.ts";
 
 const codec = messageCodec<ServiceInput, Service>("Service");
-
-/** The services to create or update, and the services to remove before. */
-export interface DryRunInput {
-  readonly services: readonly ServiceSpec[];
-  readonly removedServiceIds: readonly string[];
-  readonly secrets: readonly SecretSpec[];
-}
 
 /** The expected result for one service, before nodes are chosen for its new tasks. */
 interface Preview {
@@ -68,7 +65,7 @@ interface Preview {
  */
 export function dryRun(
   view: Transaction,
-  input: DryRunInput,
+  input: DryRunRequest,
   context: DecisionContext,
 ): DryRunResponse {
   const removed = new Set(input.removedServiceIds);
@@ -82,8 +79,7 @@ export function dryRun(
     return preview;
   });
   const stopping = new Set(previews.flatMap((preview) => preview.stopping));
-  const nodes = [...view.all("node")];
-  const infos = nodes.map((node) =>
+  const infos = [...view.all("node")].map((node) =>
     nodeInfoOf(
       node,
       view
@@ -98,10 +94,9 @@ export function dryRun(
   const reasonOf = new Map(
     [...unplaced, ...placements.unplaced].map(({ taskId, explanation }) => [taskId, explanation]),
   );
-  const hostnames = new Map(nodes.map((node) => [node.id, hostnameOf(node)]));
   return {
     services: previews.map((preview) => ({
-      ...resultOf(preview, nodeOf, reasonOf, hostnames),
+      ...resultOf(view, preview, nodeOf, reasonOf),
       volumeNotes: preview.service ? previewNotes(view, preview.service) : [],
     })),
     changedSecrets: changedSecrets(view, input.secrets),
@@ -119,21 +114,21 @@ function previewOf(
   const nothing = { name, warnings: [], kept: [], waiting: [], stopping: [] };
   const refusal = refusalOf(view, requested, existing?.id ?? "", templates);
   if (refusal !== "") return { ...nothing, refusal };
-  const spec = withStoredLogin(
-    withFollowedTag(withNetworkIds(view, requested), existing?.spec ?? null),
-    existing?.spec ?? null,
-  );
+  const stored = existing?.spec ?? null;
+  // Uses ids for existing networks, as the store does.
+  const bound = withNetworks(requested, (name) => tryResolve(view, "network", name)?.id ?? name);
+  const spec = withStoredLogin(withFollowedTag(bound, stored), stored);
   const nodes = nodesOf(view);
   const tasks = existing === undefined ? [] : view.tasksOfService(existing.id);
   const live = tasks.filter(({ desiredState }) => !atLeast(desiredState, "SHUTDOWN"));
   const changed = serviceOf(spec, existing, context);
   const warnings = [
     ...checkServiceEdit(view, spec),
-    ...volumeWarnings(view, changed, existing?.spec ?? null),
+    ...volumeWarnings(view, changed, stored),
     ...limitWarnings(view, spec),
     ...privilegeWarnings(spec, view.all("node")),
-    ...proxyGapWarnings(spec, existing?.spec ?? null),
-    ...routeWarnings(view, changed, existing?.spec ?? null),
+    ...proxyGapWarnings(spec, stored),
+    ...routeWarnings(view, changed, stored),
     ...logWarnings(spec),
     ...trafficWarnings(spec),
   ];
@@ -214,13 +209,14 @@ function serviceOf(
 }
 
 function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string, templates: Budget): string {
+  const stored = view.get("service", ownId)?.spec;
   try {
-    validateServiceSpec(withFileIds(spec), templates);
-    requireServiceFeatures(view, spec, view.get("service", ownId)?.spec);
-    checkFileNames(view, spec, view.get("service", ownId)?.spec);
+    validateServiceSpec(withStandInIds(spec), templates);
+    requireServiceFeatures(view, spec, stored);
+    checkFileNames(view, spec, stored);
     checkPublishedPorts(view, spec, ownId);
     checkRouteClaims(view, spec, ownId, true);
-    checkChangedDrivers(view, { id: ownId, spec }, view.get("service", ownId)?.spec ?? null);
+    checkChangedDrivers(view, { id: ownId, spec }, stored ?? null);
     checkServiceEdit(view, spec);
     return "";
   } catch (error) {
@@ -229,40 +225,20 @@ function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string, templates:
 }
 
 // Secrets and configs that do not exist yet have no ids.
-function withFileIds(spec: ServiceSpec): ServiceSpec {
-  const { task } = spec;
-  if (task === null || task.container === null) return spec;
-  const secrets = task.container.secrets.map((ref) => ({
-    ...ref,
-    secretId: ref.secretId || "new",
-  }));
-  const configs = task.container.configs.map((ref) => ({
-    ...ref,
-    configId: ref.configId || "new",
-  }));
-  return { ...spec, task: { ...task, container: { ...task.container, secrets, configs } } };
-}
-
-// Uses ids for existing networks, as the store does.
-function withNetworkIds(view: StoreView, spec: ServiceSpec): ServiceSpec {
-  if (spec.task === null) return spec;
-  const networks = spec.task.networks.map((attachment) => ({
-    ...attachment,
-    target: tryResolve(view, "network", attachment.target)?.id ?? attachment.target,
-  }));
-  return { ...spec, task: { ...spec.task, networks } };
+function withStandInIds(spec: ServiceSpec): ServiceSpec {
+  return fileTables.reduce((one, table) => withFileIds(one, table, ([id]) => id || "new"), spec);
 }
 
 function resultOf(
+  view: StoreView,
   { name, refusal, warnings, kept, waiting }: Preview,
   nodeOf: ReadonlyMap<string, string>,
   reasonOf: ReadonlyMap<string, string>,
-  hostnames: ReadonlyMap<string, string>,
 ): Omit<DryRunService, "volumeNotes"> {
   const placed = (task: Task, nodeId: string, isKept: boolean): DryRunTask => ({
     slot: task.slot,
     nodeId,
-    hostname: hostnames.get(nodeId) ?? nodeId,
+    hostname: hostOf(view, nodeId),
     kept: isKept,
   });
   const tasks = [
@@ -272,12 +248,9 @@ function resultOf(
       return nodeId === undefined ? [] : [placed(task, nodeId, false)];
     }),
   ].sort((a, b) => a.slot - b.slot || (a.hostname < b.hostname ? -1 : 1));
-  const counts = new Map<string, number>();
-  for (const { id } of waiting) {
-    const reason = reasonOf.get(id);
-    if (reason !== undefined) counts.set(reason, (counts.get(reason) ?? 0) + 1);
-  }
-  const unplaced = [...counts].map(([explanation, count]) => ({ count, explanation }));
+  const unplaced = [...groupBy(waiting, ({ id }) => reasonOf.get(id))].flatMap(
+    ([explanation, { length: count }]) => (explanation === undefined ? [] : { count, explanation }),
+  );
   return { name, tasks, unplaced, refusal, warnings: [...warnings] };
 }
 

@@ -1,19 +1,16 @@
 import { ClusterError } from "../../../base/errors.ts";
-import { whenLeading } from "../../../manager/common/not-leader.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
-import { checkHosts } from "../health/forecast/check-hosts.ts";
 import type { PlatformControlDeps } from "./deps.ts";
 
 /** Each forecast holds a copy of the store's indexes, so further ones are refused. */
 const forecastsMax = 8;
 
-/** The control methods behind `skep swarm check`. */
+/** The control method for the forecast of `skep swarm check`. */
 export function forecastMethods({
   store,
   readBarrier,
   clock,
-  leader,
-}: PlatformControlDeps): Pick<ControlMethods, "getForecast" | "checkHosts"> {
+}: PlatformControlDeps): Pick<ControlMethods, "getForecast"> {
   let running = 0;
   return {
     async getForecast({ node }) {
@@ -33,10 +30,6 @@ export function forecastMethods({
       } finally {
         running -= 1;
       }
-    },
-    async checkHosts(request) {
-      await readBarrier();
-      return checkHosts(request, store.view(), whenLeading(leader?.()?.nodes));
     },
   };
 }

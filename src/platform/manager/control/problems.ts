@@ -69,8 +69,7 @@ export function problemMethods({
       return shown();
     },
     async setWebhook(request) {
-      let answer: Webhook | null = null;
-      await store.update((tx) => {
+      return await store.update((tx) => {
         const { webhook: present, ...cluster } = required(tx.cluster() ?? null, "the cluster");
         const webhook = nextWebhook(present ?? undefined, request);
         requireFeature(tx, "webhook", "the webhook");
@@ -80,9 +79,8 @@ export function problemMethods({
           "cluster",
           webhook.url || webhook.heartbeatUrl ? { ...cluster, webhook } : cluster,
         );
-        answer = withoutSecret(webhook);
+        return { webhook: withoutSecret(webhook) };
       });
-      return { webhook: answer };
     },
     async unsetWebhook() {
       await store.update((tx) => {

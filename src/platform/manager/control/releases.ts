@@ -1,6 +1,7 @@
 import type { Mask } from "../../../api/syntax/variables/mask.ts";
 import { ClusterError } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
+import { lastOfEach } from "../../../base/lists.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
@@ -107,13 +108,8 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
         ...releases.filter(hasSucceeded),
         ...releases.filter((one) => !hasSucceeded(one)),
       ].flatMap((one) => one.steps);
-      const keys = new Map(
-        steps.map(({ buildKey, image }) => [
-          `${buildKey} ${image}`,
-          { key: buildKey, reference: image },
-        ]),
-      );
-      const images = [...keys.values()].flatMap(({ key, reference }) => {
+      const builds = lastOfEach(steps, ({ buildKey, image }) => `${buildKey} ${image}`);
+      const images = builds.flatMap(({ buildKey: key, image: reference }) => {
         const copies =
           key === "" ? [] : holdings.find(view.all("node"), imageKey(reference).digest);
         const served = copies.find(({ node }) => canServe(node));

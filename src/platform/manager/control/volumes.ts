@@ -1,35 +1,50 @@
-import { ClusterError } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
+import { whenLeading } from "../../../manager/common/not-leader.ts";
 import { resolve } from "../../../manager/common/resolve.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { requireFeature } from "../../../model/features/availability.ts";
+import type { Feature } from "../../../model/features/features.ts";
 import type { Transaction } from "../../../store/store-view.ts";
+import { backupStatus, requestBackup, requestRestore } from "../data/backups/backup-requests.ts";
+import { requestVerify } from "../data/backups/verify/verification.ts";
 import { listVolumes } from "../data/volumes/list-volumes.ts";
 import { noSuchVolume, planPrune, planRemoval } from "../data/volumes/remove-volumes.ts";
 import { requestMove, requestUse } from "../data/volumes/requests.ts";
 import { putVolume } from "../data/volumes/volume-reconciler.ts";
 import type { PlatformControlDeps } from "./deps.ts";
-import { type BackupMethods, backupMethods } from "./volume-backups.ts";
 
 type VolumeMethods = Pick<
   ControlMethods,
-  "listVolumes" | "moveVolume" | "useVolume" | "removeVolume" | "pruneVolumes" | "findPaths"
+  | "listVolumes"
+  | "moveVolume"
+  | "useVolume"
+  | "removeVolume"
+  | "pruneVolumes"
+  | "findPaths"
+  | "backUpVolume"
+  | "getBackupStatus"
+  | "restoreVolume"
+  | "verifyVolume"
 >;
 
-/** Control methods for the volumes of the whole cluster. */
-export function volumeMethods(deps: PlatformControlDeps): VolumeMethods & BackupMethods {
+/** Control methods for the volumes of the whole cluster, and for their backups. Nodes do the work. */
+export function volumeMethods(deps: PlatformControlDeps): VolumeMethods {
   const { store, readBarrier, clock, random } = deps;
-  const context = () => ({ nowMs: clock.now(), newId: () => newId(random) });
+  const nextId = () => newId(random);
+  const context = () => ({ nowMs: clock.now(), newId: nextId });
   // A request that turns out to change nothing must have seen the newest state too.
-  async function change<T>(subject: string, make: (tx: Transaction) => T): Promise<T> {
+  async function change<T>(
+    feature: Feature,
+    ref: string,
+    make: (tx: Transaction) => T,
+  ): Promise<T> {
     await readBarrier();
     return await store.update((tx) => {
-      requireFeature(tx, "volumes", subject);
+      requireFeature(tx, feature, `volume ${ref}`);
       return make(tx);
     });
   }
   return {
-    ...backupMethods(deps),
     async listVolumes({ ref }) {
       await readBarrier();
       const volumes = listVolumes(store.view(), ref);
@@ -38,28 +53,38 @@ export function volumeMethods(deps: PlatformControlDeps): VolumeMethods & Backup
     },
     async findPaths({ paths }) {
       await readBarrier();
-      const questions = deps.leader?.()?.paths;
-      if (questions === undefined)
-        throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
-      return { paths: await questions.find(paths) };
+      return { paths: await whenLeading(deps.leader?.()?.paths).find(paths) };
     },
     moveVolume: ({ ref, node }) =>
-      change(`volume ${ref}`, (tx) => requestMove(tx, ref, resolve(tx, "node", node), context())),
+      change("volumes", ref, (tx) => requestMove(tx, ref, resolve(tx, "node", node), context())),
     useVolume: (request) =>
-      change(`volume ${request.ref}`, (tx) =>
+      change("volumes", request.ref, (tx) =>
         requestUse(tx, request, resolve(tx, "node", request.node), context()),
       ),
     removeVolume: ({ ref, copy }) =>
-      change(`volume ${ref}`, (tx) => {
+      change("volumes", ref, (tx) => {
         const { volume, copies } = planRemoval(tx, ref, copy);
         putVolume(tx, volume);
         return { copies: [...copies] };
       }),
     pruneVolumes: ({ all, dryRun }) =>
-      change("volume prune", (tx) => {
+      change("volumes", "prune", (tx) => {
         const removals = planPrune(tx, all);
         if (!dryRun) for (const { volume } of removals) putVolume(tx, volume);
         return { copies: removals.flatMap(({ copies }) => copies) };
+      }),
+    async getBackupStatus({ ref }) {
+      await readBarrier();
+      return backupStatus(store.view(), ref);
+    },
+    backUpVolume: ({ ref }) =>
+      change("backups", ref, (tx) => ({ backupId: requestBackup(tx, ref, nextId) })),
+    verifyVolume: (request) =>
+      change("restores", request.ref, (tx) => ({ id: requestVerify(tx, request, nextId()) })),
+    restoreVolume: (request) =>
+      change("backups", request.ref, (tx) => {
+        const node = request.node === "" ? undefined : resolve(tx, "node", request.node);
+        return requestRestore(tx, request, node, context());
       }),
   };
 }

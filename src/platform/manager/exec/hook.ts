@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { invalidArgument } from "../../../base/errors.ts";
 import { tryResolve } from "../../../manager/common/resolve.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 
@@ -33,8 +33,7 @@ export type RunHook = (call: HookCall, signal: AbortSignal) => Promise<HookOutco
 export function hookName(view: StoreView, flag: string, ref: string): string {
   const name = tryResolve(view, "service", ref)?.spec?.annotations?.name;
   if (name !== undefined) return name;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `${flag}: there is no service ${JSON.stringify(ref.slice(0, 100))}; create it first, with 0 replicas`,
   );
 }

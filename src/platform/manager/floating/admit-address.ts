@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../../base/errors.ts";
 import { canonicalIp, isHostAddress, isLoopback } from "../../../base/ip.ts";
 import type { AddAddressRequest } from "../../../gen/skep/AddAddressRequest.ts";
 import type { FloatingAddress } from "../../../gen/skep/FloatingAddress.ts";
@@ -19,8 +19,7 @@ const timeoutsMs = { default: 90_000, min: 1_000, max: 600_000 };
 export function parseAddress(text: string): string {
   const ip = canonicalIp(text);
   if (ip && isHostAddress(ip) && !isLoopback(ip) && !ip.startsWith("169.254.")) return ip;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `${JSON.stringify(text.slice(0, 64))} cannot be a floating address: give one IP address that other machines can reach, without a prefix length, such as 192.0.2.100`,
   );
 }
@@ -91,10 +90,7 @@ function hookSetting(view: StoreView, { hook, hookTimeoutMs }: AddAddressRequest
   if (hook === "" && hookTimeoutMs === 0) return { hook, hookTimeoutMs };
   const timeoutMs = hookTimeoutMs || timeoutsMs.default;
   if (hook === "" || timeoutMs < timeoutsMs.min || timeoutMs > timeoutsMs.max) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      "--hook-timeout needs --hook, and must be from 1s to 10m",
-    );
+    throw invalidArgument("--hook-timeout needs --hook, and must be from 1s to 10m");
   }
   return { hook: hookName(view, "--hook", hook), hookTimeoutMs: timeoutMs };
 }

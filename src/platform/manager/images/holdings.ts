@@ -2,6 +2,7 @@ import { normalizeArchitecture } from "../../../base/architectures.ts";
 import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
 import type { ImageInventory } from "../../../gen/skep/ImageInventory.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
+import { imageKey } from "../../../model/images/image-key.ts";
 
 /** An image on a node. */
 export interface Holding {
@@ -31,6 +32,12 @@ export class Holdings {
     this.#indexes.set(inventory, index);
     return index;
   }
+}
+
+/** The digest or tag under which nodes list the image of a reference. */
+export function heldName(reference: string): string {
+  const { digest, tag } = imageKey(reference);
+  return digest || tag;
 }
 
 /** The id, digests and tags of an image. */

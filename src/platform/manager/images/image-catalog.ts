@@ -13,7 +13,7 @@ import { hostnameOf } from "../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { orderFor } from "../data/volumes/orders.ts";
 import { FetchTable } from "./fetch-table.ts";
-import { architectureOf, canServe, Holdings, namesOf } from "./holdings.ts";
+import { architectureOf, canServe, Holdings, heldName, namesOf } from "./holdings.ts";
 import { pulledDigestFor } from "./pulled-images.ts";
 import { copiedImages, copiesWanted } from "./second-copies.ts";
 import { tagClaims } from "./tag-claims.ts";
@@ -94,22 +94,18 @@ export class ImageCatalog {
     for (const name of remaining.flatMap((copy) => namesOf(copy.image))) lostNames.delete(name);
     const context = { view, holdings: this.#holdings, nowMs: this.#clock.now() };
     const scarceNames = new Set(!isNamed && remaining.length < copiesWanted ? namesOf(image) : []);
-    for (const service of view.all("service")) {
-      const { id, spec, previousSpec } = service;
-      const keys = [spec, previousSpec].map((one) => imageKey(one?.task?.container?.image ?? ""));
-      const isUser = keys.some(({ digest, tag }) => lostNames.has(digest || tag));
+    const isLost = (reference = "") => lostNames.has(heldName(reference));
+    for (const { id, spec, previousSpec, pendingDelete } of view.all("service")) {
+      const reference = spec?.task?.container?.image ?? "";
+      const isUser = isLost(reference) || isLost(previousSpec?.task?.container?.image);
       const isSecondCopy =
-        keys.slice(0, 1).some(({ digest, tag }) => scarceNames.has(digest || tag)) &&
-        !service.pendingDelete &&
-        copiedImages(context, spec?.task?.container?.image ?? "").some(({ name }) =>
-          scarceNames.has(name),
-        );
+        scarceNames.has(heldName(reference)) &&
+        !pendingDelete &&
+        copiedImages(context, reference).some(({ name }) => scarceNames.has(name));
       if (isUser || isSecondCopy) return spec?.annotations?.name || id;
     }
     for (const release of view.all("release")) {
-      const isUser = imagesOfRelease(release)
-        .map(imageKey)
-        .some(({ digest, tag }) => lostNames.has(digest || tag));
+      const isUser = imagesOfRelease(release).some(isLost);
       if (isUser) return `${release.stack} (release ${release.number})`;
     }
     const key = [...view.all("secret")].find((secret) => archiveImageOf(secret) === image.id);

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "../../../base/clock.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { invalidArgument } from "../../../base/errors.ts";
 import type { ImageLogin } from "../../../gen/skep/ImageLogin.ts";
 import { isUnderWay, releasesOf } from "../../../model/releases.ts";
 import type { StoreView } from "../../../store/store-view.ts";
@@ -28,10 +28,7 @@ export class LentLogins {
   /** Throws INVALID_ARGUMENT if they are too large. */
   lend(stack: string, logins: readonly ImageLogin[]): void {
     if (fitting(logins).length < logins.length)
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
-        `the registry logins of stack ${stack} have more than 1 MiB`,
-      );
+      throw invalidArgument(`the registry logins of stack ${stack} have more than 1 MiB`);
     const named = new Set(logins.map(({ reference }) => reference));
     const earlier = this.#stacks.get(stack)?.logins.filter((one) => !named.has(one.reference));
     this.forget(stack);

@@ -5,7 +5,7 @@ import { archiveImages } from "../../../model/project-files.ts";
 import { imagesOfRelease } from "../../../model/releases.ts";
 import { atLeast } from "../../../model/task-state.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { namesOf } from "./holdings.ts";
+import { heldName, namesOf } from "./holdings.ts";
 
 /** Pure: the images that a service runs or would roll back to, that a kept release has, or that an older task still has. */
 export function neededReferences(view: StoreView): Set<string> {
@@ -25,8 +25,7 @@ export function neededReferences(view: StoreView): Set<string> {
 /** Pure: the ids of those images. Every copy counts, because a task may come to any node. */
 export function neededImages(view: StoreView, images: readonly HeldImage[]): string[] {
   const references = neededReferences(view);
-  const keys = [...references].map(imageKey);
-  const names = new Set(keys.map(({ digest, tag }) => digest || tag));
+  const names = new Set([...references].map(heldName));
   // A service may also name an image by the beginning of its id.
   const prefixes = [...references].flatMap(
     (text) => /^(?:sha256:)?([0-9a-f]{2,63})$/.exec(text)?.[1] ?? [],

@@ -1,4 +1,5 @@
 import { normalizeArchitecture } from "../../../base/architectures.ts";
+import { lastOfEach } from "../../../base/lists.ts";
 import type { HeldImage } from "../../../gen/skep/HeldImage.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
@@ -8,7 +9,7 @@ import { shortagesOf } from "../../../model/pressure.ts";
 import { atLeast } from "../../../model/task-state.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { architectureOf, canServe } from "./holdings.ts";
+import { architectureOf, canServe, heldName } from "./holdings.ts";
 import { maySeeLogin } from "./pull-login.ts";
 import { pulledHoldings } from "./pulled-images.ts";
 import { type TagContext, tagClaims } from "./tag-claims.ts";
@@ -57,13 +58,12 @@ export function copiedImages(context: TagContext, reference: string): CopiedImag
       architecture: one.image.architecture,
       isPulled: false,
     }));
-  const { tag, digest } = imageKey(reference);
   const architectures = new Set(
     pulledHoldings(context, reference).map(({ image }) => image.architecture),
   );
   return [...architectures].map((architecture) => ({
     reference,
-    name: digest || tag,
+    name: heldName(reference),
     architecture,
     isPulled: true,
   }));
@@ -78,7 +78,7 @@ export function ownImagesNamed(context: TagContext, reference: string): OwnImage
     return image === undefined ? [] : [{ reference, image }];
   }
   const claims = tagClaims(context, tag).toReversed();
-  return [...new Map(claims.map((claim) => [claim.image.architecture, claim])).values()]
+  return lastOfEach(claims, ({ image }) => image.architecture)
     .filter((claim) => !claim.tag.isPushed)
     .map(({ image }) => ({ reference: `${tag}@${image.id}`, image }));
 }

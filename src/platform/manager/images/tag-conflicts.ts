@@ -40,16 +40,13 @@ export function conflictOf(
     return conflictText(rival, `manager ${hostnameOf(pulled.node)} has pulled that name`, rename);
   }
   const isKept = isOfficial(name) && registryPins(context, name).length > 0;
-  if (chosen === undefined || !chosen.isTrusted) {
-    return conflictText(
-      rival,
-      "a service runs a registry's image of that name",
-      isKept ? rename : undefined,
-    );
+  const way = isKept ? rename : undefined;
+  if (!chosen?.isTrusted) {
+    return conflictText(rival, "a service runs a registry's image of that name", way);
   }
   const maker = context.view.get("node", chosen.tag.record?.makerId ?? "") ?? chosen.node;
   const reason = `another image has that name on ${maker.role.toLowerCase()} ${hostnameOf(maker)}`;
-  return conflictText(rival, reason, isKept ? rename : undefined);
+  return conflictText(rival, reason, way);
 }
 
 /** Names the worker, and the ways to get its image or the other one. */

@@ -3,7 +3,6 @@ import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { imageKey } from "../../../model/images/image-key.ts";
 import { canKeep } from "../../../model/kept/kept-volumes.ts";
 import { keeperOf, keptFoldersOf } from "../../../model/mounts/kept-paths.ts";
 import { policyOf } from "../../../model/mounts/volume-policy.ts";
@@ -14,8 +13,7 @@ import { sameTaskSpec } from "../../../model/specs/same-specs.ts";
 import { timestampMs } from "../../../model/time.ts";
 import { type TaskOfSlot, taskOfSlot } from "../../../model/volumes/task-volumes.ts";
 import { listOf } from "../../../model/volumes/volume-notes.ts";
-import type { StoreView } from "../../../store/store-view.ts";
-import type { Holdings } from "./holdings.ts";
+import { type Holdings, heldName } from "./holdings.ts";
 import type { TagContext } from "./tag-claims.ts";
 
 /** How long after its start a task has the warning as its error text. */
@@ -36,10 +34,7 @@ export function unmountedVolumeWarnings(
  * first to get the image. Docker's clients show only a task's error text, so it has them there too, but only while it is
  * new. Neither is stored.
  */
-export function withUnmountedVolumeNote(
-  { view, holdings, nowMs }: TagContext & { readonly view: Pick<StoreView, "get"> },
-  task: Task,
-): Task {
+export function withUnmountedVolumeNote({ view, holdings, nowMs }: TagContext, task: Task): Task {
   const { status } = task;
   if (status?.state !== "RUNNING" || status.err !== "" || task.jobIteration !== null) return task;
   const node = view.get("node", task.nodeId);
@@ -77,8 +72,7 @@ export function lossWarning(imageVolume: string, mounts: readonly Mount[]): stri
 function warningsOf(task: TaskOfSlot, nodes: readonly Node[], holdings: Holdings): string[] {
   const { spec } = task;
   const { image = "", mounts = [] } = spec?.container ?? {};
-  const { tag, digest } = imageKey(image);
-  const paths = holdings.find(nodes, digest || tag).flatMap((holding) => holding.image.volumes);
+  const paths = holdings.find(nodes, heldName(image)).flatMap((holding) => holding.image.volumes);
   // The path of a mount with a template is known only on the node.
   if (mounts.some(({ target }) => target.includes("{{"))) return [];
   if (keeperOf(task) !== undefined) {

@@ -71,6 +71,17 @@ export function hasSpec({ spec }: Service, wanted: ServiceSpec | null): boolean 
   return sameTaskSpec(spec?.task, wanted?.task) && sameEndpoint(spec?.endpoint, wanted?.endpoint);
 }
 
+/** The wait for the service of a step, from when that has begun. */
+export function waitFor(view: StoreView, release: Release, step: ReleaseStep, nowMs: number) {
+  return {
+    sinceMs: timestampMs(step.begunAt),
+    timeoutMs: release.timeoutMs,
+    nowMs,
+    damage: step.damage,
+    patientUntilMs: () => patientUntilMs(view, release, step, nowMs),
+  };
+}
+
 /** Pure: judges a step that has given its service a spec. */
 export function judgeStep(
   view: StoreView,
@@ -79,13 +90,7 @@ export function judgeStep(
   service: Service,
   nowMs: number,
 ): Verdict {
-  const wait = {
-    sinceMs: timestampMs(step.begunAt),
-    timeoutMs: release.timeoutMs,
-    nowMs,
-    damage: step.damage,
-    patientUntilMs: () => patientUntilMs(view, release, step, nowMs),
-  };
+  const wait = waitFor(view, release, step, nowMs);
   const state = service.updateStatus?.state ?? "";
   const isRolledBack = release.rollbackTo === 0 && state.startsWith("ROLLBACK");
   if (isRolledBack) return updateFailure(view, service, wait);
@@ -93,17 +98,13 @@ export function judgeStep(
     const message = `service ${step.name} was changed by somebody else during the deploy`;
     return { kind: "failed", message, taskId: "" };
   }
-  const verdict = judgeGoal(
-    view,
-    service,
-    runsOnce(release.steps, step) ? completion : "stable",
-    wait,
-  );
+  const goal = runsOnce(release.steps, step) ? completion : "stable";
+  const verdict = judgeGoal(view, service, goal, wait);
   if (verdict.kind !== "done" || !step.routeCheck || release.ignoresTraffic) return verdict;
   const doubt = doubtRoutes(service, step.routeCheck, {
     upAtMs: judgeService(view, service, nowMs).upAtMs,
     allUpAtMs: allUpAtMs(view, release, nowMs),
-    patientUntilMs: patientUntilMs(view, release, step, nowMs),
+    patientUntilMs: wait.patientUntilMs(),
   });
   if (!doubt) return verdict;
   const { isFault, untilMs, note } = doubt;

@@ -3,7 +3,6 @@ import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { patientUntilMs } from "./first-start.ts";
 import { stoppedEarly } from "./handovers.ts";
 import {
   type Failure,
@@ -12,6 +11,7 @@ import {
   runsOnce,
   serviceOf,
   type Verdict,
+  waitFor,
 } from "./judge-step.ts";
 
 /** How long a failed task is kept for its log to be read. Its node may not answer. */
@@ -73,7 +73,7 @@ export function gatesOf(
   view: StoreView,
   nowMs: number,
 ): { readonly service: string; readonly verdict: Verdict }[] {
-  const { steps, meta, timeoutMs, rollbackTo } = release;
+  const { steps, meta, rollbackTo } = release;
   const byName = new Map(steps.map((one) => [one.name, one]));
   const inherited = steps
     .slice(0, steps.indexOf(step))
@@ -87,23 +87,12 @@ export function gatesOf(
   return [...inherited, ...step.dependsOn].flatMap(({ service: name, condition }) => {
     const other = byName.get(name);
     const service = other && serviceOf(view, other);
+    if (!other || !service || other.action === "STEP_RECORD") return [];
     // A rollback runs no job, so it waits for none.
-    if (
-      !other ||
-      !service ||
-      (rollbackTo > 0 && runsOnce(steps, other)) ||
-      other.action === "STEP_RECORD"
-    )
-      return [];
+    if (rollbackTo > 0 && runsOnce(steps, other)) return [];
     const sinceMs = other.begunAt ? timestampMs(other.begunAt) : reachedMs;
-    const verdict = judgeGoal(view, service, condition, {
-      sinceMs,
-      timeoutMs,
-      nowMs,
-      damage: other.damage,
-      patientUntilMs: () => patientUntilMs(view, release, other, nowMs),
-    });
-    return { service: name, verdict };
+    const wait = { ...waitFor(view, release, other, nowMs), sinceMs };
+    return { service: name, verdict: judgeGoal(view, service, condition, wait) };
   });
 }
 

@@ -1,5 +1,6 @@
 import { isUnderWay, releasesOf, stackOfSpec } from "../../../model/releases.ts";
 import { timestampMs } from "../../../model/time.ts";
+import { stackOfTask } from "../../../model/volumes/guest-task.ts";
 import type { StoreEvent } from "../../../store/objects.ts";
 import type { Decision, Reconciler } from "../../../store/reconcile-loop.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
@@ -56,18 +57,12 @@ function forget(view: StoreView, stack: string, nowMs: number): Decision {
   if (releases[0] === undefined || !isStackGone(view, stack)) return { changes: [] };
   const wakeAtMs = timestampMs(releases[0].endedAt) + keptWithoutStackMs;
   if (nowMs < wakeAtMs) return { changes: [], wakeAtMs };
-  return {
-    changes: releases.map(
-      ({ id }) =>
-        (tx) =>
-          tx.remove("release", id),
-    ),
-  };
+  return { changes: releases.map((one) => (tx) => tx.remove("release", one.id)) };
 }
 
 function stackOfEvent(event: StoreEvent): string {
   if (event.table === "release") return event.object.stack;
-  if (event.table === "task") return stackOfSpec({ annotations: event.object.serviceAnnotations });
+  if (event.table === "task") return stackOfTask(event.object);
   const { table } = event;
   const isOfStack =
     table === "service" || table === "network" || table === "secret" || table === "config";

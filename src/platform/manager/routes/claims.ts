@@ -1,5 +1,5 @@
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { invalidArgument } from "../../../base/errors.ts";
 import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
@@ -45,17 +45,19 @@ export function checkRouteClaims(
       const until = routes.includes(shared)
         ? "remove its routes there first"
         : "wait until its update has ended";
-      throw refused(`host ${shared.host} belongs to ${owner}: use another name, or ${until}`);
+      throw invalidArgument(
+        `host ${shared.host} belongs to ${owner}: use another name, or ${until}`,
+      );
     }
     const same = stack === "" ? routes.find((route) => names.has(routeName(route))) : undefined;
     if (same !== undefined) {
-      throw refused(
+      throw invalidArgument(
         `route ${routeName(same)} leads to the service ${name}: use another name or path, or remove it there first`,
       );
     }
   }
   if (count > clusterRoutesMax) {
-    throw refused(`a swarm may have at most ${clusterRoutesMax} routes: use wildcards`);
+    throw invalidArgument(`a swarm may have at most ${clusterRoutesMax} routes: use wildcards`);
   }
 }
 
@@ -71,7 +73,7 @@ function checkProxyPorts(view: StoreView, spec: ServiceSpec, ownId: string): voi
     const isOthers = ({ id, spec, pendingDelete }: Service) =>
       id !== ownId && !pendingDelete && isRouted(spec);
     if (!isRouted(spec) && ![...view.all("service")].some(isOthers)) return;
-    throw refused(
+    throw invalidArgument(
       `port '${port}' is already in use for routes on ${proxy.hostname}: give the service a route (--route HOST:PORT), or publish another port`,
     );
   }
@@ -81,8 +83,4 @@ function webPortsOf(spec: ServiceSpec | null | undefined): PortConfig[] {
   return (spec?.endpoint?.ports ?? []).filter(
     ({ protocol, publishedPort }) => protocol === "TCP" && [80, 443].includes(publishedPort),
   );
-}
-
-function refused(text: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", text);
 }

@@ -1,4 +1,5 @@
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
+import { byText } from "../../../base/lists.ts";
 import type { ListedRoute } from "../../../gen/skep/ListedRoute.ts";
 import type { ListRoutesResponse } from "../../../gen/skep/ListRoutesResponse.ts";
 import { certificateState } from "../../../model/certificates/certificate-state.ts";
@@ -44,6 +45,6 @@ export function listRoutes(view: StoreView, nowMs: number): ListRoutesResponse {
     }),
   );
   const nameOf = ({ route }: ListedRoute) => (route ? routeName(route) : "");
-  routes.sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : Number(nameOf(a) > nameOf(b))));
+  routes.sort((a, b) => byText(nameOf(a), nameOf(b)));
   return { routes, proxies: listProxies(view), warnings: proxyWarnings(view) };
 }

@@ -1,5 +1,6 @@
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
 import type { ListedProxy } from "../../../gen/skep/ListedProxy.ts";
+import type { Route } from "../../../gen/skep/Route.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { type Feature, hasFeature } from "../../../model/features/features.ts";
@@ -49,6 +50,7 @@ export function proxyWarnings(view: StoreView): string[] {
       `no node serves routes, because none that is up has the label of --route-nodes: run skep node update --label-add ${label} NODE`,
     ];
   }
+  const hasLimits = (route: Route) => limitOptionsOf([route]).length > 0;
   const nodesOf = new Map<string, string[]>();
   for (const { nodeId, hostname, status } of proxies) {
     const lacks = (feature: Feature) =>
@@ -56,8 +58,8 @@ export function proxyWarnings(view: StoreView): string[] {
     for (const problem of [
       ...(status?.problems ?? []),
       ...(lacks("route-options") && usesOptions(view) ? [lacksOptions] : []),
-      ...(lacks("route-limits") && usesLimits(view) ? [lacksLimits] : []),
-      ...(lacks("route-latency") && usesBounds(view) ? [lacksBounds] : []),
+      ...(lacks("route-limits") && hasRoute(view, hasLimits) ? [lacksLimits] : []),
+      ...(lacks("route-latency") && hasRoute(view, ({ slowMs }) => slowMs) ? [lacksBounds] : []),
       ...(lacks("proxy-settings") && hasNewerSettings(view.cluster()?.spec) ? [lacksSettings] : []),
     ]) {
       const names = nodesOf.get(problem) ?? [];
@@ -107,21 +109,12 @@ function grpcWarnings(view: StoreView, spec: ServiceSpec): string[] {
 }
 
 function usesOptions(view: StoreView): boolean {
-  if (view.cluster()?.maintenance?.sites.length) return true;
-  return [...view.all("service")].some(({ spec }) =>
-    routesOf(spec?.annotations?.labels).some(hasNewerOptions),
-  );
+  return Boolean(view.cluster()?.maintenance?.sites.length) || hasRoute(view, hasNewerOptions);
 }
 
-function usesLimits(view: StoreView): boolean {
-  return [...view.all("service")].some(
-    ({ spec }) => limitOptionsOf(routesOf(spec?.annotations?.labels)).length > 0,
-  );
-}
-
-function usesBounds(view: StoreView): boolean {
+function hasRoute(view: StoreView, fits: (route: Route) => unknown): boolean {
   return [...view.all("service")].some(({ spec }) =>
-    routesOf(spec?.annotations?.labels).some(({ slowMs }) => slowMs),
+    routesOf(spec?.annotations?.labels).some(fits),
   );
 }
 

@@ -1,5 +1,4 @@
 import type { Service } from "../../../gen/skep/Service.ts";
-import type { Task } from "../../../gen/skep/Task.ts";
 import { haveSameSpec } from "../../../manager/orchestrator/dirty.ts";
 import { mayRestart } from "../../../manager/orchestrator/restart-policy.ts";
 import type { Slot } from "../../../manager/orchestrator/slots.ts";
@@ -11,7 +10,7 @@ import {
 } from "../../../manager/orchestrator/task-facts.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { hasFailed } from "../failures/task-failure.ts";
-import { isUp, judgeSlot } from "./judge-slot.ts";
+import { isUp, judgeSlot, lifeOf } from "./judge-slot.ts";
 
 /** Tasks that have run for longer have worked, however they have ended. */
 const lifeMsMax = 300_000;
@@ -38,8 +37,4 @@ export function isBroken(view: StoreView, service: Service, slot: Slot, nowMs: n
   const lifeMs = Math.max(lifeOf(first), lifeOf(last));
   if (lifeMs > lifeMsMax || createdAtMs(current) - observedAtMs(last) > lifeMsMax) return false;
   return up === undefined || nowMs - (runningAtMs(up) ?? 0) < 2 * lifeMs + marginMs;
-}
-
-function lifeOf(task: Task): number {
-  return observedAtMs(task) - (runningAtMs(task) ?? observedAtMs(task));
 }

@@ -103,7 +103,7 @@ function judgeTasks(
   const lack = slots.length === 0 && wanted > 0 ? lackOfNodes(view, service) : undefined;
   if (lack !== undefined) verdicts.push({ state: "missing", cause: lack });
   const crashed = slots.map((slot) => crashOf(slot, nowMs)).find(Boolean);
-  const health = healthOf(view, service, { verdicts, wanted, crashed });
+  const health = healthOf(view, service, verdicts, wanted, crashed);
   const running = count(verdicts, "running");
   const isAtRest = ["stopped", "scheduled", "completed"].includes(health.state);
   return {
@@ -118,11 +118,9 @@ function judgeTasks(
 function healthOf(
   view: StoreView,
   service: Service,
-  {
-    verdicts,
-    wanted,
-    crashed,
-  }: { verdicts: readonly SlotVerdict[]; wanted: number; crashed: Task | undefined },
+  verdicts: readonly SlotVerdict[],
+  wanted: number,
+  crashed: Task | undefined,
 ): Health {
   if (service.stopped || wasTakenBack(view, service)) return { state: "stopped" };
   if (crashed !== undefined) {
@@ -195,15 +193,12 @@ function plainlyRunning(view: StoreView, service: Service): OfTasks | undefined 
   }
   if (slots.size !== wanted) return undefined;
   const counts = { wanted, running: wanted, ready: wanted, completed: 0 };
-  const troubles = {
+  return {
+    ...counts,
     failed: undefined,
     givenUp: undefined,
     troubled: undefined,
     hasCrashed: false,
-  };
-  return {
-    ...counts,
-    ...troubles,
     state: "running",
     serves: true,
     hasStarted: true,

@@ -68,9 +68,13 @@ export function crashOf(slot: Slot, nowMs: number): Task | undefined {
   if (observedAtMs(last) - observedAtMs(first) > loopWindowMs) return undefined;
   if (!ended.every((task) => haveSameSpec(task, current))) return undefined;
   if (observedState(current) !== "RUNNING") return getsMoreTime(current) ? undefined : last;
-  const lives = ended.map((task) => observedAtMs(task) - (runningAtMs(task) ?? observedAtMs(task)));
   const hasRunMs = nowMs - (runningAtMs(current) ?? nowMs);
-  return hasRunMs < Math.max(recoveredMs, 2 * Math.max(...lives)) ? last : undefined;
+  return hasRunMs < Math.max(recoveredMs, 2 * Math.max(...ended.map(lifeOf))) ? last : undefined;
+}
+
+/** For how many milliseconds a task has run before its end. */
+export function lifeOf(task: Task): number {
+  return observedAtMs(task) - (runningAtMs(task) ?? observedAtMs(task));
 }
 
 /** Whether the task runs, as far as the managers can tell. */

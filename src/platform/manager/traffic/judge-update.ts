@@ -66,12 +66,8 @@ export function judgeUpdate(
   nowMs: number,
 ): Judgement {
   const percent = canaryPercentOf(service);
-  const { fresh, old, allOld } = sidesOf(
-    service,
-    slots,
-    answers,
-    percent !== undefined && !hasFailed,
-  );
+  const isCanary = percent !== undefined && !hasFailed;
+  const { fresh, old, allOld } = sidesOf(service, slots, answers, isCanary);
   const counted = countedAnswers(answers, fresh, old, nowMs - startedAtMs(service));
   const oldSeconds = old.map(({ id }) => counted.secondsOf(id));
   const freshSeconds = new Map(fresh.map(({ id }) => [id, counted.secondsOf(id)]));
@@ -148,24 +144,15 @@ export function judgeUpdate(
   if (first !== undefined && last !== undefined && failureAction !== "CONTINUE_UPDATE") {
     const lacksAnswers =
       lacksFirstLook(known, verdict, isBusy) || found.probes.wellOnOld.length > 0;
-    const [, waitsFor] =
-      (
-        [
-          [
-            verdict.isDoubtful && ageMs(last) < doubtMs,
-            "waiting to see whether the errors of the new tasks last",
-          ],
-          [
-            lacksAnswers && ageMs(first) < firstLookMs,
-            "waiting for the first answers of the new tasks",
-          ],
-          [
-            isSuspect,
-            "the new tasks fail requests or let them wait; waiting to see whether that lasts",
-          ],
-        ] as const
-      ).find(([applies]) => applies) ?? [];
-    if (waitsFor !== undefined) return judgement(0, last, waitsFor);
+    const wait = (waitsFor: string) => judgement(0, last, waitsFor);
+    if (verdict.isDoubtful && ageMs(last) < doubtMs)
+      return wait("waiting to see whether the errors of the new tasks last");
+    if (lacksAnswers && ageMs(first) < firstLookMs)
+      return wait("waiting for the first answers of the new tasks");
+    if (isSuspect)
+      return wait(
+        "the new tasks fail requests or let them wait; waiting to see whether that lasts",
+      );
   }
   return judgement(Number.POSITIVE_INFINITY);
 }

@@ -1,5 +1,4 @@
 import type { Service } from "../../../gen/skep/Service.ts";
-import { observedState, shouldRun } from "../../../manager/orchestrator/task-facts.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { maintenanceOf } from "../../../model/routes/maintenance.ts";
 import { isRouted, routesOf } from "../../../model/routes/service-routes.ts";
@@ -7,6 +6,7 @@ import { toTimestamp } from "../../../model/time.ts";
 import type { Reconciler } from "../../../store/reconcile-loop.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { judgeSite } from "./judge-site.ts";
+import { runningTasks } from "./route-answers.ts";
 import type { TaskAnswers } from "./task-answers.ts";
 
 /** The counts are not in the store, and so cause no events. */
@@ -25,8 +25,7 @@ export function outageReconciler(answers: TaskAnswers): Reconciler {
       const service = view.get("service", key);
       if (service === undefined || !isWatched(service)) return { changes: [] };
       const { outage, _outage, doubtedAt, _doubtedAt, ...rest } = service;
-      const tasks = isOpen(view, service) ? view.tasksOfService(key) : [];
-      const running = tasks.filter((task) => shouldRun(task) && observedState(task) === "RUNNING");
+      const running = isOpen(view, service) ? runningTasks(view, service) : [];
       const { isDown, isDoubted } = judgeSite(service, running, answers, nowMs);
       const wakeAtMs = nowMs + lookEveryMs;
       if (isDown === Boolean(outage) && isDoubted === Boolean(doubtedAt))

@@ -1,5 +1,5 @@
 import type { FailedVisit, Probe, Visitors } from "./task-answers.ts";
-import { type Counts, type Second, shareOf, sumOf } from "./verdict.ts";
+import { type Second, shareOf, sumOf } from "./verdict.ts";
 
 // A stray is a client whose errors say nothing about a version, such as a browser tab with the former version's scripts.
 
@@ -15,9 +15,11 @@ const servedRequestsMin = 3;
 const requestsNamed = 3;
 const frontPage = "GET /";
 
-interface Client extends Counts {
+interface Client {
   readonly id: string;
-  readonly failedRequests: ReadonlySet<string>;
+  requests: number;
+  errors: number;
+  readonly failedRequests: Set<string>;
 }
 
 /**
@@ -76,17 +78,9 @@ export function failedRequestsText(tasks: readonly Visitors[], strays: readonly 
 }
 
 function clientsOf(tasks: readonly Visitors[]): Client[] {
-  const clients = new Map<
-    string,
-    { id: string; requests: number; errors: number; failedRequests: Set<string> }
-  >();
+  const clients = new Map<string, Client>();
   const clientOf = (id: string) => {
-    const client = clients.get(id) ?? {
-      id,
-      requests: 0,
-      errors: 0,
-      failedRequests: new Set<string>(),
-    };
+    const client = clients.get(id) ?? { id, requests: 0, errors: 0, failedRequests: new Set() };
     clients.set(id, client);
     return client;
   };

@@ -4,6 +4,7 @@ import type { Clock } from "../../../../base/clock.ts";
 import { errnoCode, errorMessage } from "../../../../base/errors.ts";
 import { sendRequest } from "../../../../base/http/send-request.ts";
 import { formatHostPort } from "../../../../base/ip.ts";
+import { byText } from "../../../../base/lists.ts";
 import type { Random } from "../../../../base/random.ts";
 import { hostResolvers } from "../dns/host-resolvers.ts";
 import { type Finding, judgeAddresses, judgeFindings, type Obstacle } from "./judge-name.ts";
@@ -95,5 +96,5 @@ async function addressesOf(host: string, isPublic: boolean): Promise<string[]> {
     .find(({ reason }) => !["ENOTFOUND", "ENODATA"].includes(errnoCode(reason) ?? ""));
   if (found.length === 0 && failure !== undefined) throw failure.reason;
   // In a fixed order, so that the same fault gives the same text.
-  return found.sort((a, b) => (a < b ? -1 : 1)).slice(0, addressesMax);
+  return found.sort(byText).slice(0, addressesMax);
 }

@@ -1,5 +1,7 @@
 import { createHash } from "node:crypto";
+import { retry } from "../../../../base/async/retry.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
+import { errorMessage } from "../../../../base/errors.ts";
 import type { Logger } from "../../../../base/log.ts";
 import type { DnsRecord } from "../../../../gen/skep/DnsRecord.ts";
 import type { DnsSpec } from "../../../../gen/skep/DnsSpec.ts";
@@ -74,12 +76,16 @@ export class DnsProof {
   async remove(): Promise<void> {
     const { record } = this.#proven;
     if (record === null) return;
-    let err = await this.#run("remove", record);
-    for (let tries = 1; err && tries < removalsMax; tries += 1) {
-      await sleep(this.#deps.clock, removalPauseMs, this.#signal);
-      err = await this.#run("remove", record);
-    }
-    if (err) this.#deps.log.warn({ record: record.name, err }, "a TXT record of ACME stays");
+    const { clock, log } = this.#deps;
+    const pace = { clock, pauseMs: removalPauseMs, attemptsMax: removalsMax, signal: this.#signal };
+    const attempt = async () => {
+      const failure = await this.#run("remove", record);
+      if (failure !== undefined) throw new Error(failure);
+    };
+    await retry(attempt, pace).catch((error: unknown) => {
+      this.#signal.throwIfAborted();
+      log.warn({ record: record.name, err: errorMessage(error) }, "a TXT record of ACME stays");
+    });
     await this.#proven.keep(null);
   }
 

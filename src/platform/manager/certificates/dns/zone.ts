@@ -1,4 +1,5 @@
 import dns2 from "dns2";
+import { byText } from "../../../../base/lists.ts";
 import { AcmeFailure } from "../acme-failure.ts";
 import type { Question } from "./ask-server.ts";
 
@@ -96,9 +97,7 @@ async function serversOf(
   records: readonly dns2.Packet.Resource[],
   lookup: Lookup,
 ): Promise<NameServer[]> {
-  const names = [...new Set(records.flatMap(({ ns }) => ns ?? []))].sort((a, b) =>
-    a < b ? -1 : 1,
-  );
+  const names = [...new Set(records.flatMap(({ ns }) => ns ?? []))].sort(byText);
   const found = names.slice(0, serversMax).flatMap((name) =>
     (["A", "AAAA"] as const).map(async (type) => {
       const answers = (await resolve(name, type, lookup))?.answers ?? [];

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { parsePublicKey } from "../../../../api/syntax/users/public-keys.ts";
 import { parseRights } from "../../../../api/syntax/users/rights.ts";
 import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
+import { lastOfEach } from "../../../../base/lists.ts";
 import type { ChangeUserRequest } from "../../../../gen/skep/ChangeUserRequest.ts";
 import type { User } from "../../../../gen/skep/User.ts";
 import type { UserKey } from "../../../../gen/skep/UserKey.ts";
@@ -84,8 +85,8 @@ function nextKeys({ name, keys }: User, request: ChangeUserRequest): UserKey[] {
       );
     next = left;
   }
-  const byText = new Map([...next, ...read(request.addedKeys)].map((one) => [one.key, one]));
-  return limited([...byText.values()], keysMax, "keys");
+  const distinct = lastOfEach([...next, ...read(request.addedKeys)], ({ key }) => key);
+  return limited(distinct, keysMax, "keys");
 }
 
 function essenceOf({ rights, keys }: User): Set<string> {

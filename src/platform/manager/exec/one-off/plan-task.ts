@@ -41,14 +41,7 @@ export function planOneOff(
   if ((service.specVersion?.index ?? 0) !== request.specVersion) {
     throw new ClusterError("ABORTED", `service ${name} has just changed; run the command again`);
   }
-  const slot = slotOf(service, request.slot);
-  // As with `docker compose run`, the command gets none of what the service's own containers keep.
-  const { kept: _kept, ...like } = createTask(
-    service,
-    { slot, nodeId: "" },
-    "RUNNING",
-    context,
-  ).task;
+  const like = taskLike(service, request.slot, context);
   const running = view.tasksOfService(service.id).filter(isServing);
   const nodeId = nodeFor(view, like, running);
   const shared = dataVolumesOf(view, service, like).filter(
@@ -98,13 +91,14 @@ export function waitsForVolumes(
 ): boolean {
   const request = must(oneOff, "the request for a task");
   const service = resolve(view, "service", request.serviceId);
-  const { kept: _kept, ...task } = createTask(
-    service,
-    { slot: slotOf(service, request.slot), nodeId: "" },
-    "RUNNING",
-    context,
-  ).task;
-  return dataAnchorOf(view, task).kind === "wait";
+  return dataAnchorOf(view, taskLike(service, request.slot, context)).kind === "wait";
+}
+
+// As with `docker compose run`, the command gets none of what the service's own containers keep.
+function taskLike(service: Service, slot: number, context: DecisionContext): Task {
+  const key = { slot: slotOf(service, slot), nodeId: "" };
+  const { kept: _kept, ...task } = createTask(service, key, "RUNNING", context).task;
+  return task;
 }
 
 function slotOf(service: Service, wanted: number): number {

@@ -3,7 +3,7 @@ import { sleep } from "../../../../base/clock.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Webhook } from "../../../../gen/skep/Webhook.ts";
 import { durationMs, toTimestamp } from "../../../../model/time.ts";
-import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import { hostOf } from "../journal/about.ts";
 import { listProblems } from "../problems/find-problems.ts";
 import { noLeaderProblem } from "../problems/node-problems.ts";
 import { withTimes } from "../problems/problem-times.ts";
@@ -99,22 +99,16 @@ export class Notifier {
     const { store, nodeId, hasLeader, clock } = this.#deps;
     const webhook = this.#webhook();
     if (webhook === undefined) return;
-    const node = store.view().get("node", nodeId);
     const own = hasLeader()
       ? []
       : withTimes(store.view(), [noLeaderProblem(store.view())], clock.now());
     const problems = own.map((problem) => ({
       ...problem,
       sinceMs: clock.now() - (this.#own.sightings.get(problem.id)?.presentMs ?? 0),
-      text: `as manager ${node ? hostnameOf(node) : nodeId} sees it, ${problem.text}`,
+      text: `as manager ${hostOf(store.view(), nodeId)} sees it, ${problem.text}`,
     }));
     const { told } = this.#own;
-    const moment = {
-      problems,
-      told,
-      afterMs: durationMs(webhook.after, 0),
-      nowMs: clock.monotonic(),
-    };
+    const moment = this.#momentOf(webhook, problems, told);
     const sightings = observe(this.#own.sightings, moment);
     this.#own = { sightings, told };
     const news = planMessage(sightings, moment);
@@ -134,12 +128,8 @@ export class Notifier {
     const all = await listProblems(store.view(), clock);
     const webhook = this.#webhook();
     if (webhook === undefined) return;
-    const moment = {
-      problems: all.filter(({ kind }) => kind !== "webhook"),
-      told: webhook.told,
-      afterMs: durationMs(webhook.after, 0),
-      nowMs: clock.monotonic(),
-    };
+    const problems = all.filter(({ kind }) => kind !== "webhook");
+    const moment = this.#momentOf(webhook, problems, webhook.told);
     const times = store.view().cluster()?.problemTimes?.list ?? [];
     this.#ofCluster ??= inheritedSightings(times, clock.now(), moment.nowMs);
     this.#ofCluster = observe(this.#ofCluster, moment);
@@ -155,6 +145,10 @@ export class Notifier {
     if (error === "") this.#ofCluster = sightingsAfter(this.#ofCluster, news);
     this.#unsaved = { url: webhook.url, message, error };
     await this.#save();
+  }
+
+  #momentOf({ after }: Webhook, problems: readonly Problem[], told: readonly Problem[]) {
+    return { problems, told, afterMs: durationMs(after, 0), nowMs: this.#deps.clock.monotonic() };
   }
 
   #mayPost({ url }: Webhook): boolean {

@@ -63,17 +63,11 @@ function fixedRisks(without: StoreView, node: Node, sites: SiteAddresses): Addre
     names: string[],
     text: string,
     remedy = toFloating,
-  ): AddressRisk[] =>
-    names.length === 0
-      ? []
-      : [
-          {
-            risk: { text: `visitors of ${someOf(names)} ${text}`, remedy },
-            address,
-            isFloating: false,
-            sites: names,
-          },
-        ];
+  ): AddressRisk[] => {
+    if (names.length === 0) return [];
+    const risk = { text: `visitors of ${someOf(names)} ${text}`, remedy };
+    return [{ risk, address, isFloating: false, sites: names }];
+  };
   const all = [...without.all("node")];
   const others = all.filter((other) => !isDown(other));
   const own = node.status?.addr ?? "";

@@ -6,7 +6,7 @@ import { archiveImagesOfTask } from "../../../../model/project-files.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { savedImagesOf } from "../../data/repository/image-snapshots.ts";
-import { architectureOf, type Holding, Holdings } from "../../images/holdings.ts";
+import { architectureOf, type Holding, Holdings, heldName } from "../../images/holdings.ts";
 import { ownImagesNamed } from "../../images/second-copies.ts";
 import { addHost, nameOf, someOf } from "./words.ts";
 
@@ -30,8 +30,7 @@ export function* imageRisks(
   const risks = new Map<string, ImageRisk[]>();
   for (const [reference, services] of yield* usersOfImages(view)) {
     const own = ownImagesNamed({ view, holdings, nowMs }, reference).map(({ image }) => image.id);
-    const { digest, tag } = imageKey(reference);
-    const held = (own.length > 0 ? own : [digest || tag]).flatMap((name) =>
+    const held = (own.length > 0 ? own : [heldName(reference)]).flatMap((name) =>
       holdings.find(nodes, name),
     );
     for (const { node, image } of held) {

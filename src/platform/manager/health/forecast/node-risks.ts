@@ -14,11 +14,9 @@ const managersMin = 3;
 export function quorumRisk(view: StoreView, node: Node): QuorumRisk | null {
   if (!isReachable(node)) return null;
   const voters = votersOf(view);
-  const [managers, left, needed] = [
-    voters.length,
-    voters.filter(isReachable).length - 1,
-    majorityOf(voters),
-  ];
+  const managers = voters.length;
+  const left = voters.filter(isReachable).length - 1;
+  const needed = majorityOf(voters);
   if (left >= needed) return null;
   const cause =
     managers === 1

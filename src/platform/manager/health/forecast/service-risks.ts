@@ -8,17 +8,14 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { UnplacedRisk } from "../../../../gen/skep/UnplacedRisk.ts";
 import { nodesOf } from "../../../../manager/orchestrator/node-list.ts";
-import {
-  isOnDownNode,
-  observedState,
-  shouldRun,
-} from "../../../../manager/orchestrator/task-facts.ts";
+import { isOnDownNode } from "../../../../manager/orchestrator/task-facts.ts";
 import { policyTextOf } from "../../../../model/autoscale.ts";
 import { bindsOf } from "../../../../model/host-paths/binds.ts";
 import { localDataOf, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
 import { desiredReplicas, isJob } from "../../../../model/service-mode.ts";
 import { dataVolumesOf, volumesOfTask } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { runningTasks } from "../../traffic/route-answers.ts";
 import type { Fate, Outcome } from "./lose-node.ts";
 import { roomRemedy } from "./room-remedy.ts";
 import { volumeRemedy } from "./volume-risks.ts";
@@ -48,12 +45,7 @@ export function* soleHosts(view: StoreView): Generator<void, Map<string, string>
   const hosts = new Map<string, string>();
   const nodes = nodesOf(view);
   for (const service of view.all("service")) {
-    const running = view
-      .tasksOfService(service.id)
-      .filter(
-        (task) =>
-          shouldRun(task) && observedState(task) === "RUNNING" && !isOnDownNode(task, nodes),
-      );
+    const running = runningTasks(view, service).filter((task) => !isOnDownNode(task, nodes));
     const [only, another] = new Set(running.map(({ nodeId }) => nodeId));
     if (only !== undefined && another === undefined && !isJob(service)) hosts.set(service.id, only);
     yield;

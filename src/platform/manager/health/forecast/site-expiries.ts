@@ -9,24 +9,15 @@ export function siteExpiries(view: StoreView, nowMs: number): Expiry[] {
   return [...view.all("certificate")].flatMap((certificate) => {
     const { id, wanted, served } = certificate;
     if (!served || served.issuer === "ISSUER_CLUSTER") return [];
-    const expiry = {
-      topic: id,
-      what: `the certificate of site ${id}`,
-      atMs: timestampMs(served.expiresAt),
-    };
-    if (wanted === "ISSUER_SECRET")
-      return { ...expiry, remedy: `run "skep secret update ${served.origin} FILE"` };
+    const what = `the certificate of site ${id}`;
+    const atMs = timestampMs(served.expiresAt);
+    const expiry = (remedy: string) => ({ topic: id, what, atMs, remedy });
+    if (wanted === "ISSUER_SECRET") return expiry(`run "skep secret update ${served.origin} FILE"`);
     if (wanted !== "ISSUER_ACME")
-      return {
-        ...expiry,
-        remedy:
-          '"skep route ls" says why it is not renewed, and "skep swarm acme set" changes that',
-      };
-    return certificateState(certificate, acme, nowMs).isProblem
-      ? {
-          ...expiry,
-          remedy: 'mend the error that "skep route ls" shows, and run "skep swarm acme retry"',
-        }
-      : [];
+      return expiry(
+        '"skep route ls" says why it is not renewed, and "skep swarm acme set" changes that',
+      );
+    if (!certificateState(certificate, acme, nowMs).isProblem) return [];
+    return expiry('mend the error that "skep route ls" shows, and run "skep swarm acme retry"');
   });
 }

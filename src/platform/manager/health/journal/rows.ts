@@ -1,5 +1,7 @@
 // The stored form of entries and events: JSON, without what the row's key says.
+
 import { crc32 } from "node:zlib";
+import { tryJson } from "../../../../base/json-field.ts";
 import type { WatchMessage } from "../../../../gen/skep/WatchMessage.ts";
 import type { Entry } from "../../../../model/journal/entry.ts";
 import type { JournalSearch } from "../../../../model/journal/journal-api.ts";
@@ -25,7 +27,7 @@ export function entryRow(entry: Entry): Item {
 
 /** Undefined for a damaged row. */
 export function entryOf({ timeMs, id, value }: Row): Entry | undefined {
-  const rest = parsed<Entry>(value);
+  const rest = tryJson(value.toString()) as Entry | undefined;
   return rest?.fact && { ...rest, id: entryIdOf(id), atMs: timeMs };
 }
 
@@ -74,18 +76,10 @@ export function eventRow({ time, ...rest }: WatchMessage, key: string): Item {
 
 /** Undefined for a damaged row. */
 export function eventOf({ timeMs, value }: Row): WatchMessage | undefined {
-  const rest = parsed<WatchMessage>(value);
+  const rest = tryJson(value.toString()) as WatchMessage | undefined;
   return rest?.attributes && { ...rest, time: toTimestamp(timeMs) };
 }
 
 function digest(text: string): string {
   return crc32(text).toString(36);
-}
-
-function parsed<T>(value: Buffer): T | undefined {
-  try {
-    return JSON.parse(value.toString());
-  } catch {
-    return undefined;
-  }
 }

@@ -1,3 +1,4 @@
+import { byText, groupBy } from "../../../../base/lists.ts";
 import type {
   HistoryTables,
   Row,
@@ -34,20 +35,15 @@ export class Shelf {
   }
 
   write(items: readonly Item[]): void {
-    const places = items.map((item) => this.#names[this.#lasts(item) ? 0 : 1]);
-    for (const name of new Set(places))
-      this.#tables.write(
-        name,
-        items.filter((_, at) => places[at] === name),
-      );
+    const places = groupBy(items, (item) => this.#names[this.#lasts(item) ? 0 : 1]);
+    for (const [name, rows] of places) this.#tables.write(name, rows);
   }
 
   async *read(range: TimeRange): AsyncGenerator<Row> {
     const [lasting, repeats] = this.#names;
     const others = this.#tables.read(repeats, range)[Symbol.asyncIterator]();
     const order = (a: Row, b: Row) =>
-      (range.isNewestFirst ? -1 : 1) *
-      (a.timeMs - b.timeMs || Number(a.id > b.id) - Number(a.id < b.id));
+      (range.isNewestFirst ? -1 : 1) * (a.timeMs - b.timeMs || byText(a.id, b.id));
     let other = await others.next();
     for await (const row of this.#tables.read(lasting, range)) {
       for (; !other.done && order(other.value, row) <= 0; other = await others.next()) {

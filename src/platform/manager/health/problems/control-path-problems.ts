@@ -3,7 +3,7 @@ import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { problemOf } from "./problem.ts";
+import { nodeSubject, problemOf } from "./problem.ts";
 
 /** Pure: the managers that a node reaches only through another node. */
 export function controlPathProblems(view: StoreView): Problem[] {
@@ -22,6 +22,6 @@ function pathProblem(node: Node, manager: Node): Problem {
   const { host, port } = splitHostPort(manager.managerStatus?.addr ?? "", 0);
   const fault = `node ${name} cannot reach manager ${hostnameOf(manager)} directly, and goes through another node`;
   const remedy = `allow TCP port ${port} from ${node.status?.addr || name} to ${host}, and check the route and the MTU between them`;
-  const subject = { object: "node", objectId: node.id, name, stack: "" };
+  const subject = nodeSubject(node);
   return problemOf(subject, "control-path", `${fault}: ${remedy}`, `control-path/${manager.id}`);
 }

@@ -7,7 +7,7 @@ import { expiryWarningMs, minuteText } from "../../../../model/certificates/cert
 import { timestampMs } from "../../../../model/time.ts";
 import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { problemOf, type Subject, theSwarm } from "./problem.ts";
+import { nodeSubject, problemOf, type Subject, theSwarm } from "./problem.ts";
 
 /** Something that ends unless a person acts. */
 export interface Expiry {
@@ -35,10 +35,7 @@ export function* expiryProblems(view: StoreView, nowMs: number): Generator<Probl
       );
   yield due(theSwarm, rootExpiries(view));
   for (const node of [...view.all("node")]) {
-    yield due(
-      { object: "node", objectId: node.id, name: hostnameOf(node), stack: "" },
-      nodeExpiries(node, nowMs),
-    );
+    yield due(nodeSubject(node), nodeExpiries(node, nowMs));
   }
 }
 

@@ -1,3 +1,4 @@
+import { lastOfEach } from "../../../../base/lists.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { SavedImage } from "../../../../gen/skep/SavedImage.ts";
 import { imagesOfSpec } from "../../../../model/images/spec-images.ts";
@@ -24,7 +25,7 @@ export function imageProblems(view: StoreView): Problem[] {
 
 /** Pure: how many images the repository must have and has, and a sentence for each that is not in order. */
 export function imageSummary(view: StoreView): { needed: number; saved: number; errors: string[] } {
-  const images = [...new Map(savedImagesOf(view).map((one) => [one.id, one])).values()];
+  const images = lastOfEach(savedImagesOf(view), ({ id }) => id);
   return {
     needed: images.length,
     saved: images.filter(({ state }) => state === "IMAGE_SAVED").length,

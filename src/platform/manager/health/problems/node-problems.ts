@@ -7,12 +7,12 @@ import { isUpOn } from "../../../../model/unreachable.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import { listOf } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { problemOf, theSwarm } from "./problem.ts";
+import { nodeSubject, problemOf, theSwarm } from "./problem.ts";
 
 /** Pure: that the node is down, has a sick disk, or is short of something. A drained node may be switched off on purpose. */
 export function nodeProblems(view: StoreView, node: Node): Problem[] {
   const name = hostnameOf(node);
-  const subject = { object: "node", objectId: node.id, name, stack: "" };
+  const subject = nodeSubject(node);
   if (node.status?.state === "DOWN") {
     const inUse = view.tasksOfNode(node.id).filter((task) => isUpOn(node, task));
     const isDrained = node.spec?.availability === "DRAIN";
@@ -51,7 +51,7 @@ export function clockProblems(view: StoreView): Problem[] {
     const name = hostnameOf(node);
     const how = `${elapsedInWords(Math.abs(aheadMs)).toLowerCase()} ${aheadMs > 0 ? "ahead of" : "behind"}`;
     const text = `the clock of node ${name} is ${how} the others: check it with "timedatectl"`;
-    return problemOf({ object: "node", objectId: nodeId, name, stack: "" }, "node-clock", text);
+    return problemOf(nodeSubject(node), "node-clock", text);
   });
 }
 
@@ -78,12 +78,10 @@ export function noLeaderProblem(view: StoreView): Problem {
 
 /** The managers that have a vote. */
 export function votersOf(view: StoreView): Node[] {
-  const voters: Node[] = [];
-  for (const node of view.all("node")) {
-    const status = node.managerStatus;
-    if (status !== null && status.reachability !== "REACHABILITY_UNKNOWN") voters.push(node);
-  }
-  return voters;
+  return [...view.all("node")].filter(
+    ({ managerStatus: status }) =>
+      status !== null && status.reachability !== "REACHABILITY_UNKNOWN",
+  );
 }
 
 export function majorityOf(voters: readonly Node[]): number {

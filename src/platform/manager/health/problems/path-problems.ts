@@ -9,7 +9,7 @@ import { defaultWireguardPort } from "../../../../model/networks/encrypted-netwo
 import { type BrokenPair, judgeDataPaths } from "../../../../model/networks/path-verdicts.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { problemOf } from "./problem.ts";
+import { nodeSubject, problemOf } from "./problem.ts";
 
 /** A dead host looks like a broken path until its node is down. */
 const doubtMs = 15_000;
@@ -60,7 +60,7 @@ function reportsIn(view: StoreView, nowMs: number): (node: Node) => BrokenPath[]
 
 function describe({ node, peers, pair, topic }: Fault, vxlanPort: number): Problem {
   const name = hostnameOf(node);
-  const subject = { object: "node", objectId: node.id, name, stack: "" };
+  const subject = nodeSubject(node);
   const names = peers.map(hostnameOf).sort((a, b) => a.localeCompare(b));
   const all = names.join(", ");
   const path = `between node ${name} and ${all.length > namesLengthMax ? listed(names) : all}`;

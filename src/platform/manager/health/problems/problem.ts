@@ -1,6 +1,8 @@
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
+import { hostnameOf } from "../../../../model/volumes/copies.ts";
 
 /** Visitors or data are affected now, or the swarm cannot act. */
 const criticalKinds = [
@@ -57,6 +59,10 @@ const textLengthMax = 500;
 export const undoneMs = 3_600_000;
 
 export const theSwarm: Subject = { object: "swarm", objectId: "", name: "swarm", stack: "" };
+
+export function nodeSubject(node: Node): Subject {
+  return { object: "node", objectId: node.id, name: hostnameOf(node), stack: "" };
+}
 
 export function serviceSubject({ id, spec }: Service): Subject {
   const { name = id, labels } = spec?.annotations ?? {};

@@ -1,13 +1,12 @@
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
-import type { Task } from "../../../../gen/skep/Task.ts";
-import { observedState, shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
 import { isJob } from "../../../../model/service-mode.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import type { Fault } from "../../standing/fault.ts";
 import { judgeService } from "../../standing/judge-service.ts";
 import { faultText, updateFaultText } from "../../standing/texts.ts";
+import { runningTasks } from "../../traffic/route-answers.ts";
 import { type ProblemKind, problemOf, serviceSubject, undoneMs } from "./problem.ts";
 
 const kinds: Readonly<Record<Fault["kind"], ProblemKind>> = {
@@ -40,6 +39,5 @@ export function serviceProblems(view: StoreView, service: Service, nowMs: number
 }
 
 function isDown(view: StoreView, service: Service): boolean {
-  const serves = (task: Task) => shouldRun(task) && observedState(task) === "RUNNING";
-  return !isJob(service) && !view.tasksOfService(service.id).some(serves);
+  return !isJob(service) && runningTasks(view, service).length === 0;
 }

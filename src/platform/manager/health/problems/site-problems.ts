@@ -41,29 +41,22 @@ export function siteProblems(view: StoreView, nowMs: number): Problem[] {
 export function boundProblems(service: Service): Problem[] {
   if (service.pendingDelete) return [];
   const subject = serviceSubject(service);
-  const problem = (route: string, state: "failing" | "slow", how: string, paths: string) => {
+  const problem = (route: string, state: "failing" | "slow", how: string) => {
+    const paths = state === "slow" ? "slowest" : "failing";
     const word = route.startsWith("*") ? `'${route}'` : route;
     const text = `the route ${route} of service ${subject.name} is ${state}: ${how}; "skep route top ${word}" shows the ${paths} paths`;
     const [site = route] = route.split("/");
     return { ...problemOf(subject, `${state}-route`, text, `${state}:${route}`), site };
   };
   return [
-    ...(service.failingRoutes?.routes ?? []).map(({ route, percent }) =>
-      problem(
-        route,
-        "failing",
-        `about ${Number(percent.toPrecision(2))}% of its requests get 5xx or no answer`,
-        "failing",
-      ),
-    ),
-    ...(service.slowRoutes?.routes ?? []).map(({ route, boundMs }) =>
-      problem(
-        route,
-        "slow",
-        `more than 5% of its requests get no answer within ${boundText(boundMs)}`,
-        "slowest",
-      ),
-    ),
+    ...(service.failingRoutes?.routes ?? []).map(({ route, percent }) => {
+      const how = `about ${Number(percent.toPrecision(2))}% of its requests get 5xx or no answer`;
+      return problem(route, "failing", how);
+    }),
+    ...(service.slowRoutes?.routes ?? []).map(({ route, boundMs }) => {
+      const how = `more than 5% of its requests get no answer within ${boundText(boundMs)}`;
+      return problem(route, "slow", how);
+    }),
   ];
 }
 

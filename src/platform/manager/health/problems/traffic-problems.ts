@@ -15,7 +15,7 @@ import { isOverlay } from "../../../../model/networks/network-drivers.ts";
 import { encryptsAll } from "../../../../model/networks/network-settings.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { problemOf, theSwarm } from "./problem.ts";
+import { nodeSubject, problemOf, theSwarm } from "./problem.ts";
 
 /** Pure: the nodes on which encrypted networks do not work, or for which distrusted keys stay in use. */
 export function tunnelProblems(view: StoreView): Problem[] {
@@ -24,8 +24,7 @@ export function tunnelProblems(view: StoreView): Problem[] {
   const isDistrusted = cluster.tunnelKeys.trust !== trustOf(cluster);
   return [...view.all("node")].flatMap((node) => {
     const name = hostnameOf(node);
-    const problem = (text: string) =>
-      problemOf({ object: "node", objectId: node.id, name, stack: "" }, "encryption", text);
+    const problem = (text: string) => problemOf(nodeSubject(node), "encryption", text);
     if (isDistrusted && postponesRenewal(node)) {
       return problem(
         `a manager has left or the root CA has changed, but the keys of encrypted networks are not renewed, because that would cut node ${name} off: bring its daemon back, or let its tasks become unreachable with "skep node update --availability drain ${name}"`,
@@ -66,7 +65,7 @@ export function natProblems(view: StoreView): Problem[] {
   return hidden.map((node) => {
     const name = hostnameOf(node);
     const text = `node ${name} is behind NAT: it connects from ${node.status?.addr}, but other nodes send to ${node.description?.dataPathAddress}. So its requests are lost in networks without encryption (${listed(used.map(nameOf))}): ${encryptionRemedy}`;
-    return problemOf({ object: "node", objectId: node.id, name, stack: "" }, "nat", text);
+    return problemOf(nodeSubject(node), "nat", text);
   });
 }
 

@@ -96,26 +96,18 @@ function extendHistory(input: ScaleInput, wanted: number): Recommendation[] {
 function damp(input: ScaleInput, wanted: Choice, history: readonly Recommendation[]): Choice {
   const { policy, replicas, lastChangeMs, nowMs } = input;
   if (wanted.replicas === replicas) return wanted;
-  const { name, sign, delayMs, stepMax } =
-    wanted.replicas > replicas
-      ? {
-          name: "up",
-          sign: 1,
-          delayMs: policy.upAfterMs,
-          stepMax: policy.upStep ?? Math.max(upStepMin, replicas),
-        }
-      : {
-          name: "down",
-          sign: -1,
-          delayMs: policy.downAfterMs,
-          stepMax: policy.downStep ?? Math.ceil(replicas / 2),
-        };
+  const isUp = wanted.replicas > replicas;
+  const sign = isUp ? 1 : -1;
+  const delayMs = isUp ? policy.upAfterMs : policy.downAfterMs;
+  const stepMax = isUp
+    ? (policy.upStep ?? Math.max(upStepMin, replicas))
+    : (policy.downStep ?? Math.ceil(replicas / 2));
   const stepTo = (to: { readonly replicas: number }): number => sign * (to.replicas - replicas);
   const recent = history.filter(({ atMs }) => atMs > nowMs - delayMs);
   const objections = recent.filter((entry) => stepTo(entry) <= 0).map(({ atMs }) => atMs + delayMs);
   const waitMs = Math.max(lastChangeMs + changeEveryMs, ...objections) - nowMs;
   if (waitMs > 0) {
-    const plan = `scaling ${name} in ${Math.ceil(waitMs / 1000)}s if that lasts`;
+    const plan = `scaling ${isUp ? "up" : "down"} in ${Math.ceil(waitMs / 1000)}s if that lasts`;
     return { replicas, reason: `${wanted.reason}; ${plan}` };
   }
   const step = Math.min(...[wanted, ...recent].map(stepTo));

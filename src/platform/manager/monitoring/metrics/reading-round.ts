@@ -1,3 +1,4 @@
+import { groupBy } from "../../../../base/lists.ts";
 import type { HostUsage } from "../../../../gen/skep/HostUsage.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
@@ -67,9 +68,7 @@ export class ReadingRound implements TallyVisitor {
 
   /** Volumes of one name on several nodes are one subject, with the sum of their sizes. */
   volumes(rows: readonly VolumeMetrics[]): void {
-    const byName = new Map<string, VolumeMetrics[]>();
-    for (const row of rows) byName.set(row.name, [...(byName.get(row.name) ?? []), row]);
-    for (const [name, all] of byName) {
+    for (const [name, all] of groupBy(rows, (row) => row.name)) {
       const stack = all.find((one) => one.stack)?.stack ?? "";
       const services = [...new Set(all.flatMap((one) => one.services))];
       this.#add(

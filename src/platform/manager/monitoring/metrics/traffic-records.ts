@@ -1,4 +1,3 @@
-import type { Clock } from "../../../../base/clock.ts";
 import type { ReportTrafficRequest } from "../../../../gen/skep/ReportTrafficRequest.ts";
 import type { RouteProbe } from "../../../../gen/skep/RouteProbe.ts";
 import type { TaskWaits } from "../../../../gen/skep/TaskWaits.ts";
@@ -8,12 +7,11 @@ import type { Visit } from "../../../../gen/skep/Visit.ts";
 import { shouldRun } from "../../../../manager/orchestrator/task-facts.ts";
 import { isProxyNode, proxySettingsOf } from "../../../../model/routes/proxy-nodes.ts";
 import { isWell, probedRoutesMax } from "../../../../model/routes/update-probe.ts";
-import type { Store } from "../../../../store/store.ts";
 import { nextStreak, type Outcomes, type Streak } from "../../traffic/streak.ts";
 import type { Probe, TaskAnswers, Visitors, WaitSecond } from "../../traffic/task-answers.ts";
 import type { Second } from "../../traffic/verdict.ts";
 import { lagSeconds, noTraffic, RateWindow } from "./rate-window.ts";
-import { RouteRecords } from "./routes/route-records.ts";
+import { RouteRecords, type RouteRecordsDeps } from "./routes/route-records.ts";
 import { TaskVisitors } from "./task-visitors.ts";
 
 /** What a service or task has answered since this manager became the leader. */
@@ -21,11 +19,6 @@ export interface TrafficTotals {
   requests: number;
   errors: number;
   responseSeconds: number;
-}
-
-export interface TrafficRecordsDeps {
-  readonly store: Pick<Store, "view">;
-  readonly clock: Pick<Clock, "monotonic">;
 }
 
 /** A task keeps so many seconds with answers. Even with one request each, they must be enough to pass an update. */
@@ -39,7 +32,7 @@ const latencyMaxMs = 86_400_000;
 /** The requests of routes, as the proxies of all nodes report them. It has no timer, and nothing without traffic. */
 export class TrafficRecords implements TaskAnswers {
   readonly routes: RouteRecords;
-  readonly #deps: TrafficRecordsDeps;
+  readonly #deps: RouteRecordsDeps;
   readonly #rates = new Map<string, RateWindow>();
   readonly #totals = new Map<string, TrafficTotals>();
   readonly #seconds = new Map<string, Second[]>();
@@ -50,7 +43,7 @@ export class TrafficRecords implements TaskAnswers {
   readonly #ended = new Set<string>();
   readonly #startedAtMs: number;
 
-  constructor(deps: TrafficRecordsDeps) {
+  constructor(deps: RouteRecordsDeps) {
     this.#deps = deps;
     this.routes = new RouteRecords(deps);
     this.#startedAtMs = deps.clock.monotonic();

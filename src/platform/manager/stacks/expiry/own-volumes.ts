@@ -1,4 +1,5 @@
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
+import { lastOfEach } from "../../../../base/lists.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import type { StackExpiry } from "../../../../gen/skep/StackExpiry.ts";
 import type { VolumeInfo } from "../../../../gen/skep/VolumeInfo.ts";
@@ -22,7 +23,7 @@ export function ownVolumes(view: StoreView, expiry: StackExpiry): VolumeInfo[] {
     view
       .volumesNamed(name)
       .every(({ users }) => users.every(({ service }) => service.startsWith(`${stack}_`)));
-  return [...new Map(listVolumes(view).map((one) => [one.id, one])).values()].filter(isOwn);
+  return lastOfEach(listVolumes(view), ({ id }) => id).filter(isOwn);
 }
 
 /** Pure: the names of the present volumes that a new stack could later pass off as its own. */

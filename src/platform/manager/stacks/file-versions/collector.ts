@@ -7,7 +7,7 @@ import { servicesThatNeed } from "../../../../manager/orchestrator/needed-object
 import { mayStillRun } from "../../../../model/may-still-run.ts";
 import type { Reconciler } from "../../../../store/reconcile-loop.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { heldIds, holderTables, isHeld } from "./holders.ts";
+import { heldIds, isHeld } from "./holders.ts";
 
 /** How often a version is looked at while only tasks need it. So the many events of tasks cost nothing here. */
 const recheckMs = 5_000;
@@ -20,9 +20,9 @@ export const versionCollector: Reconciler = {
       return event.object.superseded ? [`${event.table}/${event.object.id}`] : [];
     }
     const { table: kind, previous } = event;
-    if (previous === undefined || !holderTables.includes(kind)) return [];
+    if (previous === undefined || (kind !== "service" && kind !== "release")) return [];
     return fileTables.flatMap((table) =>
-      heldIds(kind, previous, table)
+      heldIds(previous, table)
         .filter((id) => view.get(table, id)?.superseded)
         .map((id) => `${table}/${id}`),
     );

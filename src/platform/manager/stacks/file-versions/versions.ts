@@ -27,7 +27,7 @@ export interface PutResult {
 /**
  * Gives a name the content and labels of `spec`, and changes no service. An earlier version with this content becomes
  * current again, so that its users need not restart. Throws INVALID_ARGUMENT for a wrong spec, and the errors of
- * `checkMayChange`.
+ * `supersede`.
  */
 export function putVersion(
   tx: Transaction,
@@ -60,7 +60,7 @@ export function putVersion(
 
 /**
  * Makes a version the current one of its name, and changes no service. Returns whether it was an earlier one. Throws
- * NOT_FOUND if it was removed, and the errors of `checkMayChange`.
+ * NOT_FOUND if it was removed, and the errors of `supersede`.
  */
 export function makeCurrent(tx: Transaction, table: FileTable, id: string, nowMs: number): boolean {
   const version = tx.get(table, id);
@@ -84,14 +84,12 @@ function findVersion(view: StoreView, table: FileTable, spec: FileSpec): FileObj
   return versionsOf(view, table, fileName(current)).find(hasContent);
 }
 
-/** Throws FAILED_PRECONDITION while a manager is too old, and INVALID_ARGUMENT for a secret of the repository. */
-function checkMayChange(view: StoreView, table: FileTable, name: string): void {
-  requireFeature(view, "file-versions", `${table} ${name}`);
-  if (table === "secret") checkNotForRepository(view, name);
-}
-
-/** Makes the current version an earlier one. Throws the errors of `checkMayChange`. */
+/**
+ * Makes the current version an earlier one. Throws FAILED_PRECONDITION while a manager is too old, and INVALID_ARGUMENT
+ * for a secret of the repository.
+ */
 function supersede(tx: Transaction, table: FileTable, current: FileObject, nowMs: number): void {
-  checkMayChange(tx, table, fileName(current));
+  requireFeature(tx, "file-versions", `${table} ${fileName(current)}`);
+  if (table === "secret") checkNotForRepository(tx, fileName(current));
   tx.update(table, { ...current, superseded: toTimestamp(nowMs) });
 }

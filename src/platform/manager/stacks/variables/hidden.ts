@@ -4,7 +4,8 @@ import type { Release } from "../../../../gen/skep/Release.ts";
 import type { ReleaseInputs } from "../../../../gen/skep/ReleaseInputs.ts";
 import type { Task } from "../../../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../../../gen/skep/TaskStatus.ts";
-import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
+import { releasesOf } from "../../../../model/releases.ts";
+import { stackOfTask } from "../../../../model/volumes/guest-task.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { importedValues, storedImports, storedValues } from "./stored.ts";
 
@@ -51,10 +52,7 @@ export function stackMask(view: StoreView, stack: string): Mask {
 /** Pure: a node's error may quote the spec. Problems, alerts, events and releases all repeat it from the task. */
 export function maskedStatus(view: StoreView, task: Task, status: TaskStatus): TaskStatus {
   if (!status.err) return status;
-  return {
-    ...status,
-    err: stackMask(view, stackOfSpec({ annotations: task.serviceAnnotations }))(status.err),
-  };
+  return { ...status, err: stackMask(view, stackOfTask(task))(status.err) };
 }
 
 /** Pure: a release for lists. Of its inputs, only the names of the changed variables are left. */

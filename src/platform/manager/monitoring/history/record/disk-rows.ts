@@ -4,6 +4,7 @@ import type { Clock } from "../../../../../base/clock.ts";
 import { collectGarbage } from "../../../../../base/collect-garbage.ts";
 import type { DiskRoom } from "../../../../../base/disk-room.ts";
 import { ClusterError } from "../../../../../base/errors.ts";
+import { groupBy } from "../../../../../base/lists.ts";
 import type { Logger } from "../../../../../base/log.ts";
 import type { HistoryRow } from "../../../../../gen/skep/HistoryRow.ts";
 import type { HistorySegment } from "../../../../../gen/skep/HistorySegment.ts";
@@ -76,9 +77,8 @@ export class DiskRows implements RowSource {
   async get(table: TableName, keys: readonly string[]): Promise<HistoryRow[]> {
     await this.#all();
     const rows: HistoryRow[] = [];
-    for (const startMs of new Set(keys.map((key) => segmentStartMs(table, key)))) {
+    for (const [startMs, own] of groupBy(keys, (key) => segmentStartMs(table, key))) {
       const segment = this.#find(table, startMs);
-      const own = keys.filter((key) => segmentStartMs(table, key) === startMs);
       if (segment) rows.push(...((await this.#with(segment, () => segment.get(own))) ?? []));
     }
     return rows;
@@ -92,8 +92,7 @@ export class DiskRows implements RowSource {
     }
     for (const table of tableNames) {
       const ofTable = rows.filter((row) => row.table === table);
-      for (const startMs of new Set(ofTable.map(({ key }) => segmentStartMs(table, key)))) {
-        const own = ofTable.filter(({ key }) => segmentStartMs(table, key) === startMs);
+      for (const [startMs, own] of groupBy(ofTable, ({ key }) => segmentStartMs(table, key))) {
         await this.#queue.run(() => this.#putInto(this.#segment(table, startMs), own));
       }
     }

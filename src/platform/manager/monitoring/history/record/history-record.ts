@@ -1,6 +1,7 @@
 import { CoalescedRun } from "../../../../../base/async/coalesced-run.ts";
 import { withDeadline } from "../../../../../base/async/deadline.ts";
 import { KeyedMutex } from "../../../../../base/async/keyed-mutex.ts";
+import { retry } from "../../../../../base/async/retry.ts";
 import type { Timer } from "../../../../../base/clock.ts";
 import { diskRoomAt } from "../../../../../base/disk-room.ts";
 import { ClusterError } from "../../../../../base/errors.ts";
@@ -164,11 +165,15 @@ export class HistoryRecord implements HistoryTables {
   /** Copies what this manager lacks from one that is about to leave, as far as that is possible. It never fails. */
   async inherit(address: string): Promise<void> {
     const peer = this.#peers().find((one) => one.address === address);
-    if (peer === undefined || this.#disk === undefined) return;
-    for (let attempt = 0; attempt < inheritAttemptsMax; attempt += 1) {
-      if (await this.#copyFrom(peer, this.#disk)) return;
-    }
-    this.#deps.log.info({ address }, "no history could be copied from a manager that leaves");
+    const disk = this.#disk;
+    if (peer === undefined || disk === undefined) return;
+    await retry(() => this.#copyFrom(peer, disk), {
+      attemptsMax: inheritAttemptsMax,
+      onRetry: (err) => this.#logFailure(err),
+    }).catch((err: unknown) => {
+      this.#logFailure(err);
+      this.#deps.log.info({ address }, "no history could be copied from a manager that leaves");
+    });
   }
 
   /** Answers the other managers, from this manager's rows alone. Tables of later versions are ignored. */
@@ -250,7 +255,7 @@ export class HistoryRecord implements HistoryTables {
     await this.#saving.request();
     const results: boolean[] = [];
     for (const peer of this.#peers()) {
-      results.push(await this.#copyFrom(peer, disk));
+      results.push(await this.#succeeds(this.#copyFrom(peer, disk)));
     }
     if (results.includes(true)) this.#misses.mended = seen;
     // A new manager may not know the others yet.
@@ -260,12 +265,11 @@ export class HistoryRecord implements HistoryTables {
     this.#pauseMs = Math.min(2 * this.#pauseMs, pauseMs.max);
   }
 
-  async #copyFrom(peer: PeerRows, disk: DiskRows): Promise<boolean> {
+  async #copyFrom(peer: PeerRows, disk: DiskRows): Promise<void> {
     const onCopied = (): void => {
       this.#revision += 1;
     };
-    const copy = () => copyRows(peer, disk, this.now(), onCopied);
-    return await this.#succeeds(this.#copying.run(peer.address, copy));
+    await this.#copying.run(peer.address, () => copyRows(peer, disk, this.now(), onCopied));
   }
 
   async #succeeds(work: Promise<void>): Promise<boolean> {
@@ -273,8 +277,12 @@ export class HistoryRecord implements HistoryTables {
       await work;
       return true;
     } catch (err) {
-      this.#deps.log.debug({ err }, "a step in the upkeep of the history has failed");
+      this.#logFailure(err);
       return false;
     }
+  }
+
+  #logFailure(err: unknown): void {
+    this.#deps.log.debug({ err }, "a step in the upkeep of the history has failed");
   }
 }

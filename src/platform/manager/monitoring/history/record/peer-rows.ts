@@ -49,11 +49,13 @@ export class PeerRows implements RowSource {
   }
 
   async keys(table: TableName, range: KeyRange): Promise<readonly string[]> {
-    return (await this.#read("ListRowKeys", { table, ...range })).keys.filter(isKey);
+    this.#checkNotAvoided();
+    return (await this.#call("ListRowKeys", { table, ...range })).keys.filter(isKey);
   }
 
   async get(table: TableName, keys: readonly string[]): Promise<readonly HistoryRow[]> {
-    return (await this.#read("GetRows", { table, keys: [...keys] })).rows;
+    this.#checkNotAvoided();
+    return (await this.#call("GetRows", { table, keys: [...keys] })).rows;
   }
 
   async #send(): Promise<void> {
@@ -65,14 +67,10 @@ export class PeerRows implements RowSource {
     });
   }
 
-  async #read<M extends MethodName<"History">>(
-    method: M,
-    request: RequestOf<"History", M>,
-  ): Promise<ResponseOf<"History", M>> {
+  #checkNotAvoided(): void {
     if (this.#deps.clock.monotonic() - this.#failedAtMs < avoidMs) {
       throw new ClusterError("UNAVAILABLE", `the manager at ${this.address} does not answer`);
     }
-    return await this.#call(method, request);
   }
 
   async #call<M extends MethodName<"History">>(
