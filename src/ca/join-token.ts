@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, invalidArgument } from "../base/errors.ts";
 import { bytesToBase36 } from "../base/ids.ts";
 import type { Random } from "../base/random.ts";
 
@@ -32,7 +32,7 @@ export function parseJoinToken(text: string): JoinToken {
   const match = pattern.exec(text.trim());
   const [digest, secret] = [match?.[1], match?.[2]];
   if (digest !== undefined && secret !== undefined) return { digest, secret };
-  throw new ClusterError("INVALID_ARGUMENT", `invalid join token: ${flawOf(text.trim())}`);
+  throw invalidArgument(`invalid join token: ${flawOf(text.trim())}`);
 }
 
 /** Throws FAILED_PRECONDITION when the root does not match the token's digest. */

@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv } from "node:crypto";
-import { ClusterError } from "../base/errors.ts";
+import { invalidArgument } from "../base/errors.ts";
 import type { Random } from "../base/random.ts";
 
 const prefix = "SWMKEY-1-";
@@ -18,12 +18,12 @@ const keyFormat = `an unlock key starts with ${prefix} and has ${prefix.length +
 export function parseUnlockKey(text: string): string {
   const trimmed = text.trim();
   if (!trimmed.startsWith(prefix)) {
-    throw new ClusterError("INVALID_ARGUMENT", `invalid key string: ${keyFormat}`);
+    throw invalidArgument(`invalid key string: ${keyFormat}`);
   }
   const encoded = trimmed.slice(prefix.length).replace(/=+$/, "");
   const bytes = Buffer.from(encoded, "base64");
   if (bytes.length !== keyBytes || textOf(bytes) !== prefix + encoded) {
-    throw new ClusterError("INVALID_ARGUMENT", `could not decode key: ${keyFormat}`);
+    throw invalidArgument(`could not decode key: ${keyFormat}`);
   }
   return textOf(bytes);
 }

@@ -1,5 +1,5 @@
 import { defaultSendersLabel } from "../api/syntax/network-settings.ts";
-import { ClusterError } from "../base/errors.ts";
+import { invalidArgument } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
 import type { Random } from "../base/random.ts";
 import { importRoot } from "../ca/issuing/import-root.ts";
@@ -13,13 +13,15 @@ import type { ClusterInput } from "../gen/skep/Cluster.ts";
 import type { ClusterSpecInput } from "../gen/skep/ClusterSpec.ts";
 import type { NodeInput } from "../gen/skep/Node.ts";
 import type { NodeAvailability } from "../gen/skep/NodeAvailability.ts";
-import { defaultAddressPools, defaultSubnetSize, defaultVxlanPort } from "../model/defaults.ts";
+import {
+  clusterSettingsOf,
+  defaultAddressPools,
+  defaultSubnetSize,
+  defaultVxlanPort,
+} from "../model/defaults.ts";
 import { durationMs } from "../model/time.ts";
 import type { TlsIdentity } from "../rpc/credentials.ts";
-
-const nodeCertExpiryMs = 90 * 24 * 3_600_000;
-const secondsOf = (input: string | number | { toString(): string } | undefined): number =>
-  Number(input ?? 0);
+import { soleManagerNode } from "./recovery/take-over.ts";
 
 export interface ClusterInit {
   /** The "host:port" at which other nodes reach the first manager. */
@@ -104,19 +106,10 @@ export function makeCluster(
         ...(init.routes && { firstRoutes: { subnets: [...init.routes] } }),
       },
     },
-    node: {
-      id: nodeId,
-      spec: { annotations: {}, desiredRole: "MANAGER", availability: init.availability },
-      status: { state: "UNKNOWN" },
-      role: "MANAGER",
-      membership: "MEMBERSHIP_ACCEPTED",
-      managerStatus: { raftId, addr: init.address, leader: true, reachability: "REACHABLE" },
-      certificate: {
-        role: "MANAGER",
-        state: "ISSUANCE_ISSUED",
-        certificate: Buffer.from(certificatePem),
-      },
-    },
+    node: soleManagerNode(
+      { nodeId, raftId, address: init.address, certificatePem },
+      init.availability,
+    ),
   };
 }
 
@@ -126,8 +119,7 @@ export function makeCluster(
 function rootOf({ ca }: ClusterSpecInput, nowMs: number): RootCaPem {
   const [certificate, key] = [textOf(ca?.signingCaCert), textOf(ca?.signingCaKey)];
   if (key === "" && certificate !== "") {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       "a new swarm needs the key of its root CA: give both ca-cert and ca-key, or neither; afterwards, `swarm ca --rotate --ca-cert … --external-ca …` lets an external CA sign",
     );
   }
@@ -151,7 +143,6 @@ function textOf(bytes: string | Uint8Array | undefined): string {
 
 function expiryOf(spec: ClusterSpecInput): number {
   const expiry = spec.ca?.nodeCertExpiry;
-  if (!expiry) return nodeCertExpiryMs;
-  const duration = { seconds: secondsOf(expiry.seconds), nanos: expiry.nanos ?? 0 };
-  return durationMs(duration, 0) || nodeCertExpiryMs;
+  const duration = { seconds: Number(expiry?.seconds ?? 0), nanos: expiry?.nanos ?? 0 };
+  return durationMs(duration, 0) || clusterSettingsOf(undefined).nodeCertExpiryMs;
 }

@@ -1,9 +1,5 @@
-import type { Clock } from "../base/clock.ts";
-import type { Logger } from "../base/log.ts";
-import type { Random } from "../base/random.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
 import { ReconcileLoop } from "../store/reconcile-loop.ts";
-import type { Store } from "../store/store.ts";
 import { startAllocator } from "./allocator/allocator-loop.ts";
 import { rotationReconciler } from "./ca/ca-rotation.ts";
 import type { Loop } from "./common/loop.ts";
@@ -12,19 +8,10 @@ import { networkReaper } from "./control/network-reaper.ts";
 import { tunnelKeysReconciler } from "./encryption/tunnel-keys.ts";
 import { featureRecorder } from "./features/record-features.ts";
 import { electionRecorder } from "./membership/election-recorder.ts";
-import type { RaftControl } from "./membership/raft-control.ts";
-import { RoleManager } from "./membership/role-manager.ts";
-import { startOrchestration } from "./orchestrator/orchestration.ts";
-import type { UpdateGates } from "./orchestrator/update-gate.ts";
+import { RoleManager, type RoleManagerDeps } from "./membership/role-manager.ts";
+import { type OrchestrationDeps, startOrchestration } from "./orchestrator/orchestration.ts";
 
-export interface LeaderLoopDeps {
-  readonly store: Store;
-  readonly raft: RaftControl;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inheritHistory?: (address: string) => Promise<void>;
-  readonly log: Logger;
-  readonly updateGates?: UpdateGates | undefined;
+export interface LeaderLoopDeps extends OrchestrationDeps, RoleManagerDeps {
   /** Whether the node has an open session. */
   readonly isConnected: (nodeId: string) => boolean;
 }

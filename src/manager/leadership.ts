@@ -1,41 +1,28 @@
 import { Backoff } from "../base/async/backoff.ts";
-import { type Clock, sleep } from "../base/clock.ts";
+import { retry } from "../base/async/retry.ts";
+import { sleep } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
-import type { Random } from "../base/random.ts";
-import type { Peer } from "../gen/skep/Peer.ts";
-import type { HostWatches } from "../rpc/host-watch.ts";
-import type { Store } from "../store/store.ts";
 import type { Transaction } from "../store/store-view.ts";
 import type { CoreLeader, LeaderAdditions } from "./additions.ts";
 import type { NewCluster } from "./cluster-init.ts";
 import type { Loop } from "./common/loop.ts";
 import { startAll } from "./common/loop.ts";
-import { Dispatcher } from "./dispatcher/dispatcher.ts";
+import { Dispatcher, type DispatcherDeps } from "./dispatcher/dispatcher.ts";
 import { startLeaderLoops } from "./leader-loops.ts";
 import { LogBroker } from "./logs/log-broker.ts";
-import type { RaftControl } from "./membership/raft-control.ts";
+import type { RoleManagerDeps } from "./membership/role-manager.ts";
 
 const retryMs = { initialMs: 100, maxMs: 1_000 };
 const startWait = { pollMs: 20, maxMs: 10_000 };
 
-export interface LeadershipDeps<Added> {
-  readonly nodeId: string;
-  readonly store: Store;
-  readonly raft: RaftControl;
+export interface LeadershipDeps<Added> extends DispatcherDeps, RoleManagerDeps {
   /** The first objects of a new cluster, which are created if they do not exist yet. */
   readonly bootstrap: Pick<NewCluster, "cluster" | "node"> | undefined;
   /** A change of the state that must be made before anything else when this member first becomes leader. */
   readonly takeOver: ((tx: Transaction) => void) | undefined;
-  readonly peers: () => readonly Peer[];
   /** Called each time the leader's loops have started. */
   readonly onLeading: () => void;
-  /** Tells which hosts answer. Without it, only the probes of other nodes can tell. */
-  readonly hosts?: HostWatches;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inheritHistory?: (address: string) => Promise<void>;
   readonly lead?: (core: CoreLeader) => Added | undefined;
-  readonly log: Logger;
 }
 
 interface LeaderParts<Added> {
@@ -140,18 +127,17 @@ export class Leadership<Added extends LeaderAdditions = LeaderAdditions> {
     await this.#resign();
     const { clock, random } = this.#deps;
     const backoff = new Backoff({ ...retryMs, random });
-    while (this.#isWanted && this.#term === term) {
-      try {
-        await this.#begin(term);
-        return;
-      } catch (error) {
-        // This also happens when the leadership is lost meanwhile. Without a quorum, it is retried until raft steps
-        // down.
-        this.#log.info({ err: error, term }, "the leader's loops could not start yet");
+    const begin = async () => {
+      if (this.#isWanted && this.#term === term) await this.#begin(term);
+    };
+    // It also fails when the leadership is lost meanwhile. Without a quorum, it is retried until raft steps down.
+    await retry(begin, {
+      onRetry: async (err) => {
+        this.#log.info({ err, term }, "the leader's loops could not start yet");
         await this.#resign();
         await sleep(clock, backoff.nextMs(), this.#changed.signal).catch(() => {});
-      }
-    }
+      },
+    });
   }
 
   async #begin(term: number): Promise<void> {

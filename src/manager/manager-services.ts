@@ -1,8 +1,7 @@
 import { caHandlers, caRoles } from "../ca/issuing/ca-server.ts";
 import type { Signer } from "../ca/issuing/signer.ts";
 import type { RpcServer } from "../rpc/server/rpc-server.ts";
-import type { Store } from "../store/store.ts";
-import type { ManagerAdditions } from "./additions.ts";
+import type { CoreManager, ManagerAdditions } from "./additions.ts";
 import { caStateOver } from "./ca/ca-state.ts";
 import { controlHandlers, controlRoles } from "./control/control-server.ts";
 import type { ControlMethods } from "./control/methods.ts";
@@ -16,14 +15,10 @@ import type { RaftControl } from "./membership/raft-control.ts";
 import { raftMembershipHandlers, raftMembershipRoles } from "./membership/raft-membership.ts";
 
 /** The parts of a manager that answer calls. The last three are undefined unless it is the leader. */
-export interface ServingParts {
-  readonly store: Store;
+export interface ServingParts extends CoreManager {
   readonly news: LeaderNews;
   readonly platform: ManagerAdditions | undefined;
   readonly signer: Signer;
-  readonly isLeader: () => boolean;
-  readonly leaderAddress: () => string | undefined;
-  readonly readBarrier: () => Promise<void>;
   readonly started: () => Promise<void>;
   readonly raft: () => RaftControl | undefined;
   readonly control: () => ControlMethods | undefined;
@@ -34,14 +29,9 @@ export interface ServingParts {
 /** Adds a manager's gRPC services to the daemon's server. Returns a function that removes them. */
 export function addManagerServices(
   parts: ServingParts,
-  {
-    server,
-    channels,
-    clock,
-    random,
-  }: Pick<ManagerDeps, "server" | "channels" | "clock" | "random">,
+  { server, channels }: Pick<ManagerDeps, "server" | "channels">,
 ): () => void {
-  const { store, news, signer, isLeader, leaderAddress, readBarrier, raft } = parts;
+  const { store, news, signer, leaderAddress, readBarrier, raft, clock, random } = parts;
   const added: string[] = [];
   const add: RpcServer["add"] = (service, handlers, roles) => {
     server.add(service, handlers, roles);
@@ -56,8 +46,7 @@ export function addManagerServices(
   const recordedAddress = (nodeId: string) => store.view().get("node", nodeId)?.status?.addr;
   const dispatcher = { active: parts.dispatcher, leaderAddress, recordedAddress, readBarrier };
   add("Dispatcher", dispatcherHandlers(dispatcher, news, parts.started), dispatcherRoles);
-  const state = caStateOver({ store, isLeader, leaderAddress, readBarrier });
-  add("NodeCa", caHandlers({ state, signer, clock, random }), caRoles);
+  add("NodeCa", caHandlers({ state: caStateOver(parts), signer, clock, random }), caRoles);
   const membership = raftMembershipHandlers({ raft, store, channels, random });
   add("RaftMembership", membership, raftMembershipRoles);
   const logs = { active: parts.logBroker, leaderAddress };

@@ -1,5 +1,6 @@
 import { anySignal } from "../base/async/any-signal.ts";
 import { sleep } from "../base/clock.ts";
+import { defined } from "../base/defined.ts";
 import { ClusterError, isClusterError } from "../base/errors.ts";
 import { noMeter, Stopwatch } from "../base/meter.ts";
 import { Signer } from "../ca/issuing/signer.ts";
@@ -18,7 +19,6 @@ import type { ControlMethods } from "./control/methods.ts";
 import { currentUnlockKey } from "./control/unlock-key.ts";
 import { LeaderNews } from "./dispatcher/leader-news.ts";
 import { Leadership } from "./leadership.ts";
-import type { LogBroker } from "./logs/log-broker.ts";
 import { subscribeLogs } from "./logs/log-server.ts";
 import type { ManagerDeps, ManagerOptions } from "./manager-options.ts";
 import { addManagerServices } from "./manager-services.ts";
@@ -49,7 +49,7 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
   readonly #stopping = new AbortController();
   readonly #localControl: ControlMethods;
   readonly #signer: Signer;
-  readonly #clusterClock: ClusterClock;
+  readonly #core: CoreManager;
   #raft: RaftControl | undefined;
   #leadership: Leadership | undefined;
   readonly #stopwatch: Stopwatch;
@@ -66,21 +66,21 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
     this.#stopwatch = new Stopwatch(deps.meter ?? noMeter, deps.clock);
     const { channels, clock, random, log, identity } = deps;
     this.#signer = new Signer({ clock, clientIdentity: identity && (() => identity.current()) });
-    this.#clusterClock = new ClusterClock(clock);
+    const clusterClock = new ClusterClock(clock);
     const store = new Store({
       proposer: { propose: (data) => this.#propose(data) },
-      clock: this.#clusterClock,
+      clock: clusterClock,
       trueNow: () => (this.platform ?? clock).now(),
       log,
       stopwatch: this.#stopwatch,
     });
-    this.#clusterClock.follow(store);
+    clusterClock.follow(store);
     this.store = store;
     const core: CoreManager = {
       store,
       clock,
       random,
-      clusterClock: this.#clusterClock,
+      clusterClock,
       readBarrier: () => this.#readBarrier(),
       probeOrders: () => this.#leadership?.dispatcher?.probeOrders,
       isLeader: () => this.isLeader(),
@@ -88,6 +88,7 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
       leaderlessMs: () => this.#raft?.status().leaderlessMs ?? 0,
       peers: () => this.peers(),
     };
+    this.#core = core;
     this.platform = platformOf?.(core);
     this.#localControl = this.platform?.controlMethods ?? refusingOthers(coreMethods(core));
     const control = createControlApi({
@@ -124,7 +125,7 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
       signal: AbortSignal,
     ): AsyncIterable<SubscribeLogsMessage> =>
       subscribeLogs(request, anySignal(signal, this.#stopping.signal), {
-        active: () => this.#logBroker(),
+        active: () => this.#leadership?.logBroker,
         leaderAddress: () => this.leaderAddress(),
         channels: this.#deps.channels,
       }),
@@ -203,8 +204,8 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
 
   async #start(): Promise<void> {
     const { raftId, bootstrap, takeOver: taking, nodeId, address } = this.#options;
-    const { startRaft, onRaftId, stopping, log } = this.#deps;
-    const clock = this.#clusterClock;
+    const { startRaft, onRaftId, stopping } = this.#deps;
+    const clock = this.#core.clusterClock;
     this.#addServices();
     let ownId = raftId;
     let peers: readonly RaftMember[] = [];
@@ -235,7 +236,7 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
     });
     this.#leadership = new Leadership({
       ...this.#deps,
-      nodeId: this.#options.nodeId,
+      nodeId,
       store: this.store,
       raft,
       bootstrap,
@@ -247,13 +248,11 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
         this.platform?.onLeading();
         resolveReady();
       },
-      log,
       clock,
     });
     this.#leadership.start();
-    const isLeader = (): boolean => this.isLeader();
     const meter = this.#deps.meter ?? noMeter;
-    this.#unmeter = meterTasks({ store: this.store, isLeader, clock, meter });
+    this.#unmeter = meterTasks({ ...this.#core, clock, meter });
     if (isBootstrap || taking !== undefined) await ready;
     if (raftId === 0) await this.#untilCaughtUp();
   }
@@ -273,18 +272,15 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
   #addServices(): void {
     this.#removeServices = addManagerServices(
       {
-        store: this.store,
+        ...this.#core,
         news: this.news,
         platform: this.platform,
         signer: this.#signer,
-        isLeader: () => this.isLeader(),
-        leaderAddress: () => this.leaderAddress(),
-        readBarrier: () => this.#readBarrier(),
         raft: () => this.#raft,
         control: () => this.#localWhenLeading(),
         started: async () => await this.#leadership?.started(),
         dispatcher: () => this.#leadership?.dispatcher,
-        logBroker: () => this.#logBroker(),
+        logBroker: () => this.#leadership?.logBroker,
       },
       this.#deps,
     );
@@ -292,10 +288,6 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
 
   #localWhenLeading(): ControlMethods | undefined {
     return this.#leadership?.servesState === true ? this.#localControl : undefined;
-  }
-
-  #logBroker(): LogBroker | undefined {
-    return this.#leadership?.logBroker;
   }
 
   async #readBarrier(): Promise<void> {
@@ -306,8 +298,7 @@ export class Manager<Platform extends ManagerAdditions = ManagerAdditions> {
     } catch (error) {
       // Callers expect the leader's address in `leaderAddress`.
       if (isClusterError(error, "NOT_LEADER")) {
-        const leaderAddress = this.leaderAddress();
-        const details = leaderAddress === undefined ? {} : { leaderAddress };
+        const details = defined({ leaderAddress: this.leaderAddress() });
         throw new ClusterError("NOT_LEADER", error.message, { cause: error, details });
       }
       throw error;

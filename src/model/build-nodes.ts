@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { ClusterError } from "../base/errors.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import { hasFeature } from "./features/features.ts";
+import { hostnameOf } from "./volumes/copies.ts";
 
 /** With the value "true", managers send the builds of `skep build` and `skep deploy` to this node. */
 export const builderLabel = "skep.builder";
@@ -38,9 +39,7 @@ export function chooseBuildNode(nodes: readonly Node[], wish: BuildWish): Node |
     .filter((node) => obstacleOf(node) === undefined)
     .sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
   if (chosen !== undefined) return chosen.id === wish.ownId ? undefined : chosen;
-  const reasons = candidates.map(
-    (node) => `${node.description?.hostname || node.id} ${obstacleOf(node)}`,
-  );
+  const reasons = candidates.map((node) => `${hostnameOf(node)} ${obstacleOf(node)}`);
   throw new ClusterError(
     "UNAVAILABLE",
     `no node with the label ${builderLabel}=true can build: ${reasons.join(", ")}. Mend that or label another node; after "skep node update --label-rm ${builderLabel} NODE", managers build themselves`,

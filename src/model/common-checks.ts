@@ -40,6 +40,12 @@ export function checkDuration(field: string, duration: Duration | null): void {
   if (!(durationMs(duration, 0) >= 0)) throw invalid(field, "a duration cannot be negative");
 }
 
+/** Throws INVALID_ARGUMENT with the first value that occurs twice in the list. */
+export function checkDistinct(field: string, values: readonly string[], remedy: string): void {
+  const duplicate = firstDuplicate(values);
+  if (duplicate !== undefined) throw invalid(`${field} "${duplicate}"`, remedy);
+}
+
 /** The first value that occurs twice in the list. */
 export function firstDuplicate(values: readonly string[]): string | undefined {
   const seen = new Set<string>();

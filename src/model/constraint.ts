@@ -1,8 +1,9 @@
 import { isIPv4, isIPv6 } from "node:net";
 import { normalizeArchitecture } from "../base/architectures.ts";
-import { ClusterError } from "../base/errors.ts";
+import type { ClusterError } from "../base/errors.ts";
 import { parseSubnet, splitHostPort, subnetContains } from "../base/ip.ts";
 import type { Node } from "../gen/skep/Node.ts";
+import { invalid as invalidField } from "./common-checks.ts";
 
 /** A parsed placement constraint such as `node.labels.zone==a`. */
 export interface Constraint {
@@ -27,10 +28,7 @@ const labelAttributes = ["node.labels", "engine.labels"] as const;
 
 /** Parses a constraint. Attribute names are not case-sensitive, but the keys of labels are. Throws INVALID_ARGUMENT. */
 export function parseConstraint(text: string): Constraint {
-  const match = /^\s*([^=!\s]+)\s*(==|!=)\s*(.*?)\s*$/.exec(text);
-  const key = match?.[1];
-  const operator = match?.[2];
-  const value = match?.[3] ?? "";
+  const [, key, operator, value = ""] = /^\s*([^=!\s]+)\s*(==|!=)\s*(.*?)\s*$/.exec(text) ?? [];
   if (key === undefined || (operator !== "==" && operator !== "!=") || value === "") {
     throw invalid(text, "write it as key==value or key!=value, such as node.labels.zone==a");
   }
@@ -112,7 +110,7 @@ function attributeOf(
 }
 
 /** The value of a label, or "". Ignores inherited properties such as `constructor`. */
-function labelValue(labels: { readonly [key: string]: string } | undefined, key: string): string {
+export function labelValue(labels: Record<string, string> | undefined, key: string): string {
   return labels !== undefined && Object.hasOwn(labels, key) ? (labels[key] ?? "") : "";
 }
 
@@ -143,7 +141,5 @@ function checkIp(value: string, text: string): void {
 }
 
 function invalid(text: string, remedy: string, cause?: unknown): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `placement constraint "${text}": ${remedy}`, {
-    cause,
-  });
+  return invalidField(`placement constraint "${text}"`, remedy, cause);
 }

@@ -1,3 +1,4 @@
+import { byText } from "../base/lists.ts";
 import type { GenericResource } from "../gen/skep/GenericResource.ts";
 import type { Resources } from "../gen/skep/Resources.ts";
 import type { Task } from "../gen/skep/Task.ts";
@@ -82,7 +83,7 @@ export function claimGeneric(
     const names = offered
       .flatMap(({ named }) => (named?.kind === kind ? [named] : []))
       .filter((named) => !takenNames.has(nameKey(named)))
-      .sort((a, b) => (a.value < b.value ? -1 : a.value > b.value ? 1 : 0));
+      .sort((a, b) => byText(a.value, b.value));
     if (names.length >= count) {
       claim.push(...names.slice(0, count).map((named) => ({ named, resource: "named" as const })));
       continue;

@@ -20,9 +20,7 @@ export function durationMs(duration: Duration | null | undefined, defaultMs: num
 /** Converts milliseconds to a Duration, whose seconds and nanos have the same sign. */
 export function toDuration(ms: number): Duration {
   const seconds = Math.trunc(ms / 1000);
-  return withoutMinusZero(seconds, Math.round((ms - seconds * 1000) * 1_000_000));
-}
-
-function withoutMinusZero(seconds: number, nanos: number): Duration {
+  const nanos = Math.round((ms - seconds * 1000) * 1_000_000);
+  // Neither may be -0.
   return { seconds: seconds === 0 ? 0 : seconds, nanos: nanos === 0 ? 0 : nanos };
 }

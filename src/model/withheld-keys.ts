@@ -4,6 +4,7 @@ import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { VolumeInfo } from "../gen/skep/VolumeInfo.ts";
 import { isManager } from "./features/availability.ts";
 import { hasFeature } from "./features/features.ts";
+import { fewNames } from "./few-names.ts";
 import { privilegeFault } from "./privileges/check-privileges.ts";
 import { type Requirement, unmetRequirements } from "./privileges/requirements.ts";
 import { securityNamesOf, withOnlySecurityOption } from "./privileges/security-names.ts";
@@ -13,11 +14,8 @@ import {
   usedPrivilegeKeys,
 } from "./privileges/task-privileges.ts";
 import { allows } from "./volumes/allowed-nodes.ts";
-import { isDown } from "./volumes/copies.ts";
+import { hostnameOf, isDown } from "./volumes/copies.ts";
 import { nameTestsOf } from "./volumes/task-volumes.ts";
-
-/** Further nodes are only counted. */
-const namedMax = 3;
 
 /** A service as a stack file wants it, and the cluster that it is deployed to. */
 export interface Deployment {
@@ -156,7 +154,5 @@ function isGlobal({ global, globalJob }: ServiceSpec): boolean {
 }
 
 function namesOf(nodes: readonly Node[]): string {
-  const names = nodes.map(({ id, description }) => description?.hostname || id).sort();
-  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : "";
-  return `${names.slice(0, namedMax).join(", ")}${more}`;
+  return fewNames(nodes.map(hostnameOf).sort());
 }

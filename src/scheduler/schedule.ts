@@ -1,13 +1,9 @@
+import { groupBy } from "../base/lists.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { atLeast } from "../model/task-state.ts";
 import { hasNode } from "./filters/pin.ts";
 import { groupKeyOf, type NodeInfo } from "./node-info.ts";
-import {
-  type Assignment,
-  type Placements,
-  SchedulingPass,
-  type Unplaced,
-} from "./scheduling-pass.ts";
+import { type Placements, SchedulingPass } from "./scheduling-pass.ts";
 
 /** Whether the task waits for a node: it is allocated, not assigned, and should run. */
 export function needsScheduling(task: Pick<Task, "status" | "desiredState">): boolean {
@@ -26,38 +22,23 @@ export function schedule(input: {
   const nodes = [...input.nodes].sort((a, b) => (a.node.id < b.node.id ? -1 : 1));
   const pass = new SchedulingPass(input.nowMs);
   for (const _ of pass.addNodes(nodes));
-  const assignments: Assignment[] = [];
-  const unplaced: Unplaced[] = [];
-  for (const batch of batchesOf(input.tasks)) {
-    const placed = placeBatch(pass, batch);
-    for (const assignment of placed.assignments) assignments.push(assignment);
-    for (const one of placed.unplaced) unplaced.push(one);
-  }
-  return { assignments, unplaced };
+  return joined(batchesOf([...input.tasks]).map((batch) => placeBatch(pass, batch)));
 }
 
 /** Groups the tasks that are placed together, in the order of `TaskQueue`. */
-function batchesOf(tasks: Iterable<Task>): Task[][] {
-  const preassigned: Task[] = [];
-  const groups = new Map<string, Task[]>();
-  for (const task of tasks) {
-    if (hasNode(task)) {
-      preassigned.push(task);
-      continue;
-    }
-    const key = groupKeyOf(task);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [task]);
-    else group.push(task);
-  }
-  return [preassigned, ...groups.values()];
+function batchesOf(tasks: readonly Task[]): Task[][] {
+  const free = tasks.filter((task) => !hasNode(task));
+  return [tasks.filter(hasNode), ...groupBy(free, groupKeyOf).values()];
 }
 
 /** Places tasks of one group, or tasks that are preassigned or pinned. */
 export function placeBatch(pass: SchedulingPass, batch: readonly Task[]): Placements {
   const first = batch[0];
   if (first === undefined || !hasNode(first)) return pass.place(batch);
-  const placed = batch.map((task) => pass.placePreassigned(task));
+  return joined(batch.map((task) => pass.placePreassigned(task)));
+}
+
+function joined(placed: readonly Placements[]): Placements {
   return {
     assignments: placed.flatMap(({ assignments }) => assignments),
     unplaced: placed.flatMap(({ unplaced }) => unplaced),

@@ -246,8 +246,8 @@ export class SchedulingPass {
     if (this.#spread?.groupKey === groupKey) return this.#spread.spread;
     const partition = yield* set.partition(first);
     const spread = new AvoidingSpread(
-      yield* spreadOver(partition, first, this.nowMs),
-      () => resultOf(spreadOver(partition, first, this.nowMs)),
+      (yield* spreadOver(partition, first, this.nowMs)).spread,
+      () => resultOf(spreadOver(partition, first, this.nowMs)).spread,
       this.avoidanceFor(first),
     );
     this.#spread = { groupKey, spread };

@@ -1,5 +1,6 @@
 import type { Node } from "../gen/skep/Node.ts";
 import type { Task } from "../gen/skep/Task.ts";
+import { labelValue } from "../model/constraint.ts";
 import { spreadLabel } from "../model/spread-label.ts";
 import { IndexHeap } from "./index-heap.ts";
 import { groupKeyOf, type NodeLoad } from "./node-info.ts";
@@ -68,21 +69,6 @@ export function* spreadOver(
   partition: Partition,
   task: Task,
   nowMs: number,
-): Generator<void, Spread> {
-  return (yield* spreadOf(partition, task, nowMs)).spread;
-}
-
-/** Whether tasks of this group recently failed so often on the node that it should come last. */
-export function keepsFailing(load: NodeLoad, groupKey: string, nowMs: number): boolean {
-  if (load.failureTimes.size === 0) return false;
-  const times = load.failureTimes.get(groupKey) ?? [];
-  return times.filter((time) => nowMs - time < failuresWindowMs).length >= failuresMax;
-}
-
-function* spreadOf(
-  partition: Partition,
-  task: Task,
-  nowMs: number,
 ): Generator<void, { readonly spread: Spread; readonly serviceCount: number }> {
   let serviceCount = 0;
   if ("loads" in partition) {
@@ -97,12 +83,19 @@ function* spreadOf(
   const branches: Spread[] = [];
   const keys = new Float64Array(partition.branches.length);
   for (const [index, part] of partition.branches.entries()) {
-    const branch = yield* spreadOf(part, task, nowMs);
+    const branch = yield* spreadOver(part, task, nowMs);
     serviceCount += branch.serviceCount;
     keys[index] = branch.serviceCount;
     branches.push(branch.spread);
   }
   return { spread: new Fork(branches, keys), serviceCount };
+}
+
+/** Whether tasks of this group recently failed so often on the node that it should come last. */
+export function keepsFailing(load: NodeLoad, groupKey: string, nowMs: number): boolean {
+  if (load.failureTimes.size === 0) return false;
+  const times = load.failureTimes.get(groupKey) ?? [];
+  return times.filter((time) => nowMs - time < failuresWindowMs).length >= failuresMax;
 }
 
 // Sets the keys of one step and returns the number of tasks of the service there. This is not in the generator, where
@@ -133,12 +126,9 @@ function setKeys(
 function labelReader(descriptor: string): (node: Node) => string {
   const label = spreadLabel(descriptor);
   if (label === undefined) return () => "";
-  const { key } = label;
-  const ofNode = label.of === "node";
-  return (node) => {
-    const labels = ofNode ? node.spec?.annotations?.labels : node.description?.engine?.labels;
-    return labels !== undefined && Object.hasOwn(labels, key) ? (labels[key] ?? "") : "";
-  };
+  return label.of === "node"
+    ? (node) => labelValue(node.spec?.annotations?.labels, label.key)
+    : (node) => labelValue(node.description?.engine?.labels, label.key);
 }
 
 /** Takes nodes from the branch with the fewest tasks of the service. */

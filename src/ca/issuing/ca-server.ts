@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Random } from "../../base/random.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
@@ -9,7 +9,6 @@ import type { Node, NodeInput } from "../../gen/skep/Node.ts";
 import type { NodeCaHandlers } from "../../gen/skep/NodeCa.ts";
 import type { NodeCertificateInput } from "../../gen/skep/NodeCertificate.ts";
 import type { NodeRole } from "../../gen/skep/NodeRole.ts";
-import type { RootCa } from "../../gen/skep/RootCa.ts";
 import { clusterSettingsOf, defaultVxlanPort } from "../../model/defaults.ts";
 import { describeFeatures, mayBeUnreported } from "../../model/features/features.ts";
 import { encryptsAll } from "../../model/networks/network-settings.ts";
@@ -21,7 +20,9 @@ import { constantTimeEqual, parseJoinToken } from "../join-token.ts";
 import { decodePem } from "../x509/pem.ts";
 import { trustBundleOf } from "../x509/trust.ts";
 import { AttemptLimiter } from "./attempt-limiter.ts";
-import type { Signer } from "./signer.ts";
+import { rootOf, type Signer } from "./signer.ts";
+
+const needsToken = "A valid join token is necessary to join this cluster";
 
 /** The part of the cluster's state that the CA needs. The manager implements it with its store. */
 export interface CaState {
@@ -57,7 +58,7 @@ export function caHandlers(deps: CaServerDeps): ServiceHandlers<NodeCaHandlers> 
   const limiter = new AttemptLimiter(deps.clock);
   return {
     async getRootCaCertificate() {
-      const { cluster, rootCa } = rootOf(deps.state);
+      const { cluster, rootCa } = rootOf(deps.state.cluster());
       const vxlanPort = cluster.networkDefaults?.vxlanPort || defaultVxlanPort;
       return {
         certificate: rootCa.caCert,
@@ -84,10 +85,7 @@ async function join(
   const role = roleOfToken(deps.state, request.token);
   if (role === undefined) {
     limiter.failed(host);
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      "A valid join token is necessary to join this cluster",
-    );
+    throw invalidArgument(needsToken);
   }
   if (role === "MANAGER") checkNewManager(deps.state.cluster(), request);
   const nodeId = newId(deps.random);
@@ -142,7 +140,7 @@ async function issue(
   role: NodeRole,
 ): Promise<{ response: IssueNodeCertificateResponseInput; certificate: NodeCertificateInput }> {
   const csrPem = Buffer.from(csr).toString("latin1");
-  const { cluster, rootCa } = rootOf(state);
+  const { cluster, rootCa } = rootOf(state.cluster());
   const pem = await signer.sign(cluster, { csrPem, nodeId, role: roleNames[role] });
   const certificate = Buffer.from(pem);
   const trusted = Buffer.from(trustBundleOf(rootCa));
@@ -166,13 +164,10 @@ function renewingPeer(
 ): PeerIdentity {
   if (context.peer !== undefined) return context.peer;
   if (request.expired === null) {
-    throw new ClusterError(
-      "UNAUTHENTICATED",
-      "A valid join token is necessary to join this cluster",
-    );
+    throw new ClusterError("UNAUTHENTICATED", needsToken);
   }
   const host = hostOf(limiter, context);
-  const { cluster, rootCa } = rootOf(state);
+  const { cluster, rootCa } = rootOf(state.cluster());
   try {
     return checkExpiredProof(request.expired, request.csr, {
       rootsPem: trustBundleOf(rootCa),
@@ -201,7 +196,7 @@ export const roleNames: Readonly<Record<NodeRole, NodeRoleName>> = {
 };
 
 function roleOfToken(state: CaState, token: string): NodeRole | undefined {
-  const tokens = rootOf(state).cluster.rootCa?.joinTokens;
+  const tokens = rootOf(state.cluster()).rootCa.joinTokens;
   const { secret } = parseJoinToken(token);
   // Compares both in any case, so that the response time does not reveal which one matched.
   const isManager = constantTimeEqual(secret, secretOf(tokens?.manager));
@@ -218,16 +213,4 @@ function secretOf(token: string | undefined): string {
 /** Whether the node was removed, so that its certificates are no longer accepted. */
 export function isRemoved(cluster: Cluster | undefined, nodeId: string): boolean {
   return cluster?.blacklistedCertificates.some((entry) => entry.nodeId === nodeId) ?? false;
-}
-
-function rootOf(state: CaState): { cluster: Cluster; rootCa: RootCa } {
-  const cluster = state.cluster();
-  const rootCa = cluster?.rootCa;
-  if (cluster === undefined || !rootCa) {
-    throw new ClusterError(
-      "UNAVAILABLE",
-      "this manager does not know the cluster's root certificate yet; try again",
-    );
-  }
-  return { cluster, rootCa };
 }

@@ -5,19 +5,15 @@ import { sendRequest } from "../../base/http/send-request.ts";
 import { field, tryJson } from "../../base/json-field.ts";
 import type { ExternalCa } from "../../gen/skep/ExternalCa.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
-import { type NodeRoleName, organizationalUnits } from "../../rpc/roles.ts";
+import { organizationalUnits } from "../../rpc/roles.ts";
+import { dnsNamesOf, type IssueRequest } from "./issue-certificate.ts";
 
 /** Nodes wait 10 s for their certificate, and writing it to Raft takes time too. */
 const timeoutMs = 6_000;
 const bytesMax = 256 * 1024;
 
 /** What an external CA needs to know for a node's certificate. */
-export interface ExternalRequest {
-  readonly csrPem: string;
-  readonly nodeId: string;
-  readonly role: NodeRoleName;
-  readonly clusterId: string;
-}
+export type ExternalRequest = Pick<IssueRequest, "csrPem" | "nodeId" | "role" | "clusterId">;
 
 /**
  * The manager's client certificate for the external CA, and the cluster's roots. The external CA's own TLS
@@ -27,11 +23,10 @@ export type ClientIdentity = Pick<TlsIdentity, "certificatePem" | "privateKeyPem
 
 /** The request body for a node's certificate, with the node's names only. */
 export function nodeSigningBody({ csrPem, nodeId, role, clusterId }: ExternalRequest): unknown {
-  const unit = organizationalUnits[role];
   return {
-    hosts: role === "manager" ? [unit, nodeId, "swarm-ca"] : [unit, nodeId],
+    hosts: dnsNamesOf(nodeId, role),
     certificate_request: csrPem,
-    subject: { CN: nodeId, names: [{ OU: unit, O: clusterId }] },
+    subject: { CN: nodeId, names: [{ OU: organizationalUnits[role], O: clusterId }] },
   };
 }
 
@@ -65,24 +60,21 @@ export async function askExternalCa(
       ? failure(error.code, `no answer within ${timeoutMs} ms`)
       : failure("UNAVAILABLE", errorMessage(error));
   });
-  if (isCut) throw failure("FAILED_PRECONDITION", `its answer is larger than ${bytesMax} bytes`);
-  const parsed = readAnswer(status, text);
-  if (typeof parsed !== "string") throw failure("FAILED_PRECONDITION", parsed.problem);
-  return parsed;
+  const refuse = (why: string) => failure("FAILED_PRECONDITION", why);
+  if (isCut) throw refuse(`its answer is larger than ${bytesMax} bytes`);
+  return certificateIn(status, text, refuse);
 }
 
 /** Reads a response of cfssl: {"success":true,"result":{"certificate":"…"},"errors":[{"code":1,"message":"…"}]}. */
-function readAnswer(status: number, text: string): string | { readonly problem: string } {
+function certificateIn(status: number, text: string, refuse: (why: string) => Error): string {
   const answer = tryJson(text);
-  if (answer === undefined) return { problem: `it answered ${status} without JSON` };
+  if (answer === undefined) throw refuse(`it answered ${status} without JSON`);
   if (field(answer, "success") !== true) {
     const message = field(field(field(answer, "errors"), "0"), "message");
-    return {
-      problem: `it refused (${status}): ${typeof message === "string" ? message : "no reason given"}`,
-    };
+    const reason = typeof message === "string" ? message : "no reason given";
+    throw refuse(`it refused (${status}): ${reason}`);
   }
   const certificate = field(field(answer, "result"), "certificate");
-  return typeof certificate === "string" && certificate !== ""
-    ? certificate
-    : { problem: "its answer has no certificate" };
+  if (typeof certificate === "string" && certificate !== "") return certificate;
+  throw refuse("its answer has no certificate");
 }

@@ -2,7 +2,7 @@ import { createPrivateKey, type KeyObject, type X509Certificate } from "node:cry
 import { cleanPem } from "../../base/decode-text.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { readCertificate, signatureOf, validityOf } from "../x509/certificate.ts";
-import { splitPem } from "../x509/pem.ts";
+import { pemOf, splitPem } from "../x509/pem.ts";
 import type { RootCaPem } from "./root-ca.ts";
 
 const inputCharsMax = 64 * 1024;
@@ -34,10 +34,7 @@ export function importRoot(
     throw invalid("ca-key", "it is not the key of the certificate (ca-cert)");
   }
   signatureOf(key); // throws for a key that cannot be used
-  return {
-    certificatePem,
-    privateKeyPem: key.export({ type: "pkcs8", format: "pem" }).toString(),
-  };
+  return { certificatePem, privateKeyPem: pemOf(key) };
 }
 
 function readRoot(text: string): { certificatePem: string; certificate: X509Certificate } {

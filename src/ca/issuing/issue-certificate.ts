@@ -54,14 +54,12 @@ export function issueCertificate(request: IssueRequest): string {
     );
   }
   const lifeMs = Math.max(request.expiryMs, nodeCertLifeMinMs);
-  const unit = organizationalUnits[role];
-  const names = role === "manager" ? [unit, nodeId, "swarm-ca"] : [unit, nodeId];
   return buildCertificate({
     issuer: embed(subjectDer(root.certificate)),
     issuerKey: root.privateKey,
     subject: distinguishedName(
       [oids.organization, clusterId],
-      [oids.organizationalUnit, unit],
+      [oids.organizationalUnit, organizationalUnits[role]],
       [oids.commonName, nodeId],
     ),
     publicKey,
@@ -80,8 +78,14 @@ export function issueCertificate(request: IssueRequest): string {
       extension(
         oids.subjectAltName,
         false,
-        sequence(...names.map((name) => implicit(2, Buffer.from(name)))),
+        sequence(...dnsNamesOf(nodeId, role).map((name) => implicit(2, Buffer.from(name)))),
       ),
     ],
   });
+}
+
+/** The subject alternative names of a node. */
+export function dnsNamesOf(nodeId: string, role: NodeRoleName): string[] {
+  const unit = organizationalUnits[role];
+  return role === "manager" ? [unit, nodeId, "swarm-ca"] : [unit, nodeId];
 }

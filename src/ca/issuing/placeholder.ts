@@ -1,6 +1,7 @@
 import { generateKeyPairSync } from "node:crypto";
 import { buildCertificate, extension } from "../x509/certificate.ts";
 import { distinguishedName, oids, sequence } from "../x509/der-writer.ts";
+import { pemOf } from "../x509/pem.ts";
 import { backdateMs } from "./root-ca.ts";
 
 const lifeMs = 3650 * 86_400_000;
@@ -18,5 +19,5 @@ export function createPlaceholder(nowMs: number): string {
     notAfterMs: nowMs + lifeMs,
     extensions: [extension(oids.basicConstraints, true, sequence())], // not a CA
   });
-  return certificate + privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+  return certificate + pemOf(privateKey);
 }

@@ -4,7 +4,7 @@ import {
   type KeyObject,
   type X509Certificate,
 } from "node:crypto";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { buildCertificate, extension, readCertificate, signatureOf } from "../x509/certificate.ts";
 import { keyIdentifier } from "../x509/certificate-fields.ts";
 import {
@@ -15,6 +15,7 @@ import {
   oids,
   sequence,
 } from "../x509/der-writer.ts";
+import { pemOf } from "../x509/pem.ts";
 
 const yearMs = 365.25 * 24 * 3_600_000;
 const rootLifeMs = 20 * yearMs;
@@ -50,10 +51,7 @@ export function createRootCa(nowMs: number, commonName = "swarm-ca"): RootCaPem 
       extension(oids.subjectKeyIdentifier, false, octetString(keyIdentifier(publicKey))),
     ],
   });
-  return {
-    certificatePem,
-    privateKeyPem: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
-  };
+  return { certificatePem, privateKeyPem: pemOf(privateKey) };
 }
 
 /**
@@ -68,13 +66,10 @@ export function parseRootCa(pem: RootCaPem): RootCa {
     throw new ClusterError("DATA_LOSS", "the root's key is not a private key", { cause: error });
   }
   if (!certificate.ca) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      "the root certificate is not for a certificate authority",
-    );
+    throw invalidArgument("the root certificate is not for a certificate authority");
   }
   if (!certificate.checkPrivateKey(privateKey)) {
-    throw new ClusterError("INVALID_ARGUMENT", "the root's key does not match its certificate");
+    throw invalidArgument("the root's key does not match its certificate");
   }
   signatureOf(privateKey); // throws for a key that cannot be used
   return { certificate, privateKey };

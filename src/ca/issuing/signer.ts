@@ -2,15 +2,15 @@ import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { ExternalCa } from "../../gen/skep/ExternalCa.ts";
+import type { RootCa } from "../../gen/skep/RootCa.ts";
 import { clusterSettingsOf } from "../../model/defaults.ts";
-import type { NodeRoleName } from "../../rpc/roles.ts";
 import { parsePeerSubject } from "../../rpc/roles.ts";
 import { readCertificate, subjectOf } from "../x509/certificate.ts";
 import { publicKeyOfCsr } from "../x509/csr.ts";
 import { splitPem } from "../x509/pem.ts";
 import { isTrusted, signingRootOf } from "../x509/trust.ts";
 import { askExternalCa, type ClientIdentity, nodeSigningBody } from "./external-ca.ts";
-import { issueCertificate } from "./issue-certificate.ts";
+import { type IssueRequest, issueCertificate } from "./issue-certificate.ts";
 
 export interface SignerDeps {
   readonly clock: Pick<Clock, "now">;
@@ -18,11 +18,7 @@ export interface SignerDeps {
   readonly clientIdentity: (() => ClientIdentity) | undefined;
 }
 
-export interface SignRequest {
-  readonly csrPem: string;
-  readonly nodeId: string;
-  readonly role: NodeRoleName;
-}
+export type SignRequest = Pick<IssueRequest, "csrPem" | "nodeId" | "role">;
 
 /**
  * Signs the certificates of nodes, with the key of the current root or through an external CA that is
@@ -40,14 +36,8 @@ export class Signer {
    * INVALID_ARGUMENT for a bad request; FAILED_PRECONDITION when there is no key and no external CA, or when the
    * external CA returns a wrong certificate; UNAVAILABLE when the cluster is not known yet.
    */
-  async sign(cluster: Cluster | undefined, request: SignRequest): Promise<string> {
-    const { rootCa } = cluster ?? {};
-    if (cluster === undefined || !rootCa) {
-      throw new ClusterError(
-        "UNAVAILABLE",
-        "this manager does not know the cluster's root certificate yet; try again",
-      );
-    }
+  async sign(known: Cluster | undefined, request: SignRequest): Promise<string> {
+    const { cluster, rootCa } = rootOf(known);
     const root = signingRootOf(rootCa);
     const external = externalCasFor(cluster, root.certificatePem);
     if (external.length > 0) {
@@ -90,6 +80,15 @@ export class Signer {
     }
     throw last;
   }
+}
+
+/** Throws UNAVAILABLE while this manager has not received the cluster's state. */
+export function rootOf(cluster: Cluster | undefined): { cluster: Cluster; rootCa: RootCa } {
+  if (cluster?.rootCa) return { cluster, rootCa: cluster.rootCa };
+  throw new ClusterError(
+    "UNAVAILABLE",
+    "this manager does not know the cluster's root certificate yet; try again",
+  );
 }
 
 /** The external CAs that sign for this root (PEM). */

@@ -29,26 +29,18 @@ async function fetchRootCa(
   address: string,
   token: JoinToken,
   clock: Pick<Clock, "now">,
-): Promise<{
-  readonly rootPem: string;
-  readonly vxlanPort: number;
-  readonly isEncrypted: boolean;
-}> {
-  const {
-    certificate,
-    vxlanPort,
-    isEncrypted = false,
-  } = await callNodeCa<object, GetRootCaCertificateResponse>(
+): Promise<GetRootCaCertificateResponse & { readonly rootPem: string }> {
+  const response = await callNodeCa<object, GetRootCaCertificateResponse>(
     address,
     { kind: "nobody" },
     "GetRootCaCertificate",
     {},
     clock.now() + callTimeoutMs,
   );
-  const rootPem = certificate.toString();
+  const rootPem = response.certificate.toString();
   verifyDigest(rootPem, token);
   readCertificate(rootPem, "the cluster's root"); // throws if it is not a certificate
-  return { rootPem, vxlanPort, isEncrypted };
+  return { ...response, rootPem };
 }
 
 export interface JoinRequest {
@@ -124,14 +116,11 @@ export async function renewCertificate(
         timeoutMs: callTimeoutMs,
       }),
     );
-  let response: IssueNodeCertificateResponse;
-  try {
-    response = await ask({ csr });
-  } catch (error) {
+  const response = await ask({ csr }).catch((error: unknown) => {
     // The manager refused our certificate in TLS. Whether it has expired depends on the manager's clock, not on ours.
     if (!isClusterError(error, "UNAUTHENTICATED")) throw error;
-    response = await ask({ csr, expired: proveExpired(identity, csr) });
-  }
+    return ask({ csr, expired: proveExpired(identity, csr) });
+  });
   if (response.nodeId !== identity.nodeId) {
     throw new ClusterError(
       "INTERNAL",

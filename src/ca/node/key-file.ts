@@ -7,6 +7,7 @@ import { ClusterError, errnoCode } from "../../base/errors.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { parsePeerSubject } from "../../rpc/roles.ts";
 import { readCertificate, subjectOf } from "../x509/certificate.ts";
+import { pemOf } from "../x509/pem.ts";
 import { checkPrivate } from "./private-file.ts";
 import { replaceNode } from "./replace-node.ts";
 
@@ -58,8 +59,7 @@ export class KeyFile {
    * is damaged, needs another passphrase, or can be read by other users of the host.
    */
   async loadNextKey(passphrases: readonly string[] = []): Promise<string | undefined> {
-    const text = await this.#read(nextKeyName);
-    const key = text === undefined ? undefined : openKey(text, passphrases);
+    const key = openKey(await this.#read(nextKeyName), passphrases);
     if (key === undefined || (await this.#hasCertificateOf(pemOf(key)))) return undefined;
     const isPrivate = await checkPrivate(this.#path(nextKeyName)).then(
       () => true,
@@ -110,8 +110,7 @@ export class KeyFile {
 
   /** Whether one of the passphrases opens the key. */
   async opens(passphrases: readonly string[]): Promise<boolean> {
-    const text = await this.#read(keyName);
-    return text !== undefined && openKey(text, passphrases) !== undefined;
+    return openKey(await this.#read(keyName), passphrases) !== undefined;
   }
 
   /** Deletes the identity. */
@@ -141,9 +140,8 @@ export class KeyFile {
     }
     const issuers = [...chain.slice(1), ...roots];
     if (!issuers.some((issuer) => isIssuedBy(certificate, issuer))) {
-      throw new ClusterError(
-        "DATA_LOSS",
-        `${this.#path(certificateName)} was not issued by the root in ${rootName}; put back the files that belong together, or ${replaceNode}`,
+      throw dataLoss(
+        `${this.#path(certificateName)} was not issued by the root in ${rootName}; put back the files that belong together`,
       );
     }
     const identity = { certificatePem, privateKeyPem: "", rootCaPem, clusterId, ...peer };
@@ -152,16 +150,14 @@ export class KeyFile {
 
   async #keyOf(certificate: X509Certificate, passphrases: readonly string[]): Promise<string> {
     for (const name of [keyName, nextKeyName]) {
-      const text = await this.#read(name);
-      const key = text === undefined ? undefined : openKey(text, passphrases);
+      const key = openKey(await this.#read(name), passphrases);
       if (key === undefined || !isKeyOf(certificate, key)) continue;
       await checkPrivate(this.#path(name));
       if (name === nextKeyName) await this.#promoteNextKey();
       return pemOf(key);
     }
-    throw new ClusterError(
-      "DATA_LOSS",
-      `${this.#path(keyName)} is missing, damaged or not the key of ${certificateName}; put back the files that belong together, or ${replaceNode}`,
+    throw dataLoss(
+      `${this.#path(keyName)} is missing, damaged or not the key of ${certificateName}; put back the files that belong together`,
     );
   }
 
@@ -190,11 +186,7 @@ export class KeyFile {
       return await readFile(this.#path(name), "utf8");
     } catch (error) {
       if (errnoCode(error) === "ENOENT") return undefined;
-      throw new ClusterError(
-        "DATA_LOSS",
-        `${this.#path(name)} cannot be read; put it back as it was, or ${replaceNode}`,
-        { cause: error },
-      );
+      throw dataLoss(`${this.#path(name)} cannot be read; put it back as it was`, error);
     }
   }
 
@@ -213,8 +205,9 @@ function isEncrypted(keyPem: string): boolean {
   return keyPem.includes("BEGIN ENCRYPTED PRIVATE KEY");
 }
 
-// Undefined when the key is damaged or no passphrase is right, which cannot be distinguished.
-function openKey(keyPem: string, passphrases: readonly string[]): KeyObject | undefined {
+// Undefined without a key. Also when it is damaged or no passphrase is right, which cannot be distinguished.
+function openKey(keyPem: string | undefined, passphrases: readonly string[]) {
+  if (keyPem === undefined) return undefined;
   for (const passphrase of isEncrypted(keyPem) ? passphrases : [""]) {
     try {
       return createPrivateKey(passphrase === "" ? keyPem : { key: keyPem, passphrase });
@@ -233,10 +226,6 @@ function isKeyOf(certificate: X509Certificate, key: KeyObject): boolean {
   return verify("sha256", probe, certificate.publicKey, sign("sha256", probe, key));
 }
 
-function pemOf(key: KeyObject): string {
-  return key.export({ type: "pkcs8", format: "pem" }).toString();
-}
-
 function certificatesIn(pem: string, path: string): X509Certificate[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [pem];
   try {
@@ -247,13 +236,11 @@ function certificatesIn(pem: string, path: string): X509Certificate[] {
 }
 
 function damagedCertificate(path: string, cause?: unknown): ClusterError {
-  return new ClusterError(
-    "DATA_LOSS",
-    `${path} is damaged; put back a good copy, or ${replaceNode}`,
-    {
-      cause,
-    },
-  );
+  return dataLoss(`${path} is damaged; put back a good copy`, cause);
+}
+
+function dataLoss(text: string, cause?: unknown): ClusterError {
+  return new ClusterError("DATA_LOSS", `${text}, or ${replaceNode}`, { cause });
 }
 
 function isIssuedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {

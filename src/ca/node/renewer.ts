@@ -7,8 +7,7 @@ import { readCertificate, validityOf } from "../x509/certificate.ts";
 
 /** How often the wall clock is checked at least, since it may jump after a suspend or through NTP. */
 const recheckMs = 3 * 60_000;
-const retryFirstMs = 1_000;
-const retryMaxMs = 60_000;
+const retryRange = { initialMs: 1_000, maxMs: 60_000 };
 
 export interface RenewerDeps {
   readonly identity: IdentitySource;
@@ -69,11 +68,7 @@ export class CertificateRenewer {
   constructor(deps: RenewerDeps) {
     this.#deps = deps;
     this.#log = deps.log.child({ module: "certificate-renewer" });
-    this.#backoff = new Backoff({
-      initialMs: retryFirstMs,
-      maxMs: retryMaxMs,
-      random: deps.random,
-    });
+    this.#backoff = new Backoff({ ...retryRange, random: deps.random });
     this.#state = this.#plan();
     this.#unsubscribe = deps.identity.onChange(() => {
       this.#state = { ...this.#plan(), isAsked: this.#state.isAsked };
@@ -126,7 +121,7 @@ export class CertificateRenewer {
       this.#backoff.reset();
       // A certificate from a manager with a wrong clock may be due again immediately, so the next renewal has
       // to wait.
-      const retryAtMs = this.#state.isAsked ? 0 : clock.monotonic() + retryMaxMs;
+      const retryAtMs = this.#state.isAsked ? 0 : clock.monotonic() + retryRange.maxMs;
       this.#state = { ...this.#state, retryAtMs };
       this.#log.info({}, "certificate renewed");
     } catch (error) {

@@ -18,10 +18,7 @@ export function subjectDer(certificate: X509Certificate): Uint8Array {
  * is sufficient.
  */
 export function keyIdentifier(publicKey: KeyObject): Uint8Array {
-  const spki = new DerReader(
-    new DerReader(publicKey.export({ type: "spki", format: "der" })).expect(derTags.sequence)
-      .content,
-  );
+  const spki = new DerReader(publicKey.export({ type: "spki", format: "der" })).sequence();
   spki.next();
   return createHash("sha1").update(spki.expect(derTags.bitString).content.subarray(1)).digest();
 }
@@ -47,8 +44,7 @@ export function serialNumber(certificate: X509Certificate): Uint8Array {
 }
 
 function fieldsOf(certificate: X509Certificate): DerReader {
-  const body = new DerReader(new DerReader(certificate.raw).expect(derTags.sequence).content);
-  return new DerReader(body.expect(derTags.sequence).content);
+  return new DerReader(certificate.raw).sequence().sequence();
 }
 
 function extensionOf(certificate: X509Certificate, oid: Buffer): DerReader | undefined {
@@ -56,9 +52,9 @@ function extensionOf(certificate: X509Certificate, oid: Buffer): DerReader | und
   while (!fields.atEnd) {
     const field = fields.next();
     if (field.tag !== derTags.context3) continue;
-    const extensions = new DerReader(new DerReader(field.content).expect(derTags.sequence).content);
+    const extensions = new DerReader(field.content).sequence();
     while (!extensions.atEnd) {
-      const parts = new DerReader(extensions.expect(derTags.sequence).content);
+      const parts = extensions.sequence();
       if (!oid.equals(parts.expect(derTags.oid).content)) continue;
       const value = parts.next();
       return new DerReader((value.tag === derTags.boolean ? parts.next() : value).content);

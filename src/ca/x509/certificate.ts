@@ -1,5 +1,5 @@
 import { type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { CertificateSubject } from "../../rpc/roles.ts";
 import {
   type Asn1,
@@ -71,8 +71,7 @@ export function signatureOf(key: KeyObject): { digest: string; algorithm: Asn1 }
   ) {
     return { digest: "sha256", algorithm: sequence(oid(oids.sha256WithRsa), nothing()) };
   }
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `the root's key is ${keyName(key)}; give one on P-256 or P-384, or RSA of ${rsaBitsMin} to ${rsaBitsMax} bits`,
   );
 }

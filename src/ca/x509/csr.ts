@@ -19,7 +19,7 @@ import {
   oids,
   sequence,
 } from "./der-writer.ts";
-import { decodePem, encodePem } from "./pem.ts";
+import { decodePem, encodePem, pemOf } from "./pem.ts";
 
 const pemLabel = "CERTIFICATE REQUEST";
 const csrBytesMax = 4096;
@@ -66,10 +66,7 @@ function keyAndCsrOf(privateKey: KeyObject): KeyAndCsr {
   );
   const signature = sign("sha256", encode(info), privateKey);
   const csr = sequence(info, sequence(oid(oids.ecdsaWithSha256)), bitString(signature));
-  return {
-    privateKeyPem: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
-    csrPem: encodePem(encode(csr), pemLabel),
-  };
+  return { privateKeyPem: pemOf(privateKey), csrPem: encodePem(encode(csr), pemLabel) };
 }
 
 /**
@@ -80,7 +77,7 @@ export function publicKeyOfCsr(csrPem: string): KeyObject {
   const der = decodePem(csrPem, pemLabel);
   if (der.length > csrBytesMax) throw invalidCsr(`it is larger than ${csrBytesMax} bytes`);
   const outer = new DerReader(der);
-  const request = new DerReader(outer.expect(derTags.sequence).content);
+  const request = outer.sequence();
   outer.end();
   const info = request.expect(derTags.sequence);
   const algorithm = request.expect(derTags.sequence);

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 
 /** One DER value. */
 export interface DerValue {
@@ -58,6 +58,11 @@ export class DerReader {
     return value;
   }
 
+  /** Reads the next value, which must be a sequence, and returns a reader of its items. */
+  sequence(): DerReader {
+    return new DerReader(this.expect(derTags.sequence).content);
+  }
+
   /** Checks that no bytes follow. */
   end(): void {
     if (!this.atEnd) throw malformed("bytes follow its end");
@@ -84,5 +89,5 @@ export class DerReader {
 }
 
 function malformed(reason: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `malformed DER: ${reason}`);
+  return invalidArgument(`malformed DER: ${reason}`);
 }

@@ -1,5 +1,6 @@
+import type { KeyObject } from "node:crypto";
 import { cleanPem } from "../../base/decode-text.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 
 const pemCharsMax = 16 * 1024;
 const blocksMax = 16;
@@ -36,6 +37,11 @@ export function splitPem(text: string, label: string): string[] {
   return blocks;
 }
 
+/** A private key in PKCS#8, without a passphrase. */
+export function pemOf(key: KeyObject): string {
+  return key.export({ type: "pkcs8", format: "pem" }).toString();
+}
+
 function invalid(label: string, reason: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `the ${label.toLowerCase()} ${reason}`);
+  return invalidArgument(`the ${label.toLowerCase()} ${reason}`);
 }

@@ -11,7 +11,8 @@ export class AddressPool {
   readonly #numbers: NumberPool;
   /** The gateway and the reserved addresses, inside or outside of the allocation range. */
   readonly #reserved: ReadonlySet<number>;
-  readonly #capacity: number;
+  /** How many addresses can be in use in all. */
+  readonly capacity: number;
 
   /** Throws INVALID_ARGUMENT for a subnet, range, gateway or reserved address that cannot be parsed. */
   constructor(config: IpamConfig) {
@@ -24,7 +25,7 @@ export class AddressPool {
     const reserved = [config.gateway, ...Object.values(config.reserved)].filter((ip) => ip !== "");
     this.#reserved = new Set(reserved.map(ipToNumber));
     const inRange = [...this.#reserved].filter((value) => value >= first && value <= last);
-    this.#capacity = Math.max(0, last - first + 1) - inRange.length;
+    this.capacity = Math.max(0, last - first + 1) - inRange.length;
     this.#numbers = new NumberPool(first, last, this.#reserved);
   }
 
@@ -37,15 +38,10 @@ export class AddressPool {
     return this.#numbers.used;
   }
 
-  /** How many addresses can be in use in all. */
-  get capacity(): number {
-    return this.#capacity;
-  }
-
   /** Allocates the next free address; undefined when all are in use. */
   take(owner: string): number | undefined {
     // A search through a full /8 network would take too long.
-    return this.used >= this.#capacity ? undefined : this.#numbers.take(owner);
+    return this.used >= this.capacity ? undefined : this.#numbers.take(owner);
   }
 
   /** Records that `owner` already has this address; false when another owner has it. */

@@ -7,6 +7,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { VirtualIp } from "../../gen/skep/VirtualIp.ts";
 import { fullSubnetsReason } from "../../model/networks/full-subnets.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
+import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { portUseOf } from "../../model/networks/service-ports.ts";
 import { isRouted } from "../../model/routes/service-routes.ts";
 import type { Outcome, Refusal } from "./allocate-network.ts";
@@ -19,8 +20,6 @@ export interface NetworkDirectory {
   find(target: string): Network | undefined;
   /** The network of the routing mesh, once it exists. */
   readonly ingress: Network | undefined;
-  /** Whether the allocator gives addresses to the network's members. */
-  isOverlay(network: Network): boolean;
 }
 
 /** Whether nodes reach the service's tasks on the ingress network, for published ports or for routes. */
@@ -102,7 +101,7 @@ function* virtualNetworks(
     if (target === hostNetwork) continue;
     const network = networks.find(target);
     if (network === undefined) yield { refused: `network ${target} does not exist` };
-    else if (networks.isOverlay(network) && !seen.has(network.id)) yield { given: network };
+    else if (isOverlay(network) && !seen.has(network.id)) yield { given: network };
     if (network !== undefined) seen.add(network.id);
   }
   if (!hasIngressPorts(service)) return;

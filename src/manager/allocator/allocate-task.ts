@@ -5,6 +5,7 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { needsOfNetwork } from "../../model/features/uses.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
+import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { routesOf } from "../../model/routes/service-routes.ts";
 import { atLeast } from "../../model/task-state.ts";
 import type { Outcome, Refusal } from "./allocate-network.ts";
@@ -39,7 +40,7 @@ export function allocateAttachments(
   ): Refusal | undefined => {
     if (attachments.some(({ networkId }) => networkId === network.id)) return undefined;
     const addresses: string[] = [];
-    for (const family of networks.isOverlay(network) ? familiesOf(network) : []) {
+    for (const family of isOverlay(network) ? familiesOf(network) : []) {
       const requested = fixed.find((ip) => familyOf(ip) === family);
       const address =
         requested === undefined

@@ -1,8 +1,6 @@
 import type { NetworkAttachment } from "../../gen/skep/NetworkAttachment.ts";
-import type { Node } from "../../gen/skep/Node.ts";
 import type { PortProtocol } from "../../gen/skep/PortProtocol.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import type { Task } from "../../gen/skep/Task.ts";
 import { keepsAddresses } from "../../model/may-still-run.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { type AddressValue, addressValue } from "./network-pools.ts";
@@ -31,16 +29,6 @@ function allocationsOfService(service: Service): Allocation[] {
   return allocations;
 }
 
-/** The addresses of a task, for as long as it keeps them. */
-function allocationsOfTask(task: Task): Allocation[] {
-  return keepsAddresses(task) ? allocationsOfAttachments(task.networks) : [];
-}
-
-/** The addresses of a node. */
-function allocationsOfNode(node: Node): Allocation[] {
-  return allocationsOfAttachments(node.attachments);
-}
-
 function allocationsOfAttachments(attachments: readonly NetworkAttachment[]): Allocation[] {
   return attachments.flatMap(({ networkId, addresses }) =>
     addresses.map(
@@ -57,12 +45,11 @@ export function allocationsIn(
 ): Allocation[] {
   if (table === "task") {
     const task = view.get("task", id);
-    return task === undefined ? [] : allocationsOfTask(task);
+    return task && keepsAddresses(task) ? allocationsOfAttachments(task.networks) : [];
   }
   if (table === "service") {
     const service = view.get("service", id);
     return service === undefined ? [] : allocationsOfService(service);
   }
-  const node = view.get("node", id);
-  return node === undefined ? [] : allocationsOfNode(node);
+  return allocationsOfAttachments(view.get("node", id)?.attachments ?? []);
 }

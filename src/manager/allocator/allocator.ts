@@ -50,14 +50,9 @@ const taskShare = 1 / 8;
  */
 export class Allocator {
   #ledger = new Ledger();
-  readonly #dirty: Record<AllocatedTable, Set<string>> = emptySets();
+  readonly #dirty = byTable(() => new Set<string>());
   /** Objects that could not be allocated, with the reason. */
-  readonly #waiting: Record<AllocatedTable, Map<string, Refusal>> = {
-    network: new Map(),
-    node: new Map(),
-    service: new Map(),
-    task: new Map(),
-  };
+  readonly #waiting = byTable(() => new Map<string, Refusal>());
   /** The last reported reason for each waiting object. */
   readonly #reported = new Map<string, string>();
   /** Services that publish ports through the routing mesh, or have routes. */
@@ -316,6 +311,6 @@ export class Allocator {
 
 const tables = ["network", "node", "service", "task"] as const;
 
-function emptySets(): Record<AllocatedTable, Set<string>> {
-  return { network: new Set(), node: new Set(), service: new Set(), task: new Set() };
+function byTable<T>(create: () => T): Record<AllocatedTable, T> {
+  return { network: create(), node: create(), service: create(), task: create() };
 }

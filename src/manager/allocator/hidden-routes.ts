@@ -1,10 +1,10 @@
 import { familyOf } from "../../base/cidr.ts";
 import { formatSubnet, parseSubnet, subnetsOverlap } from "../../base/ip.ts";
-import type { IpamOptions } from "../../gen/skep/IpamOptions.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { type NodeRoute, routesOfNodes } from "../../model/networks/node-routes.ts";
+import { subnetsIn } from "../../model/networks/subnets.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -57,8 +57,4 @@ function planned(
 ) {
   const taken = [...view.all("network")].flatMap(({ ipam, spec }) => subnetsIn(ipam ?? spec?.ipam));
   return planSubnets(network, cluster, taken, view.all("node")) ?? [];
-}
-
-function subnetsIn(ipam: Pick<IpamOptions, "configs"> | null | undefined): string[] {
-  return (ipam?.configs ?? []).map(({ subnet }) => subnet).filter(Boolean);
 }

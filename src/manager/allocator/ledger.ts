@@ -110,11 +110,11 @@ export class Ledger {
     const before = this.#allocations.get(owner);
     if (allocations.length === 0) this.#allocations.delete(owner);
     else this.#allocations.set(owner, [...allocations]);
-    for (const allocation of allocations) this.#hold(allocation, owner);
+    for (const allocation of allocations) this.#tellPool("hold", allocation, owner);
     let freed = false;
     for (const old of before ?? []) {
       if (allocations.some((allocation) => isSame(allocation, old))) continue;
-      this.#release(old, owner);
+      this.#tellPool("release", old, owner);
       freed = true;
     }
     return freed;
@@ -126,27 +126,14 @@ export class Ledger {
     else allocations.push(allocation);
   }
 
-  #hold(allocation: Allocation, owner: string): void {
-    if (allocation.kind === "port")
-      this.#ports[allocation.protocol].hold(allocation.value, { owner, hostIp: allocation.hostIp });
-    else
-      this.#pools
-        .get(allocation.networkId)
-        ?.containing(allocation.value)
-        ?.hold(allocation.value, owner);
-  }
-
-  #release(allocation: Allocation, owner: string): void {
-    if (allocation.kind === "port")
-      this.#ports[allocation.protocol].release(allocation.value, {
-        owner,
-        hostIp: allocation.hostIp,
-      });
-    else
-      this.#pools
-        .get(allocation.networkId)
-        ?.containing(allocation.value)
-        ?.release(allocation.value, owner);
+  #tellPool(change: "hold" | "release", allocation: Allocation, owner: string): void {
+    if (allocation.kind === "port") {
+      const { protocol, value, hostIp } = allocation;
+      this.#ports[protocol][change](value, { owner, hostIp });
+    } else {
+      const { networkId, value } = allocation;
+      this.#pools.get(networkId)?.containing(value)?.[change](value, owner);
+    }
   }
 }
 

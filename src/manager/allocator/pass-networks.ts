@@ -1,5 +1,4 @@
 import type { Network } from "../../gen/skep/Network.ts";
-import { isOverlay } from "../../model/networks/network-drivers.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import type { NetworkDirectory } from "./allocate-service.ts";
 
@@ -7,30 +6,22 @@ import type { NetworkDirectory } from "./allocate-service.ts";
 export class PassNetworks implements NetworkDirectory {
   readonly #view: StoreView;
   readonly #given = new Map<string, Network>();
-  #ingress: Network | undefined;
+  ingress: Network | undefined;
 
   constructor(view: StoreView) {
     this.#view = view;
-    for (const network of view.all("network")) if (isIngress(network)) this.#ingress = network;
+    for (const network of view.all("network")) if (isIngress(network)) this.ingress = network;
   }
 
   /** Adds a network that this pass has allocated. */
   add(network: Network): void {
     this.#given.set(network.id, network);
-    if (isIngress(network)) this.#ingress = network;
-  }
-
-  get ingress(): Network | undefined {
-    return this.#ingress;
+    if (isIngress(network)) this.ingress = network;
   }
 
   find(target: string): Network | undefined {
     const network = this.#view.get("network", target) ?? this.#view.byName("network", target);
     return network && (this.#given.get(network.id) ?? network);
-  }
-
-  isOverlay(network: Network): boolean {
-    return isOverlay(network);
   }
 }
 

@@ -1,3 +1,4 @@
+import { defined } from "../../base/defined.ts";
 import type { Random } from "../../base/random.ts";
 import { backdateMs } from "../../ca/issuing/root-ca.ts";
 import { newJoinToken, rootDigest } from "../../ca/join-token.ts";
@@ -53,11 +54,10 @@ export function planRotation(nodes: readonly RotatingNode[], nowMs: number): Rot
   const ready = waiting.filter(({ isReady }) => isReady);
   const isUnderWay = ({ isAsked, issuedAtMs }: RotatingNode): boolean =>
     isAsked || (issuedAtMs !== undefined && nowMs < issuedAtMs + reportWaitMs);
-  const room = batchMax - ready.filter(isUnderWay).length;
-  const wakes = ready.flatMap(({ isAsked, issuedAtMs }) =>
-    !isAsked && issuedAtMs !== undefined && nowMs < issuedAtMs + reportWaitMs
-      ? [issuedAtMs + reportWaitMs]
-      : [],
+  const underWay = ready.filter(isUnderWay);
+  const room = batchMax - underWay.length;
+  const wakes = underWay.flatMap(({ isAsked, issuedAtMs = 0 }) =>
+    isAsked ? [] : issuedAtMs + reportWaitMs,
   );
   return {
     renew: ready
@@ -72,10 +72,9 @@ export function planRotation(nodes: readonly RotatingNode[], nowMs: number): Rot
 
 /** Reads from a node's record and description how far it is in the rotation to `root` (PEM). */
 function rotatingNodeOf(node: Node, rootPem: string, wanted: IssuerInfo): RotatingNode {
-  const { tlsInfo } = node.description ?? {};
+  const tlsInfo = node.description?.tlsInfo ?? null;
   const hasMoved =
     tlsInfo !== null &&
-    tlsInfo !== undefined &&
     Buffer.from(wanted.publicKey).equals(tlsInfo.certIssuerPublicKey) &&
     Buffer.from(wanted.subject).equals(tlsInfo.certIssuerSubject) &&
     tlsInfo.trustRoot.toString().includes(rootPem.trim());
@@ -108,15 +107,14 @@ export function rotated(rootCa: RootCa, random: Random): RootCa {
 
 /** Reconciles a root rotation until it is finished. It keeps no state of its own, so another leader can continue. */
 export function rotationReconciler(random: Random): Reconciler {
-  const isRotating = (rootCa: RootCa | null | undefined): boolean => !!rootCa?.rotation;
   return {
     name: "root-rotation",
     *keysOf(event, view) {
       if (event.table !== "node" && event.table !== "cluster") return;
-      if (isRotating(view.cluster()?.rootCa)) yield key;
+      if (view.cluster()?.rootCa?.rotation) yield key;
     },
     *allKeys(view) {
-      if (isRotating(view.cluster()?.rootCa)) yield key;
+      if (view.cluster()?.rootCa?.rotation) yield key;
     },
     reconcile(view, _, { nowMs }) {
       const rotation = view.cluster()?.rootCa?.rotation;
@@ -128,7 +126,7 @@ export function rotationReconciler(random: Random): Reconciler {
       const changes = isFinished
         ? [(tx: Transaction) => finish(tx, rootPem, random)]
         : renew.map((id) => (tx: Transaction) => void changeNode(tx, id, askForRenewal));
-      return { changes, ...(wakeAtMs === undefined ? {} : { wakeAtMs }) };
+      return { changes, ...defined({ wakeAtMs }) };
     },
   };
 }

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { crossSign } from "../../ca/issuing/cross-sign.ts";
 import { importRoot } from "../../ca/issuing/import-root.ts";
 import { createRootCa, type RootCaPem } from "../../ca/issuing/root-ca.ts";
@@ -109,8 +109,7 @@ function checkSigners(rootCa: RootCa, spec: ClusterSpec): void {
   const root = rootCa.rotation ?? rootCa;
   if (root.caKey.length > 0) return;
   if (externalCasFor({ spec }, root.caCert.toString()).length > 0) return;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     "the root has no key and no external CA signs for it: give its key (--ca-key) or an external CA (--external-ca) with the same root",
   );
 }

@@ -16,3 +16,8 @@ export function whenLeading<Part>(part: Part | undefined): Part {
   if (part === undefined) throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
   return part;
 }
+
+/** The error for work that the end of a term has cut off. */
+export function noLongerLeader(): ClusterError {
+  return new ClusterError("NOT_LEADER", "this manager is no longer the leader");
+}

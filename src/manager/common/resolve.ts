@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { Version } from "../../gen/skep/Version.ts";
 import { type ObjectOf, versionOf } from "../../store/objects.ts";
 import type { NamedTable, StoreView } from "../../store/store-view.ts";
@@ -26,8 +26,7 @@ export function tryResolve<T extends ReferableTable>(
   table: T,
   ref: string,
 ): ObjectOf[T] | undefined {
-  if (ref === "")
-    throw new ClusterError("INVALID_ARGUMENT", `the name or id of a ${table} is missing`);
+  if (ref === "") throw invalidArgument(`the name or id of a ${table} is missing`);
   const byId = view.get(table, ref);
   if (byId !== undefined && !isPendingDelete(byId)) return byId;
   const byName = onlyOne(table, ref, withName(view, table, ref));
@@ -57,7 +56,7 @@ export function isPendingDelete(object: object): boolean {
  */
 export function checkVersion(object: ObjectOf[keyof ObjectOf], seen: Version | null): void {
   if (seen === null) {
-    throw new ClusterError("INVALID_ARGUMENT", "an update needs the version that it is based on");
+    throw invalidArgument("an update needs the version that it is based on");
   }
   const current = versionOf(object);
   const oldest = "specVersion" in object ? (object.specVersion?.index ?? current) : current;
@@ -68,7 +67,7 @@ export function checkVersion(object: ObjectOf[keyof ObjectOf], seen: Version | n
 
 /** Returns the value, or throws INVALID_ARGUMENT when it is missing in the request. */
 export function required<T>(value: T | null, name: string): T {
-  if (value === null) throw new ClusterError("INVALID_ARGUMENT", `${name} is missing`);
+  if (value === null) throw invalidArgument(`${name} is missing`);
   return value;
 }
 
@@ -86,10 +85,7 @@ function withName<T extends ReferableTable>(
 
 function onlyOne<T>(table: ReferableTable, ref: string, found: readonly T[]): T | undefined {
   if (found.length > 1) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      `${table} ${ref} is ambiguous (${found.length} matches found)`,
-    );
+    throw invalidArgument(`${table} ${ref} is ambiguous (${found.length} matches found)`);
   }
   return found[0];
 }

@@ -1,11 +1,9 @@
-import type { Node } from "../../gen/skep/Node.ts";
 import type { Release } from "../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { UpcomingImage } from "../../gen/skep/UpcomingImage.ts";
-import { matchesConstraints, parseConstraint } from "../../model/constraint.ts";
 import { atLeast } from "../../model/task-state.ts";
+import { allows } from "../../model/volumes/allowed-nodes.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
@@ -39,7 +37,7 @@ export function upcomingImages(view: StoreView, nodeId: string): UpcomingImage[]
     const spec = upcomingImageOf(service) === "" ? step?.spec : service.spec;
     const { image: reference = "", registryAuth = "" } = spec?.task?.container ?? {};
     if (!spec || reference === "" || images.has(reference)) continue;
-    if (mayRunOn(spec, node)) images.set(reference, { reference, registryAuth });
+    if (allows(spec.task, node)) images.set(reference, { reference, registryAuth });
   }
   return [...images.values()]
     .sort((a, b) => a.reference.localeCompare(b.reference))
@@ -63,8 +61,4 @@ function stepsUnderWay({ state, steps }: Release): ReleaseStep[] {
   return state === "RELEASE_DEPLOYING"
     ? steps.filter(({ action }) => action === "STEP_UPDATE")
     : [];
-}
-
-function mayRunOn(spec: ServiceSpec, node: Node): boolean {
-  return matchesConstraints((spec.task?.placement?.constraints ?? []).map(parseConstraint), node);
 }

@@ -1,5 +1,5 @@
 import { must } from "../../base/assert.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { ContentChange } from "../../gen/skep/ContentChange.ts";
 import { stackOfSpec } from "../../model/releases.ts";
 import type { Transaction } from "../../store/store-view.ts";
@@ -21,7 +21,7 @@ export function changeFile(
   const name = fileName(stored);
   if (stored.superseded) {
     const text = `${table} ${stored.id} is an earlier version of ${name}; update ${name} instead`;
-    throw new ClusterError("INVALID_ARGUMENT", text);
+    throw invalidArgument(text);
   }
   if (fileName({ spec: wanted }) !== name) throw onlyLabels("");
   const spec = must(stored.spec, "the spec");
@@ -41,5 +41,5 @@ export function changeFile(
 
 // Clients know the first words from Docker.
 function onlyLabels(advice: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `only updates to Labels are allowed${advice}`);
+  return invalidArgument(`only updates to Labels are allowed${advice}`);
 }

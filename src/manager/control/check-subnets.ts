@@ -1,9 +1,9 @@
 import { cidrsOverlap, parseCidr } from "../../base/cidr.ts";
 import { ClusterError } from "../../base/errors.ts";
-import type { IpamOptions } from "../../gen/skep/IpamOptions.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import { invalid } from "../../model/common-checks.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
+import { subnetsIn } from "../../model/networks/subnets.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isAllocated, planSubnets } from "../allocator/allocate-network.ts";
 import { isPendingDelete } from "../common/resolve.ts";
@@ -43,8 +43,4 @@ export function checkSubnetsFree(view: StoreView, wanted: Pick<Network, "id" | "
     "RESOURCE_EXHAUSTED",
     `network ${wanted.spec?.annotations?.name}: the address pools of the cluster are used up; name a --subnet, or remove unused networks`,
   );
-}
-
-function subnetsIn(ipam: IpamOptions | null | undefined): string[] {
-  return (ipam?.configs ?? []).map(({ subnet }) => subnet).filter((subnet) => subnet !== "");
 }

@@ -22,12 +22,10 @@ import type { ControlDeps, ControlMethods } from "./methods.ts";
 const noBytes = Buffer.alloc(0);
 
 /** Control methods for the cluster object. */
-export function clusterMethods(
-  deps: ControlDeps,
-): Pick<ControlMethods, "getCluster" | "updateCluster"> {
+export function clusterMethods(deps: ControlDeps) {
   const { store, readBarrier, random, clock } = deps;
   return {
-    async getCluster() {
+    async getCluster(_request) {
       await readBarrier();
       const view = store.view();
       const cluster = existingCluster(view.cluster());
@@ -64,7 +62,7 @@ export function clusterMethods(
       });
       return { cluster: withoutKeys(existingCluster(store.view().cluster())) };
     },
-  };
+  } satisfies Partial<ControlMethods>;
 }
 
 /** Removes private keys and the unlock key, which responses must not contain. */

@@ -1,4 +1,3 @@
-import type { Clock } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import type { ControlClient } from "../../gen/skep/Control.ts";
@@ -6,8 +5,9 @@ import type { WatchMessage } from "../../gen/skep/WatchMessage.ts";
 import type { UnaryApi } from "../../rpc/api.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { createLeaderApi } from "../../rpc/leader-forward.ts";
-import { type WatchedStore, watchStore } from "../events/watch.ts";
+import { watchStore } from "../events/watch.ts";
 import { listConfigsInParts } from "./config-lists.ts";
+import type { ControlServerDeps } from "./control-server.ts";
 import { completeRequests } from "./local-control.ts";
 import type { ControlMethods } from "./methods.ts";
 
@@ -28,14 +28,9 @@ export interface ControlApi extends UnaryApi<ControlClient> {
   watch(signal: AbortSignal): AsyncIterable<WatchMessage>;
 }
 
-export interface ControlApiDeps {
-  /** Undefined unless this manager is the leader. */
-  readonly local: () => ControlMethods | undefined;
-  readonly leaderAddress: () => string | undefined;
+export interface ControlApiDeps extends ControlServerDeps {
   readonly leaderlessMs?: () => number;
-  readonly store: WatchedStore;
   readonly channels: Pick<ChannelPool, "unary">;
-  readonly clock: Clock;
   readonly random: Random;
 }
 

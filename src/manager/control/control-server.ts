@@ -26,12 +26,8 @@ export function controlRoles(): Readonly<Record<string, RoleRule>> {
  * repeat the call there.
  */
 export function controlHandlers(deps: ControlServerDeps): ServiceHandlers<ControlHandlers> {
-  const handlers: Record<string, unknown> = {
-    async watch(
-      _request: unknown,
-      { signal }: { signal: AbortSignal },
-      stream: { write(message: unknown): Promise<void> },
-    ) {
+  const handlers: Record<string, unknown> & Pick<ServiceHandlers<ControlHandlers>, "watch"> = {
+    async watch(_request, { signal }, stream) {
       for await (const message of watchStore(deps.store, deps.clock, signal)) {
         await stream.write(message);
       }

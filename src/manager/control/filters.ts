@@ -39,18 +39,10 @@ export function matchesAnnotated(
  * spec.
  */
 export function matchesNode(filters: ListFilters | null, node: Node): boolean {
-  if (
-    !matchesCommon(
-      filters,
-      node.id,
-      node.description?.hostname ?? "",
-      node.description?.engine?.labels,
-    )
-  ) {
-    return false;
-  }
   if (filters === null) return true;
+  const { hostname = "", engine } = node.description ?? {};
   return (
+    matchesCommon(filters, node.id, hostname, engine?.labels) &&
     hasLabels(filters.nodeLabels, node.spec?.annotations?.labels) &&
     isAmong(filters.roles, node.role) &&
     isAmong(filters.memberships, node.membership)

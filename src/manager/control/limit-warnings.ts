@@ -1,8 +1,6 @@
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { fewNames } from "../../model/few-names.ts";
 import type { StoreView } from "../../store/store-view.ts";
-
-/** Further nodes are only counted. */
-const namedMax = 3;
 
 /** Pure: a warning for each limit of a spec that some nodes would discard. */
 export function limitWarnings(view: StoreView, spec: ServiceSpec | null): string[] {
@@ -13,8 +11,6 @@ export function limitWarnings(view: StoreView, spec: ServiceSpec | null): string
       description?.lackingControllers?.names.includes(name) ? description.hostname : [],
     );
     if (hosts.length === 0) return [];
-    const more = hosts.length > namedMax ? ` and ${hosts.length - namedMax} more` : "";
-    const where = `${hosts.sort().slice(0, namedMax).join(", ")}${more}`;
-    return `the ${name} limit is discarded for tasks on ${where}, where the kernel's cgroup controller "${name}" is off: "skep system doctor" there says how to turn it on`;
+    return `the ${name} limit is discarded for tasks on ${fewNames(hosts.sort())}, where the kernel's cgroup controller "${name}" is off: "skep system doctor" there says how to turn it on`;
   });
 }

@@ -3,7 +3,6 @@ import { ClusterError } from "../../base/errors.ts";
 import { serviceDefinition } from "../../rpc/load-proto.ts";
 import { clusterMethods } from "./clusters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
-import { networkCheckMethods } from "./network-check.ts";
 import { networkMethods } from "./networks.ts";
 import { nodeMethods } from "./nodes.ts";
 import { pauseUpdateMethods } from "./pause-update.ts";
@@ -21,7 +20,6 @@ export function coreMethods(deps: ControlDeps) {
     ...stopServiceMethods(deps),
     ...taskMethods(deps),
     ...networkMethods(deps),
-    ...networkCheckMethods(deps),
     ...secretMethods(deps),
     ...configMethods(deps),
     ...clusterMethods(deps),

@@ -13,23 +13,21 @@ import { atLeast, isTerminal } from "../../model/task-state.ts";
 import { validateNetworkSpec } from "../../model/validate/network.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { hiddenRouteText } from "../allocator/hidden-routes.ts";
+import { isIngress } from "../allocator/pass-networks.ts";
+import { whenLeading } from "../common/not-leader.ts";
 import { isPendingDelete, nameConflict, required, resolve } from "../common/resolve.ts";
 import { subjectOf, switchNetwork } from "../encryption/switch-encryption.ts";
 import { tryTunnel } from "../encryption/try-tunnel.ts";
 import { admitNetwork } from "../features/admit.ts";
+import { checkNetwork } from "../network-check/check-network.ts";
 import { servicesThatNeed, specToReturnTo } from "../orchestrator/needed-objects.ts";
 import { checkSubnetsFree } from "./check-subnets.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 import { withFreedName } from "./removed-name.ts";
 
-type NetworkMethods = Pick<
-  ControlMethods,
-  "getNetwork" | "listNetworks" | "createNetwork" | "updateNetwork" | "removeNetwork"
->;
-
 /** Control methods for networks. */
-export function networkMethods(deps: ControlDeps): NetworkMethods {
+export function networkMethods(deps: ControlDeps) {
   const { store, readBarrier, random } = deps;
   return {
     async getNetwork({ ref }) {
@@ -66,7 +64,13 @@ export function networkMethods(deps: ControlDeps): NetworkMethods {
       await store.update((tx) => removeNetwork(tx, ref));
       return {};
     },
-  };
+
+    async checkNetwork(request) {
+      await readBarrier();
+      const orders = whenLeading(deps.probeOrders?.());
+      return await checkNetwork(request, { store, orders, random });
+    },
+  } satisfies Partial<ControlMethods>;
 }
 
 /** Throws FAILED_PRECONDITION if it is in use. */
@@ -102,12 +106,10 @@ export function hasLiveTasks(view: StoreView, networkId: string): boolean {
 }
 
 function checkNoIngress(view: StoreView): void {
-  for (const network of view.all("network")) {
-    if (network.spec?.ingress === true && !isPendingDelete(network)) {
-      const name = network.spec.annotations?.name ?? network.id;
-      throw new ClusterError("ALREADY_EXISTS", `ingress network (${name}) is already present`);
-    }
-  }
+  const ingress = [...view.all("network")].find(isIngress);
+  if (ingress === undefined) return;
+  const name = ingress.spec?.annotations?.name ?? ingress.id;
+  throw new ClusterError("ALREADY_EXISTS", `ingress network (${name}) is already present`);
 }
 
 function checkUnused(view: StoreView, network: Network): void {

@@ -1,12 +1,12 @@
 import { drainIn, drainLabel } from "../../api/syntax/drain-label.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { NodeSpec } from "../../gen/skep/NodeSpec.ts";
 import { clusterSettingsOf } from "../../model/defaults.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
-import { validateNodeSpec } from "../../model/validate/node.ts";
+import { checkLabels } from "../../model/validate/annotations.ts";
 import { copiesOf, hostnameOf } from "../../model/volumes/copies.ts";
 import { servicesNeeding } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -16,10 +16,8 @@ import { checkPromotion } from "../features/manager-role.ts";
 import { matchesNode } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
-type NodeMethods = Pick<ControlMethods, "getNode" | "listNodes" | "updateNode" | "removeNode">;
-
 /** Control methods for nodes. */
-export function nodeMethods({ store, readBarrier, clock }: ControlDeps): NodeMethods {
+export function nodeMethods({ store, readBarrier, clock }: ControlDeps) {
   return {
     async getNode({ ref }) {
       await readBarrier();
@@ -31,7 +29,7 @@ export function nodeMethods({ store, readBarrier, clock }: ControlDeps): NodeMet
     },
     async updateNode(request) {
       const spec = required(request.spec, "the node's spec");
-      validateNodeSpec(spec);
+      checkLabels("node", spec.annotations);
       const id = await store.update((tx) => {
         const node = resolve(tx, "node", request.nodeId);
         checkVersion(node, request.version);
@@ -57,7 +55,7 @@ export function nodeMethods({ store, readBarrier, clock }: ControlDeps): NodeMet
       });
       return {};
     },
-  };
+  } satisfies Partial<ControlMethods>;
 }
 
 /** The label lasts for one drain, so that a later one stops no database by surprise. Throws a ClusterError. */
@@ -74,7 +72,7 @@ function withDrainLabel(view: StoreView, node: Node, spec: NodeSpec): NodeSpec {
     return { ...spec, annotations: { ...spec.annotations, labels } };
   }
   const text = `${subject}: the label ${drainLabel.key} is set by "skep node drain --stop-blocked"`;
-  throw new ClusterError("INVALID_ARGUMENT", text);
+  throw invalidArgument(text);
 }
 
 /** Throws FAILED_PRECONDITION when the remaining managers would be no majority. */

@@ -9,10 +9,7 @@ import { isUpdating } from "../orchestrator/updates/update.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** The control method that pauses and resumes updates and rollbacks. */
-export function pauseUpdateMethods({
-  store,
-  clock,
-}: ControlDeps): Pick<ControlMethods, "setUpdatePaused"> {
+export function pauseUpdateMethods({ store, clock }: ControlDeps) {
   return {
     async setUpdatePaused({ ref, paused }) {
       await store.update((tx) => {
@@ -23,7 +20,7 @@ export function pauseUpdateMethods({
       });
       return {};
     },
-  };
+  } satisfies Partial<ControlMethods>;
 }
 
 /** Pure: the status after a request to pause or resume. Throws FAILED_PRECONDITION without an unfinished update. */

@@ -1,7 +1,7 @@
 import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
 import { addressesOverlap } from "../../api/syntax/port-addresses/port-address.ts";
 import { portName } from "../../api/syntax/port-addresses/port-uses.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -75,8 +75,7 @@ function inUse(port: PortConfig, service: Service, taken: PortConfig): ClusterEr
   const as = taken.publishMode === "INGRESS" ? "an ingress port" : "a host-published port";
   const where = isBound(taken) ? ` on ${taken.hostIp}` : "";
   const name = service.spec?.annotations?.name ?? "";
-  return new ClusterError(
-    "INVALID_ARGUMENT",
+  return invalidArgument(
     `port '${withAddress(port.hostIp, String(port.publishedPort))}' is already in use by service '${name}' (${service.id}) as ${as}${where}`,
   );
 }

@@ -1,7 +1,6 @@
 import { because } from "../../api/syntax/reasons/kinds.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
-import type { ContentOutcome } from "../../gen/skep/ContentOutcome.ts";
 import type { ListFilters } from "../../gen/skep/ListFilters.ts";
 import type { Secret } from "../../gen/skep/Secret.ts";
 import type { UpdateConfigRequest } from "../../gen/skep/UpdateConfigRequest.ts";
@@ -27,17 +26,8 @@ import { withDataUpTo } from "./config-lists.ts";
 import { matchesAnnotated } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
-type SecretMethods = Pick<
-  ControlMethods,
-  "getSecret" | "listSecrets" | "createSecret" | "updateSecret" | "removeSecret"
->;
-type ConfigMethods = Pick<
-  ControlMethods,
-  "getConfig" | "listConfigs" | "createConfig" | "updateConfig" | "removeConfig"
->;
-
 /** Control methods for secrets. Responses never contain a secret's data; only the nodes that need it receive it. */
-export function secretMethods(deps: ControlDeps): SecretMethods {
+export function secretMethods(deps: ControlDeps) {
   const secrets = fileOperations("secret", validateSecretSpec, deps);
   return {
     getSecret: async ({ ref }) => ({ secret: withoutData(await secrets.get(ref)) }),
@@ -50,11 +40,11 @@ export function secretMethods(deps: ControlDeps): SecretMethods {
       return { secret: withoutData(object), ...outcome };
     },
     removeSecret: async ({ ref }) => await secrets.remove(ref),
-  };
+  } satisfies Partial<ControlMethods>;
 }
 
 /** Control methods for configs. */
-export function configMethods(deps: ControlDeps): ConfigMethods {
+export function configMethods(deps: ControlDeps) {
   const configs = fileOperations("config", validateConfigSpec, deps);
   return {
     getConfig: async ({ ref }) => ({ config: await configs.get(ref) }),
@@ -67,7 +57,7 @@ export function configMethods(deps: ControlDeps): ConfigMethods {
       return { config: object, ...outcome };
     },
     removeConfig: async ({ ref }) => await configs.remove(ref),
-  };
+  } satisfies Partial<ControlMethods>;
 }
 
 /**
@@ -100,36 +90,25 @@ export function removeFile(
 
 type SpecOf<T extends FileTable> = NonNullable<ObjectOf[T]["spec"]>;
 
-interface FileOperations<T extends FileTable> {
-  get(ref: string): Promise<ObjectOf[T]>;
-  list(filters: ListFilters | null): Promise<ObjectOf[T][]>;
-  create(spec: SpecOf<T> | null): Promise<ObjectOf[T] | null>;
-  update(
-    ref: string,
-    request: UpdateSecretRequest | UpdateConfigRequest,
-  ): Promise<{ object: ObjectOf[T] | null; content?: ContentOutcome }>;
-  remove(ref: string): Promise<object>;
-}
-
 function fileOperations<T extends FileTable>(
   table: T,
   validateSpec: (spec: SpecOf<T>) => void,
   { store, readBarrier, random, clock, admissions = [] }: ControlDeps,
-): FileOperations<T> {
+) {
   const stored = (id: string): ObjectOf[T] | null => store.view().get(table, id) ?? null;
   return {
-    async get(ref) {
+    async get(ref: string) {
       await readBarrier();
       return resolve(store.view(), table, ref);
     },
-    async list(filters) {
+    async list(filters: ListFilters | null) {
       await readBarrier();
       return [...store.view().all(table)].filter(
         ({ id, spec, superseded }) =>
           !superseded && matchesAnnotated(filters, id, spec?.annotations),
       );
     },
-    async create(requested) {
+    async create(requested: SpecOf<T> | null) {
       const spec = required(requested, `the ${table}'s spec`);
       validateSpec(spec);
       if (table === "secret")
@@ -142,7 +121,8 @@ function fileOperations<T extends FileTable>(
       });
       return stored(id);
     },
-    async update(ref, { version, spec, content: change, byHand }) {
+    async update(ref: string, request: UpdateSecretRequest | UpdateConfigRequest) {
+      const { version, spec, content: change, byHand } = request;
       const wanted = required(spec, `the ${table}'s spec`);
       const context = { nowMs: clock.now(), newId: () => newId(random) };
       const { id, ...outcome } = await store.update((tx) => {
@@ -153,7 +133,7 @@ function fileOperations<T extends FileTable>(
       });
       return { object: stored(id), ...outcome };
     },
-    async remove(ref) {
+    async remove(ref: string) {
       await store.update((tx) => removeFile(tx, table, ref, { admissions, nowMs: clock.now() }));
       return {};
     },

@@ -1,7 +1,8 @@
 import { variableValue } from "../../api/syntax/secret-value.ts";
 import { variableOf } from "../../api/syntax/secret-variable.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
+import { firstDuplicate } from "../../model/common-checks.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import {
@@ -10,7 +11,7 @@ import {
   filesOf,
   fileTables,
 } from "../common/file-references.ts";
-import { tryResolve } from "../common/resolve.ts";
+import { resolve } from "../common/resolve.ts";
 
 /**
  * Replaces the names of networks by their ids. Throws NOT_FOUND for unknown networks, and INVALID_ARGUMENT for the
@@ -23,22 +24,17 @@ export function resolveReferences(view: StoreView, spec: ServiceSpec): ServiceSp
   checkVariables(view, spec);
   const networks = task.networks.map((attachment) => {
     if (attachment.target === hostNetwork) return attachment;
-    const network = tryResolve(view, "network", attachment.target);
-    if (network === undefined) {
-      throw new ClusterError("NOT_FOUND", `network ${attachment.target} not found`);
-    }
+    const network = resolve(view, "network", attachment.target);
     if (network.spec?.ingress === true) {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
+      throw invalidArgument(
         `Service cannot be explicitly attached to the ingress network "${network.spec.annotations?.name ?? ""}"`,
       );
     }
     return { ...attachment, target: network.id };
   });
-  const ids = networks.map(({ target }) => target);
-  const duplicate = ids.find((id, position) => ids.indexOf(id) !== position);
+  const duplicate = firstDuplicate(networks.map(({ target }) => target));
   if (duplicate !== undefined) {
-    throw new ClusterError("INVALID_ARGUMENT", `network ${duplicate} is attached more than once`);
+    throw invalidArgument(`network ${duplicate} is attached more than once`);
   }
   return { ...spec, task: { ...task, networks } };
 }
@@ -57,8 +53,7 @@ export function checkFileNames(
     for (const [id, name] of filesOf(spec.task, table)) {
       const real = view.get(table, id)?.spec?.annotations?.name ?? name;
       if (real.toLowerCase() === name.toLowerCase() || kept.has(`${id}/${name}`)) continue;
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
+      throw invalidArgument(
         `${table} "${name}": its id ${id} is that of the ${table} ${real}; give the name and the id of the same ${table}`,
       );
     }
@@ -90,8 +85,5 @@ function checkFiles(view: StoreView, table: FileTable, references: readonly File
   const missing = references.filter(([id]) => view.get(table, id) === undefined);
   if (missing.length === 0) return;
   const names = missing.map(([id, name]) => name || id).join(", ");
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
-    `${table}${missing.length > 1 ? "s" : ""} not found: ${names}`,
-  );
+  throw invalidArgument(`${table}${missing.length > 1 ? "s" : ""} not found: ${names}`);
 }

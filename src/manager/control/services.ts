@@ -14,19 +14,8 @@ import { countTasks } from "./service-counts.ts";
 import { earlierVersionWarnings } from "./service-references.ts";
 import { writeNewService, writeRemoval, writeUpdate } from "./write-service.ts";
 
-type ServiceMethods = Pick<
-  ControlMethods,
-  | "getService"
-  | "listServices"
-  | "createService"
-  | "updateService"
-  | "removeService"
-  | "listServiceCounts"
-  | "rebalanceService"
->;
-
 /** Control methods for services. */
-export function serviceMethods(deps: ControlDeps): ServiceMethods {
+export function serviceMethods(deps: ControlDeps) {
   const { store, readBarrier, clock, random, admissions = [] } = deps;
   const context = () => ({ admissions, nowMs: clock.now() });
   const written = (id: string, warnings: string[]) => ({
@@ -96,7 +85,7 @@ export function serviceMethods(deps: ControlDeps): ServiceMethods {
       const services = serviceIds.flatMap((id) => view.get("service", id) ?? []);
       return { counts: services.map((service) => countTasks(view, service)) };
     },
-  };
+  } satisfies Partial<ControlMethods>;
 }
 
 export function removeService(

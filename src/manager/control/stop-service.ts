@@ -11,10 +11,7 @@ import type { ControlDeps, ControlMethods } from "./methods.ts";
 const feature = "stopped-services";
 
 /** The control method of `stack stop` and `stack start`. */
-export function stopServiceMethods({
-  store,
-  clock,
-}: ControlDeps): Pick<ControlMethods, "setServiceStopped"> {
+export function stopServiceMethods({ store, clock }: ControlDeps) {
   return {
     async setServiceStopped({ ref, stopped }) {
       await store.update((tx) => {
@@ -26,7 +23,7 @@ export function stopServiceMethods({
       });
       return {};
     },
-  };
+  } satisfies Partial<ControlMethods>;
 }
 
 function admit(tx: Transaction, { spec }: Service): void {

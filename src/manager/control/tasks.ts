@@ -5,10 +5,7 @@ import { matchesTask } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** Control methods for tasks, which users can only read. */
-export function taskMethods({
-  store,
-  readBarrier,
-}: ControlDeps): Pick<ControlMethods, "getTask" | "listTasks"> {
+export function taskMethods({ store, readBarrier }: ControlDeps) {
   return {
     async getTask({ ref }) {
       await readBarrier();
@@ -27,5 +24,5 @@ export function taskMethods({
       const shown = tasks.map((task) => shownTask(view, task));
       return { tasks: shown.filter((task) => matchesTask(filters, task, view)) };
     },
-  };
+  } satisfies Partial<ControlMethods>;
 }

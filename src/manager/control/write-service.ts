@@ -78,13 +78,12 @@ function adjusted(
   { admissions }: WriteContext,
   stored?: Service,
 ): AdjustedSpec {
-  return admissions.reduce<AdjustedSpec>(
-    (sum, one) => {
-      const next = one.adjust?.(view, sum.spec, stored);
-      return next ? { spec: next.spec, warnings: [...sum.warnings, ...next.warnings] } : sum;
-    },
-    { spec, warnings: [] },
-  );
+  let sum: AdjustedSpec = { spec, warnings: [] };
+  for (const one of admissions) {
+    const next = one.adjust?.(view, sum.spec, stored);
+    if (next) sum = { spec: next.spec, warnings: [...sum.warnings, ...next.warnings] };
+  }
+  return sum;
 }
 
 function checkSpec(
@@ -142,16 +141,14 @@ function changed(
   checkSpec(tx, service.id, resolved, { stored: service }, context);
   const complete = withRegistryAuth(service, resolved, registryAuthFrom);
   const { spec, warnings } = adjusted(tx, complete, context, service);
-  const updated = {
-    ...service,
-    spec,
-    specVersion: null, // The store sets the version of this write.
-    previousSpec: service.spec,
-    previousSpecVersion: service.specVersion,
-    updateStatus: null,
-    jobStatus: jobStatusOf(resolved, service, context.nowMs),
-  };
-  return { updated, warnings };
+  const jobStatus = jobStatusOf(resolved, service, context.nowMs);
+  return { updated: { ...withSpec(service, spec), updateStatus: null, jobStatus }, warnings };
+}
+
+// The store sets the version of this write.
+function withSpec(service: Service, spec: ServiceSpec): Service {
+  const { spec: previousSpec, specVersion: previousSpecVersion } = service;
+  return { ...service, spec, specVersion: null, previousSpec, previousSpecVersion };
 }
 
 /** Swaps the current and the previous spec, so that a second rollback undoes the first. */
@@ -166,11 +163,7 @@ function rolledBack(tx: Transaction, service: Service, context: WriteContext): S
   checkReferences(tx, name, service.previousSpec);
   checkSpec(tx, service.id, service.previousSpec, { stored: service, isRollback: true }, context);
   return {
-    ...service,
-    spec: withAutoscaledReplicas(service.previousSpec, desiredReplicas(service)),
-    specVersion: null,
-    previousSpec: service.spec,
-    previousSpecVersion: service.specVersion,
+    ...withSpec(service, withAutoscaledReplicas(service.previousSpec, desiredReplicas(service))),
     updateStatus: {
       ...updateState("ROLLBACK_STARTED", onRequest),
       startedAt: toTimestamp(context.nowMs),

@@ -36,7 +36,7 @@ export class AssignmentFeed {
   readonly #forwardings: Forwardings;
   readonly #proxyHolds: ProxyHolds;
   readonly #subscribers = new Map<string, Subscriber>();
-  #unsubscribe: (() => void)[] = [];
+  #unsubscribe: () => void = () => {};
 
   /** `mayBeAlive` is asked about the hosts of nodes that are down. */
   constructor(
@@ -61,16 +61,16 @@ export class AssignmentFeed {
 
   async start(parts: readonly AssignmentPart[] = []): Promise<void> {
     const view = this.#store.view();
-    this.#index.reset(view, parts);
+    this.#index.load(view, parts);
     this.#proxyHolds.managerReturned();
     // The previous leader may have held these tasks, and not every node may have received the changes yet.
     this.#hold([...view.all("task")].filter((task) => isStopping(task) && !task.forwarding));
-    this.#unsubscribe = [this.#store.subscribe((events) => this.#apply(events))];
+    this.#unsubscribe = this.#store.subscribe((events) => this.#apply(events));
     await this.#forwardings.start();
   }
 
   stop(): void {
-    for (const unsubscribe of this.#unsubscribe) unsubscribe();
+    this.#unsubscribe();
     this.#holds.stop();
     this.#forwardings.stop();
     this.#proxyHolds.stop();

@@ -62,15 +62,10 @@ export class AssignmentIndex {
   readonly #keysOfScope = new Map<Scope, Set<ItemKey>>();
   readonly #ingressNetworks = new Set<string>();
 
-  /** Rebuilds the index from the current state. */
-  reset(view: StoreView, parts: readonly AssignmentPart[] = []): void {
+  /** Fills a new index from the current state. */
+  load(view: StoreView, parts: readonly AssignmentPart[] = []): void {
     this.parts = parts;
     for (const part of parts) part.reset?.(view);
-    this.trials.clear();
-    this.#endpoints.clear();
-    this.#services.clear();
-    this.#keysOfScope.clear();
-    this.#ingressNetworks.clear();
     const dirty: DirtyItem[] = [];
     for (const network of view.all("network")) {
       if (network.spec?.ingress === true) this.#ingressNetworks.add(network.id);

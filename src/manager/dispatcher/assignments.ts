@@ -22,12 +22,7 @@ export interface NodeInterests {
   readonly networks: ReadonlySet<string>;
 }
 
-export const noInterests: NodeInterests = {
-  tasks: new Set(),
-  secrets: new Set(),
-  configs: new Set(),
-  networks: new Set(),
-};
+export const noInterests: NodeInterests = interestsOf([], []);
 
 /** Determines which objects a node needs. */
 export function interestsOf(

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { canonicalIp, isHostAddress } from "../../base/ip.ts";
 import type { NodeDescription, NodeDescriptionInput } from "../../gen/skep/NodeDescription.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
@@ -23,7 +23,7 @@ export function checkDescription(nodeId: string, description: NodeDescription | 
   if (description === null) return;
   const { hostname, dataPathAddress } = description;
   const refuse = (reason: string): never => {
-    throw new ClusterError("INVALID_ARGUMENT", `description of node ${nodeId}: ${reason}`);
+    throw invalidArgument(`description of node ${nodeId}: ${reason}`);
   };
   if (hostname.length > hostnameMax || /\p{Cc}/u.test(hostname)) {
     refuse(`the hostname must have at most ${hostnameMax} characters, and no control characters`);

@@ -1,4 +1,3 @@
-import { must } from "../../base/assert.ts";
 import { defined } from "../../base/defined.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import type { DispatcherHandlers } from "../../gen/skep/Dispatcher.ts";
@@ -9,6 +8,7 @@ import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { CallContext } from "../../rpc/call.ts";
 import { checkReportSize } from "../../rpc/orders.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
+import { nodeIdOf } from "../common/caller.ts";
 import { notLeader } from "../common/not-leader.ts";
 import { checkDescription } from "./check-description.ts";
 import type { Dispatcher } from "./dispatcher.ts";
@@ -133,9 +133,4 @@ export function dispatcherHandlers(
       return await active().attachNetwork(nodeIdOf(context), sessionId, request);
     },
   };
-}
-
-/** The id of the calling node. The role rules guarantee that it has a certificate. */
-function nodeIdOf({ peer }: CallContext): string {
-  return must(peer, "the caller's certificate").nodeId;
 }

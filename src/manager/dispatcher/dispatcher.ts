@@ -19,6 +19,7 @@ import type { HostWatches } from "../../rpc/host-watch.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Store } from "../../store/store.ts";
 import { changeNode, withState } from "../common/change-node.ts";
+import { noLongerLeader } from "../common/not-leader.ts";
 import { servicesWithNews } from "../common/upcoming-images.ts";
 import { demotedIfTooOld } from "../features/manager-role.ts";
 import { AssignmentFeed } from "./assignment-feed.ts";
@@ -131,8 +132,7 @@ export class Dispatcher {
     this.#unsubscribe();
     this.#liveness.stop();
     this.#missing.stop();
-    const reason = new ClusterError("NOT_LEADER", "this manager is no longer the leader");
-    this.sessions.endAll(reason);
+    this.sessions.endAll(noLongerLeader());
     this.#feed.stop();
     await this.#intake.stop();
   }
@@ -250,7 +250,7 @@ export class Dispatcher {
     description: NodeDescription | null,
     address: string,
   ): Promise<Session> {
-    if (this.#stopped) throw new ClusterError("NOT_LEADER", "this manager is no longer the leader");
+    if (this.#stopped) throw noLongerLeader();
     const { store, random, clock } = this.#deps;
     // Only known nodes are counted, which limits the memory for it.
     if (store.view().get("node", nodeId) !== undefined && !this.#sessionLimit.allow(nodeId)) {
@@ -266,13 +266,8 @@ export class Dispatcher {
     const isKnown = await store.update((tx) => {
       const node = tx.get("node", nodeId);
       if (node === undefined) return false;
-      tx.update(
-        "node",
-        demotedIfTooOld(
-          tx.cluster(),
-          registered(this.#described(node, description), address, clock.now()),
-        ),
-      );
+      const ready = registered(this.#described(node, description), address, clock.now());
+      tx.update("node", demotedIfTooOld(tx.cluster(), ready));
       return true;
     });
     if (!isKnown) {

@@ -41,12 +41,7 @@ export class NetworkAttacher {
     const refused = await this.#allocation(newTask.id);
     if (refused === "") {
       const networkName = network.spec?.annotations?.name ?? "";
-      return {
-        taskId: newTask.id,
-        networkId: network.id,
-        networkName,
-        refusedAliases: [...refusedAliases],
-      };
+      return { taskId: newTask.id, networkId: network.id, networkName, refusedAliases };
     }
     await store.update((tx) => {
       if (tx.get("task", newTask.id) !== undefined) tx.remove("task", newTask.id);

@@ -43,7 +43,6 @@ export class NodeAssignments {
   /** The parts that include this node. */
   readonly #parts = new Map<Scope, AssignmentPart>();
   #sequence = 0;
-  #isComplete = false;
 
   constructor(nodeId: string) {
     this.nodeId = nodeId;
@@ -58,14 +57,9 @@ export class NodeAssignments {
     return this.#sequence;
   }
 
-  /** Whether there may be changes to send. */
-  get isDirty(): boolean {
-    return this.#dirty.size > 0 || this.#interestsDirty;
-  }
-
   /** Whether the first message, with the complete set, was created. */
   get isComplete(): boolean {
-    return this.#isComplete;
+    return this.#sequence > 0;
   }
 
   /** Whether the node belongs to a scope. */
@@ -90,7 +84,7 @@ export class NodeAssignments {
   collect(source: AssignmentSource): AssignmentChange[] {
     if (this.#interestsDirty) this.#updateInterests(source);
     this.#updateParts(source);
-    if (!this.#isComplete) {
+    if (!this.isComplete) {
       for (const key of source.index.keysOf("all")) this.#dirty.add(key);
     }
     const changes: AssignmentChange[] = [];
@@ -103,8 +97,7 @@ export class NodeAssignments {
       changes.push(change);
     }
     this.#dirty.clear();
-    if (changes.length > 0 || !this.#isComplete) this.#sequence += 1;
-    this.#isComplete = true;
+    if (changes.length > 0 || !this.isComplete) this.#sequence += 1;
     return changes.sort(byKind);
   }
 

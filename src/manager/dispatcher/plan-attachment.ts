@@ -1,5 +1,6 @@
 import { cidrContains, familyOf, type IpFamily, isAddress, parseCidr } from "../../base/cidr.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import type { AttachNetworkRequest } from "../../gen/skep/AttachNetworkRequest.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { TaskInput } from "../../gen/skep/Task.ts";
 import { requireOfNodes } from "../../model/features/availability.ts";
@@ -13,16 +14,7 @@ import { resolve } from "../common/resolve.ts";
 import { aliasesOfServices } from "./service-names.ts";
 
 /** A node's request to attach one of its containers to a network. */
-export interface AttachmentRequest {
-  readonly containerId: string;
-  readonly containerName: string;
-  /** The network's id, name, or a prefix of its id. */
-  readonly network: string;
-  readonly aliases: readonly string[];
-  /** An address without prefix length; "" for any. */
-  readonly address: string;
-  readonly address6?: string;
-}
+export type AttachmentRequest = Omit<AttachNetworkRequest, "sessionId">;
 
 const attachmentsOfNodeMax = 1_000;
 const aliasesMax = 100;
@@ -42,7 +34,7 @@ export function planAttachment(
   readonly task: TaskInput;
   readonly network: Network;
   /** Aliases that the container does not get, because a service on the network has them. */
-  readonly refusedAliases: readonly string[];
+  readonly refusedAliases: string[];
 } {
   const network = resolve(view, "network", request.network);
   if (network.spec?.attachable !== true) {
@@ -52,8 +44,7 @@ export function planAttachment(
     );
   }
   if (!isOverlay(network)) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `network ${request.network} is for services only: give standalone containers a ${network.spec.driver?.name} network without --scope swarm`,
     );
   }
@@ -88,18 +79,18 @@ export function planAttachment(
 
 function checkNames({ containerId, containerName, aliases }: AttachmentRequest): void {
   if (!/^[0-9a-f]{64}$/.test(containerId)) {
-    throw new ClusterError("INVALID_ARGUMENT", `"${containerId}" is not the id of a container`);
+    throw invalidArgument(`"${containerId}" is not the id of a container`);
   }
   if (aliases.length > aliasesMax) {
     const text = `container ${containerName}: ${aliases.length} aliases on a network; ${aliasesMax} at most`;
-    throw new ClusterError("INVALID_ARGUMENT", text);
+    throw invalidArgument(text);
   }
   const wrong = [containerName, ...aliases].find(
     (name) => name === "" || name.length > nameLengthMax,
   );
   if (wrong !== undefined) {
     const text = `"${wrong.slice(0, 64)}" is not a name for a network: give 1 to ${nameLengthMax} characters`;
-    throw new ClusterError("INVALID_ARGUMENT", text);
+    throw invalidArgument(text);
   }
 }
 
@@ -112,8 +103,7 @@ function checkAddress(network: Network, address: string, family: IpFamily): void
     all.length === 0 || subnets.some((subnet) => cidrContains(parseCidr(subnet), address));
   if (!isAddress(address, family) || !mayFit) {
     const listed = subnets.join(", ") || `no IPv${family} subnet`;
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `no configured subnet contains IP address ${address}: network ${network.spec?.annotations?.name ?? network.id} has ${listed}`,
     );
   }

@@ -11,19 +11,15 @@ export function aliasesOfServices(
   view: StoreView,
   network: Network,
   aliases: readonly string[],
-): readonly string[] {
+): string[] {
   const suffix = `.${network.spec?.annotations?.name ?? ""}`.toLowerCase();
   const names = new Set<string>();
   for (const service of view.all("service")) {
     if (!networksOfService(service).has(network.id)) continue;
-    const attachments = (service.spec?.task?.networks ?? []).filter(
-      ({ target }) => target === network.id,
-    );
-    for (const name of [
-      service.spec?.annotations?.name ?? "",
-      ...attachments.flatMap((attachment) => attachment.aliases),
-    ]) {
-      names.add(name.toLowerCase());
+    names.add((service.spec?.annotations?.name ?? "").toLowerCase());
+    for (const attachment of service.spec?.task?.networks ?? []) {
+      if (attachment.target !== network.id) continue;
+      for (const alias of attachment.aliases) names.add(alias.toLowerCase());
     }
   }
   return aliases.filter((alias) => {

@@ -13,6 +13,7 @@ import { isTerminal, taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { triedTaskId } from "../../model/trial.ts";
 import type { Store } from "../../store/store.ts";
+import { noLongerLeader } from "../common/not-leader.ts";
 import { boundedStatus } from "./check-description.ts";
 import type { SessionPart } from "./session-part.ts";
 import { afterTrial } from "./trials.ts";
@@ -61,7 +62,7 @@ export class StatusIntake {
    * They must then be sent again later.
    */
   take(nodeId: string, updates: readonly TaskStatusUpdate[]): Promise<void> {
-    if (this.#stopped) return Promise.reject(stopped());
+    if (this.#stopped) return Promise.reject(noLongerLeader());
     if (this.#pending.size + updates.length > pendingMax) {
       const text = `${pendingMax} task statuses wait to be written; send them again later`;
       return Promise.reject(new ClusterError("RESOURCE_EXHAUSTED", text));
@@ -81,7 +82,7 @@ export class StatusIntake {
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#timer?.cancel();
-    for (const { reject } of this.#waiters.splice(0)) reject(stopped());
+    for (const { reject } of this.#waiters.splice(0)) reject(noLongerLeader());
     await this.#writing;
   }
 
@@ -197,8 +198,4 @@ function isSameReport(a: TaskStatus, b: TaskStatus): boolean {
     appliedAt: null,
   });
   return a.state === b.state && isDeepStrictEqual(relevant(a), relevant(b));
-}
-
-function stopped(): ClusterError {
-  return new ClusterError("NOT_LEADER", "this manager is no longer the leader");
 }

@@ -4,12 +4,12 @@ import type { PortConfig } from "../../gen/skep/PortConfig.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import { claimMessage, hasClaim } from "../../model/claim.ts";
-import { matchesConstraints, parseConstraint } from "../../model/constraint.ts";
 import { portUseOf } from "../../model/networks/service-ports.ts";
 import { reasonOf, withReason } from "../../model/reasons.ts";
 import { atLeast } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { trialNodeOf } from "../../model/trial.ts";
+import { allows } from "../../model/volumes/allowed-nodes.ts";
 import type { StoreView } from "../../store/store-view.ts";
 import { isLive } from "./assignment-items.ts";
 
@@ -17,10 +17,6 @@ import { isLive } from "./assignment-items.ts";
 export class Trials {
   /** The ids of tasks, by the id of the node that tries them. */
   readonly #byNode = new Map<string, Set<string>>();
-
-  clear(): void {
-    this.#byNode.clear();
-  }
 
   /** Records a change of a task. `after` is undefined if it was removed. */
   change(before: Task | undefined, after: Task | undefined): void {
@@ -99,8 +95,6 @@ function copyOf(task: Task, view: StoreView): Task {
 
 // A task without an address is tried before it has a node. If it cannot run on this one, its mounts need not exist here.
 function specOn(nodeId: string, { spec }: Task, view: StoreView): Task["spec"] {
-  const node = view.get("node", nodeId);
-  const constraints = (spec?.placement?.constraints ?? []).map(parseConstraint);
-  if (!spec?.container || (node && matchesConstraints(constraints, node))) return spec;
+  if (!spec?.container || allows(spec, view.get("node", nodeId))) return spec;
   return { ...spec, container: { ...spec.container, mounts: [] } };
 }

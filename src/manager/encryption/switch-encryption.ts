@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
@@ -19,7 +19,7 @@ export function switchNetwork(tx: Transaction, network: Network, isOn: boolean):
   const { spec } = network;
   if (spec === null || !isOverlay(network)) {
     const text = `${subjectOf(network)}: only an overlay network can be encrypted`;
-    throw new ClusterError("INVALID_ARGUMENT", text);
+    throw invalidArgument(text);
   }
   if (!isOn && encryptsAll(tx.cluster()?.spec)) {
     const text = `${subjectOf(network)}: the swarm encrypts all its networks; "skep swarm update --encrypted=false" ends that`;

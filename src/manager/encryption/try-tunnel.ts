@@ -8,6 +8,7 @@ import { isEncrypted } from "../../model/networks/encrypted-network.ts";
 import { isOverlay } from "../../model/networks/network-drivers.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import type { StoreView } from "../../store/store-view.ts";
+import { whenLeading } from "../common/not-leader.ts";
 import { nodesOn } from "./switch-encryption.ts";
 
 /** Further faults are only counted. */
@@ -40,9 +41,7 @@ export async function tryTunnel(
   requireOfNodes(all, "private-traffic", subject);
   const nodes = all.filter(({ status, description }) => description && status?.state !== "DOWN");
   if (nodes.length === 0) return;
-  const orders = probeOrders?.();
-  if (orders === undefined) throw new ClusterError("NOT_LEADER", "the leader is not ready yet");
-  const results = await orders.tryTunnel(
+  const results = await whenLeading(probeOrders?.()).tryTunnel(
     new Map(nodes.map((node) => [node.id, endOf(node)])),
     plain.some(({ spec }) => spec?.ipv6Enabled),
   );

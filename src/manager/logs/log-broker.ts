@@ -1,6 +1,6 @@
 import { BoundedQueue } from "../../base/async/bounded-queue.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Random } from "../../base/random.ts";
 import type { LogMessage } from "../../gen/skep/LogMessage.ts";
@@ -76,8 +76,7 @@ export class LogBroker {
     const { selector, options } = request;
     const untilMs = options?.until ? timestampMs(options.until) : Infinity;
     const follow = options?.follow === true && untilMs > clock.now();
-    if (selector === null)
-      throw new ClusterError("INVALID_ARGUMENT", "name a service, task or node");
+    if (selector === null) throw invalidArgument("name a service, task or node");
     let finish: () => void = () => {};
     const finished = new Promise<void>((resolve) => {
       finish = resolve;

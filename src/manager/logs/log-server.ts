@@ -1,4 +1,3 @@
-import { must } from "../../base/assert.ts";
 import type { LogBrokerHandlers } from "../../gen/skep/LogBroker.ts";
 import type { LogsHandlers } from "../../gen/skep/Logs.ts";
 import type { SubscribeLogsMessage } from "../../gen/skep/SubscribeLogsMessage.ts";
@@ -10,6 +9,7 @@ import type { ServiceHandlers } from "../../rpc/api.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import { messageCodec } from "../../rpc/load-proto.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
+import { nodeIdOf } from "../common/caller.ts";
 import { notLeader } from "../common/not-leader.ts";
 import { Handoff } from "./handoff.ts";
 import type { LogBroker } from "./log-broker.ts";
@@ -38,13 +38,11 @@ export function logsHandlers(deps: LogServerDeps): ServiceHandlers<LogsHandlers>
 /** Handles the LogBroker service, which all nodes call. */
 export function logBrokerHandlers(deps: LogServerDeps): ServiceHandlers<LogBrokerHandlers> {
   return {
-    async listenSubscriptions(_request, { peer, signal }, stream) {
-      const { nodeId } = must(peer, "the caller's certificate");
-      await activeOf(deps).listen(nodeId, stream.write.bind(stream), signal);
+    async listenSubscriptions(_request, context, stream) {
+      await activeOf(deps).listen(nodeIdOf(context), stream.write.bind(stream), context.signal);
     },
-    async publishLogs(messages, { peer }) {
-      const { nodeId } = must(peer, "the caller's certificate");
-      await activeOf(deps).publish(nodeId, messages);
+    async publishLogs(messages, context) {
+      await activeOf(deps).publish(nodeIdOf(context), messages);
       return {};
     },
   };

@@ -1,4 +1,3 @@
-import { must } from "../../base/assert.ts";
 import { Backoff } from "../../base/async/backoff.ts";
 import { retry } from "../../base/async/retry.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -13,6 +12,7 @@ import type { CallContext } from "../../rpc/call.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { RoleRule } from "../../rpc/roles.ts";
 import type { Store } from "../../store/store.ts";
+import { nodeIdOf } from "../common/caller.ts";
 import { notLeader } from "../common/not-leader.ts";
 import { moveMember } from "./move-member.ts";
 import { leaderAddressOf, type RaftControl } from "./raft-control.ts";
@@ -199,8 +199,4 @@ function reachableAddress(address: string, { remoteAddress }: CallContext): stri
   const { host, port } = splitHostPort(address, 2377);
   if (host !== "0.0.0.0" && host !== "::") return address;
   return formatHostPort(splitHostPort(remoteAddress, 0).host, port);
-}
-
-function nodeIdOf({ peer }: CallContext): string {
-  return must(peer, "the caller's certificate").nodeId;
 }

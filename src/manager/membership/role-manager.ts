@@ -1,6 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
+import type { Node } from "../../gen/skep/Node.ts";
 import type { RaftMember } from "../../gen/skep/RaftMember.ts";
 import { isManager } from "../../model/features/availability.ts";
 import type { StoreEvent } from "../../store/objects.ts";
@@ -130,25 +131,17 @@ export class RoleManager {
 
   async #apply(action: RoleAction): Promise<void> {
     const { store, raft } = this.#deps;
+    const setFields = (nodeId: string, fields: Partial<Node>) =>
+      store.update((tx) => changeNode(tx, nodeId, (node) => ({ ...node, ...fields })));
     switch (action.kind) {
       case "promote":
-        await store.update((tx) => {
-          changeNode(tx, action.nodeId, (node) => ({ ...node, role: "MANAGER" }));
-        });
+        await setFields(action.nodeId, { role: "MANAGER" });
         break;
       case "demote":
-        await store.update((tx) => {
-          changeNode(tx, action.nodeId, (node) => ({
-            ...node,
-            role: "WORKER",
-            managerStatus: null,
-          }));
-        });
+        await setFields(action.nodeId, { role: "WORKER", managerStatus: null });
         break;
       case "setStatus":
-        await store.update((tx) => {
-          changeNode(tx, action.nodeId, (node) => ({ ...node, managerStatus: action.status }));
-        });
+        await setFields(action.nodeId, { managerStatus: action.status });
         break;
       case "recordRemoved":
         await store.update((tx) => {

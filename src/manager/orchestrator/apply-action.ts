@@ -7,8 +7,9 @@ import { withSettingsOf } from "../../model/specs/same-specs.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { adopted, givenUp, isUnreachable } from "../../model/unreachable.ts";
+import type { Decision } from "../../store/reconcile-loop.ts";
 import type { Transaction } from "../../store/store-view.ts";
-import type { Action } from "./actions.ts";
+import { type Action, earliestWake } from "./actions.ts";
 import { hasEnded, isUnassigned, shouldRun, specVersionOf } from "./task-facts.ts";
 
 /** The part of a transaction that actions need. */
@@ -16,6 +17,12 @@ export type ActionStore = Pick<Transaction, "get" | "create" | "update" | "remov
 
 /** A change of the store. */
 export type Change = (tx: ActionStore) => void;
+
+/** What the reconcile loop shall do for these actions. */
+export function decisionOf(actions: readonly Action[], nowMs: number): Decision {
+  const wakeAtMs = earliestWake(actions);
+  return { changes: changesOf(actions, nowMs), ...(wakeAtMs !== undefined && { wakeAtMs }) };
+}
 
 /** Converts actions to changes of the store. `wakeAt` is handled by the reconcile loop. */
 export function changesOf(actions: readonly Action[], nowMs: number): Change[] {

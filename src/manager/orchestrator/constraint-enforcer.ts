@@ -1,8 +1,8 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { matchesConstraints, parseConstraint } from "../../model/constraint.ts";
 import { noLongerFits } from "../../model/may-still-run.ts";
 import { amountsOf, reservationsOf } from "../../model/resources.ts";
+import { allows } from "../../model/volumes/allowed-nodes.ts";
 import type { Action } from "./actions.ts";
 import { byAge, hasEnded, isUnassigned, keepsTasks, shouldRun } from "./task-facts.ts";
 
@@ -23,8 +23,7 @@ export function enforceConstraints(
   const actions: Action[] = [];
   // The oldest tasks keep their resources.
   for (const task of running.sort(byAge)) {
-    const constraints = (task.spec?.placement?.constraints ?? []).map(parseConstraint);
-    if ((matchesConstraints(constraints, node) || hasVolume(task)) && take(free, task)) {
+    if ((allows(task.spec, node) || hasVolume(task)) && take(free, task)) {
       continue;
     }
     actions.push({

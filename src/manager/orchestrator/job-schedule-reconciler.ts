@@ -62,7 +62,7 @@ export const jobScheduleReconciler: Reconciler = {
     if (service === undefined) return { changes: [] };
     const step = nextScheduleStep(service, view.tasksOfService(key), nowMs);
     if (step.kind === "wait") {
-      return { changes: [], ...(step.untilMs === undefined ? {} : { wakeAtMs: step.untilMs }) };
+      return { changes: [], ...defined({ wakeAtMs: step.untilMs }) };
     }
     const now = toTimestamp(nowMs);
     const jobStatus =

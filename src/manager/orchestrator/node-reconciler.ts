@@ -1,8 +1,8 @@
 import { reservesMore } from "../../model/resources.ts";
 import { isWithItsVolume } from "../../model/volumes/tracking.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";
-import { type Action, earliestWake } from "./actions.ts";
-import { changesOf } from "./apply-action.ts";
+import type { Action } from "./actions.ts";
+import { decisionOf } from "./apply-action.ts";
 import { enforceConstraints } from "./constraint-enforcer.ts";
 import { planOrphans } from "./orphans.ts";
 
@@ -31,10 +31,6 @@ export const nodeReconciler: Reconciler = {
     const actions: Action[] = planOrphans(node, tasks, nowMs);
     if (node !== undefined)
       actions.push(...enforceConstraints(node, tasks, (task) => isWithItsVolume(view, task)));
-    const wakeAtMs = earliestWake(actions);
-    return {
-      changes: changesOf(actions, nowMs),
-      ...(wakeAtMs === undefined ? {} : { wakeAtMs }),
-    };
+    return decisionOf(actions, nowMs);
   },
 };

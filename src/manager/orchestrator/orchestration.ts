@@ -1,8 +1,4 @@
-import type { Clock } from "../../base/clock.ts";
-import type { Logger } from "../../base/log.ts";
-import type { Random } from "../../base/random.ts";
-import { ReconcileLoop } from "../../store/reconcile-loop.ts";
-import type { Store } from "../../store/store.ts";
+import { ReconcileLoop, type ReconcileLoopDeps } from "../../store/reconcile-loop.ts";
 import { startAll } from "../common/loop.ts";
 import { jobScheduleReconciler } from "./job-schedule-reconciler.ts";
 import { jobTimeoutReconciler } from "./job-timeout-reconciler.ts";
@@ -15,11 +11,7 @@ import type { UpdateGates } from "./update-gate.ts";
 /** How long the reaper collects tasks, so that it removes many with one proposal. It is not urgent. */
 const reapDebounceMs = 250;
 
-export interface OrchestrationDeps {
-  readonly store: Store;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
+export interface OrchestrationDeps extends Omit<ReconcileLoopDeps, "debounceMs"> {
   readonly updateGates?: UpdateGates | undefined;
 }
 

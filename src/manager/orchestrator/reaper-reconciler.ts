@@ -3,8 +3,7 @@ import { clusterSettingsOf } from "../../model/defaults.ts";
 import { isReplicated } from "../../model/service-mode.ts";
 import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { earliestWake } from "./actions.ts";
-import { changesOf } from "./apply-action.ts";
+import { decisionOf } from "./apply-action.ts";
 import { planAttachmentReap } from "./attachments.ts";
 import { keepsLastTask } from "./handover/drain-handover.ts";
 import { nodesOf } from "./node-list.ts";
@@ -32,12 +31,7 @@ export const reaperReconciler: Reconciler = {
       slot === undefined ? view.tasksOfService(key) : view.tasksOfSlot(serviceId, Number(slot));
     const actions = planReap(service, tasks, nodesOf(view), { limit });
     if (key === "") actions.push(...planAttachmentReap(tasks, nowMs));
-    const wakeAtMs = earliestWake(actions);
-    return {
-      changes: changesOf(actions, nowMs),
-      ...(wakeAtMs === undefined ? {} : { wakeAtMs }),
-      restMs: restAfter(tasks.length),
-    };
+    return { ...decisionOf(actions, nowMs), restMs: restAfter(tasks.length) };
   },
 };
 

@@ -18,6 +18,7 @@ import {
   specVersionOf,
 } from "./task-facts.ts";
 import { fallbackOf } from "./updates/stand-in.ts";
+import { isUpdating } from "./updates/update.ts";
 
 /** The rules for the task history. */
 export interface RetentionRules {
@@ -120,8 +121,7 @@ function historyKept(service: Service, slot: Slot, limit: number): number {
 
 /** The first task of the new version in a slot. During an update it shows whether the update has succeeded there. */
 function firstOfUpdate(service: Service, slot: Slot): Task | undefined {
-  const state = service.updateStatus?.state;
-  if (state !== "UPDATING" && state !== "ROLLBACK_STARTED") return undefined;
+  if (!isUpdating(service)) return undefined;
   return slot.tasks.find(
     (task) => specVersionOf(task) === specVersionOf(service) && !isNodeFault(task),
   );

@@ -1,3 +1,4 @@
+import { groupBy } from "../../base/lists.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -7,6 +8,7 @@ import { type NodeInfo, nodeInfoOf } from "../../scheduler/node-info.ts";
 import { schedule } from "../../scheduler/schedule.ts";
 import { hasEnded, observedState, shouldRun } from "./task-facts.ts";
 import { isPaused } from "./update-status.ts";
+import { isUpdating } from "./updates/update.ts";
 
 /** A node with all of its tasks. */
 export interface LoadedNode {
@@ -45,12 +47,10 @@ export function nextRebalanceStep(
   hasVolume: (task: Task) => boolean = () => false,
 ): RebalanceStep {
   const wanted = [...tasks].filter((task) => shouldRun(task) && !hasEnded(task));
-  const state = service.updateStatus?.state;
   const isStable =
     !isPaused(service) &&
-    state !== "UPDATING" &&
-    state !== "ROLLBACK_STARTED" &&
-    wanted.length === (desiredReplicas(service) ?? 0) &&
+    !isUpdating(service) &&
+    wanted.length === desiredReplicas(service) &&
     wanted.every((task) => observedState(task) === "RUNNING" && !task.moving);
   if (!isStable) return { kind: "wait" };
   const loaded = nodes();
@@ -68,13 +68,8 @@ export function nextRebalanceStep(
 
 // Groups the tasks by node, largest group first.
 function groupsByNode(tasks: readonly Task[]): Task[][] {
-  const groups = new Map<string, Task[]>();
-  for (const task of [...tasks].sort((a, b) => a.slot - b.slot)) {
-    const group = groups.get(task.nodeId);
-    if (group === undefined) groups.set(task.nodeId, [task]);
-    else group.push(task);
-  }
-  return [...groups]
+  const bySlot = tasks.toSorted((a, b) => a.slot - b.slot);
+  return [...groupBy(bySlot, ({ nodeId }) => nodeId)]
     .sort(([a, left], [b, right]) => right.length - left.length || (a < b ? -1 : 1))
     .map(([, group]) => group);
 }

@@ -46,16 +46,15 @@ function planTasks(
   }
   const exceededMs = service.jobStatus?.exceededLimitMs;
   if (exceededMs) return endRun(service, tasks, exceededMs);
+  if (awaitsFirstRun(service)) return [];
   switch (serviceModeOf(service.spec)) {
     case "replicated":
       return reconcileReplicated(service, tasks, nodes, context);
     case "global":
       return reconcileGlobal(service, tasks, nodes, context);
     case "replicatedJob":
-      if (awaitsFirstRun(service)) return [];
       return reconcileReplicatedJob(service, tasks, nodes, context);
     case "globalJob":
-      if (awaitsFirstRun(service)) return [];
       return reconcileGlobalJob(service, tasks, nodes, context);
   }
 }

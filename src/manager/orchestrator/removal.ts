@@ -22,11 +22,7 @@ export function removeServiceStep(
 
 /** Sets the desired state of all tasks to REMOVE. */
 export function removeTasks(tasks: Iterable<Task>): Action[] {
-  const actions: Action[] = [];
-  for (const task of tasks) {
-    if (task.desiredState !== "REMOVE") {
-      actions.push({ kind: "setDesired", taskId: task.id, desired: "REMOVE" });
-    }
-  }
-  return actions;
+  return [...tasks]
+    .filter((task) => task.desiredState !== "REMOVE")
+    .map((task) => ({ kind: "setDesired", taskId: task.id, desired: "REMOVE" }));
 }

@@ -6,8 +6,7 @@ import { isReplicated, isReplicatedJob } from "../../model/service-mode.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
 import type { StoreView } from "../../store/store-view.ts";
-import { type Action, earliestWake } from "./actions.ts";
-import { changesOf } from "./apply-action.ts";
+import { decisionOf } from "./apply-action.ts";
 import { nodesOf } from "./node-list.ts";
 import { reconcileService } from "./reconcile-service.ts";
 import { isDecidedBySlot, reconcileSlot } from "./reconcile-slot.ts";
@@ -31,23 +30,15 @@ export function serviceReconciler(gatesOf?: UpdateGates): Reconciler {
       const [serviceId = "", slot] = key.split("/");
       const service = view.get("service", serviceId);
       const nodes = nodesOf(view);
-      let actions: Action[] | undefined;
-      let restMs = 0;
-      if (slot === undefined) {
-        const tasks = view.tasksOfService(serviceId);
-        actions = reconcileService(service, tasks, nodes, context);
-        restMs = restAfter(tasks.length);
-      } else {
+      if (slot !== undefined) {
         const tasks = view.tasksOfSlot(serviceId, Number(slot));
-        actions = service && reconcileSlot(service, tasks, nodes, context);
-        if (actions === undefined) return { changes: [], alsoDecide: [serviceId] };
+        const actions = service && reconcileSlot(service, tasks, nodes, context);
+        return actions ? decisionOf(actions, nowMs) : { changes: [], alsoDecide: [serviceId] };
       }
-      const wakeAtMs = earliestWake(actions);
-      return {
-        changes: changesOf(actions, nowMs),
-        ...(wakeAtMs === undefined ? {} : { wakeAtMs }),
-        ...(restMs === 0 ? {} : { restMs }),
-      };
+      const tasks = view.tasksOfService(serviceId);
+      const decision = decisionOf(reconcileService(service, tasks, nodes, context), nowMs);
+      const restMs = restAfter(tasks.length);
+      return restMs === 0 ? decision : { ...decision, restMs };
     },
   };
 }

@@ -4,6 +4,7 @@ import { defined } from "../../base/defined.ts";
 import type { FailureAction } from "../../gen/skep/FailureAction.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { UpdateState } from "../../gen/skep/UpdateState.ts";
+import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
 import type { UpdateTraffic } from "../../gen/skep/UpdateTraffic.ts";
 import { updateReasonOf, updateState } from "../../model/reasons.ts";
 import { rollbackSettings } from "../../model/rollback-settings.ts";
@@ -63,18 +64,15 @@ export function continueUpdate(
     [reason, traffic],
   );
   if (isActive && (note === undefined || isWritten)) return [];
-  const sinceMs = isActive ? startedAtMs(service) : nowMs;
-  return [setStatus(service, "UPDATING", reason, { startedAtMs: sinceMs, traffic })];
+  const started = isActive ? {} : { startedAt: toTimestamp(nowMs) };
+  return [setStatus(service, "UPDATING", reason, { ...started, ...defined({ traffic }) })];
 }
 
 export function completeUpdate(service: Service, nowMs: number): Action {
-  const rollback = isRollback(service);
-  return setStatus(
-    service,
-    rollback ? "ROLLBACK_COMPLETED" : "UPDATE_COMPLETED",
-    rollback ? updateReasonOf(service) : undefined,
-    { startedAtMs: startedAtMs(service), completedAtMs: nowMs },
-  );
+  const completedAt = toTimestamp(nowMs);
+  return isRollback(service)
+    ? setStatus(service, "ROLLBACK_COMPLETED", updateReasonOf(service), { completedAt })
+    : setStatus(service, "UPDATE_COMPLETED", undefined, { completedAt });
 }
 
 /**
@@ -93,7 +91,8 @@ export function failUpdate(
   const known = service.updateStatus?.traffic;
   const traffic = known ? { ...known, watchedTaskId: "", failure } : undefined;
   if (isRollback(service)) {
-    return setStatus(service, "ROLLBACK_PAUSED", cause, { startedAtMs: startedAtMs(service) });
+    const rollback = service.updateStatus?.rollback;
+    return setStatus(service, "ROLLBACK_PAUSED", cause, defined({ rollback }));
   }
   // After `service scale` amid the update, a rollback would spread the failing tasks' spec, and nothing would judge it.
   const isFutile = failure !== "" && asksTheSame(service.previousSpec?.task, service.spec?.task);
@@ -111,21 +110,14 @@ export function failUpdate(
       },
     };
   }
-  return setStatus(service, "UPDATE_PAUSED", cause, {
-    startedAtMs: startedAtMs(service),
-    traffic,
-  });
+  return setStatus(service, "UPDATE_PAUSED", cause, defined({ traffic }));
 }
 
 function setStatus(
   service: Service,
   state: UpdateState,
   reason: UpdateReasonFacts | undefined,
-  facts: {
-    readonly startedAtMs: number;
-    readonly completedAtMs?: number;
-    readonly traffic?: UpdateTraffic | undefined;
-  },
+  fields: Partial<UpdateStatus>,
 ): Action {
   return {
     kind: "setUpdateStatus",
@@ -133,10 +125,9 @@ function setStatus(
     specVersion: specVersionOf(service),
     status: {
       ...updateState(state, reason),
-      startedAt: toTimestamp(facts.startedAtMs),
-      completedAt: facts.completedAtMs === undefined ? null : toTimestamp(facts.completedAtMs),
-      ...defined({ traffic: facts.traffic }),
-      ...(state === "ROLLBACK_PAUSED" && defined({ rollback: service.updateStatus?.rollback })),
+      startedAt: toTimestamp(startedAtMs(service)),
+      completedAt: null,
+      ...fields,
     },
   };
 }

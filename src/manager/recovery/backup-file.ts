@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, timingSafeEqual } from "node:crypto";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import { deriveFileKey, parseBackupKey } from "./backup-key.ts";
 
@@ -58,9 +58,9 @@ export async function* openBackup(
   const bytes = new ByteReader(file);
   const header = await bytes.take(headerBytes);
   checkFormat(header);
-  const salt = header?.subarray(magic.length + 2, headerBytes - checkBytes) ?? Buffer.alloc(0);
+  const salt = header.subarray(magic.length + 2, headerBytes - checkBytes);
   const { cipherKey, check } = deriveFileKey(key, salt);
-  if (header === undefined || !timingSafeEqual(check, header.subarray(-checkBytes))) {
+  if (!timingSafeEqual(check, header.subarray(-checkBytes))) {
     throw new ClusterError(
       "INVALID_ARGUMENT",
       "the key does not belong to this backup: give the one that was shown when the backup was made (or the beginning of the file is damaged)",
@@ -90,13 +90,15 @@ export async function* openBackup(
     if (isLast) break;
   }
   if ((await bytes.take(1)) !== undefined) {
-    throw invalidBackup("the backup has more data after its end: it is damaged; use another copy");
+    throw invalidArgument(
+      "the backup has more data after its end: it is damaged; use another copy",
+    );
   }
 }
 
-function checkFormat(header: Buffer | undefined): void {
+function checkFormat(header: Buffer | undefined): asserts header is Buffer {
   if (header === undefined || !header.subarray(0, magic.length).equals(magic)) {
-    throw invalidBackup('this file is not a backup of "skep swarm backup": name another file');
+    throw invalidArgument('this file is not a backup of "skep swarm backup": name another file');
   }
   const version = header.readUInt16BE(magic.length);
   if (version !== formatVersion) {
@@ -117,16 +119,12 @@ function contextOf(header: Buffer, number: number, isLast: boolean): Buffer {
   return Buffer.concat([header, nonceOf(number), Buffer.from([isLast ? 1 : 0])]);
 }
 
-function invalidBackup(text: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", text);
-}
-
 function damaged(number: number): ClusterError {
-  return invalidBackup(`part ${number} of the backup is damaged: use another copy of the file`);
+  return invalidArgument(`part ${number} of the backup is damaged: use another copy of the file`);
 }
 
 function truncated(): ClusterError {
-  return invalidBackup("the backup is truncated: use a complete copy");
+  return invalidArgument("the backup is truncated: use a complete copy");
 }
 
 /** Reads a given number of bytes at a time from a stream. */

@@ -1,5 +1,5 @@
 import { hkdfSync } from "node:crypto";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 
 const prefix = "SKBAK-1-";
@@ -20,11 +20,10 @@ export function backupKeyText(bytes: Uint8Array): string {
 export function parseBackupKey(text: string): Buffer {
   const trimmed = text.trim();
   const bytes = Buffer.from(trimmed.slice(prefix.length), "base64url");
-  if (!trimmed.startsWith(prefix) || prefix + bytes.toString("base64url") !== trimmed) {
-    throw notAKey();
-  }
-  if (bytes.length !== keyBytes) throw notAKey();
-  return bytes;
+  if (bytes.length === keyBytes && backupKeyText(bytes) === trimmed) return bytes;
+  throw invalidArgument(
+    `this is not a valid backup key: a key starts with ${prefix} and has ${prefix.length + 43} characters; give the one that was shown when the backup was made`,
+  );
 }
 
 /**
@@ -38,11 +37,4 @@ export function deriveFileKey(
   const length = keyBytes + checkBytes;
   const derived = Buffer.from(hkdfSync("sha256", key, salt, "skep backup 1", length));
   return { cipherKey: derived.subarray(0, keyBytes), check: derived.subarray(keyBytes) };
-}
-
-function notAKey(): ClusterError {
-  return new ClusterError(
-    "INVALID_ARGUMENT",
-    `this is not a valid backup key: a key starts with ${prefix} and has ${prefix.length + 43} characters; give the one that was shown when the backup was made`,
-  );
 }

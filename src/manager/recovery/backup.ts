@@ -93,7 +93,9 @@ class StateCheck {
     if (this.#reader.isComplete && piece.length > 0) {
       throw unreadable("there is more data after the end of the state");
     }
-    await orUnreadable(() => this.#reader.take(piece));
+    await this.#reader.take(piece).catch((error: unknown) => {
+      throw isClusterError(error, "DATA_LOSS") ? unreadable(error.message, error) : error;
+    });
   }
 
   end(): void {
@@ -147,8 +149,7 @@ async function* content(
 async function readMetadata(
   pieces: AsyncIterator<Buffer>,
 ): Promise<{ metadata: BackupMetadata; rest: Buffer }> {
-  const first = await pieces.next();
-  const bytes = first.done === true ? Buffer.alloc(0) : first.value;
+  const bytes = (await nextPiece(pieces)) ?? Buffer.alloc(0);
   const length = bytes.length < headBytes ? -1 : bytes.readUInt32BE(0);
   if (length < 0 || length > metadataBytesMax || bytes.length < headBytes + length) {
     throw unreadable("its metadata is missing");
@@ -162,15 +163,6 @@ async function readMetadata(
     );
   }
   return { metadata, rest: bytes.subarray(headBytes + length) };
-}
-
-async function orUnreadable(work: () => Promise<void>): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    if (!isClusterError(error, "DATA_LOSS")) throw error;
-    throw unreadable(errorMessage(error), error);
-  }
 }
 
 function unreadable(why: string, cause?: unknown): ClusterError {

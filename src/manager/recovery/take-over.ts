@@ -1,5 +1,6 @@
 import type { ManagerStatus } from "../../gen/skep/ManagerStatus.ts";
-import type { Node } from "../../gen/skep/Node.ts";
+import type { Node, NodeInput } from "../../gen/skep/Node.ts";
+import type { NodeAvailability } from "../../gen/skep/NodeAvailability.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { withState } from "../common/change-node.ts";
 import { recordRemoved } from "../membership/removed-members.ts";
@@ -45,17 +46,29 @@ export function takeOver(tx: Transaction, survivor: Survivor): void {
   for (const node of others) {
     tx.update("node", { ...withState(node, "DOWN", leftBehind), managerStatus: null });
   }
-  const managerStatus: ManagerStatus = {
-    raftId: survivor.raftId,
-    addr: survivor.address,
-    leader: true,
-    reachability: "REACHABLE",
-  };
   if (survivingNode === undefined) {
-    createNode(tx, survivor, managerStatus);
+    tx.create("node", soleManagerNode(survivor, "ACTIVE"));
     recordRestore(tx, survivor.nodeId);
     restartLifetimes(tx);
-  } else tx.update("node", { ...asManager(survivingNode), managerStatus });
+  } else tx.update("node", { ...asManager(survivingNode), managerStatus: leaderStatus(survivor) });
+}
+
+/** The node object of the only manager of a new or restored cluster. */
+export function soleManagerNode(manager: Survivor, availability: NodeAvailability): NodeInput {
+  const certificate = Buffer.from(manager.certificatePem);
+  return {
+    id: manager.nodeId,
+    spec: { annotations: {}, desiredRole: "MANAGER", availability },
+    status: { state: "UNKNOWN" },
+    role: "MANAGER",
+    membership: "MEMBERSHIP_ACCEPTED",
+    managerStatus: leaderStatus(manager),
+    certificate: { role: "MANAGER", state: "ISSUANCE_ISSUED", certificate },
+  };
+}
+
+function leaderStatus({ raftId, address }: Survivor): ManagerStatus {
+  return { raftId, addr: address, leader: true, reachability: "REACHABLE" };
 }
 
 // The restored cluster has no backup under its new id yet, so it shall make one at once. The old one may have gone on to
@@ -88,20 +101,4 @@ function restartLifetimes(tx: Transaction): void {
 function asManager(node: Node): Node {
   const spec = node.spec === null ? null : { ...node.spec, desiredRole: "MANAGER" as const };
   return { ...node, spec, specVersion: null, role: "MANAGER" };
-}
-
-function createNode(tx: Transaction, survivor: Survivor, managerStatus: ManagerStatus): void {
-  tx.create("node", {
-    id: survivor.nodeId,
-    spec: { annotations: {}, desiredRole: "MANAGER", availability: "ACTIVE" },
-    status: { state: "UNKNOWN" },
-    role: "MANAGER",
-    membership: "MEMBERSHIP_ACCEPTED",
-    managerStatus,
-    certificate: {
-      role: "MANAGER",
-      state: "ISSUANCE_ISSUED",
-      certificate: Buffer.from(survivor.certificatePem),
-    },
-  });
 }

@@ -2,7 +2,7 @@ import { Cron } from "croner";
 import type { Labels } from "../../api/syntax/service-labels.ts";
 import { backupLabels, policyLabel, volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
 import { readGoDurationNanos } from "../../base/duration.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { policyOf } from "../mounts/volume-policy.ts";
 import { parseRetention } from "./retention.ts";
 
@@ -31,7 +31,7 @@ const problems: Readonly<Record<string, (value: string, labels: Labels) => strin
 /** Throws INVALID_ARGUMENT for a label below skep.backup that is unknown or has a wrong value. */
 export function checkBackupLabels(volume: string, labels: Labels): void {
   const problem = backupLabelProblem(labels);
-  if (problem !== "") throw new ClusterError("INVALID_ARGUMENT", `volume ${volume}: ${problem}`);
+  if (problem !== "") throw invalidArgument(`volume ${volume}: ${problem}`);
 }
 
 /** Pure: what is wrong with the labels; "" if nothing is. Older versions have stored them unchecked. */

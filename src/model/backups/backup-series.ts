@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { ResticAccess } from "../../base/restic/access.ts";
 import type { Snapshot } from "../../base/restic/output.ts";
 import { holdsAmong } from "./holds.ts";
@@ -119,7 +119,7 @@ export function chooseBackup(
   const [found, other] = fitting;
   if (other !== undefined) {
     const text = `several backups of volume ${volumeId} begin with ${id}: give more digits`;
-    throw new ClusterError("INVALID_ARGUMENT", text);
+    throw invalidArgument(text);
   }
   if (found !== undefined) return found;
   const missing = (text: string) => new ClusterError("NOT_FOUND", `volume ${volumeId} has ${text}`);

@@ -1,5 +1,5 @@
 import { cidrContains, isAddress, parseCidr } from "../../base/cidr.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { ContainerLink } from "./container-link.ts";
 
 /** The optional settings of a container on one network (Docker API v1.50, EndpointSettings). */
@@ -73,5 +73,5 @@ export function linkSysctls(
 }
 
 function invalid(reason: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `invalid endpoint settings: ${reason}`);
+  return invalidArgument(`invalid endpoint settings: ${reason}`);
 }

@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 
 /** The number of a signal such as "SIGTERM", "term", "15" or "SIGRTMIN+3". Throws INVALID_ARGUMENT. */
 export function signalNumber(text: string): number {
@@ -16,7 +16,7 @@ export function signalNumber(text: string): number {
     if (value >= 34 && value <= 64) return value;
   }
   const found = Object.entries(constants.signals).find(([key]) => key === name);
-  if (found === undefined) throw new ClusterError("INVALID_ARGUMENT", `invalid signal: ${text}`);
+  if (found === undefined) throw invalidArgument(`invalid signal: ${text}`);
   return found[1];
 }
 

@@ -1,4 +1,5 @@
-import { ClusterError } from "../../base/errors.ts";
+import type { ClusterError } from "../../base/errors.ts";
+import { invalid } from "../common-checks.ts";
 
 export type SyslogAddress =
   | { readonly protocol: "unix"; readonly path: string }
@@ -67,8 +68,5 @@ function parseFacility(text: string): number {
 }
 
 function wrong(name: string, value: string, expected: string): ClusterError {
-  return new ClusterError(
-    "INVALID_ARGUMENT",
-    `log opt syslog-${name}: "${value}" is not ${expected}`,
-  );
+  return invalid(`log opt syslog-${name}`, `"${value}" is not ${expected}`);
 }

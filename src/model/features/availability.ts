@@ -50,11 +50,7 @@ export function isManager(node: Node): boolean {
 }
 
 function managersWithout(view: FeatureView, feature: Feature): Node[] {
-  const found: Node[] = [];
-  for (const node of view.all("node")) {
-    if (isManager(node) && lacks(node, feature)) found.push(node);
-  }
-  return found;
+  return [...view.all("node")].filter((node) => isManager(node) && lacks(node, feature));
 }
 
 function lacks({ description }: Node, feature: Feature): boolean {

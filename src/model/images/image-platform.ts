@@ -1,5 +1,5 @@
 import { architectures, normalizeArchitecture } from "../../base/architectures.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../base/errors.ts";
 
 /** What an image runs on (OCI image specification). */
 export interface Platform {
@@ -24,7 +24,7 @@ export function parsePlatformText(text: string | undefined, architecture: string
     const platform = normalizePlatform({ os: "linux", architecture: first });
     if (architectures.has(platform.architecture)) return platform;
   }
-  throw new ClusterError("INVALID_ARGUMENT", `"${text}" is not a platform such as linux/amd64`);
+  throw invalidArgument(`"${text}" is not a platform such as linux/amd64`);
 }
 
 /** Replaces other spellings, such as "aarch64" or the variant "7", by those of Go. */

@@ -1,5 +1,5 @@
 import { policyLabel, volumeSettingsIn } from "../../api/syntax/volume-labels.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 
 const policies = ["follow", "stay", "cache"] as const;
 
@@ -19,8 +19,7 @@ export function policyOf(labels: Readonly<Record<string, string>>): VolumePolicy
 export function checkPolicy(volume: string, labels: Readonly<Record<string, string>>): void {
   const value = volumeSettingsIn(labels).policy;
   if (value === undefined || policies.some((policy) => policy === value)) return;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     `volume ${volume}: the label ${policyLabel} is ${JSON.stringify(value.slice(0, 40))}, but must be follow, stay or cache`,
   );
 }

@@ -1,7 +1,5 @@
 import { isPrivateAddress } from "../../base/http/addresses.ts";
-
-/** Longer lists end with a count. */
-const namedMax = 3;
+import { fewNames } from "../few-names.ts";
 
 /** What the doctor and `skep status` advise against clear traffic. */
 export const encryptionRemedy =
@@ -24,6 +22,5 @@ export function describeClearTraffic(
 
 /** Such as "a, b, c and 2 more". */
 export function listed(names: readonly string[]): string {
-  const first = names.toSorted((a, b) => a.localeCompare(b)).slice(0, namedMax);
-  return first.join(", ") + (names.length > namedMax ? ` and ${names.length - namedMax} more` : "");
+  return fewNames(names.toSorted((a, b) => a.localeCompare(b)));
 }

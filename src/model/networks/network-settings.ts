@@ -5,7 +5,7 @@ import {
   parseSenders,
   sendersLabel,
 } from "../../api/syntax/network-settings.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 
 type Spec = ClusterSpec | null | undefined;
@@ -28,7 +28,7 @@ export function sendersOf(spec: Spec): "any" | string[] {
 export function checkNetworkSettings(spec: ClusterSpec): void {
   readSenders(spec);
   if (["true", "false"].includes(encryptedIn(spec.annotations?.labels))) return;
-  throw new ClusterError("INVALID_ARGUMENT", `label ${encryptedLabel}: give true or false`);
+  throw invalidArgument(`label ${encryptedLabel}: give true or false`);
 }
 
 function readSenders(spec: Spec): "any" | string[] {

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { type Cidr, cidrsOverlap, familyOf, formatCidr, parseCidr } from "../../base/cidr.ts";
+import type { IpamOptions } from "../../gen/skep/IpamOptions.ts";
 import { invalid } from "../common-checks.ts";
 
 /** A network with more subnets is refused. Each one is a route in every container on the network. */
@@ -45,4 +46,9 @@ export function hasSpecialAddresses(subnet: Cidr): boolean {
 export function uniqueLocalSubnet(seed: string): string {
   const digits = `fd${createHash("sha256").update(seed).digest("hex").slice(0, 14)}`;
   return formatCidr(parseCidr(`${digits.replace(/.{4}/g, "$&:")}:/64`));
+}
+
+/** The subnets that the settings name. */
+export function subnetsIn(ipam: Pick<IpamOptions, "configs"> | null | undefined): string[] {
+  return (ipam?.configs ?? []).map(({ subnet }) => subnet).filter(Boolean);
 }

@@ -1,6 +1,6 @@
 import { shortReference } from "../../api/syntax/image-reference.ts";
 import { capabilityName } from "../../base/kernel/capability-names.ts";
-import { byText } from "../../base/lists.ts";
+import { byText, lastOfEach } from "../../base/lists.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
 import type { EndpointSpec } from "../../gen/skep/EndpointSpec.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
@@ -69,13 +69,11 @@ export function normalEndpoint(spec: Maybe<EndpointSpec>): string {
 }
 
 function containerOf(spec: ContainerSpec): object {
-  const lastOfEach = <T>(items: readonly T[], keyOf: (item: T) => unknown) =>
-    sorted([...new Map(items.map((item) => [keyOf(item), item])).values()]);
   return {
     ...spec,
     image: shortReference(spec.image),
-    env: lastOfEach(spec.env, (text) => text.split("=", 1)[0]),
-    ulimits: lastOfEach(spec.ulimits, ({ name }) => name),
+    env: sorted(lastOfEach(spec.env, (text) => text.split("=", 1)[0] ?? "")),
+    ulimits: sorted(lastOfEach(spec.ulimits, ({ name }) => name)),
     groups: setOf(spec.groups),
     capabilityAdd: setOf(spec.capabilityAdd.map(capabilityName)),
     capabilityDrop: setOf(spec.capabilityDrop.map(capabilityName)),

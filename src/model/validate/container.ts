@@ -7,7 +7,7 @@ import type { Duration } from "../../gen/skep/Duration.ts";
 import type { FileTarget } from "../../gen/skep/FileTarget.ts";
 import type { HealthConfig } from "../../gen/skep/HealthConfig.ts";
 import type { SecretReference } from "../../gen/skep/SecretReference.ts";
-import { checkDuration, checkInteger, firstDuplicate, invalid } from "../common-checks.ts";
+import { checkDistinct, checkDuration, checkInteger, invalid } from "../common-checks.ts";
 import { hostGateway } from "../networks/host-network.ts";
 import { fillVariable, placeholderFiller, probeContext, templateLimits } from "../placeholder.ts";
 import { checkPrivileges } from "../privileges/check-privileges.ts";
@@ -23,7 +23,7 @@ export function checkContainer(
   whole?: Budget,
 ): void {
   checkImageReference("image", container.image);
-  checkMounts("mount", container.mounts);
+  checkMounts(container.mounts);
   checkProcess(container);
   checkPrivileges(container);
   checkNames(container);
@@ -159,11 +159,6 @@ function checkTargetsDiffer(
   kind: string,
   references: readonly { readonly file: FileTarget | null }[],
 ): void {
-  const duplicate = firstDuplicate(references.map((reference) => reference.file?.name ?? ""));
-  if (duplicate !== undefined) {
-    throw invalid(
-      `${kind} target "${duplicate}"`,
-      "two references have this target: give each its own",
-    );
-  }
+  const targets = references.map((reference) => reference.file?.name ?? "");
+  checkDistinct(`${kind} target`, targets, "two references have this target: give each its own");
 }

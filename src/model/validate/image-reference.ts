@@ -19,42 +19,27 @@ export function checkImageReference(field: string, reference: string): void {
   if (reference.length > referenceLengthMax) {
     throw invalid(field, `a name of ${reference.length} characters is too long`);
   }
+  const refuse = (why: string) => invalid(`${field} "${reference}"`, why);
   const [named = "", digest, ...more] = reference.split("@");
   if (more.length > 0 || (digest !== undefined && !digestPart.test(digest))) {
-    throw invalidReference(field, reference, "after '@' comes sha256: and 64 hexadecimal digits");
+    throw refuse("after '@' comes sha256: and 64 hexadecimal digits");
   }
   const slashAt = named.indexOf("/");
   const first = named.slice(0, Math.max(0, slashAt));
   // The first component is a registry if it looks like a host, else a part of the name.
   const hasHost = slashAt > 0 && (/[.:]/.test(first) || first === "localhost");
   if (hasHost && !hostPart.test(first)) {
-    throw invalidReference(field, reference, `"${first}" is not a registry's host[:port]`);
+    throw refuse(`"${first}" is not a registry's host[:port]`);
   }
   const [path = "", tag, ...tags] = (hasHost ? named.slice(slashAt + 1) : named).split(":");
   if (tags.length > 0 || (tag !== undefined && !tagPart.test(tag))) {
-    throw invalidReference(
-      field,
-      reference,
-      "a tag has up to 128 letters, digits, '_', '.' and '-'",
-    );
+    throw refuse("a tag has up to 128 letters, digits, '_', '.' and '-'");
   }
   if (!path.split("/").every((part) => pathPart.test(part))) {
-    throw invalidReference(
-      field,
-      reference,
-      "a name has lower-case letters, digits, and single '.', '_', '-'",
-    );
+    throw refuse("a name has lower-case letters, digits, and single '.', '_', '-'");
   }
-  if (path.length > lengthMax) throw invalidReference(field, reference, "the name is too long");
+  if (path.length > lengthMax) throw refuse("the name is too long");
   if (!hasHost && tag === undefined && digest === undefined && /^[0-9a-f]{64}$/.test(path)) {
-    throw invalidReference(
-      field,
-      reference,
-      "an image id cannot be pulled by other nodes: give its name",
-    );
+    throw refuse("an image id cannot be pulled by other nodes: give its name");
   }
-}
-
-function invalidReference(field: string, reference: string, why: string): Error {
-  return invalid(`${field} "${reference}"`, why);
 }

@@ -1,18 +1,16 @@
 import { posix } from "node:path";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import { checkBackupLabels } from "../backups/backup-labels.ts";
-import { checkInteger, firstDuplicate, invalid, unimplemented } from "../common-checks.ts";
+import { checkDistinct, checkInteger, invalid, unimplemented } from "../common-checks.ts";
 import { checkPolicy } from "../mounts/volume-policy.ts";
 
 const propagations = ["", "rprivate", "private", "rshared", "shared", "rslave", "slave"];
 
 /** Validates mounts. Each must have a target of its own. */
-export function checkMounts(field: string, mounts: readonly Mount[]): void {
-  for (const mount of mounts) checkMount(`${field} "${mount.target}"`, mount);
-  const duplicate = firstDuplicate(mounts.map((mount) => posix.normalize(`${mount.target}/`)));
-  if (duplicate !== undefined) {
-    throw invalid(`${field} "${duplicate}"`, "two mounts have this target: give each its own");
-  }
+export function checkMounts(mounts: readonly Mount[]): void {
+  for (const mount of mounts) checkMount(`mount "${mount.target}"`, mount);
+  const targets = mounts.map((mount) => posix.normalize(`${mount.target}/`));
+  checkDistinct("mount", targets, "two mounts have this target: give each its own");
 }
 
 function checkMount(field: string, mount: Mount): void {

@@ -2,7 +2,7 @@ import { familyOf } from "../../base/cidr.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
 import { checkSize, invalid, unimplemented } from "../common-checks.ts";
 import { isNodeDriver, isOverlay } from "../networks/network-drivers.ts";
-import { checkIpv6Mtu, checkSubnetList } from "../networks/subnets.ts";
+import { checkIpv6Mtu, checkSubnetList, subnetsIn } from "../networks/subnets.ts";
 import { checkDnsName } from "./annotations.ts";
 import { checkIpamConfig } from "./subnet.ts";
 
@@ -30,9 +30,8 @@ export function validateNetworkSpec(spec: NetworkSpec): void {
   if (ipamDriver !== "" && ipamDriver !== "default") {
     throw unimplemented(`ipam-driver "${ipamDriver}"`, "leave it out");
   }
-  const configs = spec.ipam?.configs ?? [];
-  for (const config of configs) checkIpamConfig(config);
-  const subnets = configs.map(({ subnet }) => subnet).filter((subnet) => subnet !== "");
+  for (const config of spec.ipam?.configs ?? []) checkIpamConfig(config);
+  const subnets = subnetsIn(spec.ipam);
   checkSubnetList(subnets, spec.ipv6Enabled);
   if (spec.ingress && subnets.filter((subnet) => familyOf(subnet) === 4).length > 1) {
     throw invalid("subnet", "the ingress network has one IPv4 subnet: give a single larger one");

@@ -2,7 +2,7 @@ import { isClusterError } from "../../base/errors.ts";
 import { capabilityName, isCapability } from "../../base/kernel/capability-names.ts";
 import { oomScoreRange } from "../../base/kernel/oom-score.ts";
 import type { ContainerSpec } from "../../gen/skep/ContainerSpec.ts";
-import { checkInteger, firstDuplicate, invalid } from "../common-checks.ts";
+import { checkDistinct, checkInteger, invalid } from "../common-checks.ts";
 import { signalNumber } from "../containers/signal.ts";
 
 /** The names of resource limits without "RLIMIT_" (getrlimit(2)). */
@@ -45,8 +45,8 @@ export function checkProcess(container: ContainerSpec): void {
   for (const name of [...container.capabilityAdd, ...container.capabilityDrop]) {
     checkCapability(name);
   }
-  const duplicate = firstDuplicate(container.ulimits.map(({ name }) => name));
-  if (duplicate !== undefined) throw invalid(`ulimit "${duplicate}"`, "it is given twice");
+  const names = container.ulimits.map(({ name }) => name);
+  checkDistinct("ulimit", names, "it is given twice");
   for (const limit of container.ulimits) {
     if (!limitNames.has(limit.name)) {
       throw invalid(`ulimit "${limit.name}"`, "give a name, as nofile or nproc");

@@ -1,6 +1,6 @@
 import type { ResourceRequirements } from "../../gen/skep/ResourceRequirements.ts";
 import type { Resources } from "../../gen/skep/Resources.ts";
-import { checkInteger, firstDuplicate, invalid } from "../common-checks.ts";
+import { checkDistinct, checkInteger, invalid } from "../common-checks.ts";
 import { pidsMax } from "../resources.ts";
 
 const nanoCpusMin = 1_000_000;
@@ -28,10 +28,7 @@ export function checkResources(requirements: ResourceRequirements | null): void 
     checkInteger(`generic-resource "${kind}"`, discrete?.value ?? 0, 0, Number.MAX_SAFE_INTEGER);
     kinds.push(kind);
   }
-  const duplicate = firstDuplicate(kinds);
-  if (duplicate !== undefined) {
-    throw invalid(`generic-resource "${duplicate}"`, "it is given twice");
-  }
+  checkDistinct("generic-resource", kinds, "it is given twice");
 }
 
 function checkAmounts(prefix: string, resources: Resources | null): void {

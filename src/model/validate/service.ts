@@ -4,7 +4,7 @@ import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { checkAutoscale } from "../autoscale.ts";
 import { checkBackupLabels } from "../backups/backup-labels.ts";
 import { checkCanary } from "../canary.ts";
-import { checkInteger, checkSize, firstDuplicate, invalid } from "../common-checks.ts";
+import { checkDistinct, checkInteger, checkSize, invalid } from "../common-checks.ts";
 import { checkSchedule } from "../job-schedule.ts";
 import { checkJobTimeout } from "../job-timeout.ts";
 import { keptBackupsOf } from "../kept/labels.ts";
@@ -15,7 +15,7 @@ import { usesHostNetwork } from "../networks/host-network.ts";
 import { checkRebalance } from "../rebalance-label.ts";
 import { checkRoutes } from "../routes/service-routes.ts";
 import { checkUpdateProbe } from "../routes/update-probe.ts";
-import { serviceModeOf } from "../service-mode.ts";
+import { isJob } from "../service-mode.ts";
 import { checkOptions } from "../task-options.ts";
 import { checkDnsName } from "./annotations.ts";
 import { checkContainer } from "./container.ts";
@@ -37,7 +37,6 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkSize(`service ${spec.annotations?.name}`, spec);
   const task = spec.task;
   if (!task?.container) throw invalid("service", "it needs a container: name an image");
-  const mode = serviceModeOf(spec);
   checkMode(spec);
   checkContainer(task.container, spec.annotations?.labels, whole);
   checkResources(task.resources);
@@ -45,7 +44,7 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkPlacement(task.placement);
   checkNetworks(task.networks);
   checkInteger("force-update", task.forceUpdate, 0, Number.MAX_SAFE_INTEGER);
-  if ((mode === "replicatedJob" || mode === "globalJob") && spec.update) {
+  if (isJob({ spec }) && spec.update) {
     throw invalid("update-config", "a job is not updated gradually: leave the update settings out");
   }
   checkUpdateConfig("update", spec.update);
@@ -87,8 +86,8 @@ function checkNetworks(networks: readonly NetworkAttachmentConfig[]): void {
       }
     }
   }
-  const duplicate = firstDuplicate(networks.map((network) => network.target));
-  if (duplicate !== undefined) throw invalid(`network "${duplicate}"`, "it is attached twice");
+  const targets = networks.map(({ target }) => target);
+  checkDistinct("network", targets, "it is attached twice");
 }
 
 function checkHostNetwork({ task, endpoint }: ServiceSpec): void {

@@ -1,6 +1,5 @@
 import { isClusterError } from "../../base/errors.ts";
-import type { Task } from "../../gen/skep/Task.ts";
-import { type Constraint, matchesConstraints, parseConstraint } from "../../model/constraint.ts";
+import { matchesConstraints, parseConstraint } from "../../model/constraint.ts";
 import { type Filter, nodes } from "./filter.ts";
 import { pinOf } from "./pin.ts";
 
@@ -10,19 +9,14 @@ export const constraintsFilter: Filter = {
   appliesTo: (task) =>
     (task.spec?.placement?.constraints.length ?? 0) > 0 && !pinOf(task)?.waivesConstraints,
   check(task) {
-    const constraints = read(task);
-    if (constraints === undefined) return () => false;
-    return (info) => matchesConstraints(constraints, info.node);
+    try {
+      const constraints = (task.spec?.placement?.constraints ?? []).map(parseConstraint);
+      return (info) => matchesConstraints(constraints, info.node);
+    } catch (error) {
+      // The control API rejects specs with a constraint that cannot be parsed.
+      if (isClusterError(error, "INVALID_ARGUMENT")) return () => false;
+      throw error;
+    }
   },
   explain: (count) => `scheduling constraints not satisfied on ${nodes(count)}`,
 };
-
-/** Undefined for a constraint that cannot be parsed. The control API rejects such specs. */
-function read(task: Task): readonly Constraint[] | undefined {
-  try {
-    return (task.spec?.placement?.constraints ?? []).map(parseConstraint);
-  } catch (error) {
-    if (isClusterError(error, "INVALID_ARGUMENT")) return undefined;
-    throw error;
-  }
-}

@@ -2,6 +2,7 @@ import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
+import { allows } from "../../../model/volumes/allowed-nodes.ts";
 import type { Action } from "../actions.ts";
 import { isPrepared } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
@@ -86,7 +87,7 @@ function isExcludedByUpdate(service: Service, slot: Slot, node: Node): boolean {
   if (old === undefined || (!isOccupied(slot) && slot.lost.length === 0)) return false;
   const isOpen = isUpdating(service) || isUpdatePaused(service);
   if (!isOpen && (node.meta?.version?.index ?? 0) > specVersionOf(service)) return false;
-  return matchesConstraints((old.spec?.placement?.constraints ?? []).map(parseConstraint), node);
+  return allows(old.spec, node);
 }
 
 /** Stops the tasks on a node that is no longer eligible. */

@@ -1,8 +1,10 @@
+import { groupBy } from "../../../base/lists.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { desiredReplicas } from "../../../model/service-mode.ts";
 import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext, jobIterationOf } from "../new-task.ts";
+import { removeTasks } from "../removal.ts";
 import { isCompleted, numberedSlot, slotsOf } from "../slots.ts";
 import { superviseSlot } from "../supervise-slot.ts";
 import type { NodeLookup } from "../task-facts.ts";
@@ -23,7 +25,7 @@ export function reconcileReplicatedJob(
   const { current, actions } = ofIteration(service, tasks);
   const slots = slotsOf(service, current, nodes, numberedSlot);
   const total = completionsOf(service);
-  const concurrent = desiredReplicas(service) ?? 0;
+  const concurrent = desiredReplicas(service);
   let running = 0;
   for (const slot of slots) {
     if (isCompleted(slot)) continue;
@@ -50,13 +52,7 @@ export function ofIteration(
   tasks: Iterable<Task>,
 ): { current: Task[]; actions: Action[] } {
   const iteration = jobIterationOf(service);
-  const current: Task[] = [];
-  const actions: Action[] = [];
-  for (const task of tasks) {
-    if ((task.jobIteration?.index ?? 0) === iteration) current.push(task);
-    else if (task.desiredState !== "REMOVE") {
-      actions.push({ kind: "setDesired", taskId: task.id, desired: "REMOVE" });
-    }
-  }
-  return { current, actions };
+  const isCurrent = (task: Task) => (task.jobIteration?.index ?? 0) === iteration;
+  const groups = groupBy(tasks, isCurrent);
+  return { current: groups.get(true) ?? [], actions: removeTasks(groups.get(false) ?? []) };
 }

@@ -3,7 +3,8 @@ import type { Task } from "../../../gen/skep/Task.ts";
 import { desiredReplicas } from "../../../model/service-mode.ts";
 import type { Action } from "../actions.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
-import { isOccupied, numberedSlot, type Slot, slotsOf } from "../slots.ts";
+import { removeTasks } from "../removal.ts";
+import { isOccupied, numberedSlot, slotsOf } from "../slots.ts";
 import { type SlotRules, superviseSlot } from "../supervise-slot.ts";
 import type { NodeLookup } from "../task-facts.ts";
 import { planUpdate } from "../updates/update.ts";
@@ -21,9 +22,9 @@ export function reconcileReplicated(
   context: DecisionContext,
 ): Action[] {
   const slots = slotsOf(service, tasks, nodes, numberedSlot);
-  const replicas = desiredReplicas(service) ?? 0;
+  const replicas = desiredReplicas(service);
   const victims = new Set(scaleDownVictims(slots, slots.length - replicas, nodes));
-  const actions: Action[] = [...victims].flatMap(removeSlot);
+  const actions = [...victims].flatMap((slot) => removeTasks(slot.tasks));
 
   const kept = slots.filter((slot) => !victims.has(slot)).sort((a, b) => a.key.slot - b.key.slot);
   const rules = replicatedRules(service);
@@ -40,9 +41,4 @@ export function reconcileReplicated(
 /** How the slots of a replicated service are supervised. */
 export function replicatedRules(service: Service): SlotRules {
   return { desiredState: "RUNNING", startFirst: isStartFirst(service), mayCreate: () => true };
-}
-
-/** Removes all tasks of a slot, including its history. */
-function removeSlot(slot: Slot): Action[] {
-  return slot.tasks.map((task) => ({ kind: "setDesired", taskId: task.id, desired: "REMOVE" }));
 }

@@ -54,8 +54,7 @@ function hasOwnVolume({ tasks }: Slot): boolean {
 
 /** The number of preferred slots on the same node. Slots without a task or node rank highest. */
 function rankOf(slot: Slot, copies: Map<string, number>): number {
-  const live = [...slot.clean, ...slot.dirty];
-  const [task] = live;
+  const task = slot.clean[0] ?? slot.dirty[0];
   if (task === undefined) return Number.MAX_SAFE_INTEGER;
   if (task.nodeId === "") return Number.MAX_SAFE_INTEGER - 1;
   const rank = copies.get(task.nodeId) ?? 0;

@@ -1,10 +1,10 @@
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
 import { isBarred } from "../../../model/handover/bars.ts";
 import { isGlobal, isJob } from "../../../model/service-mode.ts";
 import { timestampMs } from "../../../model/time.ts";
+import { allows } from "../../../model/volumes/allowed-nodes.ts";
 import type { Action } from "../actions.ts";
 import { haveSameSpec, isTaskDirty } from "../dirty.ts";
 import { slotKeysOf } from "../slots.ts";
@@ -105,13 +105,12 @@ function isWorse(
   replacement: Task,
   nodes: NodeLookup,
 ): boolean {
-  const constraints = (task.spec?.placement?.constraints ?? []).map(parseConstraint);
   return Boolean(
     observedState(task) !== "RUNNING" ||
       task.moving ||
       task.trafficFailure ||
       node.spec?.availability === "DRAIN" ||
-      !matchesConstraints(constraints, node) ||
+      !allows(task.spec, node) ||
       // The replacement has written data that the original does not know of.
       isSoleWriter(service, task, node) ||
       (replacement.kept?.volumes.length && nodes.hasVolumeOf?.(replacement)),

@@ -102,7 +102,7 @@ export function needsUpdate(progress: SlotProgress): boolean {
 function wasStoppedEarly(task: Task): boolean {
   if (isNodeFault(task)) return true;
   if (endedByItself(task) || runningAtMs(task) !== undefined) return false;
-  return !shouldRun(task) || hasEnded(task) || observedState(task) === "ORPHANED";
+  return !shouldRun(task) || hasEnded(task);
 }
 
 export interface TrackedSlot {

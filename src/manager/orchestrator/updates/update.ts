@@ -174,13 +174,8 @@ function retryTimeMs(service: Service, slot: Slot): number | undefined {
 
 // The slot's supervisor stops the old task when the new one is far enough.
 function createSuccessor(service: Service, slot: Slot, context: DecisionContext): Action {
-  return createTask(
-    service,
-    slot.key,
-    startsBesideOld(service) ? "RUNNING" : "READY",
-    context,
-    slot.tasks,
-  );
+  const desired = startsBesideOld(service) ? "RUNNING" : "READY";
+  return createTask(service, slot.key, desired, context, slot.tasks);
 }
 
 /** An update is complete when its last batch has been watched. */

@@ -14,7 +14,7 @@ import { having, partOf, table } from "../../../support/tables.ts";
 
 const networks = [
   aNetwork({ id: "dual", spec: { ipv6Enabled: true } }),
-  aNetwork({ id: "local", vni: 0 }),
+  aNetwork({ id: "local", vni: 0, spec: { driver: { name: "bridge" } } }),
   aNetwork({ id: "mesh" }),
 ];
 const port = { publishMode: "INGRESS", targetPort: 80 } as const;
@@ -47,7 +47,6 @@ table(
       {
         find: (id) => networks.find((one) => one.id === id),
         ingress: networks[2],
-        isOverlay: ({ vni }) => vni > 0,
       },
       ledger,
     );

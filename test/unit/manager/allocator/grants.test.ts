@@ -47,7 +47,6 @@ const bridge = aNetwork({ id: "local", spec: { driver: { name: "bridge" } } });
 const directory = (ingress?: Network): NetworkDirectory => ({
   find: (target) => [dual, bridge].find(({ id }) => id === target),
   ingress,
-  isOverlay: (one) => one !== bridge,
 });
 
 function aLedger(): Ledger {

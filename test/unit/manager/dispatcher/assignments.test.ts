@@ -185,7 +185,7 @@ function randomWalk(seed: number): void {
   const pick = <T>(list: readonly T[]): T => list[Math.floor(random.float() * list.length)] as T;
   const { store, force } = world();
   const index = new AssignmentIndex();
-  index.reset(store.view());
+  index.load(store.view());
   const nodes = ["node1", "node2"].map((id) => new NodeAssignments(id));
   const told = new Map<NodeAssignments, Map<ItemKey, Assignment>>(
     nodes.map((node) => [node, new Map()]),

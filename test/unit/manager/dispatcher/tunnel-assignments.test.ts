@@ -24,7 +24,7 @@ describe("the assignments of an encrypted network", () => {
   }
   const view = memory.store.view();
   const index = new AssignmentIndex();
-  index.reset(view);
+  index.load(view);
   const sentTo = (nodeId: string) =>
     new NodeAssignments(nodeId)
       .collect({ view, index, held: new Set() })

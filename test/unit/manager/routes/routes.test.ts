@@ -134,7 +134,7 @@ describe("the assignments for a proxy", () => {
     it(name, () => {
       const view = viewOf([...services], nodes, { "skep.routes.nodes": selector });
       const index = new AssignmentIndex();
-      index.reset(view, [new RouteAssignments()]);
+      index.load(view, [new RouteAssignments()]);
       const kindsFor = (id: string) =>
         new NodeAssignments(id)
           .collect({ view, index, held: new Set() })
