@@ -19,52 +19,37 @@ export const deliveryTable = "skep_delivery";
 export const hostTables = "skep_";
 
 /** The names of a daemon's links and nftables tables in the host's namespace. */
-export interface HostNames {
-  /** Prefix of all links of this daemon. */
-  readonly linkPrefix: string;
-  /** The egress bridge: it connects tasks to the outside, and the host to the tasks' ports in host mode. */
-  readonly bridge: string;
-  /** The host's end of the link into the ingress network's namespace. */
-  readonly ingress: string;
-  /** The WireGuard device, which is created in the host's namespace and then moved into its own. */
-  readonly tunnel: string;
-  /** Earlier versions connected the host to the ingress network by this link, which is removed where it is found. */
-  readonly formerIngress: string;
-  /** The nftables table for the ports and addresses of tasks. */
-  readonly table: string;
-  /** Prefix of the host's ends of links between the egress bridge and sandboxes. */
-  readonly egressPrefix: string;
-  /** Prefix of the bridges of local networks, unless an option names the bridge. */
-  readonly localBridgePrefix: string;
-  /** Prefix of the host's ends of links between local networks and sandboxes. */
-  readonly localPortPrefix: string;
-  /** The nftables table of local networks. It is separate because they remain when the node leaves the swarm. */
-  readonly localTable: string;
-  /** The nftables table that exempts VXLAN from connection tracking. */
-  readonly vxlanTable: string;
-  /** The nftables tables that keep containers away from the nodes' VXLAN port. */
-  readonly wallTable: string;
-  /** The nftables tables that check the sources of frames on the egress bridge, and on the bridges of local networks. */
-  readonly egressSourcesTable: string;
-  readonly localSourcesTable: string;
-}
+export type HostNames = Readonly<ReturnType<typeof hostNames>>;
 
 /** `instance` distinguishes the daemons of a host. Its first six letters and digits become part of each name. */
-export function hostNames(instance: string): HostNames {
+export function hostNames(instance: string) {
   const prefix = `sk${instance.replace(/[^A-Za-z0-9]/g, "").slice(0, 6)}`;
   return {
+    /** Prefix of all links of this daemon. */
     linkPrefix: prefix,
+    /** The egress bridge: it connects tasks to the outside, and the host to the tasks' ports in host mode. */
     bridge: `${prefix}br`,
+    /** The host's end of the link into the ingress network's namespace. */
     ingress: `${prefix}up`,
+    /** The WireGuard device, which is created in the host's namespace and then moved into its own. */
     tunnel: `${prefix}wg`,
+    /** Earlier versions connected the host to the ingress network by this link, which is removed where it is found. */
     formerIngress: `${prefix}in`,
+    /** The nftables table for the ports and addresses of tasks. */
     table: `skep_${prefix.slice(2)}`,
+    /** Prefix of the host's ends of links between the egress bridge and sandboxes. */
     egressPrefix: `${prefix}e`,
+    /** Prefix of the bridges of local networks, unless an option names the bridge. */
     localBridgePrefix: `${prefix}n`,
+    /** Prefix of the host's ends of links between local networks and sandboxes. */
     localPortPrefix: `${prefix}v`,
+    /** The nftables table of local networks. It is separate because they remain when the node leaves the swarm. */
     localTable: `skep_${prefix.slice(2)}_local`,
+    /** The nftables table that exempts VXLAN from connection tracking. */
     vxlanTable: `skep_${prefix.slice(2)}_vxlan`,
+    /** The nftables tables that keep containers away from the nodes' VXLAN port. */
     wallTable: `skep_${prefix.slice(2)}_wall`,
+    /** The nftables tables that check the sources of frames on the egress bridge, and on the bridges of local networks. */
     egressSourcesTable: `skep_${prefix.slice(2)}_sources`,
     localSourcesTable: `skep_${prefix.slice(2)}_local_sources`,
   };

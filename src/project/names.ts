@@ -1,5 +1,5 @@
 import { fittedKey } from "../api/syntax/fitted-key.ts";
-import { ClusterError } from "../base/errors.ts";
+import { invalidArgument } from "../base/errors.ts";
 
 /** The label that holds the name of an object's stack. Docker uses the same one, so both see each other's stacks. */
 export const stackLabel = "com.docker.stack.namespace";
@@ -25,10 +25,7 @@ export function objectName(stack: string, key: string, object: { readonly name?:
 /** Throws INVALID_ARGUMENT when a name is not valid as the prefix of service names. */
 export function checkStackName(name: string): string {
   if (/^[a-zA-Z0-9][a-zA-Z0-9_-]*$/.test(name)) return name;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
-    `"${name}" cannot be the name of a stack: use letters, digits, _ and -`,
-  );
+  throw invalidArgument(`"${name}" cannot be the name of a stack: use letters, digits, _ and -`);
 }
 
 /** Adds the stack label to labels. */

@@ -26,11 +26,6 @@ export interface Correction {
   readonly service?: string | undefined;
 }
 
-/** Formats a location as "compose.yml:3:5". */
-function locationText({ file, line, column }: SourceLocation): string {
-  return `${file}:${line}:${column}`;
-}
-
 /** Collects errors and warnings, so that all of them are reported together. */
 export class Problems {
   readonly #errors: Problem[] = [];
@@ -93,7 +88,7 @@ export class Problems {
 
 /** Formats a problem as "compose.yml:3:5: services.web.image must be a string". */
 export function problemLine({ location, message }: Problem): string {
-  return `${locationText(location)}: ${message}`;
+  return `${location.file}:${location.line}:${location.column}: ${message}`;
 }
 
 function inOrder(problems: readonly Problem[]): readonly Problem[] {

@@ -1,9 +1,9 @@
 import { covers } from "../../api/syntax/users/rights.ts";
 import { deployerKeyMark } from "../../api/wire/build.ts";
-import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import { imageLabel } from "../../project/names.ts";
+import type { RunningStack } from "../../project/plan/check-project.ts";
 import type { PlannedBuild } from "../../project/plan/plan-builds.ts";
 import { planBuilds, withImageNames } from "../../project/plan/plan-builds.ts";
 import type { ServiceStep } from "../../project/plan/plan-stack.ts";
@@ -17,7 +17,7 @@ import { withholdPrivileges } from "../plan/withhold.ts";
 import type { Project } from "../project/open-project.ts";
 import { readUpOffline, type UpFlags } from "../project/read-up.ts";
 import type { Session } from "../session.ts";
-import { type BuildFlags, buildImages, buildQueryOf } from "./build-images.ts";
+import { type BuildFlags, type BuildOptions, buildImages, buildQueryOf } from "./build-images.ts";
 
 /** A deploy whose rights are in question. */
 export interface Applicant {
@@ -41,16 +41,12 @@ export async function readRights({ client }: Session): Promise<readonly string[]
  */
 export async function authorise(
   applicant: Applicant,
-  {
-    stack,
-    services,
-    releases,
-  }: { stack: string; services: readonly ServiceJson[]; releases: readonly ReleaseJson[] },
+  { stack, services, releases }: RunningStack,
   model: StackModel,
-  options: Parameters<typeof buildImages>[4],
+  options: BuildOptions,
 ): Promise<BuiltStack["images"]> {
   const { session, flags } = applicant;
-  const builds = planBuilds(stack, model, options?.whole);
+  const builds = planBuilds(stack, model, options.whole);
   const isAdmin = (await applicant.rights).includes("admin");
   const released = releases.find(({ State }) => State === "deployed")?.Services ?? [];
   const theirs = released.flatMap(({ Image, IsDeployersBuild }) => (IsDeployersBuild ? Image : []));

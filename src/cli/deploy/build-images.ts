@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { sentDockerfile } from "../../api/wire/build.ts";
 import { imageContextPrefix } from "../../api/wire/build-session.ts";
 import { forEachLimited } from "../../base/async/for-each-limited.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, invalidArgument } from "../../base/errors.ts";
 import { baseNames, buildsImage, inRounds } from "../../project/plan/build-order.ts";
 import {
   baseServiceOf,
@@ -32,23 +32,21 @@ export interface BuildFlags {
   readonly ofDeployers?: boolean;
 }
 
-/** Builds the images of a stack on the daemon, each after its base images. If one build fails, the others are ended. `whole` is the project, if only a part of it is deployed. */
+export interface BuildOptions {
+  readonly parallelMax?: number;
+  /** The project, if only a part of it is deployed. */
+  readonly whole?: StackModel;
+  readonly files?: BuildFiles;
+  readonly kept?: BuiltStack["images"];
+}
+
+/** Builds the images of a stack on the daemon, each after its base images. If one build fails, the others are ended. */
 export async function buildImages(
   session: Session,
   stack: string,
   written: StackModel,
   flags: BuildFlags,
-  {
-    parallelMax = 0,
-    whole = written,
-    files,
-    kept,
-  }: {
-    parallelMax?: number;
-    whole?: StackModel;
-    files?: BuildFiles;
-    kept?: BuiltStack["images"];
-  } = {},
+  { parallelMax = 0, whole = written, files, kept }: BuildOptions = {},
 ): Promise<BuiltStack> {
   const builds = planBuilds(stack, written, whole);
   const bases = await basesOf(stack, builds);
@@ -156,7 +154,7 @@ async function buildOne(
 ): Promise<BuiltImage> {
   const { context = ".", dockerfile = "Dockerfile", dockerfile_inline: inline } = planned.settings;
   if ((await stat(context).catch(() => undefined))?.isDirectory() !== true) {
-    throw new ClusterError("INVALID_ARGUMENT", `its context ${context} is not a folder`);
+    throw invalidArgument(`its context ${context} is not a folder`);
   }
   const contents = (planned.settings.secrets ?? []).map(
     ({ source = "", target = source }) =>

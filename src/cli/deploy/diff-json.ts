@@ -1,6 +1,6 @@
 import { hiddenValue, mayBePassword } from "../../api/syntax/diff-values.ts";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { ObjectChange } from "../../project/plan/object-changes.ts";
 import type { Session } from "../session.ts";
 import type { ValueFlags } from "./shown-values.ts";
@@ -23,8 +23,7 @@ export interface DiffFlags extends ValueFlags {
 export function diffSession(session: Session, flags: DiffFlags): DiffSession {
   if (!flags.json) return session;
   if (!flags.dryRun) {
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       "--format json needs --dry-run; `skep stack history --format json` shows what was deployed",
     );
   }

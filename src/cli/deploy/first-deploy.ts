@@ -1,5 +1,6 @@
 import { withAddress } from "../../api/syntax/port-addresses/address-text.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { someOf } from "../../project/undoing/finding.ts";
 import type { Session } from "../session.ts";
 
 /** Further items of a line are only counted. */
@@ -30,12 +31,9 @@ export function serviceSummary(spec: ServiceSpecJson): string[] {
   return [
     `+ service ${spec.Name}`,
     `    ${modeText(spec.Mode)} of ${Image.replace(/@.*/, "")}`,
-    ...Object.entries(lists).flatMap(([title, items]) => {
-      const more = items.length > itemsMax ? ` and ${items.length - itemsMax} more` : "";
-      return items.length === 0
-        ? []
-        : `    ${title}: ${items.slice(0, itemsMax).join(", ")}${more}`;
-    }),
+    ...Object.entries(lists).flatMap(([title, items]) =>
+      items.length === 0 ? [] : `    ${title}: ${someOf(items, itemsMax)}`,
+    ),
   ];
 }
 

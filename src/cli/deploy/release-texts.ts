@@ -89,7 +89,7 @@ export function detailsText(release: ReleaseJson, flags: ValueFlags): string {
 
 /** Pure: what a release that has not ended creates (+), changes (~) and removes (-). New services have their fields with `isFull`. */
 export function changesText(release: ReleaseJson, isFull: boolean): string {
-  const names = networkNamesOf(release);
+  const names = new Map(release.Networks.map(({ ID, Name }) => [ID, Name]));
   const fileLines = fileKinds.flatMap(([noun, kind]) =>
     release[kind].flatMap(({ Name, Outcome }) => {
       if (Outcome === "unchanged") return [];
@@ -177,8 +177,4 @@ function descriptionOf({
     Action === "keep" ? [] : signs[Action] + Name.replace(`${Stack}_`, ""),
   );
   return changed.join(", ") || "no service changed";
-}
-
-function networkNamesOf({ Networks }: ReleaseJson): NetworkNames {
-  return new Map(Networks.map(({ ID, Name }) => [ID, Name]));
 }

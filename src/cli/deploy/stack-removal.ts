@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { hasReason, ignoring } from "../../client/routes/api-error.ts";
 import { stackLabel } from "../../project/names.ts";
 import { checkAllExist } from "../input/check-all-exist.ts";
@@ -63,27 +63,23 @@ export async function removeStack(
 ): Promise<string[]> {
   // A release that is being deployed would create services again.
   await removeReleases(session, name);
-  const { services, secrets, configs, networks } = await objectsOf(session, name);
-  if (services.length + secrets.length + configs.length + networks.length === 0) {
+  const objects = await objectsOf(session, name);
+  if (objects.length === 0) {
     session.print(`Nothing found in stack: ${name}`);
     await printKeptVariables(session, name);
     return [];
   }
-  const users = services.map(({ Spec }) => Spec.Name);
+  const users = objects.filter(({ noun }) => noun === "service").map((one) => one.name);
   const volumes = users.length === 0 ? [] : await volumesIfKnown(session, { service: users });
   const problems: string[] = [];
-  const remove = async (noun: Noun, id: string, objectName: string): Promise<void> => {
+  for (const { noun, id, name: objectName } of objects) {
     session.print(`Removing ${noun} ${objectName}`);
     try {
       await removeWhenFree(session, noun, id);
     } catch (error) {
       problems.push(`failed to remove ${noun} ${objectName}: ${problemText(error)}`);
     }
-  };
-  for (const { ID, Spec } of services) await remove("service", ID, Spec.Name);
-  for (const { ID, Spec } of secrets) await remove("secret", ID, Spec.Name);
-  for (const { ID, Spec } of configs) await remove("config", ID, Spec.Name);
-  for (const { Id, Name } of networks) await remove("network", Id, Name);
+  }
   const kept = new Set(volumes.map(({ ID }) => ID));
   for (const id of kept) session.print(escapeControl(`Keeping volume ${id}`));
   if (kept.size > 0)
@@ -103,8 +99,7 @@ async function chosenStacks(given: readonly string[], flags: RemovalFlags): Prom
     const name = await chosenStack(one, flags);
     // An unset variable in a script must not take production down.
     if (!one && !flags.projectName && !flags.force) {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
+      throw invalidArgument(
         `nothing was removed; to remove this project's stack, run \`skep stack rm ${name}\`, or add --force`,
       );
     }
@@ -147,30 +142,30 @@ async function partsOf(
   name: string,
   mounted: readonly { ID: string }[],
 ): Promise<Set<string>> {
-  const { services, secrets, configs, networks } = await objectsOf(session, name);
+  const objects = await objectsOf(session, name);
   const volumes = (await volumesIfKnown(session, {})).filter(
     ({ ID, Labels, State }) =>
       State !== "removing" && (Labels[stackLabel] === name || mounted.some((one) => one.ID === ID)),
   );
   const variables = await session.client.variables.list(name).catch(() => []);
   return new Set([
-    ...services.map(({ Spec }) => `service ${Spec.Name}`),
-    ...secrets.map(({ Spec }) => `secret ${Spec.Name}`),
-    ...configs.map(({ Spec }) => `config ${Spec.Name}`),
-    ...networks.map(({ Name }) => `network ${Name}`),
+    ...objects.map((one) => `${one.noun} ${one.name}`),
     ...volumes.map(({ ID }) => `volume ${ID}`),
     ...(variables.length > 0 ? ["the stored variables"] : []),
   ]);
 }
 
+/** In the order of removal. */
 async function objectsOf(session: Session, name: string) {
   const filters = filterQuery([], { label: [`${stackLabel}=${name}`] });
-  return {
-    services: await servicesOf(session, name),
-    secrets: await session.client.secrets.list({ filters }),
-    configs: await session.client.configs.list({ filters }),
-    networks: await session.client.networks.list({ filters }),
-  };
+  const { secrets, configs, networks } = session.client;
+  const object = (noun: Noun, id: string, name: string) => ({ noun, id, name });
+  return [
+    ...(await servicesOf(session, name)).map(({ ID, Spec }) => object("service", ID, Spec.Name)),
+    ...(await secrets.list({ filters })).map(({ ID, Spec }) => object("secret", ID, Spec.Name)),
+    ...(await configs.list({ filters })).map(({ ID, Spec }) => object("config", ID, Spec.Name)),
+    ...(await networks.list({ filters })).map(({ Id, Name }) => object("network", Id, Name)),
+  ];
 }
 
 type Noun = "service" | "secret" | "config" | "network";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { byText } from "../../base/lists.ts";
 import { stackLabel } from "../../project/names.ts";
 import { someOf } from "../../project/undoing/finding.ts";
@@ -130,10 +130,7 @@ function unsetCommand(
   { all = false, fromFiles = false }: UnsetFlags,
 ): EnvCommand {
   if (names.length > 0 === all || names.some((name) => name.includes("=")))
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
-      "give either the names of variables, without values, or --all",
-    );
+    throw invalidArgument("give either the names of variables, without values, or --all");
   if (all)
     return fromFiles ? { kind: "unset", names: storedNames(values), fromFiles } : { kind: "clear" };
   const { Inputs = noInputs, Imports } = values;
@@ -184,8 +181,7 @@ async function targetOf(session: Session, stack: string): Promise<Target> {
 async function stackOf(flags: ProjectFlags): Promise<string> {
   const stack = await projectStack(flags);
   if (stack !== undefined) return stack;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     "name a stack with -p, or run the command in the folder of its compose file",
   );
 }

@@ -8,7 +8,7 @@ import type {
   FilesStoredJson,
 } from "../../api/wire/project-files.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { invalidArgument, isClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import type { Disk } from "../../project/folders/disk.ts";
@@ -83,7 +83,7 @@ export async function placeFolders(
   for (const placement of placements.filter(({ source }) => source.mounts.length > 0)) {
     const start = `mount ${placement.source.shown}`;
     const report = pathReport(placed, placement.nodePath ?? "", ofNodes);
-    if (report?.refusal) throw new ClusterError("INVALID_ARGUMENT", `${start}: ${report.refusal}`);
+    if (report?.refusal) throw invalidArgument(`${start}: ${report.refusal}`);
     print(report ? `${start}: ${report.text}` : placementLine(placement));
     if (placement.note) print(`${start}: ${placement.note}`);
     for (const warning of [placement.warning, report?.warning])

@@ -36,23 +36,17 @@ export function expectedPackets(input: ExpectedInput): readonly Packet[] {
   // A node behind NAT does not have this address; its traffic arrives by the default route's link.
   const from = linkOf(links, address)?.ifname ?? outgoing;
   const isAlone = address === "" || isLoopback(address) || from === "";
-  return [
-    ...(isAlone || managerPort === 0
-      ? []
-      : [{ protocol: "tcp", port: managerPort, from } as const]),
-    ...[traffic.isAllEncrypted ? 0 : vxlanPort, wireguardPort]
-      .filter((port) => !isAlone && port !== 0)
-      .map((port) => ({ protocol: "udp", port, from }) as const),
-    ...(isAlone || imagePort === 0
-      ? []
-      : [{ protocol: "tcp", port: imagePort, from, carriesImages: true } as const]),
-    ...(outgoing === "" ? [] : (traffic.sitePorts ?? [])).map(
-      (port) => ({ protocol: "tcp", port, from: outgoing, carriesSites: true }) as const,
-    ),
-    ...(outgoing === ""
-      ? []
-      : [{ protocol: "tcp", port: 443, from: bridge, to: outgoing } as const]),
+  const ofNodes: Packet[] = [
+    { protocol: "tcp", port: managerPort, from },
+    { protocol: "udp", port: traffic.isAllEncrypted ? 0 : vxlanPort, from },
+    { protocol: "udp", port: wireguardPort, from },
+    { protocol: "tcp", port: imagePort, from, carriesImages: true },
   ];
+  const packets = isAlone ? [] : ofNodes.filter(({ port }) => port !== 0);
+  if (outgoing === "") return packets;
+  for (const port of traffic.sitePorts ?? [])
+    packets.push({ protocol: "tcp", port, from: outgoing, carriesSites: true });
+  return [...packets, { protocol: "tcp", port: 443, from: bridge, to: outgoing }];
 }
 
 /** A route in the output of `ip -j route show`, which lists the default route first. */

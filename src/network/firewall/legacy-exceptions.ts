@@ -28,18 +28,12 @@ export function planLegacyExceptions(
   const present = lines.filter((line) => line.startsWith(`-A ${ownChain} `));
   if (position.isInPlace && present.join() === wanted.join()) return "";
   const rest = rules.filter(({ jump }) => jump !== ownChain);
+  const place = position.next ? `-I FORWARD ${rest.indexOf(position.next) + 1}` : "-A FORWARD";
   return restoring([
     // Creates the chain or flushes it.
     `:${ownChain} - [0:0]`,
     ...wanted,
-    ...(position.isInPlace
-      ? []
-      : [
-          ...jumpsAway(rules, ownChain),
-          position.next === undefined
-            ? `-A FORWARD -j ${ownChain}`
-            : `-I FORWARD ${rest.indexOf(position.next) + 1} -j ${ownChain}`,
-        ]),
+    ...(position.isInPlace ? [] : [...jumpsAway(rules, ownChain), `${place} -j ${ownChain}`]),
   ]);
 }
 

@@ -20,24 +20,19 @@ export function planNftExceptions({ chain, own, exceptions, present }: NftExcept
   if (position.isInPlace && isFilled) return "";
   const table = `${chain.family} ${chain.table}`;
   const base = `${table} ${chain.name}`;
-  return [
-    `add chain ${table} ${own}`,
-    ...(isFilled
-      ? []
-      : [
-          `flush chain ${table} ${own}`,
-          ...wanted.map((rule) => `add rule ${table} ${own} ${rule}`),
-        ]),
-    ...(position.isInPlace
-      ? []
-      : [
-          ...jumpsTo(own, rules).map(({ handle }) => `delete rule ${base} handle ${handle}`),
-          position.next === undefined
-            ? `add rule ${base} jump ${own}`
-            : `insert rule ${base} handle ${position.next.handle} jump ${own}`,
-        ]),
-    "",
-  ].join("\n");
+  const lines = [`add chain ${table} ${own}`];
+  if (!isFilled) {
+    lines.push(`flush chain ${table} ${own}`);
+    for (const rule of wanted) lines.push(`add rule ${table} ${own} ${rule}`);
+  }
+  if (!position.isInPlace) {
+    for (const { handle } of jumpsTo(own, rules))
+      lines.push(`delete rule ${base} handle ${handle}`);
+    const { next } = position;
+    const place = next ? `insert rule ${base} handle ${next.handle}` : `add rule ${base}`;
+    lines.push(`${place} jump ${own}`);
+  }
+  return [...lines, ""].join("\n");
 }
 
 /** Pure: the nftables script that removes the exceptions again; "" if there are none. */

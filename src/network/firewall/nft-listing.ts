@@ -11,10 +11,7 @@ export interface NftRule {
 }
 
 /** A base chain at the forward hook. */
-export interface ForwardChain {
-  readonly family: string;
-  readonly table: string;
-  readonly name: string;
+export interface ForwardChain extends ChainHeader {
   readonly policy: "accept" | "drop";
   readonly rules: readonly NftRule[];
 }

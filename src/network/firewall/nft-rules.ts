@@ -7,22 +7,20 @@ const passing = ["counter", "log", "comment", "mangle"];
 /** Pure: reads an nftables rule. */
 export function readNftRule(expr: readonly NftExpression[]): FirewallRule {
   const matches: ((packet: Packet) => Match)[] = [];
+  const match = (packet: Packet) => allOf(matches.map((one) => one(packet)));
   for (const part of expr) {
     const action = actionOf(part);
-    if (action !== undefined) return { match: (packet) => matchAll(matches, packet), action };
+    if (action !== undefined) return { match, action };
     if ("vmap" in part) {
       const { key, data } = part["vmap"] as { key: NftMatch["left"]; data: { set?: unknown[][] } };
       const right = data.set?.map(([value]) => value) ?? "@";
-      return {
-        match: (packet) =>
-          matchAll([...matches, (one) => matchOf({ op: "==", left: key, right }, one)], packet),
-        action: { kind: "unknown" },
-      };
+      matches.push((packet) => matchOf({ op: "==", left: key, right }, packet));
+      return { match, action: { kind: "unknown" } };
     }
     if ("match" in part) matches.push((packet) => matchOf(part["match"] as NftMatch, packet));
     else if (!passing.some((name) => name in part)) matches.push(() => "unknown");
   }
-  return { match: (packet) => matchAll(matches, packet), action: { kind: "go-on" } };
+  return { match, action: { kind: "go-on" } };
 }
 
 interface NftMatch {
@@ -33,10 +31,6 @@ interface NftMatch {
     readonly payload?: { readonly protocol?: string; readonly field?: string };
   };
   readonly right: unknown;
-}
-
-function matchAll(matches: readonly ((packet: Packet) => Match)[], packet: Packet): Match {
-  return allOf(matches.map((match) => match(packet)));
 }
 
 function actionOf(part: NftExpression): Action | undefined {

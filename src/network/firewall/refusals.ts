@@ -1,6 +1,6 @@
 import { runIn, tryIn } from "../kernel/commands.ts";
 import { readIptables } from "./iptables-rules.ts";
-import { foreignChains, type NftExpression, parseListing } from "./nft-listing.ts";
+import { foreignChains, parseListing } from "./nft-listing.ts";
 import { readNftRule } from "./nft-rules.ts";
 import { usesLegacyRules } from "./other-firewalls.ts";
 import { alwaysRefuses, type Chains, type FirewallRule, type Packet } from "./verdicts.ts";
@@ -72,8 +72,7 @@ function nftChains(listing: string): Chains {
   const chains = new Map<string, FirewallRule[]>();
   for (const { rule } of parseListing(listing)) {
     if (rule === undefined) continue;
-    const expr: readonly NftExpression[] = rule.expr;
-    chains.set(rule.chain, [...(chains.get(rule.chain) ?? []), readNftRule(expr)]);
+    chains.set(rule.chain, [...(chains.get(rule.chain) ?? []), readNftRule(rule.expr)]);
   }
   return chains;
 }

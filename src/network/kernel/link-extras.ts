@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { cidrContains, familyOf, parseCidr } from "../../base/cidr.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { addressOf } from "../../base/ip.ts";
 import { inNetworkNamespace } from "../../base/kernel/linux.ts";
 import { type EndpointOptions, linkSysctls } from "../../model/containers/endpoint-options.ts";
@@ -24,8 +24,7 @@ export async function addLinkExtras(path: string, extras: LinkExtras): Promise<v
   await ipBatch(path, planLinkExtras(extras));
   for (const [name, value] of Object.entries(linkSysctls(options, link))) {
     if (!inNetworkNamespace(path, () => existsSync(`/proc/sys/net/${name}`))) {
-      throw new ClusterError(
-        "INVALID_ARGUMENT",
+      throw invalidArgument(
         `invalid endpoint settings: this kernel has no parameter /proc/sys/net/${name}`,
       );
     }

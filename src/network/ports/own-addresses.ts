@@ -1,13 +1,14 @@
 import { networkInterfaces } from "node:os";
 import { addressesOverlap } from "../../api/syntax/port-addresses/port-address.ts";
 import { canonicalIp, isHostAddress } from "../../base/ip.ts";
+import { byText } from "../../base/lists.ts";
 
 /** The addresses of this host's working links, sorted. `isWanted` selects links by their name. */
 export function hostAddresses(isWanted: (link: string) => boolean = () => true): string[] {
   const ips = Object.entries(networkInterfaces())
     .flatMap(([link, entries = []]) => (isWanted(link) ? entries : []))
     .flatMap(({ address }) => canonicalIp(address) ?? []);
-  return [...new Set(ips.filter(isHostAddress))].sort((a, b) => (a < b ? -1 : Number(a > b)));
+  return [...new Set(ips.filter(isHostAddress))].sort(byText);
 }
 
 /** Pure: the addresses on which sockets must listen for a port with `hostIp`. A subnet stands for those of `own` in it. */

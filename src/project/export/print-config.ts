@@ -1,5 +1,6 @@
 import { Document, Scalar, visit } from "yaml";
 import { defined } from "../../base/defined.ts";
+import { byText } from "../../base/lists.ts";
 import { backupKey } from "../schema/decode-backup.ts";
 import { onUndoKey } from "../schema/decode-objects.ts";
 import type { StackModel, StackService } from "../schema/stack-model.ts";
@@ -72,7 +73,7 @@ function bySection(a: { readonly key: unknown }, b: { readonly key: unknown }): 
   const [first, second] = [keyText(a.key), keyText(b.key)];
   const order = sectionOrder.indexOf(first) - sectionOrder.indexOf(second);
   const areSections = sectionOrder.includes(first) && sectionOrder.includes(second);
-  return areSections ? order : first < second ? -1 : Number(first > second);
+  return areSections ? order : byText(first, second);
 }
 
 function keyText(key: unknown): string {

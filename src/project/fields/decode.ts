@@ -1,6 +1,6 @@
 import { isRow, noteSuffix, type Row, type Table, treatmentOf } from "../../api/fields/field.ts";
 import { formatDuration, readDurationNanos } from "../../base/duration.ts";
-import { type Entry, kindName, type ScalarTree, type Tree } from "../load/tree.ts";
+import { type Entry, isNull, kindName, type ScalarTree, type Tree, textOf } from "../load/tree.ts";
 import type { Problems } from "../problems.ts";
 import { shellWords } from "../values/shell-words.ts";
 import { readNanoCpus } from "../values/values.ts";
@@ -28,52 +28,35 @@ export function decoder<T>(shape: Shape, read: Read<T>): Decode<T> {
 }
 
 /** Decodes a string. It refuses numbers and booleans, because YAML may have changed them (1.10 becomes 1.1). */
-export const text: Decode<string> = decoder("a string", (tree, path, problems) => {
+export const text = decoder("a string", (tree, path, problems) => {
   if (tree.kind === "scalar" && typeof tree.value === "string") return tree.value;
   const hint = tree.kind === "scalar" ? `; write "${tree.text}" in quotes` : "";
   return reportWrongType(tree, path, `a string${hint}`, problems);
 });
 
 /** Decodes a string that is not empty. */
-export const nonEmptyText: Decode<string> = decoder("a string", (tree, path, problems) => {
+export const nonEmptyText = decoder("a string", (tree, path, problems) => {
   const value = text(tree, path, problems);
   return value === "" ? reportWrongType(tree, path, "a string that is not empty", problems) : value;
 });
 
 /** Decodes a string, and skips an empty one. */
-export const optionalText: Decode<string> = decoder(
+export const optionalText = decoder(
   text.shape,
   (tree, path, problems) => text(tree, path, problems) || undefined,
 );
 
 /** Decodes a string or number as a string. */
-export const textOrNumber: Decode<string> = decoder(
-  "a string or number",
-  (tree, path, problems) => {
-    if (tree.kind === "scalar" && tree.value !== null && typeof tree.value !== "boolean") {
-      return tree.text;
-    }
-    return reportWrongType(tree, path, "a string or number", problems);
-  },
-);
+export const textOrNumber = scalarDecoder("a string or number", textOf);
 
 /** Decodes the value of an environment variable, label or option, exactly as it is written. */
-export const anyText: Decode<string> = decoder(
-  "a string, number or boolean",
-  (tree, path, problems) =>
-    tree.kind === "scalar"
-      ? tree.text
-      : reportWrongType(tree, path, "a string, number or boolean", problems),
-);
+export const anyText = scalarDecoder("a string, number or boolean", (tree) => tree.text);
 
 /** Decodes a boolean. It may be a string, because substituted variables are strings. */
-export const flag: Decode<boolean> = decoder("true or false", (tree, path, problems) => {
-  if (tree.kind === "scalar") {
-    if (typeof tree.value === "boolean") return tree.value;
-    if (/^(true|yes|on|1|y)$/i.test(tree.text)) return true;
-    if (/^(false|no|off|0|n)$/i.test(tree.text)) return false;
-  }
-  return reportWrongType(tree, path, "true or false", problems);
+export const flag = scalarDecoder("true or false", (tree) => {
+  if (typeof tree.value === "boolean") return tree.value;
+  if (/^(true|yes|on|1|y)$/i.test(tree.text)) return true;
+  return /^(false|no|off|0|n)$/i.test(tree.text) ? false : undefined;
 });
 
 /** Accepts any value unchanged. */
@@ -93,45 +76,35 @@ export const anything: Decode<unknown> = decoder("any value", (tree, path, probl
 /** Decodes a whole number, which may be a string after substitution of variables. */
 export function integer(min = 0, max = Number.MAX_SAFE_INTEGER): Decode<number> {
   const wanted = `a whole number from ${min}${max === Number.MAX_SAFE_INTEGER ? "" : ` to ${max}`}`;
-  return decoder(wanted, (tree, path, problems) => {
+  return scalarDecoder(wanted, (tree) => {
     const value = numberOf(tree);
-    if (Number.isSafeInteger(value) && value >= min && value <= max) return value;
-    return reportWrongType(tree, path, wanted, problems);
+    return Number.isSafeInteger(value) && value >= min && value <= max ? value : undefined;
   });
 }
 
 /** Decodes a number from 0 to 1. */
-export const ratio: Decode<number> = decoder("a number from 0 to 1", (tree, path, problems) => {
+export const ratio = scalarDecoder("a number from 0 to 1", (tree) => {
   const value = numberOf(tree);
-  return value >= 0 && value <= 1
-    ? value
-    : reportWrongType(tree, path, "a number from 0 to 1", problems);
+  return value >= 0 && value <= 1 ? value : undefined;
 });
 
 /** Decodes permission bits. A leading zero makes them octal, like in YAML 1.1. */
-export const fileMode: Decode<number> = decoder(
-  "permission bits such as 0440",
-  (tree, path, problems) => {
-    const octal = tree.kind === "scalar" ? /^0o?([0-7]+)$/.exec(tree.text)?.[1] : undefined;
-    const isWrongOctal = octal === undefined && tree.kind === "scalar" && /^0\d/.test(tree.text);
-    const value = octal === undefined ? numberOf(tree) : Number.parseInt(octal, 8);
-    if (!isWrongOctal && Number.isInteger(value) && value >= 0 && value <= 0o7777) return value;
-    return reportWrongType(tree, path, "permission bits such as 0440", problems);
-  },
-);
+export const fileMode = scalarDecoder("permission bits such as 0440", (tree) => {
+  const octal = /^0o?([0-7]+)$/.exec(tree.text)?.[1];
+  if (octal === undefined && /^0\d/.test(tree.text)) return undefined;
+  const value = octal === undefined ? numberOf(tree) : Number.parseInt(octal, 8);
+  return Number.isInteger(value) && value >= 0 && value <= 0o7777 ? value : undefined;
+});
 
 /** Decodes a number of CPUs as a string. */
-export const cpus: Decode<string> = decoder(
-  "a number of CPUs such as 0.5",
-  (tree, path, problems) => {
-    if (isEmptyString(tree)) return undefined;
-    if (tree.kind === "scalar" && readNanoCpus(tree.text) !== undefined) return tree.text;
-    return reportWrongType(tree, path, `a number of CPUs such as "0.5"`, problems);
-  },
-);
+export const cpus = decoder("a number of CPUs such as 0.5", (tree, path, problems) => {
+  if (isEmptyString(tree)) return undefined;
+  if (tree.kind === "scalar" && readNanoCpus(tree.text) !== undefined) return tree.text;
+  return reportWrongType(tree, path, `a number of CPUs such as "0.5"`, problems);
+});
 
 /** Decodes a size such as 512m as bytes. */
-export const bytes: Decode<number> = decoder("a size such as 512m", (tree, path, problems) => {
+export const bytes = decoder("a size such as 512m", (tree, path, problems) => {
   const sizeText = tree.kind === "scalar" && typeof tree.value !== "boolean" ? tree.text : "";
   const match = /^(\d+(?:\.\d*)?|\.\d+)\s*([kmgtp]?)(?:i?b)?$/i.exec(sizeText);
   if (match === null) return reportWrongType(tree, path, "a size such as 512m or 1g", problems);
@@ -140,35 +113,27 @@ export const bytes: Decode<number> = decoder("a size such as 512m", (tree, path,
 });
 
 /** Decodes a duration such as 1m30s, in Go's notation. */
-export const duration: Decode<string> = decoder(
-  "a duration such as 1m30s",
-  (tree, path, problems) => {
-    if (tree.kind === "scalar" && typeof tree.value !== "boolean" && tree.value !== null) {
-      const nanos = readDurationNanos(tree.text);
-      if (nanos !== undefined) return formatDuration(nanos);
-    }
-    return reportWrongType(tree, path, "a duration such as 10s or 1m30s", problems);
-  },
-);
+export const duration = decoder("a duration such as 1m30s", (tree, path, problems) => {
+  const nanos = readDurationNanos(textOf(tree) ?? "");
+  if (nanos !== undefined) return formatDuration(nanos);
+  return reportWrongType(tree, path, "a duration such as 10s or 1m30s", problems);
+});
 
 /** Decodes a command: a list of arguments, or a string that is split like in a shell. */
-export const command: Decode<string[]> = decoder(
-  "a string or a list of strings",
-  (tree, path, problems) => {
-    if (tree.kind === "list") return list(textOrNumber)(tree, path, problems);
-    if (tree.kind !== "scalar" || typeof tree.value !== "string") {
-      return reportWrongType(tree, path, "a string or a list of strings", problems);
-    }
-    const words = shellWords(tree.value);
-    // The text is not shown, because the quote is often a part of a password.
-    if (words === undefined)
-      problems.error(
-        tree.location,
-        `${path} must be a command without unclosed quotes, also in its variables`,
-      );
-    return words;
-  },
-);
+export const command = decoder("a string or a list of strings", (tree, path, problems) => {
+  if (tree.kind === "list") return list(textOrNumber)(tree, path, problems);
+  if (tree.kind !== "scalar" || typeof tree.value !== "string") {
+    return reportWrongType(tree, path, "a string or a list of strings", problems);
+  }
+  const words = shellWords(tree.value);
+  // The text is not shown, because the quote is often a part of a password.
+  if (words === undefined)
+    problems.error(
+      tree.location,
+      `${path} must be a command without unclosed quotes, also in its variables`,
+    );
+  return words;
+});
 
 /** Decodes one of some lower-case words. The case of the input does not matter. */
 export function choice<const T extends string>(...words: readonly T[]): Decode<T> {
@@ -197,9 +162,8 @@ export function mapOf<T, N = never>(item: Decode<T>, whenNull?: N): Decode<Recor
     // Users choose the keys, so "__proto__" must become an ordinary key too.
     const values: [string, T | N][] = [];
     for (const [key, entry] of tree.entries) {
-      const nothing = entry.value.kind === "scalar" && entry.value.value === null;
       const value =
-        nothing && whenNull !== undefined
+        isNull(entry.value) && whenNull !== undefined
           ? whenNull
           : item(entry.value, `${path}.${key}`, problems);
       if (value !== undefined) values.push([key, value]);
@@ -224,7 +188,7 @@ export function record<F extends Fields>(fields: F, table?: Table): Decode<Recor
         if (!key.startsWith("x-")) problems.error(keyLocation, unknownKey(key, path, keys));
         continue;
       }
-      if (value.kind === "scalar" && value.value === null) continue;
+      if (isNull(value)) continue;
       const childPath = path === "" ? key : `${path}.${key}`;
       const row = rows[key];
       if (row !== undefined && isRow(row)) reportUnapplied(row, entry, childPath, problems);
@@ -232,6 +196,14 @@ export function record<F extends Fields>(fields: F, table?: Table): Decode<Recor
       if (decoded !== undefined) values[key] = decoded;
     }
     return values as RecordOf<F>;
+  });
+}
+
+/** `read` returns undefined for a value that is not what is `wanted`. */
+function scalarDecoder<T>(wanted: string, read: (tree: ScalarTree) => T | undefined): Decode<T> {
+  return decoder(wanted, (tree, path, problems) => {
+    const value = tree.kind === "scalar" ? read(tree) : undefined;
+    return value ?? reportWrongType(tree, path, wanted, problems);
   });
 }
 
@@ -272,8 +244,8 @@ function isEmptyString(tree: Tree): boolean {
   return tree.kind === "scalar" && tree.value === "";
 }
 
-function numberOf(tree: Tree): number {
-  if (tree.kind !== "scalar" || tree.text.trim() === "") return Number.NaN;
+function numberOf(tree: ScalarTree): number {
+  if (tree.text.trim() === "") return Number.NaN;
   return typeof tree.value === "boolean" ? Number.NaN : Number(tree.text);
 }
 

@@ -1,5 +1,5 @@
 import { suffixOfPath, wordsOfPath } from "../../api/syntax/project-files/path-names.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { objectName, scopedName } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import type { Memory } from "./memory.ts";
@@ -24,7 +24,7 @@ export function volumeNames(
     const name = memory.volumes.get(root.path)?.name ?? (needsSuffix ? suffixed : plain);
     if (declared.includes(name)) {
       const message = `mount ${root.shown}: it is the volume ${name}, which the file also defines; give that one another name, or mount it in place of ${root.shown}`;
-      throw new ClusterError("INVALID_ARGUMENT", message);
+      throw invalidArgument(message);
     }
     taken.add(name.toLowerCase());
     names.set(root, name);

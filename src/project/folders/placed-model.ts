@@ -12,7 +12,7 @@ import {
 import { defined } from "../../base/defined.ts";
 import { formatBytes } from "../../base/size.ts";
 import type { VolumeFields } from "../schema/decode-service.ts";
-import { isBelow } from "../schema/project-paths.ts";
+import { isBelow, isWithin } from "../schema/project-paths.ts";
 import type { StackModel, StackService } from "../schema/stack-model.ts";
 import { missingKind } from "./memory.ts";
 import { secretNameOf } from "./object-names.ts";
@@ -131,10 +131,7 @@ function volumesBelow(
   return placements
     .filter(({ source, volume }) => volume?.root === source && isBelow(source.path, outer.path))
     .map((inner) => [inner, posix.join(target, relative(outer.path, inner.source.path))] as const)
-    .filter(
-      ([, path]) =>
-        !targets.some((one) => isBelow(one, target) && (one === path || isBelow(path, one))),
-    );
+    .filter(([, path]) => !targets.some((one) => isBelow(one, target) && isWithin(path, one)));
 }
 
 // As with a bind mount, the volume hides the image's files.

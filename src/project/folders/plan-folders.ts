@@ -1,5 +1,5 @@
 import { basename, relative } from "node:path";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { isBelow, isWithin, type ProjectPaths, shownPath } from "../schema/project-paths.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import { type Content, contentOf, type Surroundings } from "./choose-content.ts";
@@ -89,7 +89,7 @@ export function planFolders(
   const refusals = placements.flatMap(({ source, refusal }) =>
     refusal ? `mount ${source.shown}: ${refusal}` : [],
   );
-  if (refusals.length > 0) throw new ClusterError("INVALID_ARGUMENT", refusals.join("\n"));
+  if (refusals.length > 0) throw invalidArgument(refusals.join("\n"));
   return placements;
 }
 

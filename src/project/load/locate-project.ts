@@ -1,5 +1,5 @@
 import { dirname, join, relative, resolve } from "node:path";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { Problems } from "../problems.ts";
 import { type ComposeSource, envVariables, type Files } from "./load.ts";
 import type { Variables } from "./substitute.ts";
@@ -109,7 +109,7 @@ function existing(source: string, path: string, around: Surroundings): string {
   // Only the path of a folder may end with a slash.
   if (around.exists(absolute) && around.exists(`${absolute}/`) === isFolder) return absolute;
   const message = `${source} names "${path}", but there is no ${isFolder ? "folder" : "file"} ${absolute}`;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }
 
 function listOf(text: string | undefined): string[] {

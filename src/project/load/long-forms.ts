@@ -29,18 +29,11 @@ type Change = (tree: Tree) => Tree;
 export function toLongForms(file: MapTree, folder: string, problems: Problems): MapTree {
   const forms = new LongForms(folder, problems);
   let result = file;
-  const sections: Readonly<Record<string, Change>> = {
-    services: (tree) => forms.service(tree),
-    networks: (tree) => forms.object(tree),
-    volumes: (tree) => forms.object(tree),
-    secrets: (tree) => forms.object(tree),
-    configs: (tree) => forms.object(tree),
-  };
-  for (const [name, change] of Object.entries(sections)) {
+  for (const name of ["services", "networks", "volumes", "secrets", "configs"]) {
     const section = child(result, name);
-    if (section?.kind === "map") {
-      result = withChild(result, name, eachValue(section, change));
-    }
+    const change: Change = (tree) =>
+      name === "services" ? forms.service(tree) : forms.object(tree);
+    if (section?.kind === "map") result = withChild(result, name, eachValue(section, change));
   }
   return result;
 }
@@ -92,7 +85,7 @@ class LongForms {
       dns_search: toList,
       tmpfs: toList,
       security_opt: (value) => eachItem(value, (item) => [this.#securityOption(item)]),
-      extra_hosts: (value) => hosts(value),
+      extra_hosts: hosts,
       ports: (value) => eachItem(value, (item) => this.#ports(item)),
       volumes: (value) => eachItem(value, (item) => this.#volume(item)),
       secrets: (value) => eachItem(value, (item) => [toMap(item, "source")]),

@@ -1,4 +1,5 @@
 import {
+  type Alias,
   type Document,
   isAlias,
   isMap,
@@ -10,7 +11,7 @@ import {
   parseAllDocuments,
 } from "yaml";
 import type { Problems, SourceLocation } from "../problems.ts";
-import type { Entry, MapTree, MergeTag, Tree } from "./tree.ts";
+import { type Entry, type MapTree, type MergeTag, scalar, type Tree } from "./tree.ts";
 
 /** Limit of values after resolving aliases, which can multiply each other ("billion laughs"). */
 const valuesMax = 100_000;
@@ -120,7 +121,7 @@ class TreeBuilder {
 
   #tree(node: ParsedNode, depth: number): Tree {
     const location = this.locationAt(node.range[0]);
-    const nothing: Tree = { kind: "scalar", value: null, text: "", location };
+    const nothing = scalar(null, location);
     this.#count += 1;
     if (this.#count > valuesMax || depth > depthMax) {
       if (this.#count <= valuesMax + 1) {
@@ -149,9 +150,6 @@ class TreeBuilder {
     const value = isScalar(node) ? node.value : null;
     // The parser returns a tagged scalar as a string, so its type is lost.
     if (tag === "reset" || value === null || value === undefined) return { ...nothing, tag };
-    if (typeof value === "bigint") {
-      return { kind: "scalar", value: Number(value), text: String(value), location, tag };
-    }
     if (typeof value === "number" || typeof value === "boolean") {
       const text = (isScalar(node) ? node.source : undefined) ?? String(value);
       return { kind: "scalar", value, text, location, tag };
@@ -159,13 +157,8 @@ class TreeBuilder {
     return { kind: "scalar", value: String(value), text: String(value), location, tag };
   }
 
-  #alias(
-    node: Node & { readonly source: string },
-    location: SourceLocation,
-    depth: number,
-  ): Tree | undefined {
-    const document = this.#document;
-    const target = isAlias(node) && document !== undefined ? node.resolve(document) : undefined;
+  #alias(node: Alias, location: SourceLocation, depth: number): Tree | undefined {
+    const target = this.#document && node.resolve(this.#document);
     if (target === undefined) {
       this.#problems.error(location, `there is no anchor &${node.source} above`);
       return undefined;
@@ -189,10 +182,7 @@ class TreeBuilder {
         continue;
       }
       const name = String(key.source ?? key.value ?? "");
-      const tree: Tree =
-        value === null
-          ? { kind: "scalar", value: null, text: "", location: keyLocation }
-          : this.#tree(value, depth + 1);
+      const tree = value === null ? scalar(null, keyLocation) : this.#tree(value, depth + 1);
       if (names.has(name)) {
         this.#problems.error(keyLocation, `the key ${name} is duplicated: keys must be unique`);
       }

@@ -25,10 +25,10 @@ export function parseShortVolume(
   if (parts.length > 3 || parts.some((part) => part === "")) {
     return `"${text}" must be [source:]target[:options], such as data:/var/lib/data:ro`;
   }
-  if (target === undefined) return anonymous(first, text);
-  if (!target.startsWith("/")) {
+  if (!(target ?? first).startsWith("/")) {
     return `"${text}": the path in the container must be absolute`;
   }
+  if (target === undefined) return { type: "volume", target: first };
   const volume: { -readonly [K in keyof LongVolume]: LongVolume[K] } = {
     type: /^[./~]/.test(first) ? "bind" : "volume",
     source: first,
@@ -45,10 +45,4 @@ export function parseShortVolume(
     }
   }
   return volume;
-}
-
-function anonymous(target: string, text: string): LongVolume | string {
-  return target.startsWith("/")
-    ? { type: "volume", target }
-    : `"${text}": the path in the container must be absolute`;
 }

@@ -99,6 +99,13 @@ export function itemsOf(tree: Tree | undefined): readonly Tree[] {
   return tree?.kind === "list" ? tree.items : [];
 }
 
+/** The values of a map, or the items of a list. */
+export function partsOf(tree: Tree | undefined): readonly Tree[] {
+  return tree?.kind === "map"
+    ? [...tree.entries.values()].map(({ value }) => value)
+    : itemsOf(tree);
+}
+
 /** The type of a value for error messages: "map", "list", "number" and so on. */
 export function kindName(tree: Tree): string {
   if (tree.kind !== "scalar") return tree.kind;

@@ -3,10 +3,9 @@ import {
   type OptionKey,
   optionLabels,
 } from "../../api/syntax/compose-labels.ts";
-import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { scopedName } from "../names.ts";
+import { serviceNameOf } from "../names.ts";
 import type { Problems } from "../problems.ts";
 import type { ServiceFields } from "../schema/decode-service.ts";
 import { locationOf, type ProjectService } from "../schema/project.ts";
@@ -51,7 +50,7 @@ export function presentSpec(
   { stack, present }: UpContext,
   key: string,
 ): ServiceSpecJson | undefined {
-  const name = scopedName(stack, fittedKey(stack, key));
+  const name = serviceNameOf(stack, key);
   return present.find(({ Name }) => Name === name);
 }
 

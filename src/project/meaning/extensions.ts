@@ -1,4 +1,4 @@
-import { child, type MapTree, withChild, withoutKeys } from "../load/tree.ts";
+import { child, type MapTree, partsOf, withChild, withoutKeys } from "../load/tree.ts";
 import type { Problems } from "../problems.ts";
 import { presentSpec, type UpContext } from "./draft.ts";
 import { sourcesOf } from "./profiles.ts";
@@ -33,8 +33,7 @@ export function withoutExtensions(tree: MapTree, context: UpContext, problems: P
     if (objects?.kind !== "map") continue;
     const sources = sourcesOf(services, section);
     const isUsed = (key: string) =>
-      sources.has(key) ||
-      [...services.entries.values()].some(({ value }) => child(child(value, section), key));
+      sources.has(key) || partsOf(services).some((value) => child(child(value, section), key));
     const unused = [...objects.entries.keys()].filter(
       (key) => key.startsWith("x-") && !isUsed(key),
     );

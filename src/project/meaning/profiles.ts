@@ -5,6 +5,7 @@ import {
   isNull,
   itemsOf,
   type MapTree,
+  partsOf,
   type Tree,
   textOf,
   withChild,
@@ -63,12 +64,12 @@ export function withoutInactive(tree: MapTree, context: UpContext, problems: Pro
 
 /** Pure: the secrets, configs or volumes that these services, their builds and their routes use. */
 export function sourcesOf(services: MapTree, section: string): Set<string> {
-  const items = [...services.entries.values()]
-    .flatMap(({ value }) => [value, child(value, "build")])
+  const items = partsOf(services)
+    .flatMap((value) => [value, child(value, "build")])
     .flatMap((holder) => itemsOf(child(holder, section)));
   const kind = (["secret", "config"] as const).find((one) => section === `${one}s`);
-  const ofRoutes = [...services.entries.values()]
-    .flatMap(({ value }) => ["routes", "x-routes"].flatMap((key) => itemsOf(child(value, key))))
+  const ofRoutes = partsOf(services)
+    .flatMap((value) => ["routes", "x-routes"].flatMap((key) => itemsOf(child(value, key))))
     .flatMap((item) => (kind ? filesInRoute(textOf(item) ?? "", kind) : []));
   return new Set([...items.flatMap((item) => textOf(child(item, "source")) ?? []), ...ofRoutes]);
 }

@@ -47,13 +47,10 @@ export function readStack(
   purpose: Purpose = "deploy",
   context: UpContext = noContext,
 ): { readonly model: StackModel; readonly problems: Problems; readonly variables: Variables } {
-  const read = (formerFiles: readonly string[]) =>
-    readOnce(
-      { sources, folder, environment, files },
-      purpose,
-      context,
-      new Problems(purpose === "up", formerFiles),
-    );
+  const read = (formerFiles: readonly string[]) => {
+    const problems = new Problems(purpose === "up", formerFiles);
+    return readOnce(sources, folder, environment, files, purpose, context, problems);
+  };
   const first = read([]);
   if (first.harmful.length === 0 || context.present.length === 0) return first;
   // A stack that runs must go on deploying, and its database keeps its password whatever Compose would read.
@@ -63,17 +60,10 @@ export function readStack(
 }
 
 function readOnce(
-  {
-    sources,
-    folder,
-    environment,
-    files,
-  }: {
-    sources: readonly ComposeSource[];
-    folder: string;
-    environment: Variables;
-    files: StackFiles;
-  },
+  sources: readonly ComposeSource[],
+  folder: string,
+  environment: Variables,
+  files: StackFiles,
   purpose: Purpose,
   context: UpContext,
   problems: Problems,
@@ -90,13 +80,9 @@ function readOnce(
       : { project: decodeProject(tree, problems, purpose === "build"), up: undefined };
   if (problems.errors.length === 0) checkProject(project, problems, tree.location, purpose);
   checkObjects(project, tree, problems);
+  const { version, name, backup, onUndo } = project;
   const model: StackModel = {
-    ...defined({
-      version: project.version,
-      name: project.name,
-      backup: project.backup,
-      onUndo: project.onUndo,
-    }),
+    ...defined({ version, name, backup, onUndo }),
     ...(up && { isUp: true, up }),
     ...((up || files.mountsPaths) && { paths: readProjectPaths(tree, folder, sources, problems) }),
     services: inDeployOrder(project).map((service) => ({
@@ -229,24 +215,18 @@ class ContentReader {
   ): Buffer | undefined {
     if (content !== undefined) return Buffer.from(content);
     const location = must(project.locations.get(`${noun}s.${name}`), "the place of an object");
+    const path = `${noun}s.${name}`;
     if (environment !== undefined) {
       const value = this.#environment(environment);
       if (value !== undefined) return Buffer.from(value);
-      this.#problems.error(
-        location,
-        `${noun}s.${name}.environment: variable ${environment} is not set`,
-      );
+      this.#problems.error(location, `${path}.environment: variable ${environment} is not set`);
     } else if (file !== undefined) {
       try {
         const bytes = this.#files.readBytes(file);
         if (bytes !== undefined) return bytes;
-        this.#problems.error(
-          location,
-          `${noun}s.${name}.file: there is no file ${file}`,
-          "missing-file",
-        );
+        this.#problems.error(location, `${path}.file: there is no file ${file}`, "missing-file");
       } catch (error) {
-        this.#problems.error(location, `${noun}s.${name}.file: ${errorMessage(error)}`);
+        this.#problems.error(location, `${path}.file: ${errorMessage(error)}`);
       }
     }
     return undefined;

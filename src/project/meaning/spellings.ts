@@ -1,4 +1,5 @@
 import { idleUpKeys, upKeys } from "../../api/fields/compose-up-keys.ts";
+import { lastOfEach } from "../../base/lists.ts";
 import {
   child,
   type MapTree,
@@ -39,10 +40,10 @@ const changes: readonly (readonly [path: string, change: Change])[] = [
   // Docker publishes one port of a range.
   ["ports.published", replace(/^(\d+)-\d+$/, "$1")],
   ["ports.published", dropIf(/^$/)],
-  ["ports", lastOfEach("host_ip", "published", "target", "protocol")],
-  ["volumes", lastOfEach("target")],
-  ["secrets", lastOfEach("source", "target", "env")],
-  ["configs", lastOfEach("source", "target")],
+  ["ports", uniqueBy("host_ip", "published", "target", "protocol")],
+  ["volumes", uniqueBy("target")],
+  ["secrets", uniqueBy("source", "target", "env")],
+  ["configs", uniqueBy("source", "target")],
   ["deploy.restart_policy.condition", replace(/^(always|unless-stopped)$/, "any")],
   ["deploy.restart_policy.condition", replace(/^no$/, "none")],
 ];
@@ -74,13 +75,10 @@ function changed(tree: Tree, path: readonly string[], change: Change): Tree | un
 }
 
 // Of items that agree in these keys, Compose keeps the last.
-function lastOfEach(...keys: readonly string[]): Change {
+function uniqueBy(...keys: readonly string[]): Change {
   return (tree) => {
     if (tree.kind !== "list") return tree;
     const identity = (item: Tree) => JSON.stringify(keys.map((key) => textOf(child(item, key))));
-    return {
-      ...tree,
-      items: [...new Map(tree.items.map((item) => [identity(item), item])).values()],
-    };
+    return { ...tree, items: lastOfEach(tree.items, identity) };
   };
 }

@@ -1,6 +1,6 @@
 import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
-import { objectName, scopedName } from "../names.ts";
+import { objectName, serviceNameOf } from "../names.ts";
 import type { StackFile, StackModel, StackService } from "../schema/stack-model.ts";
 
 /** The names of the cluster's secrets and configs. */
@@ -42,10 +42,7 @@ export function toolModel(
         const isDeployed =
           present[kind].includes(name) && !filesTargetOf(target)?.use.startsWith("files");
         if (file.external || isDeployed) return [source, { name, external: true }];
-        return [
-          source,
-          { ...file, name: scopedName(stack, fittedKey(stack, `${index}-${suffix}`)) },
-        ];
+        return [source, { ...file, name: serviceNameOf(stack, `${index}-${suffix}`) }];
       }),
     );
   const service = {

@@ -3,9 +3,9 @@ import { isRow } from "../../api/fields/field.ts";
 import { fittedKey } from "../../api/syntax/fitted-key.ts";
 import {
   child,
-  itemsOf,
   type MapTree,
   map,
+  partsOf,
   type Tree,
   textOf,
   withChild,
@@ -157,7 +157,5 @@ function withoutUnreadable(tree: MapTree, { exists, variables }: Surroundings): 
 }
 
 function locationsOf(tree: Tree): SourceLocation[] {
-  const parts =
-    tree.kind === "map" ? [...tree.entries.values()].map(({ value }) => value) : itemsOf(tree);
-  return [tree.location, ...parts.flatMap(locationsOf)];
+  return [tree.location, ...partsOf(tree).flatMap(locationsOf)];
 }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { fittedKey } from "../../api/syntax/fitted-key.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import { serviceOfContext } from "../schema/check-build.ts";
 import type { BuildFields } from "../schema/decode-service.ts";
 import type { StackModel, StackService } from "../schema/stack-model.ts";
@@ -59,7 +59,7 @@ export function planBuilds(stack: string, model: StackModel, whole = model): Pla
     );
     if (rival !== undefined) {
       const message = `services ${rival.services[0]} and ${name} both build the image ${image}, with other settings; give one another image, or no build`;
-      throw new ClusterError("INVALID_ARGUMENT", message);
+      throw invalidArgument(message);
     }
     if (same === undefined) builds.push({ services: [name], images: [image], settings });
     else {

@@ -171,17 +171,7 @@ export function withCurrentReplicas(
   };
 }
 
-interface PresentFile {
-  readonly ID: string;
-  readonly Version: { readonly Index: number };
-  readonly Spec: {
-    readonly Name: string;
-    readonly Labels: Readonly<Record<string, string>>;
-    readonly Templating?: { readonly Name?: string };
-  };
-}
-
-function fileStep<T extends PresentFile>(
+function fileStep<T extends StackState["secrets" | "configs"][number]>(
   request: FileRequestJson,
   files: readonly T[],
   dataOf: (file: T) => string | undefined,
@@ -193,7 +183,8 @@ function fileStep<T extends PresentFile>(
   const isSameKind = (existing.Spec.Templating?.Name ?? "") === (request.Templating?.Name ?? "");
   if (!isSameKind || (data !== undefined && data !== request.Data))
     return { request, present, action: "changed" };
-  if (!sameMap(existing.Spec.Labels, request.Labels)) return { request, present, action: "labels" };
+  if (!isDeepStrictEqual(existing.Spec.Labels, request.Labels))
+    return { request, present, action: "labels" };
   return { request, present, action: data === undefined ? "check" : "keep" };
 }
 
@@ -212,19 +203,16 @@ function networkWarning(request: NetworkRequest, networks: readonly NetworkJson[
       `network ${request.Name} stays a bridge (different: driver), on which services do not find each other; give it another name in the file, or deploy again after \`skep stack rm\`, which keeps the volumes`,
     ];
   }
+  const isSame = {
+    driver: existing.Driver === request.Driver,
+    internal: existing.Internal === request.Internal,
+    attachable: existing.Attachable === request.Attachable,
+    enable_ipv6: request.EnableIPv6 === undefined || existing.EnableIPv6 === request.EnableIPv6,
+    ipam: (request.IPAM?.Config ?? []).every((wanted) => hasSubnet(existing, wanted)),
+    labels: isDeepStrictEqual(ownLabels(existing.Labels ?? {}), ownLabels(request.Labels)),
+  };
   const different = [
-    ...(existing.Driver === request.Driver ? [] : ["driver"]),
-    ...(existing.Internal === request.Internal ? [] : ["internal"]),
-    ...(existing.Attachable === request.Attachable ? [] : ["attachable"]),
-    ...(request.EnableIPv6 === undefined || existing.EnableIPv6 === request.EnableIPv6
-      ? []
-      : ["enable_ipv6"]),
-    ...((request.IPAM?.Config ?? []).every((wanted) => hasSubnet(existing, wanted))
-      ? []
-      : ["ipam"]),
-    ...(sameMap(withoutStackLabel(existing.Labels ?? {}), withoutStackLabel(request.Labels))
-      ? []
-      : ["labels"]),
+    ...Object.entries(isSame).flatMap(([key, holds]) => (holds ? [] : key)),
     ...Object.entries(request.Options)
       .filter(([key, value]) => key !== "encrypted" && existing.Options?.[key] !== value)
       .map(([key]) => `driver_opts.${key}`),
@@ -248,14 +236,6 @@ function hasSubnet({ IPAM }: NetworkJson, wanted: object): boolean {
   );
 }
 
-function withoutStackLabel(labels: Readonly<Record<string, string>>): Record<string, string> {
+function ownLabels(labels: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(Object.entries(labels).filter(([key]) => key !== stackLabel));
-}
-
-function sameMap(
-  a: Readonly<Record<string, string>>,
-  b: Readonly<Record<string, string>>,
-): boolean {
-  const keys = Object.keys(a);
-  return keys.length === Object.keys(b).length && keys.every((key) => a[key] === b[key]);
 }

@@ -1,6 +1,6 @@
 import type { DryRunResponseJson, DryRunServiceJson } from "../../api/wire/dry-run.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { byText } from "../../base/lists.ts";
+import { byText, groupBy } from "../../base/lists.ts";
 import { type FieldChange, flatFields } from "./compare-specs.ts";
 import type { FileStep, ServiceStep, StackPlan } from "./plan-stack.ts";
 
@@ -91,14 +91,9 @@ function placementOf(service: DryRunServiceJson): string {
   const { Name, Tasks, Unplaced, Refusal, Warnings = [], VolumeNotes = [] } = service;
   if (Refusal !== "") return `service ${Name} would be refused: ${Refusal}`;
   const lines = [`service ${Name}`];
-  const hosts = new Map<string, { kept: number; fresh: number }>();
-  for (const { Hostname, Kept } of Tasks) {
-    const counts = hosts.get(Hostname) ?? { kept: 0, fresh: 0 };
-    if (Kept) counts.kept += 1;
-    else counts.fresh += 1;
-    hosts.set(Hostname, counts);
-  }
-  for (const [hostname, { kept, fresh }] of hosts) {
+  for (const [hostname, tasks] of groupBy(Tasks, ({ Hostname }) => Hostname)) {
+    const kept = tasks.filter(({ Kept }) => Kept).length;
+    const fresh = tasks.length - kept;
     const parts = [
       ...(fresh > 0 ? [`${fresh} new task${fresh > 1 ? "s" : ""}`] : []),
       ...(kept > 0 ? [`${kept} unchanged`] : []),

@@ -1,7 +1,7 @@
 import { parsePolicy } from "../../api/syntax/autoscale/policy.ts";
 import { conflictWithin, PortUses, portName } from "../../api/syntax/port-addresses/port-uses.ts";
 import { isVariableName, variableNameRule } from "../../api/syntax/secret-variable.ts";
-import { child } from "../load/tree.ts";
+import { child, itemsOf } from "../load/tree.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
 import { checkBuild } from "./check-build.ts";
 import { checkDependencies } from "./dependencies.ts";
@@ -138,57 +138,49 @@ class ServiceCheck {
   ports(): void {
     const { ports = [], deploy } = this.#service.fields;
     const uses = new PortUses();
-    for (const [index, port] of ports.entries()) {
+    for (const { item: port, path, error } of this.#items("ports", ports)) {
       const { target, mode = "ingress" } = port;
-      const location = this.#itemLocation("ports", index);
-      const path = `${this.#path}.ports[${index}]`;
-      if (target === undefined) this.#problems.error(location, `${path} needs a target`);
+      if (target === undefined) error(`${path} needs a target`);
       const use = portUse(port);
       const conflict = conflictWithin(uses, use);
-      if (conflict !== undefined)
-        this.#problems.error(location, `${path}: port ${portName(use)} ${conflict}`);
+      if (conflict !== undefined) error(`${path}: port ${portName(use)} ${conflict}`);
       else if (use.published > 0) uses.add(use);
       if (deploy?.endpoint_mode === "dnsrr" && mode === "ingress") {
-        this.#problems.error(location, `${path}: endpoint_mode dnsrr requires ports of mode host`);
+        error(`${path}: endpoint_mode dnsrr requires ports of mode host`);
       }
     }
   }
 
   volumes(): void {
     const targets = new Set<string>();
-    for (const [index, volume] of (this.#service.fields.volumes ?? []).entries()) {
-      const location = this.#itemLocation("volumes", index);
-      const path = `${this.#path}.volumes[${index}]`;
+    const { volumes, tmpfs = [] } = this.#service.fields;
+    for (const { item: volume, path, location, error } of this.#items("volumes", volumes)) {
       const { type = "volume", source, target } = volume;
-      if (target === undefined) this.#problems.error(location, `${path} needs a target`);
-      else if (targets.has(target))
-        this.#problems.error(location, `${path}: ${target} is mounted twice`);
+      if (target === undefined) error(`${path} needs a target`);
+      else if (targets.has(target)) error(`${path}: ${target} is mounted twice`);
       else targets.add(target);
       if (type === "bind" && source === undefined) {
-        this.#problems.error(location, `${path} needs a source`);
+        error(`${path} needs a source`);
       }
       if (type === "tmpfs" && source !== undefined) {
-        this.#problems.error(location, `${path}: a tmpfs mount has no source`);
+        error(`${path}: a tmpfs mount has no source`);
       }
       if (
         type === "volume" &&
         source !== undefined &&
         !Object.hasOwn(this.#project.volumes, source)
       ) {
-        this.#problems.error(
-          location,
-          `${path}: there is no volume ${source} under the top-level volumes`,
-        );
+        error(`${path}: there is no volume ${source} under the top-level volumes`);
       }
       if (volume.bind?.recursive === "readonly" && volume.read_only !== true) {
         this.#problems.warn(location, `${path}.bind.recursive is ignored: set read_only too`);
       }
       for (const kind of ["bind", "volume", "tmpfs"] as const) {
         if (kind === type || volume[kind] === undefined) continue;
-        this.#problems.error(location, `${path}.${kind} cannot be used with type ${type}`);
+        error(`${path}.${kind} cannot be used with type ${type}`);
       }
     }
-    for (const text of this.#service.fields.tmpfs ?? []) {
+    for (const text of tmpfs) {
       const [target = ""] = text.split(":");
       if (!targets.has(target)) continue;
       this.#warn(
@@ -206,42 +198,36 @@ class ServiceCheck {
         `${this.#path}.networks: there is no network ${name} under the top-level networks`,
       );
     }
-    for (const [index, { env, ...file }] of (this.#service.fields.secrets ?? []).entries()) {
+    for (const { item, path, error } of this.#items("secrets", this.#service.fields.secrets)) {
+      const { env, ...file } = item;
       if (env === undefined) continue;
-      const [location, path] = [
-        this.#itemLocation("secrets", index),
-        `${this.#path}.secrets[${index}]`,
-      ];
       if (!isVariableName(env)) {
-        this.#problems.error(location, `${path}.env must consist of ${variableNameRule}`);
+        error(`${path}.env must consist of ${variableNameRule}`);
       } else if ((file.target ?? file.uid ?? file.gid ?? file.mode) !== undefined) {
         const way = "to have a file too, list the secret twice";
-        this.#problems.error(
-          location,
-          `${path} is a variable, without target, uid, gid or mode; ${way}`,
-        );
+        error(`${path} is a variable, without target, uid, gid or mode; ${way}`);
       }
     }
     for (const kind of ["secrets", "configs"] as const) {
       const noun = kind.slice(0, -1);
-      for (const [index, { source }] of (this.#service.fields[kind] ?? []).entries()) {
-        const location = this.#itemLocation(kind, index);
-        const path = `${this.#path}.${kind}[${index}]`;
-        if (source === undefined) this.#problems.error(location, `${path} needs a source`);
+      for (const { item, path, error } of this.#items(kind, this.#service.fields[kind])) {
+        const { source } = item;
+        if (source === undefined) error(`${path} needs a source`);
         else if (!Object.hasOwn(this.#project[kind], source)) {
-          this.#problems.error(
-            location,
-            `${path}: there is no ${noun} ${source} under the top-level ${kind}`,
-          );
+          error(`${path}: there is no ${noun} ${source} under the top-level ${kind}`);
         }
       }
     }
   }
 
-  #itemLocation(key: string, index: number): SourceLocation {
-    const items = child(this.#service.tree, key);
-    const item = items?.kind === "list" ? items.items[index] : undefined;
-    return item?.location ?? locationOf(this.#service, key);
+  /** The items of a list, each with its path and location, and a function that reports an error there. */
+  #items<T>(key: string, items: readonly T[] = []) {
+    const trees = itemsOf(child(this.#service.tree, key));
+    return items.map((item, index) => {
+      const location = trees[index]?.location ?? locationOf(this.#service, key);
+      const error = (message: string) => this.#problems.error(location, message);
+      return { item, path: `${this.#path}.${key}[${index}]`, location, error };
+    });
   }
 
   #error(keys: readonly string[], message: string): void {

@@ -2,7 +2,7 @@ import { homedir } from "node:os";
 import { join, relative } from "node:path";
 import { flag } from "../fields/decode.ts";
 import { absolute } from "../load/long-forms.ts";
-import { child, type MapTree, type Tree, textOf } from "../load/tree.ts";
+import { child, isNull, type MapTree, partsOf, type Tree, textOf } from "../load/tree.ts";
 import { Problems } from "../problems.ts";
 
 export const mountsKey = "x-skep-mounts";
@@ -90,7 +90,7 @@ function readChoices(
   problems: Problems,
 ): Map<string, Kind> {
   const choices = new Map<string, Kind>();
-  if (tree === undefined || (tree.kind === "scalar" && tree.value === null)) return choices;
+  if (tree === undefined || isNull(tree)) return choices;
   if (tree.kind !== "map") {
     problems.error(tree.location, `${mountsKey} must be a map, such as {./data: volume}`);
     return choices;
@@ -107,9 +107,4 @@ function readChoices(
     else choices.set(path, kind);
   }
   return choices;
-}
-
-function partsOf(tree: Tree | undefined): readonly Tree[] {
-  if (tree?.kind === "map") return [...tree.entries.values()].map(({ value }) => value);
-  return tree?.kind === "list" ? tree.items : [];
 }

@@ -1,6 +1,6 @@
 import { defined } from "../../base/defined.ts";
 import { anything, type Decode } from "../fields/decode.ts";
-import { child, type MapTree, withChild } from "../load/tree.ts";
+import { child, isNull, type MapTree, withChild } from "../load/tree.ts";
 import type { Problems, SourceLocation } from "../problems.ts";
 import { type BackupFields, backupKey } from "./decode-backup.ts";
 import {
@@ -106,8 +106,7 @@ function objects<T extends object>(
     if (key.startsWith("x-") && !problems.isUp) continue;
     locations.set(`${name}.${key}`, keyLocation);
     checkName(name.slice(0, -1), key, keyLocation, problems);
-    const empty = value.kind === "scalar" && value.value === null;
-    const fields = empty ? ({} as T) : decode(value, `${name}.${key}`, problems);
+    const fields = isNull(value) ? ({} as T) : decode(value, `${name}.${key}`, problems);
     if (fields !== undefined) found[key] = fields;
   }
   return found;

@@ -94,9 +94,7 @@ function setHostSettings(container: ContainerSpecJson, fields: StackService["fie
   }
   const { dns, dns_search, dns_opt } = fields;
   if (dns !== undefined || dns_search !== undefined || dns_opt !== undefined) {
-    container.DNSConfig = {
-      ...defined({ Nameservers: dns, Search: dns_search, Options: dns_opt }),
-    };
+    container.DNSConfig = defined({ Nameservers: dns, Search: dns_search, Options: dns_opt });
   }
 }
 
@@ -115,7 +113,7 @@ function references(
       },
       name: objectName(stack, source, objects[source] ?? {}),
     }))
-    .sort((a, b) => (a.name < b.name ? -1 : Number(a.name > b.name)));
+    .sort((a, b) => byText(a.name, b.name));
 }
 
 function health(fields: NonNullable<ServiceFields["healthcheck"]>): HealthcheckJson {

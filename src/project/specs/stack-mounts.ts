@@ -26,9 +26,7 @@ export function mountOf(stack: string, volume: VolumeFields, model: StackModel):
     }
   } else if (type === "tmpfs") {
     if (tmpfs !== undefined) {
-      mount.TmpfsOptions = {
-        ...defined({ SizeBytes: tmpfs.size, Mode: tmpfs.mode }),
-      };
+      mount.TmpfsOptions = defined({ SizeBytes: tmpfs.size, Mode: tmpfs.mode });
     }
   } else setVolumeSource(mount, stack, volume, model);
   return mount;

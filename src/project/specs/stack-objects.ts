@@ -32,16 +32,12 @@ export function fileRequests(
 ): FileRequestJson[] {
   return Object.entries(files).flatMap(([key, file]) => {
     if (file.external === true || file.data === undefined) return [];
-    return [
-      {
-        Name: objectName(stack, key, file),
-        Labels: stackLabels(stack, file.labels),
-        Data: file.data.toString("base64"),
-        ...(file.template_driver === undefined
-          ? {}
-          : { Templating: { Name: file.template_driver } }),
-      },
-    ];
+    return {
+      Name: objectName(stack, key, file),
+      Labels: stackLabels(stack, file.labels),
+      Data: file.data.toString("base64"),
+      ...(file.template_driver !== undefined && { Templating: { Name: file.template_driver } }),
+    };
   });
 }
 
@@ -77,16 +73,14 @@ function networkRequest(stack: string, key: string, fields: NetworkFields): Netw
     Attachable: attachable ?? false,
     ...defined({ EnableIPv6: enable_ipv6 }),
     Labels: stackLabels(stack, fields.labels),
-    ...(ipam === undefined
-      ? {}
-      : {
-          IPAM: {
-            Driver: ipam.driver ?? "default",
-            Config: subnets.map(({ subnet = "", gateway, ip_range }) => ({
-              Subnet: subnet,
-              ...defined({ Gateway: gateway, IPRange: ip_range }),
-            })),
-          },
-        }),
+    ...(ipam && {
+      IPAM: {
+        Driver: ipam.driver ?? "default",
+        Config: subnets.map(({ subnet = "", gateway, ip_range }) => ({
+          Subnet: subnet,
+          ...defined({ Gateway: gateway, IPRange: ip_range }),
+        })),
+      },
+    }),
   };
 }

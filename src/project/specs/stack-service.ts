@@ -115,15 +115,11 @@ function taskOf(
     task.LogDriver = { Name: fields.logging.driver ?? "", Options: fields.logging.options ?? {} };
   }
   if (placement !== undefined) {
+    const Preferences = placement.preferences?.map(({ spread = "" }) => ({
+      Spread: { SpreadDescriptor: spread },
+    }));
     task.Placement = {
-      ...defined({ Constraints: placement.constraints }),
-      ...(placement.preferences === undefined
-        ? {}
-        : {
-            Preferences: placement.preferences.map(({ spread = "" }) => ({
-              Spread: { SpreadDescriptor: spread },
-            })),
-          }),
+      ...defined({ Constraints: placement.constraints, Preferences }),
       ...jsonOfKeys(placementFields, placement),
     };
   }

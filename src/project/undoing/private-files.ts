@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import type { Entry } from "../../api/syntax/project-files/archive.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
+import { groupBy } from "../../base/lists.ts";
 import { type Checkout, isSender, senderOfVersion } from "../checkout/checkout.ts";
 import { objectName } from "../names.ts";
 import { shownPath } from "../schema/project-paths.ts";
@@ -21,12 +22,9 @@ export function replacedFiles(
   top: string,
   entries: readonly Entry[],
 ): Finding[] {
-  return [...new Set(entries.map(({ sender }) => sender))].map((sender) => {
-    const sent = entries.filter((one) => one.sender === sender);
-    return replaced(
-      sent.map(({ path }) => shownPath(folder, join(top, path))),
-      sender,
-    );
+  return [...groupBy(entries, ({ sender }) => sender)].map(([sender, sent]) => {
+    const paths = sent.map(({ path }) => shownPath(folder, join(top, path)));
+    return replaced(paths, sender);
   });
 }
 

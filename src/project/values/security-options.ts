@@ -3,6 +3,7 @@ import {
   isLabelledOption,
 } from "../../api/syntax/privileges/privilege-labels.ts";
 import type { PrivilegesJson } from "../../api/wire/privileges.ts";
+import { byText } from "../../base/lists.ts";
 
 export const securitySyntax =
   "no-new-privileges, seccomp=FILE, apparmor=PROFILE, or unconfined for seccomp, apparmor or systempaths";
@@ -49,7 +50,7 @@ export function divideOptions(texts: readonly string[]): {
     else if (name === "apparmor" && isDefault(value)) fields.AppArmor = { Mode: "default" };
     else labelled.push(option);
   }
-  return { fields, labelled: labelled.sort((a, b) => (a < b ? -1 : Number(a > b))) };
+  return { fields, labelled: labelled.sort(byText) };
 }
 
 /** Pure: the options that the fields of the API stand for. */

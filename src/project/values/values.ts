@@ -1,5 +1,5 @@
 import { readDurationNanos } from "../../base/duration.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 import { readBytes } from "../../base/size.ts";
 import { shellWords } from "./shell-words.ts";
 
@@ -104,8 +104,5 @@ export function parseEntries(text: string): (readonly [key: string, value: strin
 }
 
 export function invalid(flag: string, text: string, wanted: string): ClusterError {
-  return new ClusterError(
-    "INVALID_ARGUMENT",
-    `invalid argument "${text}" for ${flag}: it must be ${wanted}`,
-  );
+  return invalidArgument(`invalid argument "${text}" for ${flag}: it must be ${wanted}`);
 }

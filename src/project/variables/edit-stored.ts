@@ -5,6 +5,7 @@ import type {
   StoredJson,
   ValuesJson,
 } from "../../api/wire/variables.ts";
+import { lastOfEach } from "../../base/lists.ts";
 import {
   isEnvFile,
   layeredText,
@@ -99,10 +100,8 @@ export function edited({ Stored, Imports }: StoredJson, { names, file }: Edit): 
       [...all].flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
     );
   };
-  const files = new Map(
-    [...(Imports?.Files ?? []), ...(file ? [file] : [])].map((one) => [one.Path, one]),
-  );
-  const Files = [...files.values()]
+  const files = [...(Imports?.Files ?? []), ...(file ? [file] : [])];
+  const Files = lastOfEach(files, ({ Path }) => Path)
     .map(({ Kind, Path, Text }) => {
       const gone = [...names].flatMap(([name, { leaves }]) =>
         leaves && (Path === "" || leaves !== "values") ? name : [],

@@ -1,6 +1,6 @@
 import { hiddenValue } from "../../api/syntax/diff-values.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 import type { ComposeSource } from "../load/load.ts";
 
 /** Throws INVALID_ARGUMENT if a file has what commands print in place of a password, unless the stack runs with that text. */
@@ -16,5 +16,5 @@ export function checkNothingHidden(
   });
   if (places.length === 0 || JSON.stringify(present).includes(hiddenValue)) return;
   const message = `${places[0]}: ${hiddenValue} stands for a value that Skep has not printed; deploy the project's own files, or make this one with \`skep stack config --show-values\`. If you mean that text, take it from a variable`;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }

@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import type { ImportedFileJson } from "../../api/wire/variables.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { invalidArgument } from "../../base/errors.ts";
 
 /** A file under the name by which a project reads it. */
 export type FileRole = Pick<ImportedFileJson, "Kind" | "Path">;
@@ -14,8 +14,7 @@ export function roleOf(path: string, known: readonly FileRole[], isMeant: boolea
   const alike = paths.filter((one) => basename(one) === basename(path));
   const found = isMeant || paths.includes(path) ? [path] : alike;
   if (found.length > 1)
-    throw new ClusterError(
-      "INVALID_ARGUMENT",
+    throw invalidArgument(
       `the project reads ${found.join(" and ")}; say with --as which of them this file is`,
     );
   const [Path] = found;
