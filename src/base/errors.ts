@@ -47,6 +47,10 @@ export function invalidArgument(message: string): ClusterError {
   return new ClusterError("INVALID_ARGUMENT", message);
 }
 
+export function failedPrecondition(message: string): ClusterError {
+  return new ClusterError("FAILED_PRECONDITION", message);
+}
+
 /** Whether `error` is a ClusterError. With `codes`, it must have one of them. */
 export function isClusterError(error: unknown, ...codes: ErrorCode[]): error is ClusterError {
   return error instanceof ClusterError && (codes.length === 0 || codes.includes(error.code));

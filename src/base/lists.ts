@@ -22,3 +22,9 @@ export function groupBy<T, Key>(
 export function lastOfEach<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
   return [...new Map(items.map((item) => [keyOf(item), item])).values()];
 }
+
+/** Such as "a, b, c and 2 more". */
+export function fewNames(names: readonly string[], namedMax = 3): string {
+  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : "";
+  return `${names.slice(0, namedMax).join(", ")}${more}`;
+}

@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { ClusterError, invalidArgument } from "../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../base/errors.ts";
 import { bytesToBase36 } from "../base/ids.ts";
 import type { Random } from "../base/random.ts";
 
@@ -38,8 +38,7 @@ export function parseJoinToken(text: string): JoinToken {
 /** Throws FAILED_PRECONDITION when the root does not match the token's digest. */
 export function verifyDigest(rootPem: string, token: JoinToken): void {
   if (constantTimeEqual(rootDigest(rootPem), token.digest)) return;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `remote CA does not match fingerprint. Expected: ${token.digest}. The token belongs to another cluster, or the connection is intercepted`,
   );
 }

@@ -1,5 +1,4 @@
-import type { Command, ParseOptions } from "commander";
-import { CommanderError } from "commander";
+import { type Command, CommanderError, type ParseOptions } from "commander";
 import { chooseEndpoint, contextsPath, readContexts } from "../client/connection/contexts.ts";
 import type { Endpoint } from "../client/connection/endpoint.ts";
 import { CliCommand } from "./command.ts";

@@ -3,17 +3,15 @@ import { mkdir } from "node:fs/promises";
 import { hostname } from "node:os";
 import { writeFileAtomic } from "../base/atomic-file.ts";
 import { systemClock } from "../base/clock.ts";
-import { ClusterError, errorMessage } from "../base/errors.ts";
+import { ClusterError, errorMessage, failedPrecondition } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
 import { holdAlone } from "../base/kernel/linux.ts";
 import type { Logger } from "../base/log.ts";
 import { systemRandom } from "../base/random.ts";
 import { readText } from "../base/read-text.ts";
 import { hostFindings } from "../doctor/host-findings.ts";
-import type { ManagerPlatformDeps } from "../platform/manager/manager-platform.ts";
-import { ManagerPlatform } from "../platform/manager/manager-platform.ts";
-import type { NodePlatformDeps } from "../platform/worker/node-platform.ts";
-import { openNodePlatform } from "../platform/worker/node-platform.ts";
+import { ManagerPlatform, type ManagerPlatformDeps } from "../platform/manager/manager-platform.ts";
+import { type NodePlatformDeps, openNodePlatform } from "../platform/worker/node-platform.ts";
 import { RestApp } from "../rest/app.ts";
 import { RestServer } from "../rest/server.ts";
 import { stopAll } from "../runtime/stop-all.ts";
@@ -24,8 +22,7 @@ import { awaitRenewal, renewMountedSockets } from "./api/mounted-sockets.ts";
 import { ClusterMembership } from "./cluster/cluster-membership.ts";
 import { exitAfterRaftFailure } from "./cluster/raft-failure.ts";
 import { spendStartReserve } from "./cluster/start-reserve.ts";
-import type { DaemonConfig } from "./config/config.ts";
-import { socketPathsOf } from "./config/config.ts";
+import { type DaemonConfig, socketPathsOf } from "./config/config.ts";
 import { instanceOf } from "./config/instance.ts";
 import { openStandalone } from "./containers/open-standalone.ts";
 import { daemonClock } from "./daemon-clock.ts";
@@ -217,8 +214,7 @@ async function claimFolders(paths: readonly string[]): Promise<void> {
   for (const path of new Set(paths)) {
     await mkdir(path, { recursive: true });
     if (holdAlone(path)) continue;
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `${path} is in use by a running daemon; stop it, or name another --data-root and --exec-root`,
     );
   }
@@ -227,8 +223,7 @@ async function claimFolders(paths: readonly string[]): Promise<void> {
 async function claimPidFile(path: string): Promise<void> {
   const other = Number(readText(path));
   if (other > 0 && other !== process.pid && readText(`/proc/${other}/cmdline`).includes("skepd")) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `process ${other} of ${path} is still running; stop it or name another --pidfile`,
     );
   }

@@ -1,4 +1,4 @@
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../base/errors.ts";
 import type { StoredImage } from "./image-index.ts";
 import {
   familiarDigest,
@@ -88,8 +88,7 @@ export function planRemoval(image: StoredImage, text: string, force: boolean): R
     return { untagged: [name], kept: last ? undefined : { ...image, digests } };
   }
   if (image.tags.length > 1 && !force) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `image ${text} has several names (${image.tags.join(", ")}); remove them or use force`,
     );
   }

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../base/errors.ts";
 import { type Platform, platformDistance, platformText } from "../model/images/image-platform.ts";
 import { isDigest } from "./reference.ts";
 
@@ -97,8 +97,7 @@ export function choosePlatform(name: string, index: ImageIndex, wanted: Platform
   if (index.manifests.length === 1 && only !== undefined && only.platform === undefined)
     return only;
   const offered = index.manifests.map(({ platform }) => platformText(platform)).join(", ");
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `image ${name} is not available for ${platformText(wanted)}, only for ${offered}`,
   );
 }

@@ -1,5 +1,5 @@
 import { defined } from "../base/defined.ts";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../base/errors.ts";
 import { isObject } from "../base/json-field.ts";
 import type { HealthcheckConfig, ImageConfig } from "../model/images/image-config.ts";
 import { normalizePlatform } from "../model/images/image-platform.ts";
@@ -77,8 +77,7 @@ export function checkPlatform(
   ) {
     return;
   }
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `image ${name} is for ${image.os}/${image.architecture}, this node is linux/${architecture}`,
   );
 }

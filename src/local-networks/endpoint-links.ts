@@ -1,5 +1,5 @@
 import type { IpFamily } from "../base/cidr.ts";
-import { ClusterError, errorMessage } from "../base/errors.ts";
+import { errorMessage, failedPrecondition } from "../base/errors.ts";
 import { ipBatch, tryIn } from "../network/kernel/commands.ts";
 import { isIpv6Enabled } from "../network/kernel/ipv6-links.ts";
 import { addLinkExtras } from "../network/kernel/link-extras.ts";
@@ -79,8 +79,7 @@ export async function createHostLinks(lines: readonly string[]): Promise<void> {
   } catch (error) {
     const kind = / type (\w+).*Unknown device type/.exec(errorMessage(error))?.[1];
     if (kind === undefined) throw error;
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `the kernel of this host has no ${kind} links: install its module ${kind === "vlan" ? "8021q" : kind}, or use another kind of network`,
     );
   }

@@ -215,8 +215,7 @@ export class NetworkRegistry {
         );
       }
       if (network.bridge === "") {
-        throw new ClusterError(
-          "INVALID_ARGUMENT",
+        throw invalidArgument(
           network.driver === "host"
             ? "container cannot be disconnected from host network or connected to host network"
             : "container cannot be connected to multiple networks with one of the networks in private (none) mode",

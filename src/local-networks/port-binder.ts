@@ -1,5 +1,5 @@
 import { familyOf } from "../base/cidr.ts";
-import { ClusterError, invalidArgument } from "../base/errors.ts";
+import { ClusterError, failedPrecondition, invalidArgument } from "../base/errors.ts";
 import { canonicalIp } from "../base/ip.ts";
 import { bindFailure } from "../network/ports/port-check.ts";
 import {
@@ -44,8 +44,7 @@ export class PortBinder {
       const { protocol, containerPort, hostPort = 0 } = request;
       const hostIp = addressOf(request, hostAddress);
       if (familyOf(hostIp) === 6 && !servesIpv6) {
-        throw new ClusterError(
-          "FAILED_PRECONDITION",
+        throw failedPrecondition(
           `cannot publish a port on ${hostIp} with --userland-proxy=false: use a network with --ipv6`,
         );
       }
@@ -55,17 +54,16 @@ export class PortBinder {
         continue;
       }
       if (this.#clashes(port, bound)) {
-        throw new ClusterError("FAILED_PRECONDITION", portTakenText(port));
+        throw failedPrecondition(portTakenText(port));
       }
       const failure = await this.#failure(port);
       if (failure === "EAFNOSUPPORT") {
-        throw new ClusterError(
-          "FAILED_PRECONDITION",
+        throw failedPrecondition(
           `cannot publish a port on ${hostIp}: the kernel of this host has no IPv6`,
         );
       }
       if (failure === "EADDRINUSE" || failure === "EADDRNOTAVAIL") {
-        throw new ClusterError("FAILED_PRECONDITION", bindFailureText(port, failure));
+        throw failedPrecondition(bindFailureText(port, failure));
       }
       bound.push(port);
     }

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { portsOverlap } from "../api/syntax/port-addresses/port-uses.ts";
 import { forEachLimited } from "../base/async/for-each-limited.ts";
 import { KeyedMutex } from "../base/async/keyed-mutex.ts";
-import { ClusterError, errorMessage, isClusterError } from "../base/errors.ts";
+import { ClusterError, errorMessage, failedPrecondition, isClusterError } from "../base/errors.ts";
 import { newContainerId } from "../base/ids.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
@@ -146,8 +146,7 @@ export class SandboxRegistry {
       const before = this.#existing(containerId);
       const network = networks.get(request.networkId);
       if (before.endpoints.some(({ networkId }) => networkId === network.id)) {
-        throw new ClusterError(
-          "FAILED_PRECONDITION",
+        throw failedPrecondition(
           `endpoint with name ${before.name} already exists in network ${network.name}`,
         );
       }
@@ -177,10 +176,7 @@ export class SandboxRegistry {
       const endpoint = before.endpoints.find((one) => one.networkId === networkId);
       if (endpoint === undefined) {
         const { name } = this.#deps.networks().get(networkId);
-        throw new ClusterError(
-          "FAILED_PRECONDITION",
-          `container ${before.name} is not connected to network ${name}`,
-        );
+        throw failedPrecondition(`container ${before.name} is not connected to network ${name}`);
       }
       const after = { ...before, endpoints: before.endpoints.filter((one) => one !== endpoint) };
       await store.saveSandbox(after);

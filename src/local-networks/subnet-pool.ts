@@ -6,7 +6,7 @@ import {
   ipToBigInt,
   parseCidr,
 } from "../base/cidr.ts";
-import { ClusterError, invalidArgument } from "../base/errors.ts";
+import { ClusterError, failedPrecondition, invalidArgument } from "../base/errors.ts";
 import { formatSubnet, parseSubnet, type Subnet, subnetsOverlap } from "../base/ip.ts";
 import { type LocalNetwork, type LocalSubnet, subnetsOf } from "./local-state.ts";
 
@@ -119,10 +119,7 @@ export function wantedAddress(
   const value = ipToBigInt(address);
   const canonical = bigIntToIp(value, family);
   if (used.has(canonical) || reservedAddresses(subnets).has(value)) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `Address already in use: ${address} on network ${network.name}`,
-    );
+    throw failedPrecondition(`Address already in use: ${address} on network ${network.name}`);
   }
   return canonical;
 }

@@ -1,10 +1,10 @@
 import { type PrivilegeKey, privilegeLabels } from "../api/syntax/privileges/privilege-labels.ts";
+import { fewNames } from "../base/lists.ts";
 import type { Node } from "../gen/skep/Node.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import type { VolumeInfo } from "../gen/skep/VolumeInfo.ts";
 import { isManager } from "./features/availability.ts";
 import { hasFeature } from "./features/features.ts";
-import { fewNames } from "./few-names.ts";
 import { privilegeFault } from "./privileges/check-privileges.ts";
 import { type Requirement, unmetRequirements } from "./privileges/requirements.ts";
 import { securityNamesOf, withOnlySecurityOption } from "./privileges/security-names.ts";

@@ -1,5 +1,5 @@
 import { cidrContains, formatCidr, parseCidr } from "../base/cidr.ts";
-import { ClusterError } from "../base/errors.ts";
+import { failedPrecondition } from "../base/errors.ts";
 import { addressOf } from "../base/ip.ts";
 
 /** One address of a container. */
@@ -20,10 +20,7 @@ export function checkAddressesApart(links: readonly LinkAddress[], remedy: strin
   for (const [index, first] of links.entries()) {
     const second = links.slice(index + 1).find((one) => hides(first, one) && hides(one, first));
     if (second === undefined) continue;
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `${describe(first)} overlaps with ${describe(second)}: ${remedy}`,
-    );
+    throw failedPrecondition(`${describe(first)} overlaps with ${describe(second)}: ${remedy}`);
   }
 }
 

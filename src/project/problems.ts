@@ -1,4 +1,4 @@
-import { ClusterError } from "../base/errors.ts";
+import { failedPrecondition } from "../base/errors.ts";
 
 /** A position in a compose file. Lines and columns start at 1. */
 export interface SourceLocation {
@@ -82,7 +82,7 @@ export class Problems {
    */
   check(): void {
     const lines = this.errors.map(problemLine);
-    if (lines.length > 0) throw new ClusterError("FAILED_PRECONDITION", lines.join("\n"));
+    if (lines.length > 0) throw failedPrecondition(lines.join("\n"));
   }
 }
 

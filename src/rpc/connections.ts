@@ -2,7 +2,7 @@ import { isIPv4, isIPv6, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { Client, connectivityState, status } from "@grpc/grpc-js";
 import type { Clock } from "../base/clock.ts";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, invalidArgument } from "../base/errors.ts";
 import { splitHostPort } from "../base/ip.ts";
 import type { Logger } from "../base/log.ts";
 import { channelCredentials, type IdentitySource, tlsServerName } from "./credentials.ts";
@@ -196,7 +196,7 @@ function stopping(): ClusterError {
 /** The target name of grpc-js for "host:port". IP addresses need no resolver. */
 export function targetOf(address: string): string {
   const { host, port } = splitHostPort(address, 0);
-  if (port === 0) throw new ClusterError("INVALID_ARGUMENT", `address ${address} has no port`);
+  if (port === 0) throw invalidArgument(`address ${address} has no port`);
   if (isIPv4(host)) return `ipv4:${host}:${port}`;
   return isIPv6(host) ? `ipv6:[${host}]:${port}` : `dns:${host}:${port}`;
 }

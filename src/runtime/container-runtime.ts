@@ -2,7 +2,7 @@ import { constants } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import type { Writable } from "node:stream";
 import { untilAborted } from "../base/async/deadline.ts";
-import { ClusterError } from "../base/errors.ts";
+import { failedPrecondition } from "../base/errors.ts";
 import { newId } from "../base/ids.ts";
 import { unmount } from "../base/kernel/linux.ts";
 import type { Logger } from "../base/log.ts";
@@ -191,7 +191,7 @@ export class ContainerRuntime {
       const container = this.#table.get(id);
       const { state } = container.info;
       if (state !== "created") {
-        throw new ClusterError("FAILED_PRECONDITION", `container ${id} is ${state} already`);
+        throw failedPrecondition(`container ${id} is ${state} already`);
       }
       const start = () => startContainer(container, this.#deps);
       return await this.freezer.betweenPauses(container.spec, start);
@@ -224,7 +224,7 @@ export class ContainerRuntime {
     await this.#table.mutex.run(id, async () => {
       const container = this.#table.get(id);
       if (container.info.state === "running" && options.force !== true) {
-        throw new ClusterError("FAILED_PRECONDITION", `container ${id} is running; stop it first`);
+        throw failedPrecondition(`container ${id} is running; stop it first`);
       }
       await killForRemoval(container, this.#stopDeps);
       container.removing = true;

@@ -1,6 +1,6 @@
 import { constants } from "node:fs/promises";
 import { join } from "node:path";
-import { ClusterError } from "../base/errors.ts";
+import { failedPrecondition } from "../base/errors.ts";
 import { exists } from "../base/exists.ts";
 
 const folders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
@@ -11,8 +11,5 @@ export async function findProgram(name: string, packageName = name): Promise<str
     const path = join(folder, name);
     if (await exists(path, constants.X_OK)) return path;
   }
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
-    `${name} is not installed; install the ${packageName} package`,
-  );
+  throw failedPrecondition(`${name} is not installed; install the ${packageName} package`);
 }

@@ -3,7 +3,7 @@ import { basename, dirname } from "node:path";
 import { Writable } from "node:stream";
 import koffi from "koffi";
 import { type Clock, sleep } from "../base/clock.ts";
-import { ClusterError } from "../base/errors.ts";
+import { failedPrecondition } from "../base/errors.ts";
 
 const afUnix = 1;
 const sockCloexec = 0o2000000;
@@ -95,7 +95,7 @@ async function sendAll(
     } else if (koffi.errno() === koffi.os.errno["EAGAIN"]) {
       await sleep(clock, retryMs);
     } else {
-      throw new ClusterError("FAILED_PRECONDITION", "the other side has closed the socket");
+      throw failedPrecondition("the other side has closed the socket");
     }
   }
 }

@@ -2,7 +2,7 @@ import { existsSync, statSync } from "node:fs";
 import { mkdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { runCommand } from "../base/command.ts";
-import { ClusterError } from "../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../base/errors.ts";
 import { exists } from "../base/exists.ts";
 import { unmount } from "../base/kernel/linux.ts";
 import { freezerFile, isFrozenText, readParentCpuset } from "./cgroups/cgroup-paths.ts";
@@ -224,7 +224,7 @@ export class ReusableContainers {
   #exited(id: string): Container {
     const container = this.#parts.table.get(id);
     if (container.record.exit === undefined) {
-      throw new ClusterError("FAILED_PRECONDITION", `container ${id} is running already`);
+      throw failedPrecondition(`container ${id} is running already`);
     }
     return container;
   }

@@ -6,8 +6,7 @@ import { downTaskIds } from "./executor/down-tasks.ts";
 import { TaskNetworking } from "./executor/task-networking.ts";
 import { Announcer } from "./paths/announcer.ts";
 import type { PathWatch } from "./paths/path-watch.ts";
-import type { TaskProxy } from "./paths/watch-paths.ts";
-import { watchPaths } from "./paths/watch-paths.ts";
+import { type TaskProxy, watchPaths } from "./paths/watch-paths.ts";
 import type { WorkerCore, WorkerPart } from "./worker-platform.ts";
 
 /** Keeps this node's networks, load balancers and names in line with its assignments, and with the paths that work. */

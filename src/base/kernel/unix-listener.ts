@@ -1,7 +1,7 @@
 import { chmodSync, closeSync, existsSync, unlinkSync } from "node:fs";
 import { connect } from "node:net";
 import koffi from "koffi";
-import { ClusterError, invalidArgument } from "../errors.ts";
+import { failedPrecondition, invalidArgument } from "../errors.ts";
 import { systemError } from "./linux.ts";
 
 const afUnix = 1;
@@ -51,8 +51,7 @@ async function removeStaleSocket(path: string): Promise<void> {
     probe.once("error", () => resolve(false));
   });
   if (alive) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `socket ${path} is in use by a running daemon; stop it or choose another socket`,
     );
   }

@@ -2,7 +2,12 @@ import { goArchitecture } from "../../base/architectures.ts";
 import { anySignal } from "../../base/async/any-signal.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import {
+  ClusterError,
+  errorMessage,
+  failedPrecondition,
+  isClusterError,
+} from "../../base/errors.ts";
 import type { Image, OnProgress } from "../../image/image.ts";
 import type { StoredLayer, TagOrigin } from "../../image/image-index.ts";
 import type { ImageStore } from "../../image/image-store.ts";
@@ -119,7 +124,7 @@ export class BaseImages {
     const found = { ...base, ...wanted };
     if (fits(base.image, wanted.platform)) return found;
     const misfit = `image ${base.image.repoTags[0] ?? name} is for ${base.image.architecture}, not for ${platformText(wanted.platform)}`;
-    if (hasPlatform && isDigest(name)) throw new ClusterError("FAILED_PRECONDITION", misfit);
+    if (hasPlatform && isDigest(name)) throw failedPrecondition(misfit);
     if (hasPlatform || (base.isPulled && (await this.#isOffered(wanted, misfit))))
       return await this.#pull(wanted, false);
     await onOutput(`[Warning] ${misfit}\n`);

@@ -1,4 +1,9 @@
-import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import {
+  ClusterError,
+  errorMessage,
+  failedPrecondition,
+  isClusterError,
+} from "../../base/errors.ts";
 import type { ResolveTagResponse } from "../../gen/skep/ResolveTagResponse.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { originOf } from "../../image/peers/tag-origin.ts";
@@ -49,7 +54,7 @@ export function swarmBases(
     });
     if (worker?.platform === undefined || made === undefined) return undefined;
     if (made !== several) {
-      if (isBase && made.conflict) throw new ClusterError("FAILED_PRECONDITION", made.conflict);
+      if (isBase && made.conflict) throw failedPrecondition(made.conflict);
       if (isBase && isCopy && made.digest === "") return mustPull;
       if (made.digest === "" || made.isPushed) return undefined;
     }
@@ -58,8 +63,7 @@ export function swarmBases(
     const present = images.find(pinned);
     if (present !== undefined) return present.id;
     if (isBase) return (await worker.platform.sharing.tasks.obtain(pinned, "", signal)).id;
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `image ${name} was made on another node of this swarm, and a worker gets only the images of its tasks; build on that node or on a manager, or copy the image with "docker save" and "docker load"`,
     );
   };

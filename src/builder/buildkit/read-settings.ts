@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 import type { BuildCall } from "../../gen/skep/buildkit/BuildCall.ts";
 import type { JobRequest } from "../../gen/skep/buildkit/JobRequest.ts";
 import type { BuildLimits, BuildRequest } from "../../model/images/build-request.ts";
@@ -92,7 +92,7 @@ export function tagsOf(job: JobRequest): string[] {
 
 /** The error for a feature of BuildKit that Skep does not have. */
 export function lacks(feature: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", lacksText(feature));
+  return invalidArgument(lacksText(feature));
 }
 
 export function lacksText(feature: string): string {

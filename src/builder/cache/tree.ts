@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { defined } from "../../base/defined.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { type HistoryRecord, historyRecords } from "../../image/history-records.ts";
 import type { Image } from "../../image/image.ts";
 import type { StoredLayer } from "../../image/image-index.ts";
@@ -56,7 +56,7 @@ export function withStep(
   const layers = result?.layer === undefined ? tree.layers : [...tree.layers, result.layer];
   if (layers.length > layersMax) {
     const message = `max depth exceeded: an image has at most ${layersMax} layers; join some steps`;
-    throw new ClusterError("FAILED_PRECONDITION", message);
+    throw failedPrecondition(message);
   }
   const created = result === undefined ? tree.created : new Date(result.createdMs).toISOString();
   const record = { created, ...step.history, ...(layers === tree.layers && { empty_layer: true }) };

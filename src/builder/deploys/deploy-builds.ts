@@ -1,4 +1,4 @@
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { failedPrecondition, isClusterError } from "../../base/errors.ts";
 import type { FreshBuild } from "../../image/fresh-builds.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { originOf } from "../../image/peers/tag-origin.ts";
@@ -113,8 +113,7 @@ export function checkNoneGoesBack({ bases }: PreparedBuild, request: BuildReques
   const keys = (current ? [current] : (request.deploy?.known ?? [])).map(({ key }) => key);
   const old = bases.find((base) => base.mayBeStale && compareBase(base, keys) === "not newer");
   if (old === undefined) return;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `the stack was built on a later ${old.name} than this node has, and the registry has not delivered it; try again, or deploy through the manager that built last`,
   );
 }

@@ -20,7 +20,7 @@ import {
 import { posix } from "node:path";
 import type { Owner } from "../../api/syntax/project-files/archive.ts";
 import { must } from "../../base/assert.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import { type BytePath, textOf } from "../../base/file-selection/match-source.ts";
 import { deviceNumbers } from "../../base/kernel/device-numbers.ts";
 import { makeNode, setXattr } from "../../image/layers/linux-files.ts";
@@ -196,7 +196,7 @@ class Copier implements Visitor {
   #inTheWay(entry: Entry, path: BytePath, what: string): ClusterError {
     const from = textOf(posix.join(this.#source.path, entry.path));
     const message = `cannot copy ${from} to ${textOf(path)}, which is ${what}; remove that first`;
-    return new ClusterError("FAILED_PRECONDITION", message);
+    return failedPrecondition(message);
   }
 }
 

@@ -1,6 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import { type CommandResult, tryCommand } from "../../base/command.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import type { Proxies } from "../../base/http/choose-proxy.ts";
 import type { CopySource } from "../dockerfile/plan.ts";
 import { shownUrl } from "./download.ts";
@@ -110,10 +110,7 @@ export class GitRepository {
     const { exitCode, stdout, stderr } = await this.#try(cwd, command);
     if (exitCode === 0) return stdout;
     if (exitCode === notFoundExitCode) {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
-        "ADD from Git needs the program git; install it on this node",
-      );
+      throw failedPrecondition("ADD from Git needs the program git; install it on this node");
     }
     const reason = stderr
       .trim()

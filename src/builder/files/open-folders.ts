@@ -10,7 +10,13 @@ import {
 import { posix } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import type { Owner } from "../../api/syntax/project-files/archive.ts";
-import { ClusterError, errnoCode, errorMessage, isShortage } from "../../base/errors.ts";
+import {
+  ClusterError,
+  errnoCode,
+  errorMessage,
+  failedPrecondition,
+  isShortage,
+} from "../../base/errors.ts";
 import { type BytePath, bytesOf, textOf } from "../../base/file-selection/match-source.ts";
 import { closeOpened, openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { resolveBytePath, statInRoot } from "./resolve-path.ts";
@@ -65,7 +71,7 @@ export function makeFolders(root: string, path: BytePath, owner: Owner | undefin
     if (found?.isDirectory()) continue;
     if (found !== undefined) {
       const message = `cannot create the folder ${textOf(path)}: ${textOf(folder)} is not a directory`;
-      throw new ClusterError("FAILED_PRECONDITION", message);
+      throw failedPrecondition(message);
     }
     withHostPath(root, folder, (at) => {
       mkdirSync(at, 0o755);

@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Random } from "../../base/random.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
@@ -105,13 +105,12 @@ function checkNewManager(
   cluster: Cluster | undefined,
   { managerObstacle, features }: IssueNodeCertificateRequest,
 ): void {
-  if (managerObstacle !== "") throw new ClusterError("FAILED_PRECONDITION", managerObstacle);
+  if (managerObstacle !== "") throw failedPrecondition(managerObstacle);
   const missing = (cluster?.features ?? []).filter(
     (name) => !features?.names.includes(name) && !mayBeUnreported(name),
   );
   if (missing.length === 0) return;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `this node cannot be a manager: the swarm uses ${describeFeatures(missing)}, which the node's version of Skep lacks; upgrade it, or join as a worker`,
   );
 }

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { buildCertificate, extension, readCertificate, validityOf } from "../x509/certificate.ts";
 import { authorityKeyIdentifier, subjectDer } from "../x509/certificate-fields.ts";
 import {
@@ -23,8 +23,7 @@ export function crossSign(newRootPem: string, oldRoot: RootCaPem, nowMs: number)
   const [validity, issuers] = [validityOf(subject), validityOf(issuer.certificate)];
   const notAfterMs = Math.min(validity.untilMs, issuers.untilMs);
   if (notAfterMs <= nowMs) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       "the present or the new root certificate has expired; check this manager's clock",
     );
   }

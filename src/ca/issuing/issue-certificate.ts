@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { type NodeRoleName, organizationalUnits } from "../../rpc/roles.ts";
 import { buildCertificate, extension, validityOf } from "../x509/certificate.ts";
 import { authorityKeyIdentifier, keyIdentifier, subjectDer } from "../x509/certificate-fields.ts";
@@ -42,14 +42,12 @@ export function issueCertificate(request: IssueRequest): string {
   const root = parseRootCa({ certificatePem: request.rootCert, privateKeyPem: request.rootKey });
   const { fromMs: rootFromMs, untilMs: rootUntilMs } = validityOf(root.certificate);
   if (rootUntilMs <= nowMs) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       "the cluster's root certificate has expired by this manager's clock; check the clock, or rotate the root",
     );
   }
   if (rootFromMs > nowMs) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       "the cluster's root certificate is not valid yet by this manager's clock; correct the clock",
     );
   }

@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { ExternalCa } from "../../gen/skep/ExternalCa.ts";
 import type { RootCa } from "../../gen/skep/RootCa.ts";
@@ -46,8 +46,7 @@ export class Signer {
       return pem + root.intermediatePem;
     }
     if (root.privateKeyPem === "") {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
+      throw failedPrecondition(
         "the cluster does not have the key of its root, and no external CA is configured for this root; configure one, or rotate the root",
       );
     }
@@ -108,10 +107,7 @@ function checkExternal(
   { csrPem, nodeId, role }: SignRequest,
 ): void {
   const refuse = (why: string): ClusterError =>
-    new ClusterError(
-      "FAILED_PRECONDITION",
-      `the certificate from the external CA cannot be used: ${why}`,
-    );
+    failedPrecondition(`the certificate from the external CA cannot be used: ${why}`);
   if (splitPem(chainPem, "CERTIFICATE").length === 0) throw refuse("it is not a PEM certificate");
   const certificate = readCertificate(chainPem, "what the external CA issued");
   const peer = parsePeerSubject(subjectOf(certificate), clusterId);

@@ -1,6 +1,6 @@
 import { createPrivateKey } from "node:crypto";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition, isClusterError } from "../../base/errors.ts";
 import type { GetRootCaCertificateResponse } from "../../gen/skep/GetRootCaCertificateResponse.ts";
 import type { IssueNodeCertificateRequestInput } from "../../gen/skep/IssueNodeCertificateRequest.ts";
 import type { IssueNodeCertificateResponse } from "../../gen/skep/IssueNodeCertificateResponse.ts";
@@ -179,8 +179,7 @@ export function identityOf(
   const nowMs = clock.now();
   if (nowMs < fromMs || nowMs >= untilMs) {
     const here = new Date(nowMs).toISOString();
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `the clocks of this node and of the manager differ: the certificate issued now is valid from ${certificate.validFrom} to ${certificate.validTo}, and here it is ${here}; correct the wrong clock`,
     );
   }

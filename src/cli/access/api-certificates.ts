@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { makeFolderDurably, publish, writeFileAtomic } from "../../base/atomic-file.ts";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { ClusterError, errnoCode, failedPrecondition } from "../../base/errors.ts";
 import { readKeyPair, validityProblem } from "../../base/tls-files.ts";
 
 /** A certificate to issue, and the folder for it and its new key. */
@@ -78,10 +78,7 @@ async function issueBy(caFolder: string, order: Order): Promise<string> {
   const { cert } = readKeyPair(certPath, keyPath);
   const problem = validityProblem(cert, Date.now());
   if (problem !== undefined) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `the CA ${certPath} ${problem}; create a new one in another --dir`,
-    );
+    throw failedPrecondition(`the CA ${certPath} ${problem}; create a new one in another --dir`);
   }
   const extensions = [
     ...order.extensions,
@@ -123,8 +120,7 @@ function openssl(args: readonly string[]): void {
   if (status === 0) return;
   const cause =
     errnoCode(error) === "ENOENT" ? "it is not installed" : (error?.message ?? stderr.trim());
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `cannot make the certificate with openssl, version 3 or later: ${cause}`,
   );
 }

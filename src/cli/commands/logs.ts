@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
 import { printLines } from "../logs/print-lines.ts";
@@ -34,7 +34,7 @@ export function addLogsCommand(program: Command, open: OpenSession): void {
       if (name === undefined && (await projectStack(flags)) === undefined) {
         const text =
           "name a service or container, or run the command in the folder of a compose file";
-        throw new ClusterError("FAILED_PRECONDITION", text);
+        throw failedPrecondition(text);
       }
       await showStackLogs(session, names, flags);
     });

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { hiddenValue } from "../../api/syntax/diff-values.ts";
 import { maskJson } from "../../api/syntax/variables/mask.ts";
 import type { DryRunServiceJson } from "../../api/wire/dry-run.ts";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { configOf, configText } from "../../project/export/print-config.ts";
 import { checkStackName } from "../../project/names.ts";
 import { withChangedSecrets } from "../../project/plan/file-versions.ts";
@@ -20,8 +20,7 @@ import { shownDiff, type ValueFlags, withValueFlag } from "../deploy/shown-value
 import { addStackReleases, diffReleases } from "../deploy/stack-releases.ts";
 import { addStackRemoval } from "../deploy/stack-removal.ts";
 import { addStopAndStart } from "../deploy/stop-and-start.ts";
-import type { ReleaseFlags } from "../deploy/submit.ts";
-import { changesExitCode } from "../deploy/submit.ts";
+import { changesExitCode, type ReleaseFlags } from "../deploy/submit.ts";
 import { addStackLogs } from "../logs/stack-logs.ts";
 import { jsonOption } from "../output/json-option.ts";
 import { dryRun, tryDryRun } from "../plan/dry-run.ts";
@@ -254,8 +253,7 @@ async function showPlan(session: Session, plan: StackPlan, options: DiffOptions)
   session.print(`\nPlacement:\n${escapeControlInLines(placementText(result))}`);
   const refused = result.Services.filter(({ Refusal }) => Refusal !== "").map(({ Name }) => Name);
   if (refused.length > 0) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `the cluster would refuse ${refused.join(", ")}; see the reasons above`,
     );
   }

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { DiskUseJson, NodeDiskJson } from "../../api/wire/disks.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 import { checkFormat, formatHelp } from "../text/list.ts";
@@ -105,8 +105,7 @@ async function prune(
   { local = false, all = false, force = false }: PruneOptions,
 ): Promise<void> {
   if (all && !force) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       "this removes all images that no container or service needs, also those that no registry has, and the files of ended tasks; confirm it with --force",
     );
   }

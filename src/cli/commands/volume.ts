@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
 import type { VolumeJson } from "../../api/wire/volume.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { hasStatus, ignoring } from "../../client/routes/api-error.ts";
 import { invalid, parseLabels } from "../../project/values/values.ts";
@@ -192,10 +192,7 @@ function addRemovals(volume: Command, open: OpenSession): void {
       if (cluster === true) return await pruneClusterVolumes(open(), all, force === true);
       const filters = filterQuery(filter, { all: [String(all)] });
       if (force !== true) {
-        throw new ClusterError(
-          "FAILED_PRECONDITION",
-          "this removes volumes and their data; confirm it with --force",
-        );
+        throw failedPrecondition("this removes volumes and their data; confirm it with --force");
       }
       const session = open();
       const { VolumesDeleted, SpaceReclaimed } = await session.client.volumes.prune({ filters });

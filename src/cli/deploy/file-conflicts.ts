@@ -1,8 +1,7 @@
 import { filesTargetOf, overwriteLabel } from "../../api/syntax/project-files/marks.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { patiently } from "../patiently.ts";
-import type { Session } from "../session.ts";
-import { filterQuery } from "../session.ts";
+import { filterQuery, type Session } from "../session.ts";
 
 /** Names the files at which the project's changes are not in effect, because a service has changed them too. */
 export async function warnOfConflicts(

@@ -11,8 +11,7 @@ import {
 import { differingNames, noInputs, settledInputs } from "../../project/variables/plan-change.ts";
 import { secretValues, storedEntries } from "../../project/variables/stored-files.ts";
 import type { DiffSession } from "../deploy/diff-json.ts";
-import type { ReleaseFlags } from "../deploy/submit.ts";
-import { carryOut, changesExitCode, submit } from "../deploy/submit.ts";
+import { carryOut, changesExitCode, type ReleaseFlags, submit } from "../deploy/submit.ts";
 import { changedContent, planValues } from "../plan/plan-values.ts";
 import { listStanding } from "../stacks/stack-state.ts";
 import { doneText, editNotes, planNotes } from "./change-texts.ts";

@@ -23,8 +23,7 @@ import {
 import { type Column, checkFormat, formatHelp } from "../text/list.ts";
 import { applyChange, type ChangeFlags, type Target } from "./apply-change.ts";
 import { valuesOfWords } from "./given-values.ts";
-import type { ImportFlags } from "./import-file.ts";
-import { readGivenFile } from "./import-file.ts";
+import { type ImportFlags, readGivenFile } from "./import-file.ts";
 import { explainOldSwarm } from "./older-versions/refusals.ts";
 
 type Flags = ChangeFlags & ProjectFlags;

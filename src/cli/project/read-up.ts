@@ -14,8 +14,7 @@ import { collect, type Session } from "../session.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
 import { keepingLacked } from "./lacked-files.ts";
 import type { Project } from "./open-project.ts";
-import type { Preview, PreviewFlags } from "./preview.ts";
-import { openPreview } from "./preview.ts";
+import { openPreview, type Preview, type PreviewFlags } from "./preview.ts";
 import { readModel } from "./read-files.ts";
 import { checkoutOf, deployValues } from "./read-variables.ts";
 

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { ApiError, ignoring } from "../../client/routes/api-error.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { addExec } from "./exec.ts";
@@ -34,8 +34,5 @@ export async function taskIdOf({ client }: Session, name: string): Promise<strin
   const inState = (state: string) => candidates.find(({ Status }) => Status.State === state);
   const task = inState("running") ?? inState("starting");
   if (task !== undefined) return task.ID;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
-    `${name} has no running task; see \`skep service ps ${service}\``,
-  );
+  throw failedPrecondition(`${name} has no running task; see \`skep service ps ${service}\``);
 }

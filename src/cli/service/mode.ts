@@ -1,6 +1,6 @@
 import { autoscaleIn } from "../../api/syntax/autoscale/policy.ts";
 import type { ServiceModeJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { invalid, parseChoice, parseCount } from "../../project/values/values.ts";
 import type { ServiceFlags } from "./flags.ts";
 
@@ -43,8 +43,7 @@ export function modeOf(flags: ServiceFlags): ServiceModeJson {
 /** Sets the number of replicas. Throws for a global or autoscaled service. */
 export function setReplicas(spec: ServiceSpecJson, replicas: number): void {
   if (autoscaleIn(spec.Labels) !== undefined) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `service ${spec.Name} is autoscaled; change min and max with service update --autoscale, or use --autoscale off --replicas ${replicas}`,
     );
   }

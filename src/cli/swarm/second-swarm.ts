@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { ApiClient } from "../../client/connection/client.ts";
 import type { Session } from "../session.ts";
 
@@ -12,7 +12,7 @@ export function refuseSecondSwarm({ client }: Session): void {
     `"skep node add ${host.startsWith("ssh:") ? host : "ssh://USER@HOST"}" brings a host that was installed anew back into that swarm.`,
     `If the swarm is gone for good, ${forget}, and then "skep -H ${host} swarm init".`,
   ];
-  throw new ClusterError("FAILED_PRECONDITION", lines.join("\n"));
+  throw failedPrecondition(lines.join("\n"));
 }
 
 /** Before `swarm restore`: throws FAILED_PRECONDITION if the context's swarm still works on other hosts. */
@@ -23,5 +23,5 @@ export async function refuseTwinSwarm({ client, interrupted }: Session): Promise
   const nodes = await swarm.nodes.list().catch(() => undefined);
   if (nodes === undefined || swarm.host === host) return;
   const text = `the swarm ${cluster.id} still works at ${swarm.host}, and a restore would found a second one beside it.\n"skep node add" brings a host back into it. If you do want a copy, run "skep -H ${host} swarm restore …".`;
-  throw new ClusterError("FAILED_PRECONDITION", text);
+  throw failedPrecondition(text);
 }

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { AcmeJson, AcmeSetJson } from "../../api/wire/swarm-acme.ts";
 import { cleanPem } from "../../base/decode-text.ts";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { invalid } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { jsonOption } from "../output/json-option.ts";
@@ -120,7 +120,7 @@ async function set(session: Session, options: SetOptions): Promise<void> {
   const answer = await session.client.acme.set(body);
   if ((body.DNS?.Hook && !answer.DNS) || (body.Binding?.KeyID && !answer.Binding)) {
     const text = `ACME is on, but without --dns-hook and --eab-kid: upgrade all managers to ${firstVersion("dns-challenges")}, and run this again`;
-    throw new ClusterError("FAILED_PRECONDITION", text);
+    throw failedPrecondition(text);
   }
   const { Terms } = await confirmed(session, answer);
   session.print(`ACME is on: routes get their certificates from ${new URL(Directory).host}.`);

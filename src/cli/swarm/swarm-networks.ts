@@ -1,5 +1,5 @@
 import { encryptedLabel, parseSenders, sendersLabel } from "../../api/syntax/network-settings.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { parseBoolean } from "../../project/values/values.ts";
 import type { Session } from "../session.ts";
@@ -46,5 +46,5 @@ export async function checkEncrypted(
   );
   if (plain === undefined) return;
   const text = `network ${plain.Name} is not encrypted, because the leader's version of Skep cannot change it: upgrade all nodes, and repeat this command`;
-  throw new ClusterError("FAILED_PRECONDITION", text);
+  throw failedPrecondition(text);
 }

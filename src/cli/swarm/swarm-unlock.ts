@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { parseBoolean } from "../../project/values/values.ts";
 import { readSecret } from "../input/read-secret.ts";
 import type { OpenSession, Session } from "../session.ts";
@@ -23,10 +23,10 @@ export function addUnlockCommands(swarm: Command, open: OpenSession): void {
 export async function unlock(session: Session, read: () => Promise<string>): Promise<void> {
   const { Swarm } = await session.client.system.info();
   if (Swarm.LocalNodeState === "inactive") {
-    throw new ClusterError("FAILED_PRECONDITION", "this node is not part of a swarm");
+    throw failedPrecondition("this node is not part of a swarm");
   }
   if (Swarm.LocalNodeState !== "locked") {
-    throw new ClusterError("FAILED_PRECONDITION", "swarm is not locked");
+    throw failedPrecondition("swarm is not locked");
   }
   await session.client.swarm.unlock({ UnlockKey: await read() });
 }
@@ -50,7 +50,7 @@ async function unlockKey(
 ): Promise<void> {
   if (rotate) await rotateKey(session);
   const { UnlockKey } = await session.client.swarm.unlockKey();
-  if (UnlockKey === "") throw new ClusterError("FAILED_PRECONDITION", "no unlock key is set");
+  if (UnlockKey === "") throw failedPrecondition("no unlock key is set");
   if (quiet) {
     session.print(UnlockKey);
     return;
@@ -62,10 +62,7 @@ async function unlockKey(
 async function rotateKey(session: Session): Promise<void> {
   const swarm = await session.client.swarm.inspect();
   if (!swarm.Spec.EncryptionConfig.AutoLockManagers) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      "cannot rotate because autolock is not turned on",
-    );
+    throw failedPrecondition("cannot rotate because autolock is not turned on");
   }
   await updateSwarm(session, swarm, swarm.Spec, "unlock-key");
 }

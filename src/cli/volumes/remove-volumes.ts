@@ -1,6 +1,6 @@
 import { isTracked, type RemovedCopiesJson } from "../../api/wire/cluster-volume.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import { invalid } from "../../project/values/values.ts";
@@ -42,8 +42,7 @@ export async function pruneClusterVolumes(
   for (const copy of Copies) session.print(copyLine(copy));
   const total = formatBytes(Copies.reduce((sum, { Size }) => sum + Size, 0));
   if (!force && Copies.length > 0) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `this removes the copies above and their data (${total}); confirm it with --force`,
     );
   }

@@ -4,8 +4,7 @@ import { ClusterError, errorMessage, invalidArgument } from "../../base/errors.t
 import { splitHostPort } from "../../base/ip.ts";
 import { listenAt } from "../../base/kernel/unix-listener.ts";
 import type { ListenAddress, RestServer } from "../../rest/server.ts";
-import type { DaemonConfig } from "../config/config.ts";
-import { socketPathsOf } from "../config/config.ts";
+import { type DaemonConfig, socketPathsOf } from "../config/config.ts";
 
 /** A value of --host, and what the server needs for it. */
 export interface ApiSocket {

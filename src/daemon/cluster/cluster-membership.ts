@@ -1,15 +1,14 @@
 import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { untilAborted, withDeadline } from "../../base/async/deadline.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage, failedPrecondition } from "../../base/errors.ts";
 import { readBackup } from "../../manager/recovery/backup.ts";
 import { forgetOrders } from "../../platform/worker/volumes/orders/order-follower.ts";
 import type { SwarmStateData } from "../../rest/backend/node-info.ts";
 import type { RestoredSwarm, RestoreSwarmOptions } from "../../rest/backend/swarm-backup.ts";
 import type { InitSwarmOptions, JoinSwarmOptions } from "../../rest/backend.ts";
 import { addressWarnings, type ChosenAddresses } from "../config/addresses.ts";
-import type { MemberDeps } from "./current-member.ts";
-import { CurrentMember } from "./current-member.ts";
+import { CurrentMember, type MemberDeps } from "./current-member.ts";
 import { firstManager, joinedNode, restoredManager } from "./first-start.ts";
 import { checkWasManager, forcedManager } from "./force-new-cluster.ts";
 import { JoinAttempt, type JoinWork } from "./join-attempt.ts";
@@ -222,7 +221,7 @@ export class ClusterMembership {
     await this.#changeMembership(async () => {
       const member = this.#current.node;
       if (member?.isLocked !== true) {
-        throw new ClusterError("FAILED_PRECONDITION", "swarm is not locked");
+        throw failedPrecondition("swarm is not locked");
       }
       try {
         await member.unlock(unlockKey);

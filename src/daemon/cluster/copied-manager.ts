@@ -1,6 +1,6 @@
 import { networkInterfaces } from "node:os";
 import { connect } from "node:tls";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { canonicalIp, splitHostPort } from "../../base/ip.ts";
 import { copiedNodeText } from "../../model/copied-node.ts";
 import type { MemberState } from "../state/member-file.ts";
@@ -17,7 +17,7 @@ export async function checkIsNoCopy(state: MemberState, rootCaPem: string): Prom
   const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   if (own.some(({ address }) => canonicalIp(address) === canonicalIp(host))) return;
   if ((await nodeAt(host, port, rootCaPem)) !== state.nodeId) return;
-  throw new ClusterError("FAILED_PRECONDITION", copiedNodeText(state.nodeId, host));
+  throw failedPrecondition(copiedNodeText(state.nodeId, host));
 }
 
 // The node id in the certificate of the server there; undefined unless a node of this cluster answers.

@@ -1,5 +1,5 @@
 import { networkInterfaces } from "node:os";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, failedPrecondition } from "../../base/errors.ts";
 import type { TlsIdentity } from "../../rpc/credentials.ts";
 import { addressWarnings } from "../config/addresses.ts";
 import type { MemberState } from "../state/member-file.ts";
@@ -93,8 +93,7 @@ export class CurrentMember {
 
   checkNoLateMember(): void {
     const { stateDir } = this.#deps;
-    if (stateDir.hasMember())
-      throw new ClusterError("FAILED_PRECONDITION", lateMemberText(stateDir.swarm));
+    if (stateDir.hasMember()) throw failedPrecondition(lateMemberText(stateDir.swarm));
   }
 
   #started(member: NodeRunner): void {

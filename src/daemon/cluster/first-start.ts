@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { KeyFile } from "../../ca/node/key-file.ts";
 import { makeCluster, type NewCluster } from "../../manager/cluster-init.ts";
 import type { ReadBackup } from "../../manager/recovery/backup.ts";
@@ -105,5 +105,5 @@ async function checkCanEncrypt({ host, config }: NodeRunnerDeps): Promise<void> 
   const obstacle = await host.overlay.tunnel.findObstacle(config.wireguardPort);
   if (obstacle === "") return;
   const text = `the nodes of an encrypted swarm need WireGuard, but on this host ${obstacle}`;
-  throw new ClusterError("FAILED_PRECONDITION", text);
+  throw failedPrecondition(text);
 }

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import { newRaftId } from "../../manager/membership/raft-membership.ts";
 import { defaultSwarmPort } from "../../model/defaults.ts";
@@ -43,8 +43,7 @@ export function forcedAddresses(
 /** Throws FAILED_PRECONDITION unless this node has a manager's certificate and log. */
 export function checkWasManager(state: MemberState, identity: TlsIdentity): void {
   if (identity.role === "manager" && state.raftId !== 0) return;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     'This node is not a swarm manager: only a manager has the state that a new cluster can be forced from. Run it on a manager, or restore a backup with "skep swarm restore".',
   );
 }

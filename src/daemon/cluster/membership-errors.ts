@@ -1,4 +1,4 @@
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage, failedPrecondition } from "../../base/errors.ts";
 
 /** Docker's message for a manager whose keys wait for the unlock key. */
 export const lockedText =
@@ -27,7 +27,7 @@ export function managerLeaveError(managers: number): ClusterError {
     managers <= 1
       ? `${leaving}Removing the last manager erases all current state of the swarm. ${suppress}`
       : `${leaving}The only way to restore a swarm that has lost consensus is to reinitialize it with \`--force-new-cluster\`. ${suppress}`;
-  return new ClusterError("FAILED_PRECONDITION", text);
+  return failedPrecondition(text);
 }
 
 /**
@@ -36,7 +36,7 @@ export function managerLeaveError(managers: number): ClusterError {
  */
 export function erasingLeaveError(): ClusterError {
   const text = `${leaving}It is in state "error": "docker info" tells what to do. What it knows of the swarm may still be good, and would be erased. ${suppress}`;
-  return new ClusterError("FAILED_PRECONDITION", text);
+  return failedPrecondition(text);
 }
 
 /** The UNAVAILABLE error, in Docker's words, for a change that needs the keys of a locked manager. */

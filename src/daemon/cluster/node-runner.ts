@@ -13,14 +13,12 @@ import type { MemberState } from "../state/member-file.ts";
 import { AddressFollower } from "./address-follower.ts";
 import { CertificateKeeper } from "./certificate-keeper.ts";
 import { followPressure } from "./follow-pressure.ts";
-import type { HostingNode } from "./manager-role.ts";
-import { ManagerRole } from "./manager-role.ts";
+import { type HostingNode, ManagerRole } from "./manager-role.ts";
 import { MemberRecord } from "./member-record.ts";
 import { openNodeChannels } from "./node-channels.ts";
 import { NodeRefusal } from "./node-refusal.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
-import type { WorkingNode } from "./start-worker.ts";
-import { startWorker } from "./start-worker.ts";
+import { startWorker, type WorkingNode } from "./start-worker.ts";
 
 /** Runs this node in its swarm: always as a worker, and as a manager too when its certificate has that role. */
 export class NodeRunner {

@@ -1,7 +1,6 @@
 import { networkInterfaces } from "node:os";
 import type { InitSwarmOptions } from "../../rest/backend.ts";
-import type { StoredAddresses } from "../config/address-origins.ts";
-import { originsOf } from "../config/address-origins.ts";
+import { originsOf, type StoredAddresses } from "../config/address-origins.ts";
 import { chooseAddresses } from "../config/addresses.ts";
 import type { DaemonConfig } from "../config/config.ts";
 

@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
@@ -88,8 +88,7 @@ async function newIdentity(
 ): Promise<TlsIdentity> {
   const { rootCa } = cluster;
   if (rootCa === null) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       "the backup does not contain the cluster's CA; restore another backup",
     );
   }

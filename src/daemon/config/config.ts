@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import { cpus, totalmem } from "node:os";
 import { isStrainKind, strainKinds } from "../../api/syntax/strains.ts";
 import { dockerSocket } from "../../base/default-socket.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, invalidArgument } from "../../base/errors.ts";
 import { parseSubnet } from "../../base/ip.ts";
 import type { CollectorOptions } from "../../disk/free-marks.ts";
 import type { GenericResource } from "../../gen/skep/GenericResource.ts";
@@ -224,8 +224,7 @@ function checkHost(host: string, hasTls: boolean): void {
   if (tcp !== null && hasTls) return;
   const ip = tcp?.[1] ?? "";
   if (ip === "localhost" || ip === "[::1]" || ip.startsWith("127.")) return;
-  throw new ClusterError(
-    "INVALID_ARGUMENT",
+  throw invalidArgument(
     tcp === null
       ? `option --host: "${host}" is neither unix:///path nor tcp://ip:port`
       : `option --host: ${host} would give everyone who can reach it control of this machine; use a unix socket, a loopback address or --tlsverify`,

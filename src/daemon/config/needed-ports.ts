@@ -1,5 +1,5 @@
 import { tryCommand } from "../../base/command.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { splitHostPort } from "../../base/ip.ts";
 import { defaultSwarmPort, defaultVxlanPort } from "../../model/defaults.ts";
 import { bindFailure } from "../../network/ports/port-check.ts";
@@ -12,7 +12,7 @@ const timeoutMs = 5_000;
  */
 export async function checkManagerPorts(listenAddress: string, vxlanPort: number): Promise<void> {
   const obstacle = await listenObstacle(listenAddress);
-  if (obstacle !== "") throw new ClusterError("FAILED_PRECONDITION", obstacle);
+  if (obstacle !== "") throw failedPrecondition(obstacle);
   await refuseVxlanPort(vxlanPort, "choose another one with --data-path-port");
 }
 
@@ -38,8 +38,7 @@ async function refuseVxlanPort(wanted: number, remedy: string): Promise<void> {
   // Only a program's own socket is a conflict: the VXLAN devices of several programs share one socket of the kernel.
   const owner = ownerOf(await socketsAt("udp", port));
   if (owner === undefined) return;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `port ${port}/udp of this host, which carries the traffic between containers, is held by ${owner}: ${remedy}`,
   );
 }

@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 import { readPositiveBytes } from "../../base/size.ts";
 
 /** The INVALID_ARGUMENT error that names the option and what its value must be. */
@@ -32,8 +32,7 @@ export function duplicateOptions(
     ({ key, flag, file }) => `${key}: (from flag: ${flag}, from file: ${file})`,
   );
   const keys = clashes.map(({ key }) => `"${key}"`).join(", ");
-  return new ClusterError(
-    "INVALID_ARGUMENT",
+  return invalidArgument(
     `the following directives are specified both as a flag and in the configuration file: ${list.join(", ")}. ` +
       `Remove ${keys} from ${path}, or the flag from the command line; where systemd starts skepd, ` +
       'that is the line ExecStart= of its unit: "systemctl cat skepd" shows it and "systemctl edit --full skepd" changes it',

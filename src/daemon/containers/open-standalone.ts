@@ -42,7 +42,7 @@ export async function openStandalone(deps: StandalonePartsDeps): Promise<Standal
       log: deps.log.child({ module: "containers" }),
     },
   );
-  host.volumes.addUsers(() =>
+  host.volumes.users.add(() =>
     standalone.list().flatMap(({ record: { id, name } }) => {
       if (host.runtime.find(id) === undefined) return [];
       const volumes = host.runtime.spec(id).mounts.flatMap(({ volume }) => volume ?? []);

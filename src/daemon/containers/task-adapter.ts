@@ -1,5 +1,5 @@
 import { type Clock, sleep } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { ImageStore } from "../../image/image-store.ts";
 import { isKillSignal, signalNumber } from "../../model/containers/signal.ts";
@@ -66,12 +66,12 @@ export function taskAdapter(deps: TaskAdapterDeps): ContainerAdapter {
       const worker = deps.worker();
       if (!worker?.hasSession) {
         const message = `restart: container ${id} belongs to a task, and this node reaches no manager that could replace it; try again when it does`;
-        throw new ClusterError("FAILED_PRECONDITION", message);
+        throw failedPrecondition(message);
       }
       if (options.signal !== "") signalNumber(options.signal); // It throws for an unknown signal.
       if (runtime.find(id)?.state !== "running" || !worker.expectRestart(id)) {
         const message = `restart: container ${id} is not that of a service's running task; use "skep service restart SERVICE"`;
-        throw new ClusterError("FAILED_PRECONDITION", message);
+        throw failedPrecondition(message);
       }
       await stop(id, options);
     },
@@ -112,6 +112,6 @@ export function taskAdapter(deps: TaskAdapterDeps): ContainerAdapter {
 function refused(action: string): (id: string) => Promise<never> {
   return async (id) => {
     const message = `${action}: container ${id} belongs to a task of the swarm; change its service instead`;
-    throw new ClusterError("FAILED_PRECONDITION", message);
+    throw failedPrecondition(message);
   };
 }

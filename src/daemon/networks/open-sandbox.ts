@@ -1,8 +1,7 @@
 import { must } from "../../base/assert.ts";
 import type { LocalNetworks } from "../../local-networks/local-networks.ts";
 import type { LocalNetwork } from "../../local-networks/local-state.ts";
-import type { LocalEndpointRequest } from "../../local-networks/plan-new-endpoint.ts";
-import { freeLink } from "../../local-networks/plan-new-endpoint.ts";
+import { freeLink, type LocalEndpointRequest } from "../../local-networks/plan-new-endpoint.ts";
 import { requestedLinkName } from "../../model/containers/endpoint-options.ts";
 import type { SandboxRequest } from "../../worker/containers/container-networks.ts";
 import type { AttachmentGrant } from "../../worker/executor/attachment-tasks.ts";

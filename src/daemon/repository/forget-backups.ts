@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import type { Restic } from "../../base/restic/restic.ts";
 import { seriesTags, type VolumeBackup } from "../../model/backups/backup-series.ts";
 import { snapshotsToForget } from "../../model/backups/expiry.ts";
@@ -23,7 +23,7 @@ export async function forgetBackups(
   if (access === undefined) throw noRepository();
   if (listVolumes(view, volumeId).some(({ state }) => state !== "removing")) {
     const message = `volume ${volumeId} still exists, so its backups stay: delete it first with "skep volume rm --cluster ${volumeId}"`;
-    throw new ClusterError("FAILED_PRECONDITION", message);
+    throw failedPrecondition(message);
   }
   const snapshots = await restic.snapshots(access, seriesTags(volumeId), { signal });
   const pairs = new Set(backups.map(({ pair }) => pair));
@@ -31,6 +31,6 @@ export async function forgetBackups(
   await restic.forget(access, [...ids], { signal });
   // restic 0.18 reports success also if the server has refused.
   if ((await restic.upkeep.snapshotIds(access, { signal })).some((id) => ids.has(id)))
-    throw new ClusterError("FAILED_PRECONDITION", "the repository does not let backups be deleted");
+    throw failedPrecondition("the repository does not let backups be deleted");
   return backups.filter(({ id }) => ids.has(id)).length;
 }

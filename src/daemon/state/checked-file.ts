@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 
 /** The text of a JSON file that ends with a checksum of its other fields. */
 export function withChecksum(body: object): string {
@@ -9,8 +9,7 @@ export function withChecksum(body: object): string {
 /** Throws FAILED_PRECONDITION if a later version of the program wrote the file. */
 export function checkFormat(format: unknown, formatMax: number, path: string): void {
   if (typeof format !== "number" || format <= formatMax) return;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `${path} has format ${format}, which a newer version of this program wrote; start that version, or a later one`,
   );
 }

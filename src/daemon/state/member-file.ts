@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import { parseJsonRecord } from "../../base/json-record.ts";
 import { replaceNode } from "../../ca/node/replace-node.ts";
 import { formatFor, refusalOfFeatures } from "../../model/features/stored-features.ts";
@@ -74,8 +74,7 @@ export function decodeMember(text: string, path: string): MemberState {
   if (!isWhole || !isMemberState(state)) throw damagedMember(path);
   const refusal = refusalOfFeatures(state.features ?? []);
   if (refusal === undefined) return state;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `${path} says that this node ${refusal}; start that version, or a later one`,
   );
 }

@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { makeFolderDurably, setMarker, writeFileAtomic } from "../../base/atomic-file.ts";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { errnoCode, failedPrecondition } from "../../base/errors.ts";
 import { foreignSwarm } from "../config/foreign-folders.ts";
 import {
   damagedMember,
@@ -124,7 +124,7 @@ export class StateDir {
   /** Throws FAILED_PRECONDITION if Docker keeps its swarm in this data root. */
   checkOwnSwarm(): void {
     const refusal = foreignSwarm(this.root);
-    if (refusal !== undefined) throw new ClusterError("FAILED_PRECONDITION", refusal);
+    if (refusal !== undefined) throw failedPrecondition(refusal);
   }
 
   async #clear(): Promise<void> {

@@ -12,8 +12,7 @@ import { href } from "../navigation/location.ts";
 import { useCluster } from "../state/live.ts";
 import { sortedByName } from "../state/sort.ts";
 import { useProblems, useServiceHealth } from "../state/use-problems.ts";
-import type { Measured } from "../state/use-usage.ts";
-import { useUsage } from "../state/use-usage.ts";
+import { type Measured, useUsage } from "../state/use-usage.ts";
 import { type Alarms, alarmsOf } from "./alarms.ts";
 
 export function ServicesPage() {

@@ -1,5 +1,5 @@
 import { defined } from "../../base/defined.ts";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import type { Platform } from "../../model/images/image-platform.ts";
 import { historyRecords } from "../history-records.ts";
 import type { Image } from "../image.ts";
@@ -37,8 +37,7 @@ export async function createImage(
   return await store.withContent(async ({ content, layers }) => {
     const lower = "id" in base ? mustFind(store.storedImages(), base.id).layers : [];
     if (lower.length >= layersMax) {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
+      throw failedPrecondition(
         `max depth exceeded: an image has at most ${layersMax} layers; merge them with export and import`,
       );
     }

@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { constants, createReadStream, type Stats } from "node:fs";
 import { open, readdir, readlink } from "node:fs/promises";
 import tar from "tar-stream";
-import { ClusterError, unlessMissing } from "../../base/errors.ts";
+import { type ClusterError, failedPrecondition, unlessMissing } from "../../base/errors.ts";
 import { openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { opaqueXattr, readXattrs } from "../layers/linux-files.ts";
 import { feedTar } from "../layers/tar-feed.ts";
@@ -126,5 +126,5 @@ function whiteout(name: string): Entry {
 }
 
 function refusal(name: string, reason: string): ClusterError {
-  return new ClusterError("FAILED_PRECONDITION", `cannot commit /${name}: ${reason}`);
+  return failedPrecondition(`cannot commit /${name}: ${reason}`);
 }

@@ -8,7 +8,7 @@ import {
   type Stats,
   symlinkSync,
 } from "node:fs";
-import { ClusterError, errnoCode } from "../../base/errors.ts";
+import { ClusterError, errnoCode, failedPrecondition } from "../../base/errors.ts";
 import { createFile, setMetadata } from "./blocking-files.ts";
 import { isWhiteoutDevice, linkTarget, makeNodeEntry, timeOf } from "./entry-files.ts";
 import { classifyEntry, type EntryPath, layerRefusal, parseEntryPath } from "./entry-path.ts";
@@ -189,8 +189,7 @@ class LayerWriter {
 
   #markOpaque(folder: Buffer): void {
     if (!setXattr(folder, opaqueXattr, Buffer.from("y"))) {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
+      throw failedPrecondition(
         `cannot unpack an image to ${folder}: its file system has no trusted extended attributes; use one that does, such as ext4 or XFS`,
       );
     }

@@ -1,4 +1,4 @@
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { crossSign } from "../../ca/issuing/cross-sign.ts";
 import { importRoot } from "../../ca/issuing/import-root.ts";
 import { createRootCa, type RootCaPem } from "../../ca/issuing/root-ca.ts";
@@ -93,8 +93,7 @@ function rotateTo(rootCa: RootCa, wanted: RootCaPem, nowMs: number): RootCa {
 
 function crossSigned(rootCa: RootCa, newRootPem: string, nowMs: number): string {
   if (rootCa.caKey.length === 0) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       "the cluster does not have the current root's key, which must sign the new root; give the current root and its key first (--ca-cert, --ca-key)",
     );
   }

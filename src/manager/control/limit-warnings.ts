@@ -1,5 +1,5 @@
+import { fewNames } from "../../base/lists.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
-import { fewNames } from "../../model/few-names.ts";
 import type { StoreView } from "../../store/store-view.ts";
 
 /** Pure: a warning for each limit of a spec that some nodes would discard. */

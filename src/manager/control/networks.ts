@@ -1,5 +1,5 @@
 import { because } from "../../api/syntax/reasons/kinds.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
@@ -139,8 +139,7 @@ function checkUnused(view: StoreView, network: Network): void {
     const ports = specs.flatMap((spec) => spec?.endpoint?.ports ?? []);
     const isUser = specs.some(isRouted) || ports.some((port) => port.publishMode === "INGRESS");
     if (!isPendingDelete(service) && isUser) {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
+      throw failedPrecondition(
         `ingress network cannot be removed because service ${service.id} depends on it`,
       );
     }

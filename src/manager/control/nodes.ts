@@ -1,5 +1,5 @@
 import { drainIn, drainLabel } from "../../api/syntax/drain-label.ts";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { NodeSpec } from "../../gen/skep/NodeSpec.ts";
@@ -79,10 +79,7 @@ function withDrainLabel(view: StoreView, node: Node, spec: NodeSpec): NodeSpec {
 function checkDemotion(view: StoreView, node: Node): void {
   const managers = [...view.all("node")].filter((other) => other.spec?.desiredRole === "MANAGER");
   if (managers.length <= 1) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      "attempting to demote the last manager of the swarm",
-    );
+    throw failedPrecondition("attempting to demote the last manager of the swarm");
   }
   const voters = [...view.all("node")].filter(
     ({ managerStatus }) =>
@@ -92,8 +89,7 @@ function checkDemotion(view: StoreView, node: Node): void {
   if (rest.length === voters.length) return; // It has no vote, so the quorum stays the same.
   const reachable = rest.filter((other) => other.managerStatus?.reachability === "REACHABLE");
   if (reachable.length <= rest.length / 2) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       "can't remove member from the raft: this would result in a loss of quorum",
     );
   }
@@ -103,16 +99,12 @@ function checkRemoval(node: Node, force: boolean): void {
   if (node.managerStatus !== null) {
     // `force` has no effect here, because a member that disappears without leaving raft reduces the quorum of the
     // others.
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `node ${node.id} is a cluster manager and is a member of the raft cluster. It must be demoted to worker before removal`,
     );
   }
   if (!force && node.status?.state === "READY_NODE") {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `node ${node.id} is not down and can't be removed`,
-    );
+    throw failedPrecondition(`node ${node.id} is not down and can't be removed`);
   }
 }
 
@@ -129,8 +121,7 @@ function checkVolumes(view: StoreView, node: Node): void {
   const [first] = needed;
   if (first === undefined) return;
   const more = needed.length > 1 ? `, and of ${needed.length - 1} more` : "";
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `node ${hostnameOf(node)} has the only valid copy of volume ${first.id}, which service ${servicesNeeding(first)[0]} names${more}: bring the node back or let its host join again, and drain it; or restore a backup with "skep volume restore ${first.id}"; with --force the node is removed, and the service waits for its data`,
   );
 }

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
 import { onRequest, updateReasonOf, updateState } from "../../model/reasons.ts";
@@ -29,7 +29,7 @@ export function nextUpdateStatus(service: Service, paused: boolean, nowMs: numbe
   if (status === null || !(isUpdating(service) || isPaused(service))) {
     const name = service.spec?.annotations?.name ?? service.id;
     const missing = paused ? "update in progress to pause" : "paused update to resume";
-    throw new ClusterError("FAILED_PRECONDITION", `service ${name} has no ${missing}`);
+    throw failedPrecondition(`service ${name} has no ${missing}`);
   }
   if (isPaused(service) === paused) return status;
   const [pausedState, activeState] = isRollback(service)

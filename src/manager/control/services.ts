@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { Service } from "../../gen/skep/Service.ts";
@@ -104,8 +104,5 @@ export function removeService(
 function checkReplicated(service: Service): void {
   if (isReplicated(service)) return;
   const name = service.spec?.annotations?.name ?? service.id;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
-    `service ${name} cannot be rebalanced: only replicated services can`,
-  );
+  throw failedPrecondition(`service ${name} cannot be rebalanced: only replicated services can`);
 }

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { requireFeature } from "../../model/features/availability.ts";
 import { isUnderWay, releasesOf, stackOfSpec } from "../../model/releases.ts";
@@ -30,7 +30,7 @@ function admit(tx: Transaction, { spec }: Service): void {
   const [newest] = releasesOf(tx, stackOfSpec(spec));
   if (newest !== undefined && isUnderWay(newest)) {
     const message = `release ${newest.number} of stack ${newest.stack} is being deployed; try again when it has ended, or undo it with \`skep rollback ${newest.stack}\``;
-    throw new ClusterError("FAILED_PRECONDITION", message);
+    throw failedPrecondition(message);
   }
   requireFeature(tx, feature, `service ${spec?.annotations?.name}`);
   // An older leader would start the tasks again.

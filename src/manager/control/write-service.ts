@@ -1,4 +1,4 @@
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage, failedPrecondition } from "../../base/errors.ts";
 import type { JobStatus } from "../../gen/skep/JobStatus.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
@@ -155,10 +155,7 @@ function withSpec(service: Service, spec: ServiceSpec): Service {
 function rolledBack(tx: Transaction, service: Service, context: WriteContext): Service {
   const name = service.spec?.annotations?.name ?? service.id;
   if (service.previousSpec === null) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `service ${name} does not have a previous spec to roll back to`,
-    );
+    throw failedPrecondition(`service ${name} does not have a previous spec to roll back to`);
   }
   checkReferences(tx, name, service.previousSpec);
   checkSpec(tx, service.id, service.previousSpec, { stored: service, isRollback: true }, context);

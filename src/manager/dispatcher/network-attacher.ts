@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Random } from "../../base/random.ts";
 import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
@@ -46,7 +46,7 @@ export class NetworkAttacher {
     await store.update((tx) => {
       if (tx.get("task", newTask.id) !== undefined) tx.remove("task", newTask.id);
     });
-    throw new ClusterError("FAILED_PRECONDITION", refused);
+    throw failedPrecondition(refused);
   }
 
   /** Waits for the allocator. Returns "" when the task has an address, and the reason otherwise. */

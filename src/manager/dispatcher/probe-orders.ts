@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { newId } from "../../base/ids.ts";
 import type { Random } from "../../base/random.ts";
 import type { HeldPort } from "../../gen/skep/HeldPort.ts";
@@ -81,8 +81,7 @@ export class ProbeOrders {
     timeoutMs: number,
   ): Promise<Map<string, ReportProbesRequest>> {
     if (this.#nodes.openRounds("probes") > 0) {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
+      throw failedPrecondition(
         "another check of the networks is running: try again in a few seconds",
       );
     }

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import { Wakeup } from "./wakeup.ts";
 
 export interface Session {
@@ -28,10 +28,7 @@ export class Sessions {
   check(nodeId: string, sessionId: string): Session {
     const session = this.#byNode.get(nodeId);
     if (session === undefined || session.id !== sessionId) {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
-        `node ${nodeId} does not have this session; open a new one`,
-      );
+      throw failedPrecondition(`node ${nodeId} does not have this session; open a new one`);
     }
     return session;
   }

@@ -1,4 +1,4 @@
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import type { ClusterSpec } from "../../gen/skep/ClusterSpec.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { NetworkSpec } from "../../gen/skep/NetworkSpec.ts";
@@ -23,7 +23,7 @@ export function switchNetwork(tx: Transaction, network: Network, isOn: boolean):
   }
   if (!isOn && encryptsAll(tx.cluster()?.spec)) {
     const text = `${subjectOf(network)}: the swarm encrypts all its networks; "skep swarm update --encrypted=false" ends that`;
-    throw new ClusterError("FAILED_PRECONDITION", text);
+    throw failedPrecondition(text);
   }
   write(tx, network, withEncryption(spec, isOn ? "" : undefined), subjectOf(network));
 }

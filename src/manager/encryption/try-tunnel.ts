@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { formatHostPort } from "../../base/ip.ts";
 import type { Network } from "../../gen/skep/Network.ts";
 import type { Node } from "../../gen/skep/Node.ts";
@@ -49,7 +49,7 @@ export async function tryTunnel(
   if (faults.length === 0) return;
   const more = faults.length > namedMax ? [`${faults.length - namedMax} more faults`] : [];
   const text = [...faults.slice(0, namedMax), ...more].join("; ");
-  throw new ClusterError("FAILED_PRECONDITION", `${subject} cannot be encrypted yet: ${text}`);
+  throw failedPrecondition(`${subject} cannot be encrypted yet: ${text}`);
 }
 
 /** Pure: what keeps these nodes from encrypting. `results` are by node id, and name nodes by their index. */

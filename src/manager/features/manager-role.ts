@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import { describeFeatures, hasFeature } from "../../model/features/features.ts";
@@ -10,7 +10,7 @@ export function checkPromotion(cluster: Cluster | undefined, node: Node): void {
   const reason = obstacleOf(cluster, node);
   if (reason === undefined) return;
   const name = node.description?.hostname || node.id;
-  throw new ClusterError("FAILED_PRECONDITION", `node ${name} cannot be a manager: ${reason}`);
+  throw failedPrecondition(`node ${name} cannot be a manager: ${reason}`);
 }
 
 /**

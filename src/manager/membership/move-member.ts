@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
 import type { RaftControl } from "./raft-control.ts";
 
@@ -40,10 +40,7 @@ export async function moveMember(
   const { raftId } = member;
   // The caller would be a copy of a manager, and the two could vote twice in one term.
   if (raftId !== ownId && member.address !== address && raft.reachable(raftId)) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `node ${nodeId} still answers at ${member.address}`,
-    );
+    throw failedPrecondition(`node ${nodeId} still answers at ${member.address}`);
   }
   await raft.addMember({ raftId, nodeId, address });
   return raftId;

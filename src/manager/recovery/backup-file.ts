@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, timingSafeEqual } from "node:crypto";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import { deriveFileKey, parseBackupKey } from "./backup-key.ts";
 
@@ -102,8 +102,7 @@ function checkFormat(header: Buffer | undefined): asserts header is Buffer {
   }
   const version = header.readUInt16BE(magic.length);
   if (version !== formatVersion) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `the backup has format ${version} and this version of skep needs format ${formatVersion}: restore it with the version that made it, or a later one`,
     );
   }

@@ -1,4 +1,9 @@
-import { ClusterError, errorMessage, isClusterError } from "../../base/errors.ts";
+import {
+  ClusterError,
+  errorMessage,
+  failedPrecondition,
+  isClusterError,
+} from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import type { Cluster } from "../../gen/skep/Cluster.ts";
 import type { Node } from "../../gen/skep/Node.ts";
@@ -157,8 +162,7 @@ async function readMetadata(
   const text = bytes.subarray(headBytes, headBytes + length).toString();
   const metadata = JSON.parse(text) as BackupMetadata;
   if (metadata.contentVersion !== 1) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `the backup was made by skep ${metadata.skepVersion} and this version cannot read it: restore it with that version, or a later one`,
     );
   }

@@ -1,5 +1,5 @@
 import { isPrivateAddress } from "../../base/http/addresses.ts";
-import { fewNames } from "../few-names.ts";
+import { fewNames } from "../../base/lists.ts";
 
 /** What the doctor and `skep status` advise against clear traffic. */
 export const encryptionRemedy =

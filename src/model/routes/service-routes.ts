@@ -1,7 +1,6 @@
 import { accessLogIn, accessLogLabel, hasAccessLog } from "../../api/syntax/routes/access-log.ts";
 import { parseRoutes, routeName } from "../../api/syntax/routes/route-text.ts";
-import type { Labels } from "../../api/syntax/service-labels.ts";
-import { routesIn, routesLabel } from "../../api/syntax/service-labels.ts";
+import { type Labels, routesIn, routesLabel } from "../../api/syntax/service-labels.ts";
 import type { Route } from "../../gen/skep/Route.ts";
 import type { RouteAssignment } from "../../gen/skep/RouteAssignment.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";

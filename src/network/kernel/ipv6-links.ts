@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { inNetworkNamespace } from "../../base/kernel/linux.ts";
 import { ipv6MtuMin } from "../../model/networks/subnets.ts";
 import { ipBatch, type Namespace, setSysctls } from "./commands.ts";
@@ -19,8 +19,7 @@ export function kernelHasIpv6(): boolean {
  */
 export function enableIpv6(namespace: Namespace, link: string): void {
   if (!kernelHasIpv6()) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       "the kernel of this host has no IPv6: boot it without ipv6.disable=1, or use a network without --ipv6",
     );
   }

@@ -2,8 +2,7 @@ import { nftablesGeneration, sendToNftables } from "../../base/kernel/nftables-s
 import { planBalancerChange } from "./balancer-messages.ts";
 import { hostNamespace, type Namespace, nftApply, nftTable, tryIn } from "./commands.ts";
 import { trackLongConnections } from "./conntrack.ts";
-import type { TableFamily } from "./plan-table.ts";
-import { type Chain, planNewTable, planTableChange } from "./plan-table.ts";
+import { type Chain, planNewTable, planTableChange, type TableFamily } from "./plan-table.ts";
 
 /** An nftables table that only this daemon writes, in one namespace. Calls must not overlap. */
 export class RuleTable {

@@ -23,8 +23,7 @@ import { LentLogins } from "./images/lent-logins.ts";
 import { CurveRecorder } from "./monitoring/history/curves/curve-recorder.ts";
 import { HistoryRecord, historyRoles } from "./monitoring/history/record/history-record.ts";
 import type { ClusterMetrics } from "./monitoring/metrics/cluster-metrics.ts";
-import type { PlatformLeader } from "./platform-leader.ts";
-import { platformLeader } from "./platform-leader.ts";
+import { type PlatformLeader, platformLeader } from "./platform-leader.ts";
 
 export interface ManagerPlatformDeps extends CoreManager {
   readonly nodeId: string;

@@ -7,17 +7,13 @@ import type { WorkerCore, WorkerPart, WorkerPlatform } from "../../worker/worker
 import type { DockerPlace } from "./adoption/docker-watch.ts";
 import { NodeAdoption } from "./adoption/node-adoption.ts";
 import { collectorPart, openCollection } from "./collector/collector-part.ts";
-import type { ImageSharingDeps } from "./images/image-sharing.ts";
-import { ImageSharing } from "./images/image-sharing.ts";
-import type { NodeMeterDeps } from "./measures/node-meter.ts";
-import { NodeMeter } from "./measures/node-meter.ts";
+import { ImageSharing, type ImageSharingDeps } from "./images/image-sharing.ts";
+import { NodeMeter, type NodeMeterDeps } from "./measures/node-meter.ts";
 import { createTaskStorage } from "./mounts/task-storage.ts";
-import type { NodeEdge } from "./node-edge.ts";
-import { openEdge } from "./node-edge.ts";
+import { type NodeEdge, openEdge } from "./node-edge.ts";
 import { adoptKeptFolders } from "./older-versions/anonymous-volumes.ts";
 import type { ProxyHost } from "./proxy/proxy-deps.ts";
-import type { ExecRunnerDeps } from "./relay/exec-runner.ts";
-import { ExecRunner } from "./relay/exec-runner.ts";
+import { ExecRunner, type ExecRunnerDeps } from "./relay/exec-runner.ts";
 import { NodeTraffic } from "./traffic/node-traffic.ts";
 import { VolumeAgent } from "./volumes/orders/volume-agent.ts";
 import {

@@ -1,3 +1,5 @@
+import { fewNames } from "../../base/lists.ts";
+
 /** Something of others that a deploy would undo. */
 export interface Finding {
   readonly kind: "commit" | "by-hand" | "private-file" | "variable" | "second-stack";
@@ -7,6 +9,5 @@ export interface Finding {
 
 /** Pure: such as "a, b and 3 more". */
 export function someOf(names: readonly string[], shownMax = 8): string {
-  const more = names.length - shownMax;
-  return names.slice(0, shownMax).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  return fewNames(names, shownMax);
 }

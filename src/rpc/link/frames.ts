@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../base/errors.ts";
 import { messageBytesMax } from "../limits.ts";
 
 // The format of a frame: u32 length of the rest, u8 kind, payload. Numbers are big-endian.
@@ -56,5 +56,5 @@ export class FrameReader {
 }
 
 function unreadable(property: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `a frame ${property} cannot be read`);
+  return invalidArgument(`a frame ${property} cannot be read`);
 }

@@ -7,8 +7,7 @@ import {
 } from "@grpc/grpc-js";
 import { assert, must } from "../../base/assert.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
-import type { Clock } from "../../base/clock.ts";
-import { systemClock } from "../../base/clock.ts";
+import { type Clock, systemClock } from "../../base/clock.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import { formatHostPort } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { defaultApparmorProfile } from "../../api/syntax/privileges/privilege-labels.ts";
 import { runCommand } from "../../base/command.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, failedPrecondition } from "../../base/errors.ts";
 import { readText } from "../../base/read-text.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import { findProgram } from "../find-program.ts";
@@ -79,10 +79,7 @@ export class Apparmor {
       this.#kernel === undefined
         ? "AppArmor is not enabled on this host; leave out --security-opt apparmor"
         : (isDefault && this.fault) || "it is not loaded; load it with apparmor_parser";
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `cannot apply AppArmor profile ${name}: ${reason}`,
-    );
+    throw failedPrecondition(`cannot apply AppArmor profile ${name}: ${reason}`);
   }
 
   #isLoaded(name: string): boolean {

@@ -11,7 +11,6 @@ export interface ProcessRow {
   readonly state: string;
   /** CPU time in milliseconds. */
   readonly cpuMs: number;
-  readonly residentBytes: number;
   readonly command: string;
 }
 
@@ -58,7 +57,6 @@ export function parseProcess(
     uid: Number(/^Uid:\s+(\d+)/m.exec(status)?.[1] ?? 0),
     state: fields[0] ?? "?",
     cpuMs: ticks * 10,
-    residentBytes: Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024,
     command: command === "" ? `[${name}]` : command,
   };
 }

@@ -3,12 +3,11 @@ import { availableParallelism } from "node:os";
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
 import { runAll } from "../../base/async/run-all.ts";
 import { tryCommand } from "../../base/command.ts";
-import { ClusterError, isShortage } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition, isShortage } from "../../base/errors.ts";
 import { exists } from "../../base/exists.ts";
 import type { Logger } from "../../base/log.ts";
 import { cgroupFolders, removeCgroups } from "../cgroups/cgroup-paths.ts";
-import type { ContainerPaths } from "../container-paths.ts";
-import { validateContainerId } from "../container-paths.ts";
+import { type ContainerPaths, validateContainerId } from "../container-paths.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import { Limiter } from "../limiter.ts";
 import { readContainers } from "./adopt-containers.ts";
@@ -59,7 +58,7 @@ export class ContainerTable {
   running(id: string): Container {
     const container = this.get(id);
     if (container.info.state !== "running") {
-      throw new ClusterError("FAILED_PRECONDITION", `container ${id} is not running`);
+      throw failedPrecondition(`container ${id} is not running`);
     }
     return container;
   }

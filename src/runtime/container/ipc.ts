@@ -1,5 +1,5 @@
 import { mkdir } from "node:fs/promises";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { mount, mountFlags } from "../../base/kernel/linux.ts";
 import type { FolderLayout } from "../container-paths.ts";
 import type { ContainerSpec } from "../container-spec.ts";
@@ -28,7 +28,7 @@ export async function prepareIpc(
 
 async function ipcOf(id: string, layout: FolderLayout): Promise<SharedIpc> {
   const refusal = (reason: string) =>
-    new ClusterError("FAILED_PRECONDITION", `can't join IPC of container ${id}: ${reason}`);
+    failedPrecondition(`can't join IPC of container ${id}: ${reason}`);
   const folders = layout.container(id);
   const owner = await readStored(folders);
   if (!owner.spec || !owner.record || !(await isAlive(owner.record.process)))

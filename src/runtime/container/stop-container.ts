@@ -1,6 +1,6 @@
 import { withDeadline } from "../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, failedPrecondition } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import { signalNumber } from "../../model/containers/signal.ts";
 import type { ExitStatus } from "../container-spec.ts";
@@ -28,7 +28,7 @@ export async function signalContainer(
   const number = signalNumber(signal);
   await freezer.thawed(container.spec); // A grace period must not begin in a pause.
   if (container.record.exit !== undefined || !(await isAlive(container.record.process))) {
-    throw new ClusterError("FAILED_PRECONDITION", `container ${container.spec.id} is not running`);
+    throw failedPrecondition(`container ${container.spec.id} is not running`);
   }
   process.kill(container.record.process.pid, number);
 }

@@ -1,6 +1,6 @@
 import { chmodSync, chownSync, copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { mount } from "../../base/kernel/linux.ts";
 import {
   closeOpened,
@@ -54,10 +54,7 @@ export async function mountTools(
   }
   const shell = openInRoot(rootfs, "/bin/sh", openPathOnly);
   if (shell === undefined) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      "the image has no /bin/sh; choose one with tools by --image",
-    );
+    throw failedPrecondition("the image has no /bin/sh; choose one with tools by --image");
   }
   closeOpened(shell);
   copyMountsOf(namespaces.get("mount") ?? "", join(rootfs, taskFolder));

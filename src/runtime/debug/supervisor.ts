@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { closeSync, existsSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { type Clock, sleep } from "../../base/clock.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, failedPrecondition } from "../../base/errors.ts";
 import { unmount } from "../../base/kernel/linux.ts";
 import { isAlive } from "../container/process-identity.ts";
 import { endProcesses, removeDebugContainer, signalAll } from "./end-processes.ts";
@@ -51,7 +51,7 @@ async function openNamespaces({ task, config }: DebugOrder) {
     type,
     fd: openSync(`/proc/${task.pid}/ns/${procNames[type] ?? type}`, "r"),
   }));
-  if (!(await isAlive(task))) throw new ClusterError("FAILED_PRECONDITION", "the task has ended");
+  if (!(await isAlive(task))) throw failedPrecondition("the task has ended");
   return opened;
 }
 

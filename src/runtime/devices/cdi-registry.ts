@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { chooseGpus, gpuText } from "../../api/syntax/privileges/device-requests.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, failedPrecondition } from "../../base/errors.ts";
 import type { HostOptions } from "../../model/containers/host-options.ts";
 import { type CdiEdits, parseCdiFile } from "./cdi-file.ts";
 
@@ -54,7 +54,7 @@ export class CdiRegistry {
 
   #refuse(wanted: string): never {
     const advice = `no CDI file in ${this.folders.join(" or ")} has a device for ${wanted}; write one with the vendor's tool, such as "nvidia-ctk cdi generate"`;
-    throw new ClusterError("FAILED_PRECONDITION", [advice, ...this.faults()].join("; "));
+    throw failedPrecondition([advice, ...this.faults()].join("; "));
   }
 
   #devices(): Map<string, readonly CdiEdits[]> {

@@ -5,8 +5,7 @@ import { dirname } from "node:path";
 import { PassThrough, type Readable, Writable } from "node:stream";
 import { finished } from "node:stream/promises";
 import { ReadStream } from "node:tty";
-import type { Clock } from "../../base/clock.ts";
-import { sleep } from "../../base/clock.ts";
+import { type Clock, sleep } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { dropOomProtection } from "../../base/kernel/oom-protection.ts";
 import { posixSpawn } from "../../base/kernel/posix-spawn.ts";
@@ -72,9 +71,10 @@ export async function execIn(
     // runc exits with 255 and writes no pid file when it cannot run the command.
     return code === 255 && !existsSync(pidPath) ? streams.firstOutput().then(launchExitCode) : code;
   });
-  const cleaned = exitCode.finally(async () => {
+  const cleaned = Promise.allSettled([exitCode]).then(async () => {
     exited = true;
     await Promise.all([specPath, pidPath].map((path) => unlink(path).catch(() => {})));
+    return await exitCode;
   });
   cleaned.catch(() => {}); // Callers of `wait` get the error; there may be none.
   const pid = async () => {

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { logLimits } from "../../model/containers/log-config.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import { logTargetOf } from "./forward/log-target.ts";
@@ -19,8 +19,7 @@ export async function prepareLog(
   const { log = { driver: "none", options: {} } } = spec;
   const address = logTargetOf(spec, 0)?.address;
   if (address?.protocol === "unix" && !(await socketExists(address.path))) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `log driver ${log.driver} needs the socket ${address.path}, which does not exist; start ${log.driver} on this host, or choose another --log-driver`,
     );
   }

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { defined } from "../../base/defined.ts";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { oomScoreRange } from "../../base/kernel/oom-score.ts";
 import type { ContainerSpec } from "../container-spec.ts";
 import type { HostFacts } from "../host-facts.ts";
@@ -111,8 +111,7 @@ function buildProcess(input: OciSpecInput): OciProcess {
     throw invalidArgument(`container ${spec.name}: no command specified`);
   }
   if (spec.init && host.initPath === undefined) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `container ${spec.name}: this node has no init program; install tini or catatonit`,
     );
   }

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { hasMountSetattr } from "../../base/kernel/mount-setattr.ts";
 import { type MountEntry, mountOf, readMountTable } from "../../base/kernel/mount-table.ts";
 import { realPaths } from "../../base/user-paths/path-answers.ts";
@@ -51,8 +51,7 @@ export function planReadOnlyBinds(
     if (mount.submounts === "writable" || !options.includes("rbind")) return { ...oci, options };
     if (host.hasSetattr) return { ...oci, options: [...options, "rro"] };
     if (mount.submounts === "readonly") {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
+      throw failedPrecondition(
         `mount ${oci.destination}: bind-recursive=readonly needs Linux 5.12 or later; leave it out, or upgrade this node`,
       );
     }

@@ -1,5 +1,5 @@
 import { closeSync, openSync } from "node:fs";
-import { ClusterError, invalidArgument } from "../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../base/errors.ts";
 import { mount, mountFlags } from "../../base/kernel/linux.ts";
 
 /** The kernel takes mount options of at most one page. */
@@ -35,8 +35,7 @@ export function mountOverlay(
       );
     }
     if (Buffer.byteLength(options) > mountDataBytesMax) {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
+      throw failedPrecondition(
         `an image of ${layerPaths.length} layers is too many for one mount; build it with at most 127`,
       );
     }

@@ -1,6 +1,6 @@
 import { lstat, mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { ClusterError, unlessMissing } from "../../base/errors.ts";
+import { failedPrecondition, unlessMissing } from "../../base/errors.ts";
 import { mountOverlay } from "./mount-overlay.ts";
 
 /** Mounts image layers and a writable layer at `folders.rootfs`. Creates the folders. */
@@ -21,10 +21,7 @@ export async function checkRootfs(rootfs: string): Promise<void> {
   for (const name of ["dev", "proc", "sys"]) {
     const found = await lstat(join(rootfs, name)).catch(unlessMissing);
     if (found !== undefined && !found.isDirectory()) {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
-        `the image is refused: its /${name} is not a folder`,
-      );
+      throw failedPrecondition(`the image is refused: its /${name} is not a folder`);
     }
   }
 }

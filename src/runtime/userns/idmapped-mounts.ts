@@ -3,7 +3,7 @@ import { mkdir, rmdir, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { getSystemErrorName } from "node:util";
 import koffi from "koffi";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { mount, mountFlags, unmount } from "../../base/kernel/linux.ts";
 
 // These numbers are the same on all architectures. glibc has functions for the calls only since version 2.36.
@@ -60,8 +60,7 @@ export async function removeIdmappedMounts(folder: string): Promise<void> {
 function mountIdmapped(source: string, target: string, namespacePath: string): void {
   const check = (result: number): number => {
     if (result >= 0) return Number(result);
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `cannot make an idmapped mount of ${source}: ${getSystemErrorName(-koffi.errno())}`,
     );
   };

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { runCommand, tryCommand } from "../../base/command.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import type { IdRange } from "../oci/oci-types.ts";
 import { freeRange, type IdMaps, subordinateRanges } from "./id-map.ts";
 
@@ -29,8 +29,7 @@ async function rangesOf(file: string, owners: readonly string[]): Promise<IdRang
   const text = await readEtc(file);
   const ranges = subordinateRanges(text, owners);
   if (ranges.length > 0) return ranges;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `--userns-remap: /etc/${file} has no range for ${owners[0]}; add one with "usermod --add-${file}s ${freeRange(text)} ${owners[0]}"`,
   );
 }

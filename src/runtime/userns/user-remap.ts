@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { chmod, chown, mkdir, readdir, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { ClusterError, errorMessage, failedPrecondition } from "../../base/errors.ts";
 import { unmount } from "../../base/kernel/linux.ts";
 import { readMountTable } from "../../base/kernel/mount-table.ts";
 import { createPinnedNamespace } from "../../base/kernel/pinned-namespace.ts";
@@ -125,8 +125,7 @@ export class UserRemap {
       const found = await stat(path);
       if ((found.mode & (found.gid === gid ? 0o010 : 0o001)) !== 0) continue;
       if (!path.startsWith(dirname(execRoot))) {
-        throw new ClusterError(
-          "FAILED_PRECONDITION",
+        throw failedPrecondition(
           `--userns-remap: containers cannot reach the exec root through ${path}; run "chmod o+x ${path}", or choose another --exec-root`,
         );
       }

@@ -5,8 +5,7 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import { isClusterError } from "../../base/errors.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { ChannelPool } from "../../rpc/channel-pool.ts";
-import type { HeartbeatSession } from "./send-heartbeats.ts";
-import { busyTimeoutMs } from "./send-heartbeats.ts";
+import { busyTimeoutMs, type HeartbeatSession } from "./send-heartbeats.ts";
 
 /** How often the node description is checked for changes, as in Swarm. */
 const descriptionCheckMs = 20_000;

@@ -7,8 +7,7 @@ import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import { DescriptionSender } from "./description-sender.ts";
 import { ManagerPicker } from "./manager-picker.ts";
 import { refusalIn } from "./refusal.ts";
-import type { SessionAttempt, SessionDeps } from "./run-session.ts";
-import { runSession } from "./run-session.ts";
+import { runSession, type SessionAttempt, type SessionDeps } from "./run-session.ts";
 
 /** Short, because a node that leaves must not wait for an unavailable leader. */
 const leaveTimeoutMs = 2_000;

@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
-import { closeSync, fstatSync, type Stats } from "node:fs";
+import { closeSync, fstatSync } from "node:fs";
 import { lchown, link, lstat, mkdir, rename, rm, stat, symlink } from "node:fs/promises";
 import { posix } from "node:path";
 import type { Readable } from "node:stream";
-import { ClusterError, errnoCode, invalidArgument } from "../../base/errors.ts";
+import { ClusterError, invalidArgument, unlessMissing } from "../../base/errors.ts";
 import { openInRoot, openPathOnly } from "../../base/kernel/open-in-root.ts";
 import { WrittenFileSystems } from "../../base/kernel/sync-file-system.ts";
 import { decompress } from "../../image/layers/decompress.ts";
@@ -87,7 +87,7 @@ async function writeEntry(
   { noOverwriteDirNonDir, inheritsOwners, isAtomic }: WriteArchiveOptions,
 ): Promise<void> {
   const target = onDisk(place);
-  const before = await statOrAbsent(target);
+  const before = await lstat(target).catch(unlessMissing);
   const isFolder = header.type === "directory";
   if (before !== undefined && noOverwriteDirNonDir && before.isDirectory() !== isFolder) {
     const kind = (folder: boolean): string => (folder ? "directory" : "non-directory");
@@ -180,14 +180,5 @@ async function withFolder(
     await use(`/proc/self/fd/${fd}`);
   } finally {
     closeSync(fd);
-  }
-}
-
-async function statOrAbsent(path: Buffer): Promise<Stats | undefined> {
-  try {
-    return await lstat(path);
-  } catch (error) {
-    if (errnoCode(error) === "ENOENT") return undefined;
-    throw error;
   }
 }

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { EndpointConfig } from "../../model/containers/container-config.ts";
 import type { ContainerLink } from "../../model/containers/container-link.ts";
@@ -27,8 +27,7 @@ export async function connectContainer(
   await container.exclusively(async () => {
     const { record, isRunning } = container;
     if (networkKind(record.config.networkMode) !== "bridge") {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
+      throw failedPrecondition(
         `container ${record.name} has network mode ${record.config.networkMode} and cannot be connected to other networks`,
       );
     }

@@ -1,5 +1,5 @@
 import { KeyedMutex } from "../../base/async/keyed-mutex.ts";
-import { ClusterError, errorMessage } from "../../base/errors.ts";
+import { errorMessage, failedPrecondition } from "../../base/errors.ts";
 import type { ExitStatus } from "../../runtime/container-spec.ts";
 import { launchExitCode } from "../../runtime/exec/launch-exit-code.ts";
 import { planHealthCheck } from "../executor/health-check.ts";
@@ -75,11 +75,7 @@ export class ContainerRuns {
   onceRunning(fn: () => void): void {
     if (this.isRunning) fn();
     else if (this.#onStarted.length < earlyClientsMax) this.#onStarted.push(fn);
-    else
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
-        `too many clients wait for the start of ${this.#record.name}`,
-      );
+    else throw failedPrecondition(`too many clients wait for the start of ${this.#record.name}`);
   }
 
   /** After a restart of the daemon: handles an exit since then, and completes an interrupted removal. */

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import type { ContainerConfig } from "../../model/containers/container-config.ts";
 import type { ContainerNetworks } from "./container-networks.ts";
 import type { StandaloneRecord } from "./standalone-record.ts";
@@ -31,8 +31,7 @@ export function linkedEnv({ name, config }: StandaloneRecord, deps: LinkDeps): s
     if (linked === undefined) return [];
     const ip = bridgeAddress(linked.id, deps.networks);
     if (ip !== undefined) return linkVariables(name, alias, ip, linked.config);
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       linked.run.phase === "running"
         ? `Cannot link to /${linked.name}, as it does not belong to the default network`
         : `Cannot link to a non running container: /${linked.name} AS /${name}/${alias}`,

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import { isKillSignal, signalNumber } from "../../model/containers/signal.ts";
 import { ContainerRuns } from "./container-runs.ts";
 import { type StopOptions, stopRequest } from "./stop-request.ts";
@@ -69,7 +69,7 @@ export class StandaloneContainer extends ContainerRuns {
   async pause(): Promise<void> {
     await this.exclusively(async () => {
       this.#requireRunning();
-      if (this.paused) throw wrongState(`Container ${this.record.id} is already paused`);
+      if (this.paused) throw failedPrecondition(`Container ${this.record.id} is already paused`);
       await this.deps.runtime.reusable.pause(this.record.id);
       this.paused = true;
       this.emit("pause");
@@ -78,7 +78,7 @@ export class StandaloneContainer extends ContainerRuns {
 
   async unpause(): Promise<void> {
     await this.exclusively(async () => {
-      if (!this.paused) throw wrongState(`Container ${this.record.id} is not paused`);
+      if (!this.paused) throw failedPrecondition(`Container ${this.record.id} is not paused`);
       await this.#resume();
       this.emit("unpause");
     });
@@ -91,7 +91,7 @@ export class StandaloneContainer extends ContainerRuns {
       const { id, name } = this.record;
       if (this.waiters.isRemoved) return;
       if (!options.force && (this.isRunning || this.waitsForRestart)) {
-        throw wrongState(`container ${name} is running: stop it or remove it by force`);
+        throw failedPrecondition(`container ${name} is running: stop it or remove it by force`);
       }
       if (options.volumes) await this.deps.volumes.abandon(id);
       await this.removeNow();
@@ -133,10 +133,6 @@ export class StandaloneContainer extends ContainerRuns {
 
   #requireRunning(): void {
     if (this.isRunning) return;
-    throw wrongState(`container ${this.record.id} is not running`);
+    throw failedPrecondition(`container ${this.record.id} is not running`);
   }
-}
-
-function wrongState(message: string): ClusterError {
-  return new ClusterError("FAILED_PRECONDITION", message);
 }

@@ -2,7 +2,13 @@ import { cpus } from "node:os";
 import type { Readable } from "node:stream";
 import { untilAborted } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, errorMessage, invalidArgument, isClusterError } from "../../base/errors.ts";
+import {
+  ClusterError,
+  errorMessage,
+  failedPrecondition,
+  invalidArgument,
+  isClusterError,
+} from "../../base/errors.ts";
 import { newContainerId } from "../../base/ids.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Random } from "../../base/random.ts";
@@ -261,8 +267,7 @@ export class StandaloneContainers {
       throw new ClusterError("NOT_FOUND", `No such container: ${nameOrId}`);
     }
     if (!container.isRunning) {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
+      throw failedPrecondition(
         `cannot join network of a non running container: ${container.record.id}`,
       );
     }

@@ -1,7 +1,7 @@
 import { untilAborted, withDeadline } from "../../base/async/deadline.ts";
 import { retry } from "../../base/async/retry.ts";
 import type { Clock } from "../../base/clock.ts";
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition, isClusterError } from "../../base/errors.ts";
 import type { AttachNetworkRequestInput } from "../../gen/skep/AttachNetworkRequest.ts";
 import type { AttachNetworkResponse } from "../../gen/skep/AttachNetworkResponse.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -202,8 +202,5 @@ function containerOf(task: Task): string {
 
 function notAttached(task: Task): ClusterError {
   const id = containerOf(task).slice(0, 12);
-  return new ClusterError(
-    "FAILED_PRECONDITION",
-    `container ${id} is no longer attached to the network`,
-  );
+  return failedPrecondition(`container ${id} is no longer attached to the network`);
 }

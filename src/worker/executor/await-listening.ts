@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { type Clock, sleep } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 
 const pollMs = 100;
 /** Most programs listen sooner, and need no remark. */
@@ -34,8 +34,7 @@ export async function awaitListening(
     if (lack === undefined) return;
     const waitedMs = clock.monotonic() - startMs;
     if (waitedMs > limitMs) {
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
+      throw failedPrecondition(
         `task: ${lack} after ${limitMs / 60_000} minutes: correct the route, or give a task that starts more slowly a health check`,
       );
     }

@@ -1,7 +1,12 @@
 import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
 import { variableValue } from "../../api/syntax/secret-value.ts";
 import { variableOf } from "../../api/syntax/secret-variable.ts";
-import { ClusterError, errorMessage, invalidArgument } from "../../base/errors.ts";
+import {
+  ClusterError,
+  errorMessage,
+  failedPrecondition,
+  invalidArgument,
+} from "../../base/errors.ts";
 import { isOverBudget } from "../../base/template/budget.ts";
 import type { TemplateFunction } from "../../base/template/functions.ts";
 import type { Config } from "../../gen/skep/Config.ts";
@@ -166,10 +171,7 @@ function payloadFunctions(
 /** The error for a secret or config that the node lacks. */
 export function notAvailable(kind: string, name: string, isComplete: boolean): ClusterError {
   if (isComplete) {
-    return new ClusterError(
-      "FAILED_PRECONDITION",
-      `${kind} ${name} was removed; update the service to one that exists`,
-    );
+    return failedPrecondition(`${kind} ${name} was removed; update the service to one that exists`);
   }
   return new ClusterError("UNAVAILABLE", `${kind} ${name} has not arrived on this node yet`);
 }

@@ -1,6 +1,6 @@
 import type { OptionKey } from "../../api/syntax/compose-labels.ts";
 import { defined } from "../../base/defined.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { parseDeviceRule } from "../../model/containers/host-options.ts";
@@ -22,8 +22,7 @@ export function withOptions(
   const { remapsUsers, allowsPrivileged, allowsDevices } = offersOf(node);
   const hostUsers = optionOf(spec, "userns_mode") !== undefined;
   if (hostUsers && remapsUsers && !allowsPrivileged) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `userns_mode: host needs --allow-privileged on ${node.hostname}, which has --userns-remap`,
     );
   }

@@ -1,7 +1,7 @@
 import { chooseGpus, type GpuRequest } from "../../api/syntax/privileges/device-requests.ts";
 import { defaultApparmorProfile } from "../../api/syntax/privileges/privilege-labels.ts";
 import { defined } from "../../base/defined.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { NodeOffers } from "../../gen/skep/NodeOffers.ts";
 import type { Privileges } from "../../gen/skep/Privileges.ts";
@@ -22,7 +22,7 @@ export function planPrivileges(task: Task, node: NodeDescription): Partial<Conta
   const wanted = privilegesOf(container);
   const [unmet] = unmetRequirements(wanted, node);
   if (unmet !== undefined) {
-    throw new ClusterError("FAILED_PRECONDITION", `${unmet.lack(wanted)} on ${node.hostname}`);
+    throw failedPrecondition(`${unmet.lack(wanted)} on ${node.hostname}`);
   }
   const offers = offersOf(node);
   const fields = container?.privileges;

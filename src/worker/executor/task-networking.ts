@@ -1,9 +1,8 @@
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { untilAborted } from "../../base/async/deadline.ts";
-import type { Clock } from "../../base/clock.ts";
-import { sleep } from "../../base/clock.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { type Clock, sleep } from "../../base/clock.ts";
+import { failedPrecondition } from "../../base/errors.ts";
 import { addressOf } from "../../base/ip.ts";
 import { localNames } from "../../dns/local-names.ts";
 import { NameIndex } from "../../dns/name-index.ts";
@@ -21,8 +20,7 @@ import { drainConnections } from "../../overlay/flows/drain.ts";
 import type { Overlay } from "../../overlay/overlay.ts";
 import { bridgeGateway } from "../../overlay/state/bridge-addresses.ts";
 import { handshakeWaitMs } from "../../overlay/tunnel/first-handshakes.ts";
-import type { AssignmentSet } from "../agent/assignment-set.ts";
-import { emptyAssignmentSet } from "../agent/assignment-set.ts";
+import { type AssignmentSet, emptyAssignmentSet } from "../agent/assignment-set.ts";
 import type { UsableSet } from "../paths/usable-set.ts";
 import { planHostPorts, planNetworkState } from "./network-state.ts";
 import { planTaskLinks } from "./plan-task-links.ts";
@@ -199,8 +197,7 @@ export class TaskNetworking {
       const missing = task.networks.find(({ networkId }) => !this.#set.network.has(networkId));
       if (missing === undefined) break;
       if (waitedMs > networkTimeoutMs) {
-        throw new ClusterError(
-          "FAILED_PRECONDITION",
+        throw failedPrecondition(
           `network ${missing.networkId} was not set up on this node within ${networkTimeoutMs / 1000} s`,
         );
       }

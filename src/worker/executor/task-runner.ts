@@ -1,8 +1,7 @@
 import { nodeFaultMessage } from "../../api/syntax/node-fault-message.ts";
 import type { TaskReasonFacts } from "../../api/syntax/reasons/kinds.ts";
 import { retry } from "../../base/async/retry.ts";
-import type { Clock } from "../../base/clock.ts";
-import { sleep } from "../../base/clock.ts";
+import { type Clock, sleep } from "../../base/clock.ts";
 import { defined } from "../../base/defined.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";

@@ -1,6 +1,5 @@
 import { anySignal } from "../../base/async/any-signal.ts";
-import type { Clock } from "../../base/clock.ts";
-import { sleep } from "../../base/clock.ts";
+import { type Clock, sleep } from "../../base/clock.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { LogMessageInput } from "../../gen/skep/LogMessage.ts";

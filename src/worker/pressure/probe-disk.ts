@@ -1,6 +1,7 @@
 import { constants } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { deviceNumbers } from "../../base/kernel/device-numbers.ts";
 import { readText } from "../../base/read-text.ts";
 
 /** A file system on which the node keeps data. */
@@ -41,7 +42,7 @@ async function probe(path: string, isThorough: boolean): Promise<void> {
 
 // It reads synchronously, because all threads of Node's pool may be waiting for the disk.
 function completedWrites(dev: number): number | undefined {
-  const [major, minor] = [(dev >>> 8) & 0xfff, (dev & 0xff) | ((dev >>> 12) & 0xfff00)];
+  const { major, minor } = deviceNumbers(dev);
   const fields = readText(`/sys/dev/block/${major}:${minor}/stat`).trim().split(/ +/);
   return Number(fields[4]) || undefined; // It stays 0 where the statistics are switched off.
 }

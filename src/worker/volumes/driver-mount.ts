@@ -4,7 +4,7 @@ import { must } from "../../base/assert.ts";
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Clock } from "../../base/clock.ts";
 import { tryCommand } from "../../base/command.ts";
-import { ClusterError, isClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition, isClusterError } from "../../base/errors.ts";
 import { unmount } from "../../base/kernel/linux.ts";
 import { readMountTable } from "../../base/kernel/mount-table.ts";
 import { unanswered } from "../../base/user-paths/path-answers.ts";
@@ -99,7 +99,7 @@ export async function unmountAll(path: string): Promise<void> {
         () => {},
       );
   }
-  throw new ClusterError("FAILED_PRECONDITION", `cannot unmount ${path}; unmount it manually`);
+  throw failedPrecondition(`cannot unmount ${path}; unmount it manually`);
 }
 
 async function addressOf(host: string): Promise<string> {

@@ -1,6 +1,6 @@
 import { because } from "../../api/syntax/reasons/kinds.ts";
 import { policyLabel } from "../../api/syntax/volume-labels.ts";
-import { ClusterError } from "../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../base/errors.ts";
 import { checkBackupLabels } from "../../model/backups/backup-labels.ts";
 import { checkPolicy, policyOf } from "../../model/mounts/volume-policy.ts";
 import type { Volume } from "./volume.ts";
@@ -41,7 +41,7 @@ export interface StandaloneUse {
 /** Throws FAILED_PRECONDITION if the container would write to a copy that is leaving, or find its data replaced. */
 export function checkStandaloneUse(name: string, use: StandaloneUse): void {
   const { containerId, volume } = use;
-  const refuse = (why: string) => new ClusterError("FAILED_PRECONDITION", `volume ${name}: ${why}`);
+  const refuse = (why: string) => failedPrecondition(`volume ${name}: ${why}`);
   if (use.isSealed) {
     throw refuse(
       "no container may start with it, because it is being moved or replaced; see `skep volume ls --cluster`",

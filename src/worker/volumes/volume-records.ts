@@ -1,7 +1,7 @@
 import { mkdir, readdir, readlink, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { makeFolderDurably, syncFolder, writeFileAtomic } from "../../base/atomic-file.ts";
-import { ClusterError, errnoCode, isClusterError } from "../../base/errors.ts";
+import { errnoCode, failedPrecondition, isClusterError } from "../../base/errors.ts";
 import { readJsonRecord } from "../../base/json-record.ts";
 import { exists, ifPresent } from "./files.ts";
 import { checkNotDockers } from "./older-versions/dockers-volumes.ts";
@@ -63,7 +63,7 @@ export class VolumeRecords {
     const link = await readlink(mountpoint).catch(() => undefined);
     if (link !== undefined && !(await exists(mountpoint))) {
       const message = `volume ${name}: ${mountpoint} is a link to ${link}, which does not exist; mount its disk, or remove the link`;
-      throw new ClusterError("FAILED_PRECONDITION", message);
+      throw failedPrecondition(message);
     }
     // With the record of deleted data, a crash would leave an empty folder under the old copy's id.
     if (await exists(folder)) {

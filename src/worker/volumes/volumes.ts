@@ -93,11 +93,6 @@ export class Volumes {
     this.users.add(deps.users);
   }
 
-  /** Adds containers that the runtime does not know. */
-  addUsers(users: () => Iterable<VolumeUser>): void {
-    this.users.add(users);
-  }
-
   /**
    * Removes unused mounts and volumes of a previous daemon process. Must be called after the containers have been taken
    * over.

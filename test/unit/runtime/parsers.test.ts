@@ -128,8 +128,8 @@ describe("the output of conmon and the kernel", () => {
       "sleep\x001\0",
     );
     assert.deepEqual(
-      [row.parentPid, row.uid, row.cpuMs, row.residentBytes, row.command],
-      [4, 5, (14 + 15) * 10, 12 * 1024, "sleep 1"],
+      [row.parentPid, row.uid, row.cpuMs, row.command],
+      [4, 5, (14 + 15) * 10, "sleep 1"],
     );
   });
 

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { type ClusterError, invalidArgument } from "../../../base/errors.ts";
 import { splitAddress } from "./address-text.ts";
 import { readPortAddress } from "./port-address.ts";
 import { addressesPerPortMax, type PortUse, portName } from "./port-uses.ts";
@@ -92,5 +92,5 @@ function readEntry(text: string): LabelledPorts {
 }
 
 function badLabel(problem: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `invalid label ${addressLabel}: ${problem}`);
+  return invalidArgument(`invalid label ${addressLabel}: ${problem}`);
 }

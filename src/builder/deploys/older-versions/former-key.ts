@@ -1,8 +1,7 @@
 import type { ImageStore } from "../../../image/image-store.ts";
 import type { BuildRequest, KeyedImage } from "../../../model/images/build-request.ts";
 import { platformText } from "../../../model/images/image-platform.ts";
-import type { Base } from "../../bases/base-images.ts";
-import { platformOf } from "../../bases/base-images.ts";
+import { type Base, platformOf } from "../../bases/base-images.ts";
 import { BuildContext } from "../../context/build-context.ts";
 import type { BuildInputs } from "../../context/build-inputs.ts";
 import type { BuildPlan } from "../../dockerfile/plan.ts";

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 import tar from "tar-stream";
 import { writeFileAtomic } from "../../../base/atomic-file.ts";
-import { ClusterError, errnoCode, errorMessage } from "../../../base/errors.ts";
+import { ClusterError, errorMessage, unlessMissing } from "../../../base/errors.ts";
 import type { Files } from "./deb-archive.ts";
 
 /** A package of npm's registry. */
@@ -71,8 +71,7 @@ async function byNpm({ name, version }: Download): Promise<Buffer | undefined> {
     const [file = ""] = await readdir(cwd);
     return await readFile(join(cwd, file));
   } catch (error) {
-    if (errnoCode(error) === "ENOENT") return undefined;
-    throw error;
+    return unlessMissing(error);
   } finally {
     await rm(cwd, { recursive: true, force: true });
   }

@@ -1,5 +1,4 @@
-import type { Addition } from "../../../api/syntax/older-versions/first-versions.ts";
-import { firstVersion } from "../../../api/syntax/older-versions/first-versions.ts";
+import { type Addition, firstVersion } from "../../../api/syntax/older-versions/first-versions.ts";
 
 import { hasReason } from "../../../client/routes/api-error.ts";
 

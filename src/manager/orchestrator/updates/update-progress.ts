@@ -4,8 +4,7 @@ import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import { timestampMs } from "../../../model/time.ts";
-import type { Slot } from "../slots.ts";
-import { isRunning } from "../slots.ts";
+import { isRunning, type Slot } from "../slots.ts";
 import {
   endedByItself,
   hasEnded,
@@ -15,8 +14,7 @@ import {
   shouldRun,
   specVersionOf,
 } from "../task-facts.ts";
-import type { Failure } from "../update-status.ts";
-import { isRollback, startedAtMs } from "../update-status.ts";
+import { type Failure, isRollback, startedAtMs } from "../update-status.ts";
 
 /** The progress of an update in one slot. */
 export type SlotProgress = Stage & { readonly failure?: Failure };

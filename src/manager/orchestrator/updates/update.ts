@@ -16,8 +16,7 @@ import {
   isPaused,
   startedAtMs,
 } from "../update-status.ts";
-import type { TrackedSlot } from "./update-progress.ts";
-import { failuresOf, needsUpdate, progressOf, works } from "./update-progress.ts";
+import { failuresOf, needsUpdate, progressOf, type TrackedSlot, works } from "./update-progress.ts";
 import { configOf, failureRatioMax, startsBesideOld, watchedMsOf } from "./update-settings.ts";
 
 const retryPollMs = 1_000;

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { ClusterError } from "../../../base/errors.ts";
+import { failedPrecondition } from "../../../base/errors.ts";
 import type { AcmeResponse } from "../../../gen/skep/AcmeResponse.ts";
 import { required } from "../../../manager/common/resolve.ts";
 import { withoutAcmeKeys } from "../../../manager/control/clusters.ts";
@@ -62,8 +62,7 @@ export function certificateMethods({
       await store.update((tx) => {
         const cluster = tx.cluster();
         if (!cluster?.acme) {
-          throw new ClusterError(
-            "FAILED_PRECONDITION",
+          throw failedPrecondition(
             'ACME is off: turn it on with "skep swarm acme set --agree-terms"',
           );
         }

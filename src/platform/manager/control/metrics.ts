@@ -1,5 +1,5 @@
 import { must } from "../../../base/assert.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../../base/errors.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import { resolve } from "../../../manager/common/resolve.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
@@ -36,7 +36,7 @@ export function metricsMethods(
     },
     async getMetricsHistory({ kind, ref, seconds }) {
       if (kind !== "node" && kind !== "service" && kind !== "task") {
-        throw new ClusterError("INVALID_ARGUMENT", "only nodes, services and tasks have metrics");
+        throw invalidArgument("only nodes, services and tasks have metrics");
       }
       const metrics = await leadersMetrics();
       const view = deps.store.view();

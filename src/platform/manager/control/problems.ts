@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { failedPrecondition } from "../../../base/errors.ts";
 import type { Webhook } from "../../../gen/skep/Webhook.ts";
 import { required, resolve } from "../../../manager/common/resolve.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
@@ -34,7 +34,7 @@ export function problemMethods({
     const note = "this is a test; problems of the swarm will be told here";
     const error = await postMessage(tested, { begun: [], over: [], note }, { clock, proxies });
     if (error !== "") {
-      throw new ClusterError("FAILED_PRECONDITION", `the webhook took no message: ${error}`);
+      throw failedPrecondition(`the webhook took no message: ${error}`);
     }
     await store.update((tx) => {
       const cluster = tx.cluster();
@@ -97,8 +97,7 @@ export function problemMethods({
       if (!tested.heartbeatUrl) return shown();
       const missed = await callHeartbeat(tested.heartbeatUrl, { clock, proxies });
       await saveHeartbeatError(store, tested.heartbeatUrl, missed);
-      if (missed)
-        throw new ClusterError("FAILED_PRECONDITION", `the heartbeat URL took no call: ${missed}`);
+      if (missed) throw failedPrecondition(`the heartbeat URL took no call: ${missed}`);
       return shown();
     },
   };

@@ -1,5 +1,5 @@
 import type { Mask } from "../../../api/syntax/variables/mask.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { failedPrecondition } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
 import { lastOfEach } from "../../../base/lists.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
@@ -87,7 +87,7 @@ export function releaseMethods(deps: PlatformControlDeps): ReleaseMethods {
       return await store.update((tx) => {
         const release = releasesOf(tx, stack).find(isUnderWay);
         if (release === undefined) {
-          throw new ClusterError("FAILED_PRECONDITION", `stack ${stack} is not being deployed`);
+          throw failedPrecondition(`stack ${stack} is not being deployed`);
         }
         const failure = { message: `it was cancelled by ${user}`, taskId: "" };
         if (release.failure === null) tx.update("release", failed(release, failure, clock.now()));

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../../base/errors.ts";
 import type { RepositoryStatus } from "../../../gen/skep/RepositoryStatus.ts";
 import { required } from "../../../manager/common/resolve.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
@@ -53,8 +53,7 @@ export function repositoryMethods({
         const running = statusOf(tx)?.checkOrder;
         if (!running) writeStatus(tx, { checkOrder: { repairs, forgets } });
         else if (running.repairs !== repairs || running.forgets !== forgets) {
-          throw new ClusterError(
-            "FAILED_PRECONDITION",
+          throw failedPrecondition(
             'another check or repair is running: try again when "skep swarm repository show" no longer shows it',
           );
         }

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { failedPrecondition } from "../../../base/errors.ts";
 import type { ControlDeps, ControlMethods } from "../../../manager/control/methods.ts";
 import { isFeatureAvailable } from "../../../model/features/availability.ts";
 import { hasSucceeded, isUnderWay, releasesOf } from "../../../model/releases.ts";
@@ -33,7 +33,7 @@ export function variableMethods({ store, readBarrier, clock }: ControlDeps): Var
         // The release may store variables at its end, and these were checked against the present ones.
         if (releasesOf(tx, change.stack).some(isUnderWay)) {
           const message = `stack ${change.stack} is being deployed; try again when that has ended`;
-          throw new ClusterError("FAILED_PRECONDITION", message);
+          throw failedPrecondition(message);
         }
         checkRevision(tx, change);
         admitChange(tx, change);

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { PassThrough, type Readable } from "node:stream";
-import { ClusterError, errorMessage } from "../../../base/errors.ts";
+import { ClusterError, errorMessage, failedPrecondition } from "../../../base/errors.ts";
 import type { ExecCommandInput } from "../../../gen/skep/ExecCommand.ts";
 import type { ExecInputInput } from "../../../gen/skep/ExecInput.ts";
 import type { ExecOutput } from "../../../gen/skep/ExecOutput.ts";
@@ -46,7 +46,7 @@ export async function execInTask(
   if (!first) throw lostConnection();
   if (first.error !== "") {
     await outputs.return();
-    throw new ClusterError("FAILED_PRECONDITION", first.error);
+    throw failedPrecondition(first.error);
   }
   const upload = channels.upload(leader, "TaskExec", "SendInput", {
     signal,

@@ -1,6 +1,6 @@
 import { untilAborted } from "../../../base/async/deadline.ts";
 import type { Clock } from "../../../base/clock.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../../base/errors.ts";
 import { newId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
 import type { ExecCommand } from "../../../gen/skep/ExecCommand.ts";
@@ -67,7 +67,7 @@ export class ExecRelay {
     const nodeName = node?.description?.hostname ?? nodeId;
     if (node?.status?.state === "DOWN") {
       const text = `node ${nodeName} is down, so nothing can be run there; see "skep status"`;
-      throw new ClusterError("FAILED_PRECONDITION", text);
+      throw failedPrecondition(text);
     }
     const relayed: Relayed = { command, nodeId, nodeName, toCaller, ended: new AbortController() };
     const id = newId(random);

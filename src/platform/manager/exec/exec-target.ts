@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../../base/errors.ts";
 import type { ExecCommand } from "../../../gen/skep/ExecCommand.ts";
 import type { VolumeFilesRequest } from "../../../gen/skep/VolumeFilesRequest.ts";
 import { resolve } from "../../../manager/common/resolve.ts";
@@ -33,7 +33,7 @@ export function targetOf(
 
 function withCopy(view: StoreView, request: VolumeFilesRequest): VolumeFilesRequest {
   const subject = `volume ${request.volume}`;
-  const refusal = (why: string) => new ClusterError("FAILED_PRECONDITION", `${subject} ${why}`);
+  const refusal = (why: string) => failedPrecondition(`${subject} ${why}`);
   const wanted = request.node && resolve(view, "node", request.node).id;
   const all = listVolumes(view, request.volume);
   if (all.length === 0) throw new ClusterError("NOT_FOUND", `${subject} not found`);

@@ -1,4 +1,4 @@
-import { ClusterError, invalidArgument } from "../../../base/errors.ts";
+import { ClusterError, failedPrecondition, invalidArgument } from "../../../base/errors.ts";
 import { canonicalIp, isHostAddress, isLoopback } from "../../../base/ip.ts";
 import type { AddAddressRequest } from "../../../gen/skep/AddAddressRequest.ts";
 import type { FloatingAddress } from "../../../gen/skep/FloatingAddress.ts";
@@ -50,7 +50,7 @@ export function withAddress(view: StoreView, request: AddAddressRequest): Floati
   }
   if (all.length >= addressesMax) {
     const text = `a swarm has at most ${addressesMax} floating addresses: remove one first`;
-    throw new ClusterError("FAILED_PRECONDITION", text);
+    throw failedPrecondition(text);
   }
   const owner = [...view.all("node")].find((node) => owns(node, ip));
   if (owner !== undefined) throw refusal(ip, `node ${hostnameOf(owner)} has it; choose a free one`);
@@ -105,5 +105,5 @@ function owns({ status, description }: Node, ip: string): boolean {
 }
 
 function refusal(ip: string, why: string): ClusterError {
-  return new ClusterError("FAILED_PRECONDITION", `address ${ip}: ${why}`);
+  return failedPrecondition(`address ${ip}: ${why}`);
 }

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { failedPrecondition } from "../../../base/errors.ts";
 import type { ResolveTagResponse } from "../../../gen/skep/ResolveTagResponse.ts";
 import { imageKey } from "../../../model/images/image-key.ts";
 import { hostnameOf } from "../../../model/volumes/copies.ts";
@@ -45,10 +45,7 @@ export function resolveTag(
     return { ...chosen, isUntrusted, registryConflict: conflictWith("a registry has that name") };
   }
   if (isPushed) return ofRegistry;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
-    `image ${tag} was made in this swarm, but ${obstacle}`,
-  );
+  throw failedPrecondition(`image ${tag} was made in this swarm, but ${obstacle}`);
 }
 
 function obstacleOf({ view }: TagContext, claims: readonly TagClaim[]): string | undefined {

@@ -1,5 +1,10 @@
 import { createHash } from "node:crypto";
-import { ClusterError, isClusterError } from "../../../base/errors.ts";
+import {
+  ClusterError,
+  failedPrecondition,
+  invalidArgument,
+  isClusterError,
+} from "../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { CreateReleaseResponse } from "../../../gen/skep/CreateReleaseResponse.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
@@ -162,7 +167,7 @@ function allowPatches(tx: Transaction, { steps }: Release): void {
 
 function oneAtATime({ stack, number, origin }: Release): ClusterError {
   const message = `release ${number} of stack ${stack}, by ${origin?.user}, is being deployed; try again when it has ended, or undo it with \`skep stack rollback ${stack}\``;
-  return new ClusterError("FAILED_PRECONDITION", message);
+  return failedPrecondition(message);
 }
 
 // Services are removed last. If a step needs a port or the like, those that may have it go just before that step, so
@@ -253,5 +258,5 @@ function changesNothing(release: Release, newest: Release): boolean {
 function checkSize(release: Release): void {
   if (objectCodecs.release.encode(release).length <= releaseBytesMax) return;
   const message = `the specs and files of stack ${release.stack} are larger than 4 MiB; split it, or use \`skep stack deploy\``;
-  throw new ClusterError("INVALID_ARGUMENT", message);
+  throw invalidArgument(message);
 }

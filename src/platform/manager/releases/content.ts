@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { ClusterError, invalidArgument } from "../../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { NetworkSpec } from "../../../gen/skep/NetworkSpec.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
@@ -84,7 +84,7 @@ function rollbackTarget(
     const named = findRelease(releases, stack, rollbackTo);
     if (hasSucceeded(named)) return named;
     const message = `release ${rollbackTo} of stack ${stack} has failed; \`skep stack history ${stack}\` shows those that have succeeded`;
-    throw new ClusterError("FAILED_PRECONDITION", message);
+    throw failedPrecondition(message);
   }
   if (releases.length === 0) throw noReleases(stack);
   const good = releases.filter(hasSucceeded);
@@ -101,7 +101,7 @@ function rollbackTarget(
     );
   if (found !== undefined) return found;
   const message = `stack ${stack} keeps no good release from before the present one; see \`skep stack history ${stack}\``;
-  throw new ClusterError("FAILED_PRECONDITION", message);
+  throw failedPrecondition(message);
 }
 
 function earlierContent(request: CreateReleaseRequest, releases: readonly Release[]): Content {

@@ -1,5 +1,5 @@
 import { must } from "../../../base/assert.ts";
-import { ClusterError, isClusterError } from "../../../base/errors.ts";
+import { ClusterError, failedPrecondition, isClusterError } from "../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
@@ -166,7 +166,7 @@ function actionFor(
   if (serviceModeOf(spec) !== serviceModeOf(service.spec)) {
     const name = spec.annotations?.name;
     const message = `service ${name} cannot change its mode; remove it first with \`skep service rm ${name}\``;
-    throw new ClusterError("FAILED_PRECONDITION", message);
+    throw failedPrecondition(message);
   }
   const isSame = sameServiceSpec(spec, service.spec);
   if (isOnce && isRollback) return isSame && !service.stopped ? "STEP_KEEP" : "STEP_RECORD";
@@ -199,6 +199,6 @@ function checkFiles(view: StoreView, spec: ServiceSpec): void {
     const [, name] = filesOf(spec.task, table).find(([id]) => !view.get(table, id)) ?? [];
     if (name === undefined) continue;
     const message = `service ${spec.annotations?.name} needs the ${table} ${name}, which is missing or was removed; create it, or deploy files that define it`;
-    throw new ClusterError("FAILED_PRECONDITION", message);
+    throw failedPrecondition(message);
   }
 }

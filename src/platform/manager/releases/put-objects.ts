@@ -1,6 +1,6 @@
 import { hasOwnEncryption } from "../../../api/syntax/network-settings.ts";
 import { buildFilesName } from "../../../api/syntax/project-files/path-names.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { failedPrecondition } from "../../../base/errors.ts";
 import type { Network } from "../../../gen/skep/Network.ts";
 import type { NetworkSpec } from "../../../gen/skep/NetworkSpec.ts";
 import type { ReleaseFile } from "../../../gen/skep/ReleaseFile.ts";
@@ -73,7 +73,7 @@ function encryptIfAsked(tx: Transaction, present: Network, spec: NetworkSpec, st
   if (stackOfSpec(present.spec) === stack) switchNetwork(tx, present, true);
   else if (!isEncrypted(present)) {
     const message = `${subjectOf(present)} is not encrypted, and does not belong to the stack ${stack}; run \`skep network update --encrypted ${spec.annotations?.name}\` first`;
-    throw new ClusterError("FAILED_PRECONDITION", message);
+    throw failedPrecondition(message);
   }
 }
 
@@ -144,7 +144,7 @@ export function checkOwner(
   const way =
     noun === "service" ? "remove it, or rename yours" : "declare it as external, or rename yours";
   const message = `${noun} ${spec.annotations?.name} exists and belongs to ${owner}; ${way}`;
-  throw new ClusterError("FAILED_PRECONDITION", message);
+  throw failedPrecondition(message);
 }
 
 function putFile(tx: Transaction, file: FileContent, context: PutContext): ReleaseFile {

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { invalidArgument } from "../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import { type FileSpec, fileTables, withFileIds } from "../../../manager/common/file-references.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
@@ -14,7 +14,7 @@ export function withGivenValues(content: Content, request: CreateReleaseRequest)
   ) => {
     const found = specs.find((spec) => spec?.annotations?.name === name);
     if (!found || stackOfSpec(found) === request.stack) return found;
-    throw new ClusterError("INVALID_ARGUMENT", `${name} lacks the label of stack ${request.stack}`);
+    throw invalidArgument(`${name} lacks the label of stack ${request.stack}`);
   };
   const specs = request.services.map(({ spec }) => spec);
   return {

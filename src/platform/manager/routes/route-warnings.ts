@@ -1,4 +1,5 @@
 import { routeName } from "../../../api/syntax/routes/route-text.ts";
+import { fewNames } from "../../../base/lists.ts";
 import type { ListedProxy } from "../../../gen/skep/ListedProxy.ts";
 import type { Route } from "../../../gen/skep/Route.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
@@ -67,7 +68,9 @@ export function proxyWarnings(view: StoreView): string[] {
       nodesOf.set(problem, names);
     }
   }
-  return [...nodesOf].map(([problem, names]) => `routes on ${someOf(names)}: ${problem}`);
+  return [...nodesOf].map(
+    ([problem, names]) => `routes on ${fewNames(names, namedMax)}: ${problem}`,
+  );
 }
 
 /** Pure: warnings about the routes of a spec that replaces `before`. */
@@ -89,11 +92,6 @@ export function routeWarnings(
   ];
 }
 
-function someOf(names: readonly string[]): string {
-  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : "";
-  return `${names.slice(0, namedMax).join(", ")}${more}`;
-}
-
 // Decision 0103 says why. It is no problem of the node, which serves all other routes as it should.
 function grpcWarnings(view: StoreView, spec: ServiceSpec): string[] {
   const route = routesOf(spec.annotations?.labels).find(({ isHttp2 }) => isHttp2);
@@ -104,7 +102,7 @@ function grpcWarnings(view: StoreView, spec: ServiceSpec): string[] {
   });
   if (old.length === 0) return [];
   return [
-    `a call of gRPC to ${routeName(route)} can run twice if its task dies before it answers, because HAProxy is older than 3.0 on ${someOf(old)}: make the calls safe to repeat, or upgrade HAProxy; Debian 13 has 3.0`,
+    `a call of gRPC to ${routeName(route)} can run twice if its task dies before it answers, because HAProxy is older than 3.0 on ${fewNames(old, namedMax)}: make the calls safe to repeat, or upgrade HAProxy; Debian 13 has 3.0`,
   ];
 }
 

@@ -3,8 +3,7 @@ import type { UpdateGate } from "../../../manager/orchestrator/update-gate.ts";
 import { isRollback } from "../../../manager/orchestrator/update-status.ts";
 import { canaryPercentOf } from "../../../model/canary.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
-import type { Judgement } from "./judge-update.ts";
-import { judgeEveryMs, judgeUpdate, unjudged } from "./judge-update.ts";
+import { type Judgement, judgeEveryMs, judgeUpdate, unjudged } from "./judge-update.ts";
 import type { TaskAnswers } from "./task-answers.ts";
 
 /** Holds up the updates of services with routes until their new tasks answer well. */

@@ -7,7 +7,7 @@ import { must } from "../../../base/assert.ts";
 import { writeFileAtomic } from "../../../base/atomic-file.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { runCommand } from "../../../base/command.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { failedPrecondition } from "../../../base/errors.ts";
 import { syncFileSystemOf } from "../../../base/kernel/sync-file-system.ts";
 import { formatBytes } from "../../../base/size.ts";
 import type { AdoptionItem } from "../../../gen/skep/AdoptionItem.ts";
@@ -48,12 +48,11 @@ export async function adoptVolume(
   }
   const source = await realpath(volume.Mountpoint);
   if (source.startsWith(`${volumes.copies.root}/`)) {
-    throw new ClusterError("FAILED_PRECONDITION", "skepd has Docker's data-root; give it its own");
+    throw failedPrecondition("skepd has Docker's data-root; give it its own");
   }
   const { folder, isFile } = marksIn(labels);
   if (isWithin(volumes.copies.root, source)) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `${source} contains skepd's data-root; keep it in place with "x-skep-mounts: {${folder}: bind}"`,
     );
   }
@@ -103,8 +102,8 @@ async function copyFile(from: string, to: string): Promise<number> {
 
 function checkReplaceable(project: string, copy: Copy, isBusy: boolean): void {
   const isUnused = copy.adoption !== undefined || (copy.isEmpty && !isBusy);
-  if (!isUnused) throw new ClusterError("FAILED_PRECONDITION", ownDataText(copy.name, project));
+  if (!isUnused) throw failedPrecondition(ownDataText(copy.name, project));
   if (isBusy || copy.isSealed) {
-    throw new ClusterError("FAILED_PRECONDITION", "it is being moved or read; try again later");
+    throw failedPrecondition("it is being moved or read; try again later");
   }
 }

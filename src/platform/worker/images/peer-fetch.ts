@@ -16,8 +16,7 @@ import type { ImagePeer } from "../../../gen/skep/ImagePeer.ts";
 import type { LocateImageResponse } from "../../../gen/skep/LocateImageResponse.ts";
 import type { ReadLayerRequest } from "../../../gen/skep/ReadLayerRequest.ts";
 import type { StoredLayer } from "../../../image/image-index.ts";
-import type { VerifiedOffer } from "../../../image/peers/image-offer.ts";
-import { verifyOffer } from "../../../image/peers/image-offer.ts";
+import { type VerifiedOffer, verifyOffer } from "../../../image/peers/image-offer.ts";
 import type { IncomingImage, ReadBlob } from "../../../image/peers/incoming-image.ts";
 import type { ChannelPool } from "../../../rpc/channel-pool.ts";
 

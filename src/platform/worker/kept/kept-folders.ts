@@ -1,6 +1,6 @@
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { ClusterError } from "../../../base/errors.ts";
+import { failedPrecondition } from "../../../base/errors.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { mountPointsOf, pathsInside } from "../../../model/kept/mount-points.ts";
@@ -127,7 +127,7 @@ export class KeptFolders {
     const begin = (): void => {
       if (users.runningWith(name).length > 0) {
         const message = `volume ${name} is in use, so its data cannot be copied into the new mount at ${path}; stop its containers, and deploy again`;
-        throw new ClusterError("FAILED_PRECONDITION", message);
+        throw failedPrecondition(message);
       }
       request.waiter?.onWait?.(`copying volume ${name} into the new mount at ${path}`);
     };

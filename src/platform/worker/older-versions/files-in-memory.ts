@@ -8,8 +8,7 @@ import type { Task } from "../../../gen/skep/Task.ts";
 import { keeperOf, keptFilesOf, keptNameOf } from "../../../model/mounts/kept-paths.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
 import type { MountSpec } from "../../../runtime/container-spec.ts";
-import type { KeptFilesDeps, WithFiles } from "../kept/kept-files.ts";
-import { put, versionOf } from "../kept/kept-files.ts";
+import { type KeptFilesDeps, put, versionOf, type WithFiles } from "../kept/kept-files.ts";
 import { newLabelsOf } from "../kept/kept-mounts.ts";
 import { look, statOf } from "../project-files/entry-files.ts";
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { isIPv6, Socket } from "node:net";
 import { addAbortSignal } from "node:stream";
-import { ClusterError } from "../../../base/errors.ts";
+import { failedPrecondition } from "../../../base/errors.ts";
 import { socketInNamespace } from "../../../base/kernel/namespace-socket.ts";
 import { listeningAddresses, readSocketTables } from "../../../worker/executor/await-listening.ts";
 import type { Pipes } from "./piped-session.ts";
@@ -34,8 +34,5 @@ async function connect(pid: number, port: number, signal: AbortSignal): Promise<
       failure = error;
     }
   }
-  throw (
-    failure ??
-    new ClusterError("FAILED_PRECONDITION", `nothing in the task listens on TCP port ${port}`)
-  );
+  throw failure ?? failedPrecondition(`nothing in the task listens on TCP port ${port}`);
 }

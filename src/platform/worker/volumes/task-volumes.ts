@@ -1,5 +1,5 @@
 import type { Clock } from "../../../base/clock.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { containerIdOf } from "../../../model/task-name.ts";
@@ -164,7 +164,7 @@ export class TaskVolumes {
       if (refusedSinceMs === undefined || clock.monotonic() - refusedSinceMs < patienceMs) {
         return false;
       }
-      throw new ClusterError("FAILED_PRECONDITION", reason);
+      throw failedPrecondition(reason);
     }, signal);
   }
 }

@@ -7,7 +7,7 @@ import {
   withLabelledAddresses,
 } from "../../../api/syntax/port-addresses/address-label.ts";
 import { portName } from "../../../api/syntax/port-addresses/port-uses.ts";
-import { groupBy } from "../../../base/lists.ts";
+import { fewNames, groupBy } from "../../../base/lists.ts";
 import type { PortConfig } from "../../../gen/skep/PortConfig.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { isBound, portUseOf } from "../../../model/networks/service-ports.ts";
@@ -17,9 +17,6 @@ const shape: PortShape<PortConfig> = {
   useOf: portUseOf,
   bound: (port, hostIp) => ({ ...port, hostIp }),
 };
-
-/** A warning names this many ports, and counts the others. */
-const namedMax = 3;
 
 /** The ports with the addresses that the service's label gives them. Throws INVALID_ARGUMENT. */
 export function labelledPorts(
@@ -104,7 +101,6 @@ function isSameSet(a: readonly PortConfig[], b: readonly PortConfig[]): boolean 
 }
 
 function keptWarning(ports: readonly PortConfig[]): string {
-  const named = ports.slice(0, namedMax).map((port) => portName(portUseOf(port)));
-  const more = ports.length > namedMax ? ` and ${ports.length - namedMax} more` : "";
-  return `these ports keep their addresses, which this client cannot send: ${named.join(", ")}${more}. To change them, use skep or the label ${addressLabel}`;
+  const named = fewNames(ports.map((port) => portName(portUseOf(port))));
+  return `these ports keep their addresses, which this client cannot send: ${named}. To change them, use skep or the label ${addressLabel}`;
 }

@@ -1,7 +1,6 @@
 import type { ChannelPool } from "../../../rpc/channel-pool.ts";
 import type { SendStatuses } from "../reporter.ts";
-import type { HeartbeatSession } from "../send-heartbeats.ts";
-import { busyTimeoutMs } from "../send-heartbeats.ts";
+import { busyTimeoutMs, type HeartbeatSession } from "../send-heartbeats.ts";
 
 /** For a leader that takes no stream of statuses. */
 export function statusesByCalls(

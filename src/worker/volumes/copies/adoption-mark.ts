@@ -2,7 +2,7 @@ import { mkdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { syncFolder, writeFileAtomic } from "../../../base/atomic-file.ts";
 import { tryCommand } from "../../../base/command.ts";
-import { ClusterError } from "../../../base/errors.ts";
+import { failedPrecondition } from "../../../base/errors.ts";
 import { tryJson } from "../../../base/json-field.ts";
 import { unfinishedText } from "../../../model/volumes/volume-notes.ts";
 import { ifPresent } from "../files.ts";
@@ -53,8 +53,7 @@ export async function writeAdoptionMark(dataPath: string, mark: AdoptionMark): P
 export async function claimAdopted(copy: MarkedCopy | undefined): Promise<void> {
   if (copy?.adoption === undefined) return;
   const { project, source, isFinished } = copy.adoption;
-  const refusal = (text: string) =>
-    new ClusterError("FAILED_PRECONDITION", `volume ${copy.name} ${text}`);
+  const refusal = (text: string) => failedPrecondition(`volume ${copy.name} ${text}`);
   if (!isFinished) throw refusal(unfinishedText(project));
   const { folder, mark, begun } = adoptionPaths(copy.dataPath);
   // The source may be the project's own folder, in which a deploy runs git.

@@ -1,7 +1,7 @@
 import { forEachLimited } from "../../../base/async/for-each-limited.ts";
 import { KeyedMutex } from "../../../base/async/keyed-mutex.ts";
 import type { Clock } from "../../../base/clock.ts";
-import { ClusterError, errorMessage } from "../../../base/errors.ts";
+import { ClusterError, errorMessage, invalidArgument } from "../../../base/errors.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { DiskHealth } from "../../pressure/disk-health.ts";
 import type { Trash } from "../trash.ts";
@@ -115,7 +115,7 @@ export class Copies {
     const { id, name } = wanted;
     if (!isCopyId(id) || !isVolumeName(name)) {
       const message = `volume ${JSON.stringify(name)}: the name or the copy's id is not valid`;
-      throw new ClusterError("INVALID_ARGUMENT", message);
+      throw invalidArgument(message);
     }
     await this.change(name, async () => {
       if (this.find(id) !== undefined) return;

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../base/errors.ts";
+import { type ClusterError, failedPrecondition } from "../../../base/errors.ts";
 import type { Copies } from "./copies.ts";
 
 /**
@@ -32,8 +32,7 @@ export async function whileUnsealed(
 }
 
 function refusal(name: string): ClusterError {
-  return new ClusterError(
-    "FAILED_PRECONDITION",
+  return failedPrecondition(
     `volume ${name} is being moved or replaced: copy the files again when "skep volume ls --cluster" shows it as ready`,
   );
 }

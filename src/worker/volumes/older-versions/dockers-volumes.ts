@@ -1,6 +1,6 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { ClusterError } from "../../../base/errors.ts";
+import { failedPrecondition } from "../../../base/errors.ts";
 import { ifPresent } from "../files.ts";
 
 /**
@@ -12,5 +12,5 @@ export async function checkNotDockers(folder: string): Promise<void> {
   if (await ifPresent(stat(join(folder, "volume.json")))) return;
   if (!(await ifPresent(readdir(join(folder, "_data"))))?.length) return;
   const message = `${folder} is a volume of Docker; choose another name, or give skepd a data-root of its own`;
-  throw new ClusterError("FAILED_PRECONDITION", message);
+  throw failedPrecondition(message);
 }

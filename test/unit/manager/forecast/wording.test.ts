@@ -1,8 +1,5 @@
-import {
-  andInItsFile,
-  refOf,
-  someOf,
-} from "../../../../src/platform/manager/health/forecast/words.ts";
+import { fewNames } from "../../../../src/base/lists.ts";
+import { andInItsFile, refOf } from "../../../../src/platform/manager/health/forecast/words.ts";
 import { aService } from "../../../support/fakes/builders.ts";
 import { aHost, stateWith } from "../../../support/fakes/states.ts";
 import { table } from "../../../support/tables.ts";
@@ -17,7 +14,7 @@ table(
   },
 );
 
-table("a list of names", (letters: string) => someOf([...letters]), {
+table("a list of names", (letters: string) => fewNames([...letters]), {
   "has up to three": ["abc", "a, b, c"],
   "counts the others": ["abcde", "a, b, c and 2 more"],
 });

@@ -89,7 +89,7 @@ describe("Volumes", () => {
         error.message === "remove data: volume is in use - [c9]",
     );
     users = [];
-    volumes.addUsers(() => [{ containerId: "c8", volumes: ["data"], isActive: false }]);
+    volumes.users.add(() => [{ containerId: "c8", volumes: ["data"], isActive: false }]);
     assert.deepEqual(volumes.usersOf("data"), ["c8"]);
     await assert.rejects(volumes.remove("data"), /in use - \[c8\]/);
   });

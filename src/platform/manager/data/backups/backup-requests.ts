@@ -1,5 +1,5 @@
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
 import type { GetBackupStatusResponse } from "../../../../gen/skep/GetBackupStatusResponse.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { RestoreVolumeRequest } from "../../../../gen/skep/RestoreVolumeRequest.ts";
@@ -31,7 +31,7 @@ export function requestBackup(tx: Transaction, ref: string, newId: () => string)
   const volume = trackedVolume(tx, ref);
   const obstacle = backupObstacle(tx, volume);
   if (obstacle !== undefined)
-    throw refusal(`volume ${ref} cannot be backed up: ${obstacle.reason}`);
+    throw failedPrecondition(`volume ${ref} cannot be backed up: ${obstacle.reason}`);
   const backups = volume.backups ?? noBackups;
   if (backups.requestedId !== "") return backups.requestedId;
   const requestedId = newId();
@@ -63,9 +63,9 @@ export function requestRestore(
   for (const { ref, snapshotId } of [request, ...request.companions]) {
     if (volumeIdForm.test(ref) && /^[\da-f]{64}$/.test(snapshotId)) continue;
     const text = `volume ${JSON.stringify(ref.slice(0, 300))}: the name or the backup's id is not valid`;
-    throw new ClusterError("INVALID_ARGUMENT", text);
+    throw invalidArgument(text);
   }
-  if (!tx.cluster()?.repository) throw refusal(noRepositoryText);
+  if (!tx.cluster()?.repository) throw failedPrecondition(noRepositoryText);
   const [name = ""] = request.ref.split("@");
   const volume =
     tx.get("volume", request.ref) ?? completeObject("volume", { id: request.ref, name });
@@ -105,7 +105,7 @@ function restoredWith(
   return companionsOf(view, volume, "written").flatMap(({ id, home, labels }) => {
     const found = saved.find(({ ref }) => ref === id);
     if (found !== undefined || !home?.copyId || refusesBackups(labels)) return found ?? [];
-    throw refusal(
+    throw failedPrecondition(
       `a task writes volume ${volume.id} together with volume ${id}, which this backup does not have: choose another, or add --alone to restore only this volume`,
     );
   });
@@ -117,11 +117,7 @@ export function trackedVolume(view: StoreView, ref: string): Volume {
   const [listed] = ref === "" ? [] : listVolumes(view, ref);
   if (volume !== undefined && listed?.policy !== "cache") return volume;
   if (listed === undefined) throw noSuchVolume(ref);
-  throw refusal(
+  throw failedPrecondition(
     `volume ${ref} has no backups, because its policy is ${listed.policy}: only local volumes that stay with their tasks are backed up`,
   );
-}
-
-function refusal(text: string): ClusterError {
-  return new ClusterError("FAILED_PRECONDITION", text);
 }

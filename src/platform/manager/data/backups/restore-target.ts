@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../../base/errors.ts";
+import { failedPrecondition } from "../../../../base/errors.ts";
 import { groupBy } from "../../../../base/lists.ts";
 import { formatBytes } from "../../../../base/size.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
@@ -44,8 +44,7 @@ export function restoreTarget(
     reasons.push(reason);
   }
   const wayOut = wanted || !bound ? "" : "; --node chooses another node";
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `volume ${volume.id} cannot be restored: ${reasons.slice(0, reasonsMax).join("; ") || "all nodes are down"}${wayOut}`,
   );
 }

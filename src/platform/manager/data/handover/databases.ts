@@ -1,6 +1,6 @@
 import { programOf } from "../../../../api/syntax/image-program.ts";
 import { describeStorage } from "../../../../api/syntax/storage-path.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { failedPrecondition } from "../../../../base/errors.ts";
 import { pathKindOn } from "../../../../model/host-paths/binds.ts";
 import { targetOf } from "../../../../model/mounts/kept-paths.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
@@ -30,8 +30,7 @@ export function checkSecondServer(view: StoreView, use: Use, others: readonly Us
       mayMeet(view, use, other),
   );
   if (first === undefined) return;
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `service ${nameOf(use.spec)} would start a second database server in ${describeStorage(use.path)}, and corrupt the data of service ${nameOf(first.spec)}; put \${COMPOSE_PROJECT_NAME} into this copy's name for it, or if it only reads, mount it read-only; to start it anyway, give it ${overrideLabel}=true under deploy.labels`,
   );
 }

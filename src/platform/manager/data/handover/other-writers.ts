@@ -1,6 +1,6 @@
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { describeStorage, overlapsAny } from "../../../../api/syntax/storage-path.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { type ClusterError, failedPrecondition } from "../../../../base/errors.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { dataOwnerNamed, heirsInUse } from "../../../../model/kept/records.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
@@ -79,10 +79,7 @@ export function checkStrays(edit: Edit): string[] {
         if (!edit.isWhole) return isRenamed ? `${start}, which runs the same program: ${way}` : [];
         const message = `${start}, which is not in the files and stays: ${way}`;
         if (!isRenamed) return message;
-        throw new ClusterError(
-          "FAILED_PRECONDITION",
-          `${message}; to run both, put both into the files`,
-        );
+        throw failedPrecondition(`${message}; to run both, put both into the files`);
       }),
   );
 }
@@ -131,5 +128,5 @@ function isDefined({ mount, spec }: Use): boolean {
 
 function secondCopy({ spec, path }: Use, original: Use): ClusterError {
   const message = `stack ${stackOfSpec(spec)} is a second copy of stack ${stackOfSpec(original.spec)}, and service ${nameOf(spec)} would write ${describeStorage(path)}, which has the data of service ${nameOf(original.spec)}; give this copy's volume another \`name\`, or declare it as \`external: true\` to share the data`;
-  return new ClusterError("FAILED_PRECONDITION", message);
+  return failedPrecondition(message);
 }

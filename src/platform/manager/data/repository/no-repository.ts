@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../../base/errors.ts";
+import { type ClusterError, failedPrecondition } from "../../../../base/errors.ts";
 
 /** The reason for every request that needs a repository and finds none. */
 export const noRepositoryText =
@@ -6,5 +6,5 @@ export const noRepositoryText =
 
 /** The error for such a request. */
 export function noRepository(): ClusterError {
-  return new ClusterError("FAILED_PRECONDITION", noRepositoryText);
+  return failedPrecondition(noRepositoryText);
 }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { failedPrecondition } from "../../../../base/errors.ts";
 import type { Mount } from "../../../../gen/skep/Mount.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
@@ -31,8 +31,7 @@ export function checkChangedDrivers(
     for (const { node, copy } of reachableCopies(view, service.spec)) {
       const why = isNamed(copy.name) && objection(view, { node, copy }, mount, earlier[0]);
       if (!why) continue;
-      throw new ClusterError(
-        "FAILED_PRECONDITION",
+      throw failedPrecondition(
         `service ${service.spec?.annotations?.name}: the driver or options of volume ${copy.name} cannot be changed, because on node ${hostnameOf(node)} ${why}`,
       );
     }

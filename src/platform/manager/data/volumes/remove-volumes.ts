@@ -1,5 +1,5 @@
 import { because } from "../../../../api/syntax/reasons/kinds.ts";
-import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
+import { ClusterError, failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
 import type { RemovedCopy } from "../../../../gen/skep/RemovedCopy.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { type HeldCopy, hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
@@ -29,7 +29,7 @@ export function planRemoval(view: StoreView, ref: string, copyRef: string): Remo
   const { volume, copies } = copiesOfRef(view, ref, services);
   checkIdle(view, volume);
   const refuse = (reason: string): ClusterError =>
-    new ClusterError("FAILED_PRECONDITION", `volume ${ref} cannot be removed: ${reason}`);
+    failedPrecondition(`volume ${ref} cannot be removed: ${reason}`);
   if (copyRef === "") {
     const reason = needOf(view, volume, copies, services);
     if (reason !== "") throw refuse(reason);

@@ -1,11 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
-import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
+import { ClusterError, failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { TransferResponse } from "../../../../gen/skep/TransferResponse.ts";
 import type { UseVolumeRequest } from "../../../../gen/skep/UseVolumeRequest.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
-import type { HeldCopy } from "../../../../model/volumes/copies.ts";
-import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import { type HeldCopy, hostnameOf } from "../../../../model/volumes/copies.ts";
 import { isOlder } from "../../../../model/volumes/generation.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { undone } from "./advance-transfer.ts";
@@ -52,7 +51,7 @@ export function requestMove(
   const obstacle = moveObstacle(tx, group, node, true);
   if (obstacle !== "") {
     const text = `volume ${ref} cannot move to node ${hostnameOf(node)}: ${obstacle}`;
-    throw new ClusterError("FAILED_PRECONDITION", text);
+    throw failedPrecondition(text);
   }
   const moving = moved(group, node, true, context).filter((one) => one.transfer !== null);
   for (const one of moving) putVolume(tx, one);
@@ -119,7 +118,7 @@ function recordOf(tx: Transaction, ref: string): Volume {
   if (more.length > 0 || volume.hadHome) {
     const nodes = [held, ...more].map(({ node }) => hostnameOf(node)).join(", ");
     const text = `volume ${ref} has copies on ${nodes}: choose the valid one with "skep volume use ${ref} NODE"`;
-    throw new ClusterError("FAILED_PRECONDITION", text);
+    throw failedPrecondition(text);
   }
   const { node, copy } = held;
   const home = { nodeId: node.id, copyId: copy.id, hostname: hostnameOf(node), isNew: false };

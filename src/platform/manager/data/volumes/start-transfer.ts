@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../../base/errors.ts";
+import { failedPrecondition } from "../../../../base/errors.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { TransferKind } from "../../../../gen/skep/TransferKind.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
@@ -59,7 +59,7 @@ export function startTransfer(
   const obstacle = replacementObstacle(tx, volume, plan.kind, plan.node);
   if (obstacle !== "") {
     const text = `volume ${volumeId} cannot go to node ${hostnameOf(plan.node)}: ${obstacle}`;
-    throw new ClusterError("FAILED_PRECONDITION", text);
+    throw failedPrecondition(text);
   }
   const started = withTransfer(volume, { ...plan, id, isRequested: true }, context);
   if (stored === undefined) tx.create("volume", started);
@@ -89,8 +89,7 @@ export function checkIdle(view: StoreView, { id, transfer }: Volume): void {
   if (transfer === null) return;
   const node = view.get("node", transfer.toNodeId);
   const where = node === undefined ? transfer.toNodeId : hostnameOf(node);
-  throw new ClusterError(
-    "FAILED_PRECONDITION",
+  throw failedPrecondition(
     `volume ${id} is on its way to node ${where}: wait until "skep volume ls --cluster" shows it there`,
   );
 }

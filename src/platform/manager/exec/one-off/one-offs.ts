@@ -1,6 +1,6 @@
 import { retry } from "../../../../base/async/retry.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../../../base/errors.ts";
 import { newId } from "../../../../base/ids.ts";
 import type { Random } from "../../../../base/random.ts";
 import type { ExecCommand } from "../../../../gen/skep/ExecCommand.ts";
@@ -159,8 +159,7 @@ export class OneOffs {
 /** Throws FAILED_PRECONDITION if the task will not start. Nobody waits for a node to become free. */
 function isStarted(view: StoreView, taskId: string): boolean {
   const task = view.get("task", taskId);
-  const failure = (why: string) =>
-    new ClusterError("FAILED_PRECONDITION", `the task cannot start: ${why}`);
+  const failure = (why: string) => failedPrecondition(`the task cannot start: ${why}`);
   if (task === undefined) throw failure("it was removed");
   const { state, err = "", message = "" } = task.status ?? {};
   const node = view.get("node", task.nodeId);

@@ -1,6 +1,6 @@
 import { routesLabel } from "../../../../api/syntax/service-labels.ts";
 import { must } from "../../../../base/assert.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { ClusterError, failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
 import type { ExecCommand } from "../../../../gen/skep/ExecCommand.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { Task, TaskInput } from "../../../../gen/skep/Task.ts";
@@ -54,8 +54,7 @@ export function planOneOff(
   );
   const volumes = `volume ${shared.map((volume) => volume.name).join(" and ")}`;
   if (shared.length > 0 && command.args.length + request.entrypoint.length === 0) {
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
+    throw failedPrecondition(
       `service ${name} is running with ${volumes}, and a second copy of its program could damage the data; give a command, or scale the service to 0 first`,
     );
   }
@@ -106,7 +105,7 @@ function slotOf(service: Service, wanted: number): number {
   const slots = isPerNode ? 0 : Math.max(1, desiredReplicas(service));
   if (wanted <= slots) return isPerNode ? 0 : wanted || 1;
   const name = service.spec?.annotations?.name;
-  throw new ClusterError("INVALID_ARGUMENT", `service ${name} has no slot ${wanted}`);
+  throw invalidArgument(`service ${name} has no slot ${wanted}`);
 }
 
 /** The node on which the task finds the same data as the service's task `like`; "" if any will do. */
@@ -117,10 +116,7 @@ function nodeFor(view: StoreView, like: Task, running: readonly Task[]): string 
   if ("pin" in anchor) return anchor.pin.nodeId;
   if (anchor.kind === "wait") {
     const reason = anchor.explanation || "its volumes are changing hands; run the command again";
-    throw new ClusterError(
-      "FAILED_PRECONDITION",
-      `service ${like.serviceAnnotations?.name}: ${reason}`,
-    );
+    throw failedPrecondition(`service ${like.serviceAnnotations?.name}: ${reason}`);
   }
   const holder = pathLimitOf(view, like).nodes?.find(takesTasks);
   const twin = running.find(({ slot }) => slot === like.slot);

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
 import type { SetWebhookRequest } from "../../../../gen/skep/SetWebhookRequest.ts";
 import type { Webhook } from "../../../../gen/skep/Webhook.ts";
 import { durationMs, toDuration } from "../../../../model/time.ts";
@@ -79,5 +79,5 @@ function kindOf(url: URL, present: Webhook | undefined): string {
 }
 
 function invalid(problem: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `the webhook cannot be set: ${problem}`);
+  return invalidArgument(`the webhook cannot be set: ${problem}`);
 }

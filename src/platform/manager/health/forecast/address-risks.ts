@@ -1,3 +1,4 @@
+import { fewNames } from "../../../../base/lists.ts";
 import { shellWord } from "../../../../base/shell-word.ts";
 import type { AddressRisk } from "../../../../gen/skep/AddressRisk.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
@@ -6,7 +7,7 @@ import { isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { addressesOf, planAddresses } from "../../floating/choose-holder.ts";
 import { describeObstacles } from "../../floating/list-addresses.ts";
-import { addHost, refOf, someOf } from "./words.ts";
+import { addHost, refOf } from "./words.ts";
 
 /** The addresses that DNS has for the host of each route; none if they are unknown. */
 export type SiteAddresses = ReadonlyMap<string, readonly string[]>;
@@ -65,7 +66,7 @@ function fixedRisks(without: StoreView, node: Node, sites: SiteAddresses): Addre
     remedy = toFloating,
   ): AddressRisk[] => {
     if (names.length === 0) return [];
-    const risk = { text: `visitors of ${someOf(names)} ${text}`, remedy };
+    const risk = { text: `visitors of ${fewNames(names)} ${text}`, remedy };
     return [{ risk, address, isFloating: false, sites: names }];
   };
   const all = [...without.all("node")];

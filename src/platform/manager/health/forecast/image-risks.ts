@@ -1,3 +1,4 @@
+import { fewNames } from "../../../../base/lists.ts";
 import type { ImageRisk } from "../../../../gen/skep/ImageRisk.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import { imageKey } from "../../../../model/images/image-key.ts";
@@ -8,7 +9,7 @@ import type { StoreView } from "../../../../store/store-view.ts";
 import { savedImagesOf } from "../../data/repository/image-snapshots.ts";
 import { architectureOf, type Holding, Holdings, heldName } from "../../images/holdings.ts";
 import { ownImagesNamed } from "../../images/second-copies.ts";
-import { addHost, nameOf, someOf } from "./words.ts";
+import { addHost, nameOf } from "./words.ts";
 
 /** An image of which one node has the only copy. */
 interface LastCopy extends Holding {
@@ -81,7 +82,7 @@ function describe(view: StoreView, copy: LastCopy): ImageRisk {
     );
   const ofOwn = isSaved ? "must come from the repository of backups" : "cannot be had any more";
   const name = imageKey(reference).tag || reference.replace(/(sha256:[\da-f]{12})[\da-f]+$/, "$1");
-  const text = `image ${name} of ${someOf(services)} is on no other host, and ${isOwn ? ofOwn : "depends on its registry"}`;
+  const text = `image ${name} of ${fewNames(services)} is on no other host, and ${isOwn ? ofOwn : "depends on its registry"}`;
   return {
     risk: { text, remedy: remedyOf(copy) },
     image: reference,

@@ -1,3 +1,4 @@
+import { fewNames } from "../../../../base/lists.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { NodeForecast } from "../../../../gen/skep/NodeForecast.ts";
 import type { QuorumRisk } from "../../../../gen/skep/QuorumRisk.ts";
@@ -5,7 +6,7 @@ import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import { isUp, takesTasks } from "../../../../scheduler/filters/ready.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { majorityOf, votersOf } from "../problems/node-problems.ts";
-import { refOf, someOf } from "./words.ts";
+import { refOf } from "./words.ts";
 
 /** The fewest managers that outlive one of them. */
 const managersMin = 3;
@@ -68,7 +69,7 @@ function quorumRemedy(view: StoreView, voters: readonly Node[]): string {
     .filter(Boolean)
     .map((command) => `"${command}"`)
     .join(", then ")}`;
-  return missing.length > 0 ? `bring back ${someOf(missing.map(hostnameOf))}, or ${run}` : run;
+  return missing.length > 0 ? `bring back ${fewNames(missing.map(hostnameOf))}, or ${run}` : run;
 }
 
 function isReachable({ managerStatus }: Node): boolean {

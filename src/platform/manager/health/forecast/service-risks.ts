@@ -1,5 +1,5 @@
 import { must } from "../../../../base/assert.ts";
-import { groupBy } from "../../../../base/lists.ts";
+import { fewNames, groupBy } from "../../../../base/lists.ts";
 import type { ImageRisk } from "../../../../gen/skep/ImageRisk.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { NodeForecast } from "../../../../gen/skep/NodeForecast.ts";
@@ -19,7 +19,7 @@ import { runningTasks } from "../../traffic/route-answers.ts";
 import type { Fate, Outcome } from "./lose-node.ts";
 import { roomRemedy } from "./room-remedy.ts";
 import { volumeRemedy } from "./volume-risks.ts";
-import { andInItsFile, nameOf, refOf, someOf } from "./words.ts";
+import { andInItsFile, nameOf, refOf } from "./words.ts";
 
 /** The loss of one node. `view` is the state before it. */
 export interface Loss {
@@ -107,7 +107,7 @@ function explain(
   if (heldBy === undefined)
     return [explanation, roomRemedy(view, service, fate.successor, outcome.others)];
   if (heldBy === "host-path") {
-    const paths = someOf(bindsOf(task.spec).map(({ path }) => path));
+    const paths = fewNames(bindsOf(task.spec).map(({ path }) => path));
     return [
       `it is held by ${paths} of this host`,
       `put that on a share that other hosts mount too, or into a volume, and run "skep deploy"`,

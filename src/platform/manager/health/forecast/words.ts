@@ -3,8 +3,6 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import { hostnameOf } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
-const namesMax = 3;
-
 export const addHost = '"skep node add ssh://HOST"';
 
 export function nameOf({ id, spec }: Service): string {
@@ -15,12 +13,6 @@ export function nameOf({ id, spec }: Service): string {
 export function refOf(view: StoreView, node: Node): string {
   const name = hostnameOf(node);
   return view.nodesByHostname(name).length === 1 && /^\w[\w.-]*$/.test(name) ? name : node.id;
-}
-
-/** Such as "a, b, c and 2 more". */
-export function someOf(names: readonly string[]): string {
-  const more = names.length - namesMax;
-  return `${names.slice(0, namesMax).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }
 
 /** For a change of a service, which the next deploy of its stack would undo. */

@@ -1,3 +1,4 @@
+import { fewNames } from "../../../../base/lists.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import { features, hasFeature } from "../../../../model/features/features.ts";
@@ -31,7 +32,5 @@ export function collectorProblems(view: StoreView): Problem[] {
 }
 
 function namesOf(nodes: readonly Node[]): string {
-  const names = nodes.slice(0, namedMax).map(hostnameOf).join(", ");
-  const more = nodes.length > namedMax ? ` and ${nodes.length - namedMax} more` : "";
-  return `${nodes.length === 1 ? "node" : "nodes"} ${names}${more}`;
+  return `${nodes.length === 1 ? "node" : "nodes"} ${fewNames(nodes.map(hostnameOf), namedMax)}`;
 }

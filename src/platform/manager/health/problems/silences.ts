@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../../base/errors.ts";
+import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
 import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { SetSilenceRequest } from "../../../../gen/skep/SetSilenceRequest.ts";
 import type { Silence } from "../../../../gen/skep/Silence.ts";
@@ -47,5 +47,5 @@ export function nextSilences(
 }
 
 function invalid(problem: string): ClusterError {
-  return new ClusterError("INVALID_ARGUMENT", `invalid silence: ${problem}`);
+  return invalidArgument(`invalid silence: ${problem}`);
 }

@@ -1,6 +1,6 @@
 import { type AutoscalePolicy, autoscaleLabel } from "../../../../api/syntax/autoscale/policy.ts";
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { failedPrecondition } from "../../../../base/errors.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import {
@@ -38,7 +38,7 @@ export function admitSpec(
   // `docker stack deploy` with an unchanged file sends the same request as `docker service scale`, and must not fail.
   const isOfStack = spec.annotations?.labels[stackLabel] !== undefined;
   if (!isOfStack && sameServiceSpec(spec, existing?.spec)) {
-    throw new ClusterError("FAILED_PRECONDITION", message);
+    throw failedPrecondition(message);
   }
   return { spec, warnings: [...warnings, message] };
 }

@@ -1,5 +1,5 @@
 import { createdWithoutExpiry } from "../../../../api/syntax/lifetime.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseRequest.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
@@ -38,7 +38,7 @@ export function admitExpiry(
     ];
   }
   if (stored === undefined && servicesOfStack(tx, stack).length > 0)
-    throw new ClusterError("FAILED_PRECONDITION", createdWithoutExpiry(stack));
+    throw failedPrecondition(createdWithoutExpiry(stack));
   const before = stored ?? { ...newExpiry(tx, stack), keptVolumes: earlierVolumes(tx, stack) };
   const expiry = withSpecs(tx, { ...before, lifetimeMs, at: null }, specs);
   put(tx, expiry);
@@ -65,7 +65,7 @@ export function admitRemoval(tx: Transaction, stack: string): void {
 
 /** Begins `stack rm --volumes`. */
 export function requestEnd(tx: Transaction, stack: string): void {
-  if (stack === "") throw new ClusterError("INVALID_ARGUMENT", "the stack needs a name");
+  if (stack === "") throw invalidArgument("the stack needs a name");
   put(tx, { ...(tx.get("expiry", stack) ?? newExpiry(tx, stack)), isEnding: true });
 }
 
@@ -103,7 +103,7 @@ function put(tx: Transaction, expiry: StackExpiry): void {
 function checkNotEnding(view: StoreView, stack: string): void {
   if (!view.get("expiry", stack)?.isEnding) return;
   const message = `stack ${stack} is being removed; try again when \`skep stack ls\` no longer lists it`;
-  throw new ClusterError("FAILED_PRECONDITION", message);
+  throw failedPrecondition(message);
 }
 
 function backupWarnings(specs: readonly ServiceSpec[]): string[] {

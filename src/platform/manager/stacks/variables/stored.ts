@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { checkVariables } from "../../../../api/syntax/variables/limits.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { invalidArgument } from "../../../../base/errors.ts";
 import type { ChangeVariablesRequest } from "../../../../gen/skep/ChangeVariablesRequest.ts";
 import type { Imports } from "../../../../gen/skep/Imports.ts";
 import { recordFeature } from "../../../../manager/features/record-features.ts";
@@ -45,7 +45,7 @@ export function admitChange(
   checkVariables({ ...Object.fromEntries([...imported, ...staying]), ...values });
   if (tx.get("variables", stack) === undefined && tx.count("variables") >= stacksMax) {
     const message = `${stacksMax} stacks have variables, which is the limit; \`skep env unset --all -p STACK\` removes those of one`;
-    throw new ClusterError("INVALID_ARGUMENT", message);
+    throw invalidArgument(message);
   }
 }
 

@@ -175,7 +175,6 @@ function alertsIn(output: string): string {
   const alerts = [...output.matchAll(/^(?:\[ALERT\][^:]*:|setpriv:|nsenter:) (.*)$/gm)];
   // The backends for other proxies are down whenever they are not needed.
   return alerts
-    .filter(([line]) => !line.includes("has no server available"))
     .flatMap(([, text = ""]) => (/no server available/.test(text) ? [] : text))
     .join("; ");
 }

@@ -4,7 +4,7 @@ import { anySignal } from "../../../../base/async/any-signal.ts";
 import { renameDurably } from "../../../../base/atomic-file.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
 import { tryCommand } from "../../../../base/command.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../../../base/errors.ts";
 import type { Restic } from "../../../../base/restic/restic.ts";
 import { formatBytes } from "../../../../base/size.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
@@ -52,7 +52,7 @@ export async function restoreSnapshot(
 ): Promise<VolumeBackup> {
   const { order, snapshotId, folder, workFolder, signal } = request;
   const access = order.repository;
-  if (!access) throw new ClusterError("FAILED_PRECONDITION", "the repository is no longer set");
+  if (!access) throw failedPrecondition("the repository is no longer set");
   // It may be the backup of another volume.
   const snapshots = await restic.snapshots(access, seriesTags(""), { signal });
   const backup = chooseBackup(order.id, backupsAmong(snapshots, access), { id: snapshotId });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { anySignal } from "../../../../base/async/any-signal.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../../../base/errors.ts";
 import { readBootId } from "../../../../base/kernel/boot-id.ts";
 import { Jail } from "./jail.ts";
 import { changesFile, inventoryScript, markScript, parseSize } from "./listing.ts";
@@ -139,7 +139,7 @@ async function runStep(
     else await checkRoom(to);
     // When the receiver fails, the sender only notices a broken connection, and may be the first to end.
     if (options.signal.aborted || !messages.hasLastingError) signal.throwIfAborted();
-    if (failure !== undefined) throw new ClusterError("FAILED_PRECONDITION", failure);
+    if (failure !== undefined) throw failedPrecondition(failure);
     signal.throwIfAborted();
   } finally {
     stop.abort();

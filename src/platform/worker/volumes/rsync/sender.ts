@@ -1,6 +1,6 @@
 import { pipeline } from "node:stream/promises";
 import { type Clock, sleep } from "../../../../base/clock.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { failedPrecondition } from "../../../../base/errors.ts";
 import { Jail } from "./jail.ts";
 import { listScript } from "./listing.ts";
 import { Messages } from "./messages.ts";
@@ -55,7 +55,7 @@ export function folderSender(folder: string, clock: Clock, isRemote = false): Se
         for await (const data of jail.output) await write(data);
         // The receiver learns of files that could not be read, and judges them.
         const failure = messages.failure(await jail.ended, step === "rsync");
-        if (failure !== undefined) throw new ClusterError("FAILED_PRECONDITION", failure);
+        if (failure !== undefined) throw failedPrecondition(failure);
       } catch (error) {
         throw signal.aborted ? signal.reason : error;
       } finally {

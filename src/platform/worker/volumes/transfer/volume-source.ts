@@ -3,7 +3,7 @@ import { must } from "../../../../base/assert.ts";
 import { anySignal } from "../../../../base/async/any-signal.ts";
 import { untilAborted } from "../../../../base/async/deadline.ts";
 import { type Clock, sleep } from "../../../../base/clock.ts";
-import { ClusterError } from "../../../../base/errors.ts";
+import { ClusterError, failedPrecondition } from "../../../../base/errors.ts";
 import type { DescribeCopyRequest } from "../../../../gen/skep/DescribeCopyRequest.ts";
 import type { DescribeCopyResponse } from "../../../../gen/skep/DescribeCopyResponse.ts";
 import type { SenderAnswer } from "../../../../gen/skep/SenderAnswer.ts";
@@ -146,7 +146,7 @@ export class VolumeSource {
   #activeCopy(id: string): Copy {
     const copy = this.#agent.copies.find(id);
     if (copy?.state === "COPY_ACTIVE") return copy;
-    throw new ClusterError("FAILED_PRECONDITION", "its copy is gone");
+    throw failedPrecondition("its copy is gone");
   }
 
   async #sendCopy(
@@ -180,7 +180,7 @@ export class VolumeSource {
       signal,
     });
     if (isLast && !agent.isQuiet(copyId)) {
-      throw new ClusterError("FAILED_PRECONDITION", "a container has started with it");
+      throw failedPrecondition("a container has started with it");
     }
   }
 }

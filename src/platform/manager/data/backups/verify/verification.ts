@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../../../base/errors.ts";
+import { failedPrecondition } from "../../../../../base/errors.ts";
 import type { Verification } from "../../../../../gen/skep/Verification.ts";
 import type { VerifyRun } from "../../../../../gen/skep/VerifyRun.ts";
 import type { VerifyVolumeRequest } from "../../../../../gen/skep/VerifyVolumeRequest.ts";
@@ -28,7 +28,7 @@ export function requestVerify(
     ? `backup ${running.snapshotId.slice(0, 8)} is being verified: try again when that has ended`
     : obstacleTo(tx, volume, run);
   if (obstacle !== "") {
-    throw new ClusterError("FAILED_PRECONDITION", `volume ${ref} cannot be verified: ${obstacle}`);
+    throw failedPrecondition(`volume ${ref} cannot be verified: ${obstacle}`);
   }
   tx.update("volume", withVerification(volume, { run }));
   return id;

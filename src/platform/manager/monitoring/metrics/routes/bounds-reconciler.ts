@@ -6,8 +6,7 @@ import type { SlowRoute } from "../../../../../gen/skep/SlowRoute.ts";
 import { isRouted, routesOf } from "../../../../../model/routes/service-routes.ts";
 import type { Reconciler } from "../../../../../store/reconcile-loop.ts";
 import { usualErrorsPercent } from "./failing.ts";
-import type { RouteRecords } from "./route-records.ts";
-import { isSwitchedOff } from "./route-records.ts";
+import { isSwitchedOff, type RouteRecords } from "./route-records.ts";
 import { stepMs } from "./slowness.ts";
 
 export type RouteVerdicts = Pick<RouteRecords, "isSlow" | "failingPercent">;

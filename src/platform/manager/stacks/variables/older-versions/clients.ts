@@ -1,5 +1,5 @@
 import { maskOf } from "../../../../../api/syntax/variables/mask.ts";
-import { ClusterError } from "../../../../../base/errors.ts";
+import { type ClusterError, failedPrecondition } from "../../../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../../../gen/skep/Release.ts";
 import type { ServiceSpec } from "../../../../../gen/skep/ServiceSpec.ts";
@@ -73,8 +73,5 @@ function textsOf({ task }: ServiceSpec): string[] {
 }
 
 function refusal(fact: string): ClusterError {
-  return new ClusterError(
-    "FAILED_PRECONDITION",
-    `nothing was changed: ${fact}; upgrade it to Skep 0.6.0 or later`,
-  );
+  return failedPrecondition(`nothing was changed: ${fact}; upgrade it to Skep 0.6.0 or later`);
 }
