@@ -110,6 +110,17 @@ describe("the session of a build by skep", function () {
     assert.equal(readdirSync(join(bench.folder, "kept")).includes(name), false);
   });
 
+  it("does not build with a deleted file that it could not remove", async () => {
+    await sent();
+    const [name = ""] = readdirSync(join(bench.folder, "kept"));
+    rmSync(join(bench.folder, "kept", name, "files/a"));
+    bench.write(join("kept", name, "files"), { "a/obstacle": "" });
+    remove("a");
+    await assert.rejects(sent(), /unlink/);
+    await sent();
+    assert.equal(seen, contentOf(project));
+  });
+
   it("changes nothing under a running build, and sends a file once for builds side by side", async () => {
     await sent();
     const { work } = bench;

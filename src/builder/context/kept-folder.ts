@@ -2,7 +2,7 @@ import { createReadStream } from "node:fs";
 import { rm, rmdir, stat, unlink, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { forEachLimited } from "../../base/async/for-each-limited.ts";
+import { forEachLimited, throwCombined } from "../../base/async/for-each-limited.ts";
 import { runCommand } from "../../base/command.ts";
 import { unlessMissing } from "../../base/errors.ts";
 import { readJsonRecord } from "../../base/json-record.ts";
@@ -89,9 +89,10 @@ export class KeptFolder {
     await this.#invalidate();
     const isFolder = (name: string) => isFolderMark(old.get(name));
     const files = removed.filter((name) => !isFolder(name));
-    await forEachLimited(files, removalsAtOnce, (name) =>
+    const errors = await forEachLimited(files, removalsAtOnce, (name) =>
       unlink(join(this.path, name)).catch(unlessMissing),
     );
+    throwCombined(errors);
     for (const name of removed.filter(isFolder))
       await rmdir(join(this.path, name)).catch(unlessMissing);
     try {
