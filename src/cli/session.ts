@@ -37,23 +37,16 @@ export function filterQuery(
   texts: readonly string[] = [],
   more: Readonly<Record<string, readonly string[]>> = {},
 ): string | undefined {
-  const filters: Record<string, string[]> = {};
-  for (const [key, values] of Object.entries(more)) filters[key] = [...values];
+  const filters = new Map(Object.entries(more));
   for (const text of texts) {
     const index = text.indexOf("=");
     if (index <= 0) throw invalid("--filter", text, "key=value such as name=web");
     const [key, value] = [text.slice(0, index).trim(), text.slice(index + 1).trim()];
-    filters[key] = [...(filters[key] ?? []), value];
+    filters.set(key, [...(filters.get(key) ?? []), value]);
   }
-  if (Object.keys(filters).length === 0) return undefined;
-  return JSON.stringify(
-    Object.fromEntries(
-      Object.entries(filters).map(([key, values]) => [
-        key,
-        Object.fromEntries(values.map((value) => [value, true])),
-      ]),
-    ),
-  );
+  const setOf = (values: readonly string[]) => Object.fromEntries(values.map((one) => [one, true]));
+  const entries = [...filters].map(([key, values]) => [key, setOf(values)]);
+  return entries.length === 0 ? undefined : JSON.stringify(Object.fromEntries(entries));
 }
 
 /** The flags of the commands that wait for their result and show progress. */

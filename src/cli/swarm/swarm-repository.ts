@@ -134,7 +134,7 @@ async function backUp(session: Session, awaitsImages: boolean): Promise<void> {
     session.print(
       "Its images follow in the background; `skep swarm repository backup` waits for them.",
     );
-  for (const error of Images?.Errors ?? []) session.warn(`WARNING: ${escapeControl(error)}`);
+  for (const error of Images?.Errors ?? []) session.warn(escapeControl(error));
 }
 
 async function show(session: Session, { json }: { json?: boolean }): Promise<void> {

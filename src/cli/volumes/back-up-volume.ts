@@ -29,7 +29,7 @@ export async function backUpVolume(
       const paused = `its containers paused for ${(Last.Pause / 1e9).toFixed(1)} s`;
       if (quiet === true) session.print(id);
       else progress.show([`volume ${name}: backup ${id} shows ${timeText(Last.Time)}; ${paused}`]);
-      if (Last.Warning !== "") session.warn(`WARNING: ${escapeControl(Last.Warning)}`);
+      if (Last.Warning !== "") session.warn(escapeControl(Last.Warning));
       return;
     }
     if (quiet !== true) progress.show([`volume ${name}: ${runningText(Running)}`]);

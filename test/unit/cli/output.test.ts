@@ -321,6 +321,10 @@ describe("logs", () => {
 });
 
 describe("filters", () => {
+  it("passes on a key that every object has, so that the daemon can refuse it", () => {
+    assert.equal(filterQuery(["constructor=x"]), '{"constructor":{"x":true}}');
+  });
+
   it("groups values by key", () => {
     assert.equal(filterQuery([]), undefined);
     assert.deepEqual(JSON.parse(filterQuery(["label=a=b", "label=c", "name=x"]) ?? ""), {
