@@ -4,7 +4,15 @@ import { errorMessage } from "../base/errors.ts";
 /** The content type of output in frames (see `frame`), since API 1.42. */
 export const multiplexedType = "application/vnd.docker.multiplexed-stream";
 /** The content type of plain output, as from a terminal, and of all output before API 1.42. */
-export const rawType = "application/vnd.docker.raw-stream";
+const rawType = "application/vnd.docker.raw-stream";
+
+/**
+ * Content type of a container's output. Since API 1.42 there is a type for framed output, which is used without a
+ * terminal.
+ */
+export function outputType(request: { readonly apiVersion: number }, tty: boolean): string {
+  return !tty && request.apiVersion >= 42 ? multiplexedType : rawType;
+}
 
 /** The stream of a frame. "system-error" carries an error of the daemon instead of output. */
 export type FrameStream = "stdin" | "stdout" | "stderr" | "system-error";

@@ -1,6 +1,6 @@
+import { createHash } from "node:crypto";
 import type { BuildCall } from "../../gen/skep/buildkit/BuildCall.ts";
 import type { Graph } from "../../gen/skep/buildkit/Graph.ts";
-import { digestOf } from "../../image/manifest.ts";
 import type { NamedContext } from "../../model/images/build-request.ts";
 import { messages } from "./messages.ts";
 
@@ -28,7 +28,7 @@ export function readContext(
  */
 export function resultOf(imageId: string): Buffer {
   const image = messages.operation.encode({ source: { identifier: imagePrefix + imageId } });
-  const digest = digestOf(image);
+  const digest = `sha256:${createHash("sha256").update(image).digest("hex")}`;
   const operations = [image, messages.operation.encode({ inputs: [{ digest }] })];
   const graph = { operations, facts: { [digest]: {} } };
   return messages.buildResult.encode({ result: { reference: { id: imageId, graph } } });

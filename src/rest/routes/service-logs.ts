@@ -6,8 +6,14 @@ import type { ServiceLogsRequest } from "../backend.ts";
 import { queryFlag, queryStreams, queryTail, queryTimeMs } from "../http/query.ts";
 import { type Reply, stream } from "../http/reply.ts";
 import type { RestContext, RestRequest } from "../http/request.ts";
-import { frame, jsonLine, logDetails, logTimestamp, withErrorLine } from "../streams.ts";
-import { outputType } from "./containers/container-streams.ts";
+import {
+  frame,
+  jsonLine,
+  logDetails,
+  logTimestamp,
+  outputType,
+  withErrorLine,
+} from "../streams.ts";
 
 export interface LogSubject
   extends Pick<ServiceLogsRequest, "serviceIds" | "taskIds" | "accessLogOf" | "stack"> {

@@ -11,7 +11,7 @@ import { badRequest } from "../../http/http-error.ts";
 import { queryFlag, queryInteger, queryStreams, queryTail, queryTimeMs } from "../../http/query.ts";
 import { empty, type Reply, stream } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest } from "../../http/request.ts";
-import { frame, logTimestamp, multiplexedType, rawType, withErrorLine } from "../../streams.ts";
+import { frame, logTimestamp, outputType, withErrorLine } from "../../streams.ts";
 import { statsJson } from "../../translate/containers/stats.ts";
 import { emitContainerEvent } from "./container-event.ts";
 import { serveStdio } from "./serve-stdio.ts";
@@ -115,14 +115,6 @@ export function terminalSize(request: RestRequest): { height: number; width: num
     throw badRequest(`invalid terminal size ${width}x${height}`);
   }
   return { height, width };
-}
-
-/**
- * Content type of a container's output. Since API 1.42 there is a type for framed output, which is used without a
- * terminal.
- */
-export function outputType(request: RestRequest, tty: boolean): string {
-  return !tty && request.apiVersion >= 42 ? multiplexedType : rawType;
 }
 
 async function* formatEntries(

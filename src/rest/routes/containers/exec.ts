@@ -14,11 +14,12 @@ import { parseDetachKeys } from "../../http/detach-keys.ts";
 import { badRequest, HttpError, notFound } from "../../http/http-error.ts";
 import { created, empty, ok, type Reply } from "../../http/reply.ts";
 import { param, type RestContext, type RestRequest, type Route } from "../../http/request.ts";
+import { outputType } from "../../streams.ts";
 import { readConsoleSize } from "../../translate/containers/console-size.ts";
 import { JsonObject } from "../../translate/fields/json-object.ts";
 import { getTask } from "../tasks.ts";
 import { emitContainerEvent } from "./container-event.ts";
-import { outputType, terminalSize } from "./container-streams.ts";
+import { terminalSize } from "./container-streams.ts";
 import { serveStdio } from "./serve-stdio.ts";
 
 /** Events are kept in memory, so a longer command is cut off in them. */
