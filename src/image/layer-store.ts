@@ -215,7 +215,8 @@ export class LayerStore {
           yield chunk;
         }
       };
-      const fileBytes = await thread.unpack(hashed(), temporary, { outline, isDurable: true });
+      const options = { outline, isDurable: true, isFileSystem: true };
+      const fileBytes = await thread.unpack(hashed(), temporary, options);
       const digest = `sha256:${hash.digest("hex")}`;
       checkDiffId(expected ?? digest, digest);
       await sync.finish();

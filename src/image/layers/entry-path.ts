@@ -11,9 +11,9 @@ const whiteoutPrefix = ".wh.";
 export type EntryPath = readonly string[];
 
 /** Splits the name of a tar entry, and resolves "..". Throws DATA_LOSS if it leads out of the root, or is too long. */
-export function parseEntryPath(name: string): EntryPath {
+export function parseEntryPath(name: string, stopsAtRoot = false): EntryPath {
   const parts = posix
-    .normalize(name)
+    .normalize(stopsAtRoot ? `/${name}` : name)
     .split("/")
     .filter((part) => part !== "" && part !== ".");
   if (parts.includes("..") || name.includes("\0")) {

@@ -27,16 +27,17 @@ export interface UnpackOptions {
   readonly outline?: string | undefined;
   /** Whether the files will be synced afterwards. */
   readonly isDurable?: boolean;
+  /** Whether ".." at the root means the root, as in a container. Otherwise such a path is refused. */
+  readonly isFileSystem?: boolean;
 }
 
 /** The limit that Linux has for the symbolic links in one path. */
 const linksMax = 40;
 
 /**
- * Unpacks an uncompressed layer into the empty folder `root`, and converts whiteouts for overlayfs. Throws DATA_LOSS
- * for an entry that would be written outside `root`. No other process may write to `root`
- * meanwhile, because checks and writes are separate system calls. Returns the total size of the files.
- * The calls block, so the daemon runs this in its `LayerThread`.
+ * Unpacks an uncompressed layer into the empty folder `root`, and converts whiteouts for overlayfs. Nothing is written
+ * outside `root`. No other process may write to `root` meanwhile, because checks and writes are separate system calls.
+ * Returns the total size of the files. The calls block, so the daemon runs this in its `LayerThread`.
  */
 export async function unpackLayer(
   source: AsyncIterable<Uint8Array>,
@@ -93,7 +94,7 @@ class LayerWriter {
         `the layer is refused: it has more than ${entriesMax} files or ${bytesMax} bytes`,
       );
     }
-    const path = this.#resolveParents(parseEntryPath(header.name));
+    const path = this.#resolveParents(header.name);
     const entry = classifyEntry(path);
     this.#ensureParents(path);
     const parent = path.slice(0, -1);
@@ -171,7 +172,7 @@ class LayerWriter {
 
   /** The link's target must be a file of this layer. */
   #hardLink(target: Buffer, name: string): void {
-    const source = this.#resolveParents(parseEntryPath(name));
+    const source = this.#resolveParents(name);
     const found = statOrAbsent(this.#hostPath(source));
     if (found === undefined || found.isDirectory()) {
       throw layerRefusal(`it has a hard link to "${name}", which is no file of the layer`);
@@ -218,7 +219,8 @@ class LayerWriter {
    * Follows the symbolic links among the parents of a path as if the layer were the root of the file system. No parent
    * of the result is a link, so the kernel never follows one.
    */
-  #resolveParents(path: EntryPath): EntryPath {
+  #resolveParents(entryName: string): EntryPath {
+    const path = parseEntryPath(entryName, this.#options.isFileSystem);
     const pending = path.slice(0, -1);
     if (this.#folders.has(pending.join("/"))) return path;
     let resolved: EntryPath = [];

@@ -112,9 +112,15 @@ describe("uncompressed layers", function () {
     assert.deepEqual(await buffer(content.stream(digest, 100)), archive.subarray(100));
   });
 
+  it("takes paths above the root as dockerd does, and gives the archive back unchanged", async () => {
+    const { archive, digest } = await add([{ name: "../../above", content: large }]);
+    assert.deepEqual(await readdir(layers.path(digest)), ["above"]);
+    assert.deepEqual(await buffer(content.stream(digest)), archive);
+  });
+
   it("leaves nothing of an archive that breaks off or is refused", async () => {
     const before = await readdir(root, { recursive: true });
-    const archive = await packTar([{ name: "f", content: large }, { name: "../outside" }]);
+    const archive = await packTar([{ name: "f", content: large }, { name: "f/below" }]);
     async function* broken() {
       yield archive.subarray(0, 1_000_000);
       throw new Error("the client has gone");

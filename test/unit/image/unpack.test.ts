@@ -100,6 +100,19 @@ describe("unpacking layers", () => {
     assert.equal(await readFile(join(root, "b"), "utf8"), "text");
   });
 
+  it("stops .. at the root of a file system, in names, hard links and whiteouts", async function () {
+    if (!isRoot) this.skip();
+    const archive = await packTar([
+      { name: "../", type: "directory" },
+      { name: "a/../../outside", content: "inside" },
+      { name: "../../hard", type: "link", linkname: "../outside" },
+      { name: "../.wh.layer" },
+    ]);
+    await unpackLayer(Readable.from([archive]), root, { isFileSystem: true });
+    assert.deepEqual((await readdir(root)).sort(), ["hard", "layer", "outside"]);
+    assert.equal(await readFile(join(root, "hard"), "utf8"), "inside");
+  });
+
   it("lets a later entry replace an earlier one", async function () {
     if (!isRoot) this.skip();
     await unpack([
