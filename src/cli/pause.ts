@@ -6,7 +6,7 @@ export function pause(interrupted: AbortSignal, ms: number): Promise<boolean> {
       interrupted.removeEventListener("abort", done);
       resolve(!interrupted.aborted);
     };
-    const timer = setTimeout(done, ms);
+    const timer = setTimeout(done, interrupted.aborted ? 0 : ms);
     interrupted.addEventListener("abort", done, { once: true });
   });
 }
