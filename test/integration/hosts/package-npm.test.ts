@@ -15,7 +15,7 @@ const root = dirname(dirname(binaries.skep));
 const timeoutMs = 1_200_000;
 
 describe("the npm package", function () {
-  this.timeout(1_300_000);
+  this.timeout(2 * timeoutMs + 100_000); // One case makes two releases.
   let network: TestNetwork;
   let host: TestHost;
 
