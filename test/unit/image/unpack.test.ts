@@ -32,8 +32,10 @@ describe("unpacking layers", () => {
     assert.deepEqual((await readdir(folder)).sort(), ["layer", "outside"]);
   });
 
-  const unpack = async (entries: readonly TarEntry[], bytesMax = 1e9) =>
-    unpackLayer(Readable.from([await packTar(entries)]), root, { entriesMax: 100, bytesMax });
+  const unpack = async (entries: readonly TarEntry[], bytesMax = 1e9, isFileSystem = true) => {
+    const options = { entriesMax: 100, bytesMax, isFileSystem };
+    return await unpackLayer(Readable.from([await packTar(entries)]), root, options);
+  };
 
   it("fills the holes of a sparse file, and refuses a wrong map or too large a size", async function () {
     if (!isRoot) this.skip();
@@ -102,13 +104,12 @@ describe("unpacking layers", () => {
 
   it("stops .. at the root of a file system, in names, hard links and whiteouts", async function () {
     if (!isRoot) this.skip();
-    const archive = await packTar([
+    await unpack([
       { name: "../", type: "directory" },
       { name: "a/../../outside", content: "inside" },
       { name: "../../hard", type: "link", linkname: "../outside" },
       { name: "../.wh.layer" },
     ]);
-    await unpackLayer(Readable.from([archive]), root, { isFileSystem: true });
     assert.deepEqual((await readdir(root)).sort(), ["hard", "layer", "outside"]);
     assert.equal(await readFile(join(root, "hard"), "utf8"), "inside");
   });
@@ -163,7 +164,6 @@ describe("unpacking layers", () => {
   });
 
   const attacks: { name: string; entries: readonly TarEntry[]; code?: "RESOURCE_EXHAUSTED" }[] = [
-    { name: "a path with ..", entries: [{ name: "a/../../outside", content: "x" }] },
     {
       name: "a loop of links",
       entries: [{ name: "l", type: "symlink", linkname: "l" }, { name: "l/file" }],
@@ -191,11 +191,22 @@ describe("unpacking layers", () => {
     },
   ];
   for (const { name, entries, code } of attacks) {
-    it(`refuses ${name}`, async function () {
-      if (!isRoot) this.skip();
-      await assert.rejects(unpack(entries), (error) => isClusterError(error, code ?? "DATA_LOSS"));
-    });
+    for (const isFileSystem of [true, false]) {
+      it(`refuses ${name} in a ${isFileSystem ? "layer" : "build context"}`, async function () {
+        if (!isRoot) this.skip();
+        await assert.rejects(unpack(entries, 1e9, isFileSystem), (error) =>
+          isClusterError(error, code ?? "DATA_LOSS"),
+        );
+      });
+    }
   }
+
+  it("refuses a path above the root of a build context", async function () {
+    if (!isRoot) this.skip();
+    await assert.rejects(unpack([{ name: "a/../../outside", content: "x" }], 1e9, false), (error) =>
+      isClusterError(error, "DATA_LOSS"),
+    );
+  });
 
   it("refuses archives that are too large, damaged or incomplete", async function () {
     if (!isRoot) this.skip();
