@@ -9,20 +9,20 @@ import { join } from "node:path";
 import { debArchive } from "../../src/cli/hosts/package/deb-archive.ts";
 import { downloadFiles } from "../../src/cli/hosts/package/download.ts";
 import { tempFolder } from "../support/folders.ts";
+import { replaceEnvironment } from "../support/programs/replace-environment.ts";
 
 describe("the making of the package, on a machine without npm, zstd and dpkg", function () {
   this.timeout(30_000);
-  const { env } = process;
+  const env = { ...process.env };
   let folder: string;
+  let restore: () => void;
 
   beforeEach(() => {
     folder = tempFolder("make");
-    process.env = { PATH: folder, XDG_CACHE_HOME: folder };
+    restore = replaceEnvironment({ PATH: folder, XDG_CACHE_HOME: folder });
   });
 
-  afterEach(() => {
-    process.env = env;
-  });
+  afterEach(() => restore());
 
   it("writes an archive that dpkg reads", async () => {
     const control = new Map([["control", Buffer.from("Package: skep\nVersion: 1\n")]]);

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { runCommand } from "../../../src/base/command.ts";
 import { downloadFiles } from "../../../src/cli/hosts/package/download.ts";
 import { npmEnvironment } from "../programs/npm-environment.ts";
+import { replaceEnvironment } from "../programs/replace-environment.ts";
 import { until } from "../until.ts";
 import { projectRoot } from "./test-daemon.ts";
 import type { TestHost } from "./test-hosts.ts";
@@ -66,12 +67,11 @@ export function noOwnDaemon(home: string): Record<string, string> {
 /** Downloads the package's Node, which a test host cannot. Resolves with the variable that leads a laptop to it. */
 export async function cacheNode(): Promise<{ XDG_CACHE_HOME: string }> {
   const downloads = readFileSync(join(projectRoot, "dist/skep/package/downloads.json"), "utf8");
-  const { env } = process;
-  process.env = npmEnvironment();
+  const restore = replaceEnvironment(npmEnvironment());
   try {
     await downloadFiles(JSON.parse(downloads)[process.arch].node);
   } finally {
-    process.env = env;
+    restore();
   }
-  return { XDG_CACHE_HOME: env["XDG_CACHE_HOME"] || join(homedir(), ".cache") };
+  return { XDG_CACHE_HOME: process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache") };
 }
