@@ -13,9 +13,10 @@ import { stayingTasks } from "../../../manager/orchestrator/updates/staying-task
 import { withAutoscaledReplicas } from "../../../model/autoscale.ts";
 import { withFollowedTag } from "../../../model/images/followed-tag.ts";
 import { withStoredLogin } from "../../../model/images/stored-login.ts";
+import { scheduleOf } from "../../../model/job-schedule.ts";
 import { hasSucceeded, stackOfSpec } from "../../../model/releases.ts";
-import { desiredReplicas, serviceModeOf } from "../../../model/service-mode.ts";
-import { sameServiceSpec } from "../../../model/specs/same-specs.ts";
+import { desiredReplicas, isJob, serviceModeOf } from "../../../model/service-mode.ts";
+import { runsAlike, sameEndpoint, sameServiceSpec } from "../../../model/specs/same-specs.ts";
 import { messageCodec } from "../../../rpc/load-proto.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { jointWarnings } from "../data/volumes/joint-warnings.ts";
@@ -114,8 +115,10 @@ export function trySteps(
 ): string[] {
   const changing = steps.filter(({ action }) => action !== "STEP_KEEP");
   const warnings = changing.flatMap((step) => {
+    // Recording checks nothing, and only a rollback's spec has been checked before.
+    const tried = step.action === "STEP_RECORD" && !isRollback ? "STEP_UPDATE" : step.action;
     try {
-      return writeStep(trial, steps, step, isRollback, context).warnings;
+      return writeStep(trial, steps, { ...step, action: tried }, isRollback, context).warnings;
     } catch (cause) {
       if (!isClusterError(cause)) throw cause;
       const message = `service ${step.name} would be refused: ${cause.message}`;
@@ -170,13 +173,25 @@ function actionFor(
   }
   const isSame = sameServiceSpec(spec, service.spec);
   if (isOnce && isRollback) return isSame && !service.stopped ? "STEP_KEEP" : "STEP_RECORD";
-  if (!isSame) return "STEP_UPDATE";
+  if (!isSame) return isOnce && hasDoneWork(view, service, spec) ? "STEP_RECORD" : "STEP_UPDATE";
   const { failed, givenUp, completed, wanted } = lastRunOf(view, service);
   const isStuck = isOnce ? failed !== undefined : givenUp !== undefined || isPaused(service);
   if (isStuck || isStoppedByBar(service)) return "STEP_RETRY";
   if (!service.stopped) return "STEP_KEEP";
   // Work that was done before the stop is not repeated.
   return completed >= wanted ? "STEP_RECORD" : "STEP_RETRY";
+}
+
+// Any update would start a job again, also one that changes no container.
+function hasDoneWork(view: StoreView, service: Service, spec: ServiceSpec): boolean {
+  const former = service.spec;
+  const isSameWork =
+    runsAlike(spec.task, former?.task) &&
+    sameEndpoint(spec.endpoint, former?.endpoint) &&
+    spec.replicatedJob?.totalCompletions === former?.replicatedJob?.totalCompletions;
+  if (!isJob(service) || scheduleOf(service) || !isSameWork) return false;
+  const { completed, wanted } = lastRunOf(view, { ...service, spec });
+  return completed >= wanted;
 }
 
 function keepsTasks(view: StoreView, service: Service, spec: ServiceSpec): boolean {

@@ -111,7 +111,7 @@ async function withAdminSettings(
 ): Promise<string[]> {
   const privileged = steps.filter(
     ({ action, before }) =>
-      action === "STEP_UPDATE" &&
+      (action === "STEP_UPDATE" || action === "STEP_RECORD") &&
       before !== null &&
       !deployer.has([...serviceNeeds(before, names)]),
   );

@@ -21,9 +21,11 @@ import { aRelease, aRequest, aStep, deployed } from "./shop-releases.ts";
 
 const task = aTaskSpec({ restart: { condition: "RESTART_NONE" } });
 const jobIteration = { index: 1 };
+const once = { totalCompletions: 1, maxConcurrent: 1 };
+const retried: ServiceSpecInput = { task: aTaskSpec({ restart: { maxAttempts: 3 } }) };
 const job = aNamedService(
   "shop_job",
-  { task, replicatedJob: { totalCompletions: 1, maxConcurrent: 1 } },
+  { task, replicatedJob: once },
   { jobStatus: { jobIteration } },
 );
 
@@ -71,6 +73,30 @@ table(
     "does not repeat it if it shall be kept": [{ state: "FAILED", isKept: true }, "STEP_KEEP"],
     "creates a missing one, even if it shall be kept": [{ isKept: true }, "STEP_CREATE"],
     "is left out of a rollback if the job is gone": [{ isRollback: true }, undefined],
+  },
+);
+
+table(
+  "the step of a changed job",
+  ([state, change]: [TaskState, ServiceSpecInput]) => {
+    const ran = { serviceId: job.id, spec: task, slot: 0, jobIteration, status: { state } };
+    const wanted = aNamedService(job.id, { task, replicatedJob: once, ...change });
+    const request = aRequest({ services: [aStep(wanted)] });
+    const tasks = [aTask({ ...ran, desiredState: "SHUTDOWN" })];
+    const view = stateWith({ node: [aHost(1)], service: [job], task: tasks });
+    return serviceSteps(view, request, contentOf(request, []), aRelease(1))[0]?.action;
+  },
+  {
+    "repeats no work for a setting that no container shows": [["COMPLETE", retried], "STEP_RECORD"],
+    "repeats a run that has failed": [["FAILED", retried], "STEP_UPDATE"],
+    "runs another image": [
+      ["COMPLETE", { task: { container: { image: "web:2" } } }],
+      "STEP_UPDATE",
+    ],
+    "begins a new run for other replicas": [
+      ["COMPLETE", { replicatedJob: { ...once, totalCompletions: 0 } }],
+      "STEP_UPDATE",
+    ],
   },
 );
 
