@@ -56,6 +56,12 @@ export function flattenObject(spec: object): Map<string, string> {
   return flat;
 }
 
+/** Pure: what identifies an item of the spec's list with this name. Undefined if the list counts as a whole. */
+export function itemKeyIn(name: string): ((item: unknown) => unknown) | undefined {
+  const identity = Object.hasOwn(identities, name) ? identities[name] : undefined;
+  return identity && ((item) => identity(fieldsOf(item)));
+}
+
 function flatten(
   value: unknown,
   path: string,
@@ -82,7 +88,7 @@ function flattenList(
 ): void {
   if (items.length === 0) return;
   const name = lastName(path);
-  const identity = identities[name];
+  const identity = itemKeyIn(name);
   if (name === "Env") {
     // A variable without "=" is removed from the image's environment.
     for (const item of items) {
@@ -94,7 +100,7 @@ function flattenList(
     }
   } else if (identity !== undefined) {
     for (const item of items) {
-      const itemPath = `${path}[${identity(fieldsOf(item))}]`;
+      const itemPath = `${path}[${identity(item)}]`;
       flat.set(itemPath, "(present)");
       flatten(item, itemPath, flat, fieldText);
     }

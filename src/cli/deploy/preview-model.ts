@@ -1,16 +1,13 @@
 import { imageContextPrefix } from "../../api/wire/build-session.ts";
 import { baseNames, buildsImage } from "../../project/plan/build-order.ts";
+import { withOwnNetworks } from "../../project/plan/own-networks.ts";
 import { planBuilds, withImageNames } from "../../project/plan/plan-builds.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
 import { dockerfileOf } from "./build-images.ts";
 
 /** The model whose networks and built images are named after the stack, so that it shares none with another one. */
 export async function previewModel(stack: string, model: StackModel): Promise<StackModel> {
-  const networks = Object.entries(model.networks).map(([key, network]) => {
-    const { name = "", ...unnamed } = network;
-    return [key, network.external || name.includes(stack) ? network : unnamed];
-  });
-  return { ...(await withOwnImages(stack, model)), networks: Object.fromEntries(networks) };
+  return withOwnNetworks(stack, await withOwnImages(stack, model));
 }
 
 async function withOwnImages(stack: string, model: StackModel): Promise<StackModel> {

@@ -2,13 +2,13 @@ import type { Command } from "commander";
 import { firstVersion } from "../../api/syntax/older-versions/first-versions.ts";
 import type { ReleaseJson, ReleaseRequestJson } from "../../api/wire/release.ts";
 import { isUnderWay, type ReleaseCreatedJson } from "../../api/wire/release.ts";
+import type { ServiceJson } from "../../api/wire/service.ts";
 import type { StackValuesJson } from "../../api/wire/variables.ts";
 import { invalid } from "../../project/values/values.ts";
-import type { ChangedService } from "../../project/variables/plan-change.ts";
-import { differingNames, noInputs, settledInputs } from "../../project/variables/plan-change.ts";
+import { differingNames, noInputs, settledInputs } from "../../project/variables/changed-inputs.ts";
 import { Interrupted } from "../exit-code.ts";
 import { choose, confirm, mayAsk } from "../input/confirm.ts";
-import { changedContent, planValues } from "../plan/plan-values.ts";
+import { planValues } from "../plan/plan-values.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { ofProject } from "../project/stack-and-services.ts";
 import type { OpenSession, Session } from "../session.ts";
@@ -122,9 +122,9 @@ async function chooseValues(
   const question = `Release ${number} had other values for ${names.join(", ")}. Keep today's values? [y/n]`;
   const keeps =
     flags.keepVariables ||
-    plan.specs.length === 0 ||
+    plan.content.Services.length === 0 ||
     (asks && (await choose(question, ["yes", "no"])) === "yes");
-  if (keeps) return { ...(await changedContent(session, plan, services)), Inputs: to };
+  if (keeps) return { ...plan.content, Inputs: to };
   session.warn(
     `${later}; \`skep rollback ${stack} --to ${flags.to ?? number} --keep-variables\` keeps today's`,
   );
@@ -132,10 +132,11 @@ async function chooseValues(
 }
 
 // A dry run makes up the IDs of networks that are gone, so the specs get their names.
-function servicesIn({ Services, Networks }: ReleaseJson): ChangedService[] {
+function servicesIn({ Services, Networks }: ReleaseJson): ServiceJson[] {
+  const blank = { ID: "", Version: { Index: 0 }, CreatedAt: "", UpdatedAt: "", Endpoint: {} };
   return structuredClone(Services).flatMap(({ Spec }) => {
     for (const one of Spec?.TaskTemplate.Networks ?? [])
       one.Target = Networks.find(({ ID }) => ID === one.Target)?.Name ?? one.Target ?? "";
-    return Spec ? { Spec } : [];
+    return Spec ? { ...blank, Spec } : [];
   });
 }

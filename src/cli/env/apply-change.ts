@@ -2,17 +2,17 @@ import { isDeepStrictEqual } from "node:util";
 import { checkEnvTexts, checkVariables } from "../../api/syntax/variables/limits.ts";
 import type { StackValuesJson, VariableChangeJson } from "../../api/wire/variables.ts";
 import { clientName } from "../../client/connection/client-name.ts";
+import { differingNames, noInputs, settledInputs } from "../../project/variables/changed-inputs.ts";
 import {
   type EnvCommand,
   edited,
   editedInputs,
   editOf,
 } from "../../project/variables/edit-stored.ts";
-import { differingNames, noInputs, settledInputs } from "../../project/variables/plan-change.ts";
 import { secretValues, storedEntries } from "../../project/variables/stored-files.ts";
 import type { DiffSession } from "../deploy/diff-json.ts";
 import { carryOut, changesExitCode, type ReleaseFlags, submit } from "../deploy/submit.ts";
-import { changedContent, planValues } from "../plan/plan-values.ts";
+import { planValues } from "../plan/plan-values.ts";
 import { listStanding } from "../stacks/stack-state.ts";
 import { doneText, editNotes, planNotes } from "./change-texts.ts";
 import { checkStorable } from "./older-versions/refusals.ts";
@@ -66,14 +66,14 @@ export async function applyChange(
     notes();
     session.printJson?.([]);
   } else {
-    for (const text of planNotes(plan)) session.warn(text);
+    for (const text of [...plan.warnings, ...planNotes(plan)]) session.warn(text);
     notes();
     const untouched = services
       .map(({ Spec }) => Spec.Name)
-      .filter((name) => !plan.specs.some(({ Name }) => Name === name));
+      .filter((name) => !plan.content.Services.some(({ Spec }) => Spec.Name === name));
     const Changed = [...new Set([...to.Changed, ...Object.keys(change.Set), ...change.Unset])];
     const request = {
-      ...(await changedContent(session, plan, services)),
+      ...plan.content,
       Inputs: { ...to, Changed, NextImports: change.Imports },
       Untouched: untouched,
       Prune: "none" as const,

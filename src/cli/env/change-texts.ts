@@ -1,8 +1,8 @@
 import type { InputFileJson, StoredJson } from "../../api/wire/variables.ts";
 import type { EnvCommand } from "../../project/variables/edit-stored.ts";
 import { isEnvFile, valuesIn } from "../../project/variables/env-texts.ts";
-import type { ChangePlan } from "../../project/variables/plan-change.ts";
 import { importedAt, overridesOf } from "../../project/variables/stored-files.ts";
+import type { ValuesPlan } from "../plan/plan-values.ts";
 
 /** Pure: says what a command has stored. */
 export function doneText(stack: string, command: EnvCommand, isDryRun: boolean): string {
@@ -60,7 +60,7 @@ export function editNotes(
 }
 
 /** Pure: what a change does not reach. */
-export function planNotes({ skipped, unused }: ChangePlan): string[] {
+export function planNotes({ skipped, unused }: Pick<ValuesPlan, "skipped" | "unused">): string[] {
   const notes = skipped.map(
     (name) =>
       `service ${name} has a profile, and keeps its values so that it does not run again; \`skep deploy ${name}\` runs it with the new ones`,

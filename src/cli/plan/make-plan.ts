@@ -14,6 +14,7 @@ import {
   withPinnedImage,
 } from "../../project/plan/resolve-images.ts";
 import type { StackModel } from "../../project/schema/stack-model.ts";
+import { patchedSpecs } from "../../project/variables/patch-spec.ts";
 import { withFailedJobs } from "../rollout/jobs.ts";
 import { pinImage } from "../service/pin-image.ts";
 import type { Session } from "../session.ts";
@@ -24,6 +25,16 @@ import { withholdPrivileges } from "./withhold.ts";
 /** So many images are looked up at a time. */
 const lookupsMax = 16;
 
+/** What a change of variables is planned against. */
+export interface Since {
+  /** The same files with other values. The services get only what differs from these. */
+  readonly models: readonly StackModel[];
+  /** The variables that were set. */
+  readonly named: readonly string[];
+  /** As they run, or as an earlier release had them. */
+  readonly services: readonly ServiceJson[];
+}
+
 /** Reads the state of the cluster and plans the deployment of the model. Rejects when an external object is missing. */
 export async function makePlan(
   session: Session,
@@ -31,28 +42,42 @@ export async function makePlan(
   model: StackModel,
   resolveImage: ResolveImage,
   built?: ReadonlyMap<string, BuiltImage>,
+  since?: Since,
 ): Promise<StackPlan> {
-  const state = await readState(session, stack);
-  const missing = missingExternals(model, state);
+  const state = {
+    ...(await readState(session, stack)),
+    ...(since && { services: since.services }),
+  };
+  const earlier = since?.models ?? [];
+  // Such an object may have been replaced by hand.
+  const known = earlier.flatMap((one) => missingExternals(one, state));
+  const missing = missingExternals(model, state).filter((text) => !known.includes(text));
   if (missing.length > 0) throw new Error(missing.join("\n"));
-  const specs = serviceSpecs(stack, model, state);
-  const [withheld] = await Promise.all([
-    withholdPrivileges(session.client, specs),
+  const draftOf = async (one: StackModel) => {
+    const specs = serviceSpecs(stack, one, state);
+    return { specs, withheld: await withholdPrivileges(session.client, specs) };
+  };
+  const [{ specs, withheld }, drafts] = await Promise.all([
+    draftOf(model),
+    Promise.all(earlier.map(draftOf)),
     warnOfMissingVolumes(session, model),
   ]);
-  const when = imageChoices(stack, model, resolveImage);
+  const wanted = since ? patchedSpecs(state, drafts, specs, since.named) : specs;
+  const choiceOf = imageChoices(stack, model, resolveImage);
+  const when = (spec: ServiceSpecJson) =>
+    since?.services.some(({ Spec }) => Spec.Name === spec.Name && imageOf(Spec) === imageOf(spec))
+      ? "never"
+      : choiceOf(spec);
   const unchecked = new Set<string>();
-  const resolved = await resolveImages(session, specs, state.services, when, built, unchecked);
-  const plan = withUpSteps(stack, model, planStack(stack, model, resolved, state));
-  if (plan.toEncrypt !== undefined) {
-    const text = `network ${plan.toEncrypt[0]} exists without encryption, and the daemon at ${session.client.host} cannot change that: upgrade the swarm first`;
+  const resolved = await resolveImages(session, wanted, state.services, when, built, unchecked);
+  const steps = withUpSteps(stack, model, planStack(stack, model, resolved, state));
+  if (steps.toEncrypt !== undefined) {
+    const text = `network ${steps.toEncrypt[0]} exists without encryption, and the daemon at ${session.client.host} cannot change that: upgrade the swarm first`;
     await requireFeature(session.client, "private-traffic", text);
   }
-  return await withFailedJobs(session, {
-    ...plan,
-    uncheckedImages: [...unchecked],
-    warnings: [...plan.warnings, ...withheld],
-  });
+  const warnings = [...steps.warnings, ...withheld];
+  const plan = { ...steps, uncheckedImages: [...unchecked], warnings };
+  return since ? plan : await withFailedJobs(session, plan);
 }
 
 /**

@@ -2,7 +2,7 @@ import type { Entry } from "../../api/syntax/project-files/archive.ts";
 
 /** The project's files, as far as decisions need them. Paths are absolute. */
 export interface Disk {
-  /** "unknown" is the answer of the console's editor, which has no folder. */
+  /** "unknown" is the answer where there is no checkout, as in the console's editor. */
   typeOf(
     path: string,
   ): "missing" | "file" | "empty file" | "database file" | "folder" | "special" | "unknown";
@@ -39,3 +39,6 @@ export interface Scan {
 export function emptyScan(entries: Entry[] = []): Scan {
   return { entries, hasFiles: false, hasFolders: false, databases: [], ignored: [] };
 }
+
+/** With it, the project's paths stay what the last deploy has made of them. */
+export const noDisk: Disk = { typeOf: () => "unknown", scan: () => emptyScan(), read: () => [] };

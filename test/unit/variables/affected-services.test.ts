@@ -1,18 +1,16 @@
-import type { ServiceSpecJson } from "../../../src/api/wire/service.ts";
-import { noContext } from "../../../src/project/meaning/draft.ts";
-import {
-  type ChangedService,
-  noInputs,
-  planChange,
-} from "../../../src/project/variables/plan-change.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
+import { noInputs } from "../../../src/project/variables/changed-inputs.ts";
 import { having, type Parts, partOf, table } from "../../support/tables.ts";
 import { deployed } from "../project/meaning/read-up.ts";
+import { plannedValues } from "./planned-values.ts";
 
 interface Given {
   readonly services: string[];
   readonly rest?: string;
   readonly values?: [string, string];
   readonly running?: Parts<ServiceSpecJson>;
+  /** What only the service a runs with. */
+  readonly ofA?: Parts<ServiceSpecJson>;
   readonly kind?: string;
 }
 
@@ -22,6 +20,7 @@ function change({
   rest = "",
   values: [before, after] = ["1", "2"],
   running,
+  ofA,
   kind = "compose",
 }: Given) {
   const Text = [
@@ -42,12 +41,12 @@ function change({
   });
   const { present } = deployed({ Image: "x", User: "by-hand" }, ["a", "b"]);
   const found = present.map((spec) =>
-    partOf<ChangedService>({
-      Spec: { ...spec, Labels: {}, Mode: {}, ...running },
+    partOf<ServiceJson>({
+      Spec: { ...spec, Labels: {}, Mode: {}, ...running, ...(spec.Name === "s_a" && ofA) },
       ServiceStatus: {},
     }),
   );
-  return planChange(inputs(before), inputs(after), found, { ...noContext, stack: "s", present });
+  return plannedValues("s", inputs(before), inputs(after), found);
 }
 
 const setsUser = (User: string) =>
@@ -72,6 +71,7 @@ table("a change of a variable", change, {
     {
       services: ["secrets: [k]", "secrets: [l]"],
       rest: "secrets: {k: {environment: A}, l: {file: l}}",
+      ofA: { TaskTemplate: { ContainerSpec: { Image: "x", Secrets: [{ SecretName: "s_k" }] } } },
     },
     having({ specs: [{ Name: "s_a" }], secrets: [{ Name: "s_k" }] }),
   ],

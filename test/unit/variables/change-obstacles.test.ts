@@ -1,11 +1,7 @@
-import type { ServiceSpecJson } from "../../../src/api/wire/service.ts";
-import { noContext } from "../../../src/project/meaning/draft.ts";
-import {
-  type ChangedService,
-  noInputs,
-  planChange,
-} from "../../../src/project/variables/plan-change.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
+import { noInputs } from "../../../src/project/variables/changed-inputs.ts";
 import { type Parts, partOf, table } from "../../support/tables.ts";
+import { plannedValues } from "./planned-values.ts";
 
 const used = "environment: [A=$V]";
 const tool = `${used}, profiles: [tools]`;
@@ -13,7 +9,7 @@ const idle = { RunningTasks: 0 };
 
 table(
   "a change of a variable",
-  ([keys, running = {}, name = "V"]: [string, Parts<ChangedService>?, string?]) => {
+  ([keys, running = {}, name = "V"]: [string, Parts<ServiceJson>?, string?]) => {
     const Files = [
       {
         Kind: "compose" as const,
@@ -34,11 +30,11 @@ table(
       ...running.Spec,
       TaskTemplate,
     });
-    const plan = planChange(
+    const plan = plannedValues(
+      "shop",
       from,
       { ...from, Stored: { [name]: "2" }, Changed: [name] },
       [partOf({ ...running, Spec })],
-      { ...noContext, stack: "shop", present: [Spec] },
     );
     return "obstacle" in plan
       ? plan.obstacle

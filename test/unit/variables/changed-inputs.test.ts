@@ -1,13 +1,13 @@
 import type { ContainerSpecJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
 import type { InputsJson } from "../../../src/api/wire/variables.ts";
 import { noContext } from "../../../src/project/meaning/draft.ts";
-import { patchSpec } from "../../../src/project/variables/patch-spec.ts";
 import {
   differingNames,
   noInputs,
-  planChange,
   settledInputs,
-} from "../../../src/project/variables/plan-change.ts";
+} from "../../../src/project/variables/changed-inputs.ts";
+import { patchSpec } from "../../../src/project/variables/patch-spec.ts";
+import { readChange } from "../../../src/project/variables/read-change.ts";
 import { having, type Parts, partOf, refused, table } from "../../support/tables.ts";
 
 const file = (Kind: string, Path: string, Text: string) => ({ Kind, Path, Text, Owner: "" });
@@ -51,17 +51,28 @@ function change(keys: string) {
     file("env", "a.env", "V=0"),
   ];
   const from = { ...noInputs, Folder: "/p", Files, Stored: { V: "1", W: "1" } };
-  return planChange(from, { ...from, Stored: { V: "new", W: "1" }, Changed: ["V"] }, [], {
-    ...noContext,
-    stack: "s",
-  });
+  return readChange(
+    from,
+    { ...from, Stored: { V: "new", W: "1" }, Changed: ["V"] },
+    {
+      ...noContext,
+      stack: "s",
+    },
+  );
 }
 
 table("a variable that is set", change, {
   "is unused if nothing names it": ["environment: [A=1]", having({ unused: ["V"] })],
   "is used by a key": ["user: $V", having({ unused: [] })],
   "is used by an env file": ["env_file: a.env", having({ unused: [] })],
-  "needs a deploy for a mount": ["tmpfs: /$V", having({ obstacle: /the tmpfs of service a/ })],
+  "needs a deploy for a folder of the project": [
+    "volumes: [./$V:/d]",
+    having({ obstacle: /files that service a mounts/ }),
+  ],
+  "also for one in the home": [
+    "volumes: [~/$V:/d]",
+    having({ obstacle: /files that service a mounts/ }),
+  ],
   "must be valid in its field": ["deploy: {replicas: $V}", refused(/whole number/)],
 });
 

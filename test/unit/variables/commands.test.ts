@@ -129,15 +129,9 @@ describe("the variables of a stack", function () {
   });
 
   it("say why they need the folder, and do not hold later changes up", async () => {
-    const flags = oneService(
-      `volumes: ["data:/\${DIR:-a}"], environment: [PW]`,
-      "volumes: { data: {} }",
-    );
+    const flags = oneService(`volumes: ["./data:/\${DIR:-a}"], environment: [PW]`);
     await shop.skep(`deploy ${flags}`);
-    assert.match(
-      await shop.env("set DIR=b"),
-      /concerns the volumes of service web; run `skep deploy`/,
-    );
+    assert.match(await shop.env("set DIR=b"), /files that service web mounts; run `skep deploy`/);
     await shop.env("set PW=hunter1");
     assert.deepEqual(shop.container()?.env, ["PW=hunter1"]);
     await shop.skep(`deploy ${flags}`);

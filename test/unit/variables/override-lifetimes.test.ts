@@ -1,4 +1,5 @@
 import type { InputFileJson, StoredJson } from "../../../src/api/wire/variables.ts";
+import { noInputs } from "../../../src/project/variables/changed-inputs.ts";
 import {
   type EnvCommand,
   edited,
@@ -11,7 +12,6 @@ import {
   layeredText,
   withPlaceholders,
 } from "../../../src/project/variables/env-texts.ts";
-import { noInputs } from "../../../src/project/variables/plan-change.ts";
 import {
   importedFile,
   secretValues,

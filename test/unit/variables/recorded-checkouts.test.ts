@@ -1,8 +1,8 @@
 import { hiddenValue } from "../../../src/api/syntax/diff-values.ts";
 import type { InputFileJson, ValuesJson } from "../../../src/api/wire/variables.ts";
 import { noContext } from "../../../src/project/meaning/draft.ts";
+import { noInputs } from "../../../src/project/variables/changed-inputs.ts";
 import { checkoutNotes } from "../../../src/project/variables/checkout-notes.ts";
-import { noInputs } from "../../../src/project/variables/plan-change.ts";
 import { type Checkout, readCheckout } from "../../../src/project/variables/read-checkout.ts";
 import { having, table } from "../../support/tables.ts";
 

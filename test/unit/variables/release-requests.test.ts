@@ -136,6 +136,7 @@ table(
         stack: "shop",
         origin: { inputs: { basedOn: 1 } },
         services: [{ spec }],
+        networks: [],
         secrets: [],
         configs: [],
         untouchedServices: [],

@@ -3,6 +3,7 @@ import type { Release } from "../../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { withChangedNetworks } from "./changed-networks.ts";
 
 /**
  * Pure: a request of `skep env` with the order, builds, objects and commit of the present release. So a deploy of the
@@ -46,7 +47,7 @@ export function withPresentContent(
     ...request,
     origin: { ...present.origin, user, requestId, inputs, compose },
     services: [...services, ...added],
-    networks: present.networks.flatMap(({ spec }) => spec ?? []),
+    networks: withChangedNetworks(present.networks, request.networks, [...services, ...added]),
     secrets: [
       ...request.secrets,
       ...otherFiles("secret").flatMap((name) => view.byName("secret", name)?.spec ?? []),

@@ -1,0 +1,53 @@
+import { isDeepStrictEqual } from "node:util";
+import type { InputsJson } from "../../api/wire/variables.ts";
+import { isEnvFile, valuesIn } from "./env-texts.ts";
+import { publicNames } from "./read-inputs.ts";
+import { overridesOf, storedText } from "./stored-files.ts";
+
+/** Stands for those of a release that has recorded none. */
+export const noInputs: InputsJson = {
+  Stored: {},
+  Changed: [],
+  BasedOn: 0,
+  PublicNames: [],
+  Shell: {},
+  Folder: "",
+  FolderInRepository: "",
+  Profiles: [],
+  Files: [],
+};
+
+/** Pure: the variables to which two inputs give different values, in any file. */
+export function differingNames(from: InputsJson, to: InputsJson): string[] {
+  const paths = new Set(
+    [from, to].flatMap(({ Files, Imports }) =>
+      [...Files.filter(isEnvFile), ...(Imports?.Files ?? [])].map(({ Path }) => Path),
+    ),
+  );
+  const valuesAt = (inputs: InputsJson, path: string) => {
+    const kept = inputs.Files.findLast((one) => isEnvFile(one) && one.Path === path);
+    return valuesIn(storedText(inputs, path, kept?.Text) ?? "");
+  };
+  const [old, now] = [from, to].map((inputs) => {
+    const overrides = new Map(Object.entries(overridesOf(inputs, "")));
+    const values = new Map([...overrides].map(([name, value]) => [name, [value]]));
+    for (const [name, value] of [...paths].flatMap((path) => [...valuesAt(inputs, path)]))
+      if (!overrides.has(name)) values.set(name, [...(values.get(name) ?? []), value]);
+    return values;
+  });
+  const names = new Set([...(now?.keys() ?? []), ...(old?.keys() ?? [])]);
+  return [...names].filter((name) => !isDeepStrictEqual(old?.get(name), now?.get(name)));
+}
+
+/** Pure: inputs whose stored variables were changed, ready for a release. The last deploy's shell no longer overrides `names`. */
+export function settledInputs(
+  stack: string,
+  inputs: InputsJson,
+  names: readonly string[],
+): InputsJson {
+  const texts = inputs.Files.flatMap(({ Kind, Text }) => (Kind === "compose" ? Text : []));
+  const Shell = Object.fromEntries(
+    Object.entries(inputs.Shell).filter(([name]) => !names.includes(name)),
+  );
+  return { ...inputs, Shell, PublicNames: publicNames(stack, texts, inputs.Stored) };
+}
