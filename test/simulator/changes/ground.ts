@@ -115,7 +115,14 @@ export class SimGround implements Ground {
     task.Resources = { Limits: {}, Reservations: {} };
     if (flag === "--force") task.ForceUpdate = (task.ForceUpdate ?? 0) + 1;
     else if (flag === "--label-add") Spec.Labels[name] = text;
-    else task.ContainerSpec = { ...task.ContainerSpec, Env: [...others, value] };
+    else if (flag === "--mount-add") {
+      const Target = value.replace(/.*dst=/, "");
+      const mounts = task.ContainerSpec?.Mounts?.filter((one) => one.Target !== Target) ?? [];
+      task.ContainerSpec = {
+        ...task.ContainerSpec,
+        Mounts: [...mounts, { Type: "tmpfs", Target }],
+      };
+    } else task.ContainerSpec = { ...task.ContainerSpec, Env: [...others, value] };
     await this.#leader.post(`/services/${ID}/update`, {
       query: { version: Version.Index },
       body: Spec,

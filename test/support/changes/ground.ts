@@ -16,7 +16,7 @@ export interface Ground {
   /** Runs `docker service update` with one flag. */
   dockerUpdate(
     service: string,
-    flag: "--force" | "--label-add" | "--env-add",
+    flag: "--force" | "--label-add" | "--env-add" | "--mount-add",
     value: string,
   ): Promise<void>;
   get<T>(path: string): Promise<T>;

@@ -1,3 +1,4 @@
+import type { NetworkJson } from "../../../src/api/wire/network.ts";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
 import type { StackValuesJson } from "../../../src/api/wire/variables.ts";
@@ -7,14 +8,14 @@ import { daemons, sharedTag, type Values } from "./project.ts";
 const pollsMax = 600;
 
 export interface SeenService {
-  /** Of the task that runs, or else of the spec. The image adds CODE. */
+  /** Of the task that runs, or else of the spec. The image adds CODE, and mounts and networks what their names say. */
   readonly env: Values;
   readonly labels: Values;
   /** Those that the restart policy of the running task allows. */
   readonly restarts: number | undefined;
   readonly newestTask: string;
   readonly spec: string;
-  readonly network: string | undefined;
+  readonly networks: readonly string[];
 }
 
 export interface Seen {
@@ -42,7 +43,9 @@ export async function observe(ground: Ground): Promise<Seen> {
     )
       continue;
     const seen: Record<string, SeenService> = {};
-    for (const service of services) seen[service.Spec.Name] = await see(ground, service, tasks);
+    const networks = await ground.get<NetworkJson[]>("/networks");
+    for (const service of services)
+      seen[service.Spec.Name] = await see(ground, service, tasks, networks);
     const { Stored, Imports, Release } = await ground.get<StackValuesJson>(
       "/stacks/shop/variables/values",
     );
@@ -59,6 +62,7 @@ async function see(
   ground: Ground,
   { ID, Spec }: ServiceJson,
   all: readonly TaskJson[],
+  networks: readonly NetworkJson[],
 ): Promise<SeenService> {
   const tasks = all
     .filter(({ ServiceID }) => ServiceID === ID)
@@ -66,11 +70,18 @@ async function see(
   const running = tasks.find(({ Status }) => Status.State === "running");
   if (!running && daemons.includes(Spec.Name.replace(/.*_/, "")))
     throw new Error(`${Spec.Name} does not run`);
-  const { Env = [], Image = "" } = (running?.Spec ?? Spec.TaskTemplate).ContainerSpec ?? {};
+  const { ContainerSpec, Networks = [] } = running?.Spec ?? Spec.TaskTemplate;
+  const { Env = [], Image = "", Mounts = [] } = ContainerSpec ?? {};
+  const names = Networks.map(({ Target }) => networks.find(({ Id }) => Id === Target)?.Name ?? "");
+  const values = [
+    ...Env.map((text) => text.split("=")),
+    ...Mounts.map(({ Target = "" }) => `${Target}/`.split("/").slice(1, 3)),
+    ...names.filter((name) => name.startsWith("NETWORK_")).map((name) => name.split("__")),
+  ];
   const CODE = await ground.codeOf(Image);
   return {
-    env: { ...Object.fromEntries(Env.map((text) => text.split("="))), ...(CODE && { CODE }) },
-    network: Spec.TaskTemplate.Networks?.[0]?.Target,
+    env: { ...Object.fromEntries(values), ...(CODE && { CODE }) },
+    networks: names,
     labels: Spec.Labels,
     restarts: running?.Spec.RestartPolicy?.MaxAttempts,
     newestTask: tasks[0]?.ID ?? "",

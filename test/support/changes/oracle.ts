@@ -25,7 +25,7 @@ export interface Asked {
   readonly madeBy: number;
   readonly files: EnvFiles;
   readonly stored: Stored;
-  /** What Docker's client has added, by "SERVICE label" and "SERVICE variable". */
+  /** What Docker's client has added, by "SERVICE label", "SERVICE variable" and "SERVICE mount". */
   readonly byHand: Values;
 }
 
@@ -52,19 +52,27 @@ export function checkRuns(
   const active = Object.entries(project.services).filter(([name]) => withTool || name !== tool);
   const isNamed = (variable: string) =>
     active.some(
-      ([, { uses, envFiles }]) =>
-        uses.includes(variable) || envFiles.some((path) => variable in linesOf(asked, path)),
+      ([, { uses, mounts, networks, envFiles }]) =>
+        [...uses, ...mounts, ...networks].includes(variable) ||
+        envFiles.some((path) => variable in linesOf(asked, path)),
     );
-  for (const [name, { envFiles, uses, isBuilt }] of active) {
+  for (const [name, { envFiles, uses, mounts, networks, isBuilt }] of active) {
     const seen = after.services[`shop_${name}`];
     assert.ok(seen, `service ${name} is missing`);
-    const hand = asked.byHand[`${name} variable`];
+    const [hand, handMount] = [asked.byHand[`${name} variable`], asked.byHand[`${name} mount`]];
     const wanted: Values = Object.assign(
       { ...(isBuilt && { CODE: String(asked.commit.code) }), ...(hand && { HAND: hand }) },
+      handMount && { MOUNT_HAND: "" },
       ...envFiles.map((path) => valuesOf(asked, path)),
     );
-    for (const variable of uses)
-      wanted[`USED_${variable}`] = set[variable] ?? valuesOf(asked, ".env")[variable] ?? "none";
+    for (const [prefix, variables] of Object.entries({
+      USED: uses,
+      MOUNT: mounts,
+      NETWORK: networks,
+    }))
+      for (const variable of variables)
+        wanted[`${prefix}_${variable}`] =
+          set[variable] ?? valuesOf(asked, ".env")[variable] ?? "none";
     // A variable that the project does not name may go to any service with env files, and then stays there.
     for (const [variable, value] of Object.entries(envFiles.length > 0 ? set : {})) {
       const mayHave =

@@ -7,7 +7,12 @@ import { tool } from "./project.ts";
 import type { Action, Scenario, Step } from "./steps.ts";
 import { type Command, Team } from "./team.ts";
 
-const dockerFlags = { label: "--label-add", variable: "--env-add", force: "--force" } as const;
+const dockerFlags = {
+  label: "--label-add",
+  variable: "--env-add",
+  mount: "--mount-add",
+  force: "--force",
+} as const;
 
 /** Runs the steps of a scenario, and checks the promise about changes after each. */
 export class Play {
@@ -92,7 +97,8 @@ export class Play {
     for (const [name, { spec }] of Object.entries(after.services))
       if (name.startsWith("pr7_"))
         assert.doesNotMatch(spec, /value-|first-\w+[1-3]/, "a preview has a value of production");
-    assert.notEqual(after.services["pr7_db"]?.network, after.services["shop_db"]?.network);
+    for (const name of after.services["pr7_db"]?.networks ?? [])
+      assert.match(name, /^pr7_/, "a preview is in a network of production");
     if (!other) checkForetold(dryRun.output, before, after);
     const again = await this.#changingNothing(command);
     assert.ok(
@@ -104,7 +110,8 @@ export class Play {
 
   async #useDocker({ service, change }: Action & { kind: "docker" }): Promise<void> {
     const [before, value] = [this.#seen, this.#team.newValue()];
-    await this.#ground.dockerUpdate(`shop_${service}`, dockerFlags[change], `HAND=${value}`);
+    const given = change === "mount" ? "type=tmpfs,dst=/MOUNT_HAND" : `HAND=${value}`;
+    await this.#ground.dockerUpdate(`shop_${service}`, dockerFlags[change], given);
     if (change !== "force") this.#team.asked.byHand[`${service} ${change}`] = value;
     this.#seen = await observe(this.#ground);
     this.events.push("docker");

@@ -16,6 +16,9 @@ export interface ServiceShape {
   readonly envFiles: readonly string[];
   /** The variables that the compose file fills into its environment. */
   readonly uses: readonly string[];
+  /** The variables that name one of its mounts, and one of its networks. */
+  readonly mounts: readonly string[];
+  readonly networks: readonly string[];
   readonly isBuilt: boolean;
 }
 
@@ -57,6 +60,8 @@ export function drawProject(random: Random): Project {
       {
         envFiles: some(paths),
         uses: some(some(["A", "B", "URL", "PW1", "SIGNUPS"])),
+        mounts: some(some(["A", "PW1", "SIGNUPS"])),
+        networks: some(some(["A", "SIGNUPS"])),
         isBuilt: name !== "db" && oneOf(random, [true, name === "web"]),
       },
     ],
@@ -80,7 +85,9 @@ export function filesOf(
   { services, hasFixedNames, toolKind }: Project,
   commit: Commit,
 ): Record<string, string> {
-  const written = Object.entries(services).map(([name, { envFiles, uses, isBuilt }]) => {
+  const filledIn = (variable: string) => `\${${variable}:-none}`;
+  const written = Object.entries(services).map(([name, shape]) => {
+    const { envFiles, uses, mounts, networks, isBuilt } = shape;
     const isJob = name === job || (name === tool && toolKind === "job");
     const labels = { commit: String(commit.label) };
     const restarts = { max_attempts: commit.label + 1 };
@@ -92,11 +99,13 @@ export function filesOf(
         ? ["sh", "-c", "trap exit TERM; sleep 100000 & wait"]
         : ["true"],
       ...(envFiles.length > 0 && { env_file: envFiles }),
-      environment: Object.fromEntries(uses.map((one) => [`USED_${one}`, `\${${one}:-none}`])),
+      environment: Object.fromEntries(uses.map((one) => [`USED_${one}`, filledIn(one)])),
+      tmpfs: mounts.map((one) => `/MOUNT_${one}/${filledIn(one)}`),
+      networks: ["default", ...networks],
       ...(daemons.includes(name) && {
         deploy: { labels, restart_policy: restarts, update_config: { monitor: "100ms" } },
       }),
-      ...(isJob && { deploy: { mode: "replicated-job" } }),
+      ...(isJob && { deploy: { mode: "replicated-job", ...(name === job && { labels }) } }),
       ...(name === tool && {
         profiles: ["tools"],
         ...(toolKind === "no restart" && { restart: "no" }),
@@ -104,10 +113,16 @@ export function filesOf(
     };
     return [name, service];
   });
+  const named = Object.values(services)
+    .flatMap(({ networks }) => networks)
+    .map((one) => [one, { name: `NETWORK_${one}__${filledIn(one)}` }]);
   return {
     "compose.yaml": JSON.stringify({
       name: "shop",
-      ...(hasFixedNames && { networks: { default: { name: "backend" } } }),
+      networks: {
+        ...Object.fromEntries(named),
+        ...(hasFixedNames && { default: { name: "backend" } }),
+      },
       "x-skep-on-undo": "refuse",
       services: Object.fromEntries(written),
     }),

@@ -14,7 +14,7 @@ export type Action =
   | {
       readonly kind: "docker";
       readonly service: string;
-      readonly change: "label" | "variable" | "force";
+      readonly change: "label" | "variable" | "mount" | "force";
     }
   | { readonly kind: "tool" | "preview" };
 
@@ -79,7 +79,11 @@ function drawAction(random: Random, { services, files }: Project): Action {
     { kind: "set", name },
     { kind: "unset", name },
     { kind: "rollback", back: pick(1, 2, 3), keeps: pick(true, false) },
-    { kind: "docker", service: pick("web", "db"), change: pick("label", "variable", "force") },
+    {
+      kind: "docker",
+      service: pick("web", "db"),
+      change: pick("label", "variable", "mount", "force"),
+    },
     { kind: "tool" },
     { kind: "preview" },
   );
