@@ -87,6 +87,13 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     deploy({ service: "app", isRenamed: true }),
     run("stack rollback shop"),
   ],
+  "a service with a VOLUME is renamed twice, and a rename to other data is rolled back": [
+    deploy(mount("")),
+    { edits: [{ service: "app", isRenamed: true }], regrets: true },
+    { edits: [{ service: "app", isRenamed: true }] },
+    { edits: [{ service: "app", isRenamed: false }, mount("./conf")] },
+    { commands: ["stack rollback shop"] },
+  ],
   "renewed volumes outlast their stack": [
     deploy({ service: "app", mounts: { "/more": "anonymous" } }),
     { edits: [], renews: true, regrets: true },

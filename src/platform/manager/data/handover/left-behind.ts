@@ -42,7 +42,9 @@ interface Pair {
 /** Pure: compares the records of all paths before and after an edit, and says how to get back what is left behind. */
 export function dataChangesOf(view: StoreView, edit: Edit): DataChange[] {
   const gained = gainedUses(edit);
-  const pairs = edit.requested.flatMap((spec) => pairsOf(view, edit, spec, gained));
+  const pairs = edit.requested.flatMap((spec) =>
+    predecessorsOf(view, edit, spec).flatMap((old) => pairsOf(view, old, spec, gained)),
+  );
   return pairs.flatMap((pair) =>
     pair.before
       .filter((record) => !record.isReadOnly || isLastUse(edit, record))
@@ -139,10 +141,15 @@ function isContested(pairs: readonly Pair[], own: Pair, { source }: DataRecord):
   );
 }
 
-function pairsOf(view: StoreView, edit: Edit, spec: ServiceSpec, gained: readonly Use[]): Pair[] {
+// A service that is renamed back follows both the removed one of that name and the one that runs.
+function predecessorsOf(view: StoreView, edit: Edit, spec: ServiceSpec): Service[] {
   const own = dataOwnerNamed(view, nameOf(spec));
-  const old = own ?? renamedService(view, edit, spec);
-  if (old === undefined || sameServiceSpec(old.spec, spec)) return [];
+  const renamed = own?.id ? undefined : renamedService(view, edit, spec);
+  return [own, renamed].flatMap((one) => (one && !sameServiceSpec(one.spec, spec) ? one : []));
+}
+
+function pairsOf(view: StoreView, old: Service, spec: ServiceSpec, gained: readonly Use[]): Pair[] {
+  const own = dataOwnerNamed(view, nameOf(spec));
   // A volume that goes to another service no longer stands in for a VOLUME.
   const had = pathsOf(writerOf(old.spec));
   const given = gained.map(({ path }) => path).filter((path) => overlapsAny(path, had));
