@@ -20,7 +20,7 @@ import { staysForSetup } from "./first-start.ts";
 import { goalsAhead, goalsBack, handOverTo } from "./handovers.ts";
 import { assertProgress, assertRelease } from "./invariants.ts";
 import { type Failure, hasSpec, runsOnce, serviceOf } from "./judge-step.ts";
-import { isAtRest } from "./last-run.ts";
+import { isAtRest, withPresentRun } from "./last-run.ts";
 import type { Move } from "./next-move.ts";
 import type { Writes } from "./writes.ts";
 
@@ -187,7 +187,7 @@ function undoStep(
   if (keepsSpec) return serviceId;
   if (before === null) writes.removeService(tx, service);
   else if (runsOnce(steps, step) || (step.hadCompleted && isAtRest(tx, service)))
-    record(tx, service, before);
+    record(tx, service, withPresentRun(service, before));
   else if (action !== "STEP_RETRY") writes.returnService(tx, service, before, nowMs);
   return serviceId;
 }

@@ -1,4 +1,5 @@
 import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
 import { scheduleOf } from "../../../model/job-schedule.ts";
 import { isJob } from "../../../model/service-mode.ts";
@@ -22,6 +23,14 @@ export function hasRunToEnd(view: StoreView, service: Service): boolean {
 /** Pure: whether none of the service's tasks runs or is about to. */
 export function isAtRest(view: StoreView, service: Service): boolean {
   return deployedSlots(view, service).slots.every(({ finished }) => finished);
+}
+
+/** Pure: the spec for a job that goes back without a run. Other replicas or nodes would start or stop tasks, so those stay. */
+export function withPresentRun({ spec: present }: Service, spec: ServiceSpec): ServiceSpec {
+  if (present?.replicatedJob && spec.replicatedJob)
+    return { ...spec, replicatedJob: present.replicatedJob };
+  if (!present?.globalJob || !spec.task) return spec;
+  return { ...spec, task: { ...spec.task, placement: present.task?.placement ?? null } };
 }
 
 function deployedSlots(view: StoreView, service: Service) {

@@ -25,7 +25,7 @@ import { type MoveContext, writeStep } from "./apply-move.ts";
 import type { Content } from "./content.ts";
 import { isStoppedByBar } from "./handovers.ts";
 import { runsOnce } from "./judge-step.ts";
-import { hasRunToEnd, isAtRest, lastRunOf } from "./last-run.ts";
+import { hasRunToEnd, isAtRest, lastRunOf, withPresentRun } from "./last-run.ts";
 import { checkOwner, type Objects, withObjectIds } from "./put-objects.ts";
 
 const codec = messageCodec<ServiceSpecInput, ServiceSpec>("ServiceSpec");
@@ -42,11 +42,12 @@ export function serviceSteps(
     checkOwner(request.stack, "service", service?.spec);
     const hasRun = request.isRollback || request.untouchedServices.includes(wanted.name);
     const bound = withObjectIds(view, must(wanted.spec, "the spec"), objects, hasRun);
-    const spec = codec.decode(codec.encode(service ? withStateOf(service, bound) : bound));
-    checkFiles(view, spec);
     const isOnce =
       runsOnce(content.services, wanted) ||
       (content.completed.includes(wanted.name) && (!service || isAtRest(view, service)));
+    const due = service && isOnce && request.isRollback ? withPresentRun(service, bound) : bound;
+    const spec = codec.decode(codec.encode(service ? withStateOf(service, due) : due));
+    checkFiles(view, spec);
     // A job runs when it is created, so a rollback leaves out one that is gone.
     if (service === undefined && isOnce && request.isRollback) return [];
     const isKept = service !== undefined && request.keptServices.includes(wanted.name);

@@ -100,6 +100,40 @@ table(
   },
 );
 
+const on = (name: string) => aTaskSpec({ placement: { constraints: [`node.hostname==${name}`] } });
+
+table(
+  "a job that goes back",
+  ([present, earlier]: [ServiceSpecInput, ServiceSpecInput]) => {
+    const [service, { spec }] = [aNamedService(job.id, present), aNamedService(job.id, earlier)];
+    return serviceSteps(
+      stateWith({ node: [aHost(1)], service: [service] }),
+      aRequest({ isRollback: true }),
+      partOf({ services: [{ name: job.id, spec, dependsOn: [] }], completed: [] }),
+      partOf({ files: [] }),
+    )[0];
+  },
+  {
+    "keeps its replicas, of which a further one would run": [
+      [
+        { task, replicatedJob: once },
+        { ...retried, replicatedJob: { totalCompletions: 2 } },
+      ],
+      having({
+        action: "STEP_RECORD",
+        spec: { replicatedJob: once, task: { restart: { maxAttempts: 3 } } },
+      }),
+    ],
+    "keeps its nodes if it is global": [
+      [
+        { task: on("h1"), globalJob: {} },
+        { task: on("h2"), globalJob: {} },
+      ],
+      having({ action: "STEP_KEEP" }),
+    ],
+  },
+);
+
 const script = aNamedService("shop_script", { task });
 const db = aNamedService("shop_db", { task: aTaskSpecMounting("data") });
 const stopped = { ...script, stopped: true };
