@@ -74,7 +74,7 @@ export async function planValues(
   const { unused } = reading;
   return {
     content: { ...content, Networks: plan.networks },
-    warnings: plan.warnings,
+    warnings: [...reading.warnings, ...plan.warnings],
     skipped,
     unused,
   };

@@ -18,7 +18,7 @@ export interface ChangedPart {
 export function changedPart(
   stack: string,
   plan: StackPlan,
-  { before, after, withProfile }: Omit<ChangeReading, "probe" | "unused">,
+  { before, after, withProfile }: Pick<ChangeReading, "before" | "after" | "withProfile">,
 ): ChangedPart | Obstacle {
   const changedFiles = (kind: "secrets" | "configs") =>
     plan[kind].filter(({ request }) => isNew(request, fileRequests(stack, before[kind])));

@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { InputsJson } from "../../api/wire/variables.ts";
 import { presentSpec, type UpContext } from "../meaning/draft.ts";
+import { problemLine } from "../problems.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import { differingNames } from "./changed-inputs.ts";
 import { dotenvsOf } from "./env-texts.ts";
@@ -23,6 +24,8 @@ export interface ChangeReading {
   readonly withProfile: readonly string[];
   /** The variables that were set, and that neither the files nor a service take. */
   readonly unused: readonly string[];
+  /** Those that the files cause only with the new values. */
+  readonly warnings: readonly string[];
 }
 
 /** Pure: throws the errors that the new values cause in the files. */
@@ -58,7 +61,9 @@ export function readChange(
     to.Changed.includes(one[0]) && !isUsed(one) ? one[0] : [],
   );
   const probe = probeOf(to, after, context);
-  return { before: before.model, after: after.model, probe, withProfile, unused };
+  const known = before.problems.warnings.map(problemLine);
+  const warnings = after.problems.warnings.map(problemLine).filter((text) => !known.includes(text));
+  return { before: before.model, after: after.model, probe, withProfile, unused, warnings };
 }
 
 /** Pure: whether both models have the same mounts, and define their volumes alike. */

@@ -73,6 +73,7 @@ table("a variable that is set", change, {
     "volumes: [~/$V:/d]",
     having({ obstacle: /files that service a mounts/ }),
   ],
+  "is warned of like in a deploy": ["depends_on: [$V]", having({ warnings: [/no service new/] })],
   "must be valid in its field": ["deploy: {replicas: $V}", refused(/whole number/)],
 });
 
