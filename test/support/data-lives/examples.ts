@@ -94,6 +94,11 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     { edits: [{ service: "app", isRenamed: false }, mount("./conf")] },
     { commands: ["stack rollback shop"] },
   ],
+  "a service gets an earlier name again, and another volume": [
+    deploy(mount("one")),
+    deploy({ service: "app", isRenamed: true }),
+    { edits: [{ service: "app", isRenamed: false }, mount("two")], regrets: true },
+  ],
   "renewed volumes outlast their stack": [
     deploy({ service: "app", mounts: { "/more": "anonymous" } }),
     { edits: [], renews: true, regrets: true },

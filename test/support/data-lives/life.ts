@@ -171,6 +171,8 @@ export class Life {
     this.#events.push(`${/^\w+( \w+)?/.exec(line)?.[0]} ${isOk ? "succeeds" : "fails"}`);
     if (!this.toleratesFalseAlarms && output.includes("is missing on node"))
       throw new Error("a false alarm of lost data");
+    const losses = output.match(/^.* is left behind [^;]*/gm) ?? [];
+    if (new Set(losses).size < losses.length) throw new Error("one loss has several ways back");
     await fault;
     await untilAtRest(ground, "some may wait");
     const after = await ground.containers();

@@ -48,6 +48,7 @@ export function dataChangesOf(view: StoreView, edit: Edit): DataChange[] {
   return pairs.flatMap((pair) =>
     pair.before
       .filter((record) => !record.isReadOnly || isLastUse(edit, record))
+      .filter((record) => pair.old.id !== "" || !isStillUsed(pairs, pair, record))
       .flatMap((record): DataChange[] => {
         const { path } = record;
         const start = `service ${nameOf(pair.spec)}`;
@@ -130,6 +131,17 @@ function isLastUse({ stack, after }: Edit, { source }: DataRecord): boolean {
   const mounts = after.flatMap(({ task }) => task?.container?.mounts ?? []);
   const sources = mounts.map((one) => one.source);
   return source.startsWith(`${stack}_`) && !overlapsAny(source, sources);
+}
+
+// The way back to the predecessor that runs is the shorter one.
+function isStillUsed(
+  pairs: readonly Pair[],
+  { spec }: Pair,
+  { path, source }: DataRecord,
+): boolean {
+  return pairs
+    .filter((one) => one.spec === spec && one.old.id !== "")
+    .some(({ before }) => before.some((one) => one.path === path && one.source === source));
 }
 
 // Other replicas do not wait for the copy, and neither does a service that brings data of its own.
