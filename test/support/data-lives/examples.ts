@@ -78,6 +78,17 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     deploy(mount("one")),
     { edits: [mount(""), { service: "side", mounts: { "/more": "one" } }], regrets: true },
   ],
+  "a renewal is taken back while another service returns to such a volume": [
+    deploy({ service: "side" }),
+    { edits: [{ service: "side", mounts: { "/data": "one" } }], failing: "side" },
+    deploy(mount("one")),
+    { edits: [mount("two")], renews: true, regrets: true },
+  ],
+  "a service that has handed its volume over is rolled back alone": [
+    deploy(mount("one")),
+    { edits: [mount("two"), { service: "side", mounts: { "/more": "one" } }] },
+    { commands: ["service rollback -d shop_app"] },
+  ],
   "a restore of two volumes is taken back": [
     deploy({ service: "app", mounts: { "/data": "one", "/more": "two" } }),
     { restores: true, regrets: true },

@@ -1,7 +1,7 @@
 import { errorMessage } from "../../../src/base/errors.ts";
 import type { Answer, Ground, LiveContainer } from "./ground.ts";
 import { type Account, MarkerOracle, names } from "./oracle.ts";
-import { edited, emptyProject, filesOf, renamedSuffix } from "./project.ts";
+import { edited, emptyProject, filesOf, renamedSuffix, type ServiceName } from "./project.ts";
 import { untilAtRest, usedVolumes } from "./rest.ts";
 import type { Fault, Step } from "./steps.ts";
 
@@ -82,10 +82,13 @@ export class Life {
     const over = fault && !step.restores ? this.#inject(fault) : undefined;
     if (edits) {
       const project = edits.reduce(edited, this.#project);
-      const file = this.#ground.writeProject(filesOf(project, failing));
-      const line = `deploy --resolve-image never --wait-timeout 30s -f ${file}${renews ? " -V" : ""}`;
+      const deploy = (failing?: ServiceName) =>
+        `deploy --resolve-image never --wait-timeout 30s -f ${this.#ground.writeProject(filesOf(project, failing))}`;
       this.#hasRenewed ||= renews;
-      if (await this.#change(line, step, over)) this.#project = project;
+      const isInForce = await this.#change(deploy(failing) + (renews ? " -V" : ""), step, over);
+      if (isInForce) this.#project = project;
+      // The host may have died before it could report the failure. The user then mends the program.
+      if (isInForce && failing && fault) await this.#change(deploy(), { edits }, undefined);
     }
     for (const line of commands) await this.#change(line, step, over);
     await over;

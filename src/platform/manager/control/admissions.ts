@@ -38,7 +38,7 @@ const handovers: Admission = {
   afterCreate: (tx, id, { dockerDeploy }) => dockerDeploy && holdBack(tx, id, dockerDeploy),
   afterUpdate: (tx, { id }, { dockerDeploy }) => endHolds(tx, id, dockerDeploy),
   afterRemove: (tx, { id }) => endHolds(tx, id),
-  record: (tx, service, { stored, isRollback }) => takeOverAlone(tx, service, stored, isRollback),
+  record: (tx, service, { stored }) => takeOverAlone(tx, service, stored),
 };
 
 const volumes: Admission = {

@@ -5,21 +5,10 @@ import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { isBarred } from "../../../model/handover/bars.ts";
 import { wantedPathsOf } from "../../../model/handover/storages.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
-import { type Goals, gainedPaths, takeOver } from "../data/handover/take-over.ts";
+import type { Goals } from "../data/handover/goals.ts";
+import { gainedPaths, takeOver } from "../data/handover/take-over.ts";
 import { assertHandedOver } from "./invariants.ts";
 import { serviceOf } from "./judge-step.ts";
-
-/** Pure: the specs that the steps lead to. */
-export function goalsAhead(steps: readonly ReleaseStep[]): Goals {
-  const changing = steps.filter(({ action }) => action !== "STEP_KEEP");
-  return new Map(changing.map(({ serviceId, spec }) => [serviceId, spec]));
-}
-
-/** Pure: the specs that a failed release goes back to. */
-export function goalsBack(steps: readonly ReleaseStep[]): Goals {
-  const begun = steps.filter(({ begunAt }) => begunAt !== null);
-  return new Map(begun.map((step) => [step.serviceId, step.wasBarred ? null : step.before]));
-}
 
 /**
  * Must precede each write of a spec: gets the spec's data from the services that give it up on their way to the goals.

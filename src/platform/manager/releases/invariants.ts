@@ -5,7 +5,8 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import { heldPathsOf } from "../../../model/handover/bars.ts";
 import { hasSucceeded, isUnderWay, releasesOf } from "../../../model/releases.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { type Goals, neighboursOf, pathsToKeep } from "../data/handover/take-over.ts";
+import type { Goals } from "../data/handover/goals.ts";
+import { neighboursOf, pathsToKeep } from "../data/handover/take-over.ts";
 
 // These assertions run before a transaction is committed. If one fails, nothing is written: a request gets an error, and
 // the leader's loop logs it and goes on with the other stacks.

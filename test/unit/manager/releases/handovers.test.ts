@@ -132,15 +132,16 @@ describe("one service at a time writes a volume", () => {
     await settlesAs(["pg slow:2 [slow:2]"]);
   });
 
-  it("when the giver alone is rolled back, until a release asks for both", async () => {
-    const { cluster, service, notes, settlesAs } = await deployed([db]);
+  it("when the giver alone is rolled back, which is refused until the taker lets go", async () => {
+    const { cluster, service, settlesAs } = await deployed([db]);
     await cluster.deploy({ services: [step("db", "slow:3"), pg] });
     const { id: serviceId, specVersion: version } = service("db");
-    await cluster.control.updateService({ serviceId, version, rollback: true });
-    await settlesAs(["db slow:1 [slow:3]", "pg slow:2 [slow:2]"]);
-    assert.match(notes("db"), /^volume v was handed over/);
-    await cluster.deploy({ services: [db, pg] });
-    assert.deepEqual(cluster.services, ["db slow:1 [slow:1]", "pg slow:2 [slow:2]"]);
+    const rollBack = () => cluster.control.updateService({ serviceId, version, rollback: true });
+    await assert.rejects(rollBack, /has handed volume v over to service shop_pg/);
+    await settlesAs(["db slow:3 [slow:3]", "pg slow:2 [slow:2]"]);
+    await cluster.deploy({ services: [step("db", "slow:3"), step("pg", "slow:4")] });
+    await rollBack();
+    await settlesAs(["db slow:1 [slow:1]", "pg slow:4 [slow:4]"]);
   });
 
   it("but one that shares it by the file is not stopped for the rename of another", async () => {

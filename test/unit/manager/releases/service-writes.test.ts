@@ -5,12 +5,9 @@ import type { Service } from "../../../../src/gen/skep/Service.ts";
 import type { TaskState } from "../../../../src/gen/skep/TaskState.ts";
 import { wantedPathsOf } from "../../../../src/model/handover/storages.ts";
 import { releaseWrites } from "../../../../src/platform/manager/control/release-writes.ts";
+import { goalsAhead, goalsBack } from "../../../../src/platform/manager/data/handover/goals.ts";
 import { applyMove } from "../../../../src/platform/manager/releases/apply-move.ts";
-import {
-  goalsAhead,
-  goalsBack,
-  stoppedEarly,
-} from "../../../../src/platform/manager/releases/handovers.ts";
+import { stoppedEarly } from "../../../../src/platform/manager/releases/handovers.ts";
 import { completion } from "../../../../src/platform/manager/releases/judge-step.ts";
 import { storedValues } from "../../../../src/platform/manager/stacks/variables/stored.ts";
 import { aNode, aService, aTask, aTaskSpec } from "../../../support/fakes/builders.ts";

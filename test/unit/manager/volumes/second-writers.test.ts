@@ -188,20 +188,15 @@ table(
 
 table(
   "a service that has yielded a volume",
-  ([mounts, others, isRollback]: [string[], Service[], boolean?]) => {
+  ([mounts, others]: [string[], Service[]]) => {
     const old = aMounter("shop_db", mounts, { service: { handover: { yielded: ["data"] } } });
     return (
-      takeOverAlone(
-        stateWith({ service: [old, ...others] }),
-        { ...old, spec: shop.spec },
-        old,
-        isRollback,
-      ).handover?.yielded.length === 0
+      takeOverAlone(stateWith({ service: [old, ...others] }), { ...old, spec: shop.spec }, old)
+        .handover?.yielded.length === 0
     );
   },
   {
     "gets it back by adding the mount": [[[], [aMounter("shop_web")]], true],
-    "does not by a rollback": [[[], [aMounter("shop_web")], true], false],
     "does not by another update": [[["data"], [aMounter("shop_web")]], false],
     "does once nobody holds it": [[["data"], plain("shop_web")], true],
   },

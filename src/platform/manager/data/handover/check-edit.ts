@@ -1,6 +1,9 @@
 import { composeServiceLabel } from "../../../../api/syntax/compose-labels.ts";
+import { describeStorage, overlapsAny } from "../../../../api/syntax/storage-path.ts";
+import { failedPrecondition } from "../../../../base/errors.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { wantedPathsOf } from "../../../../model/handover/storages.ts";
 import { imageVolumesOf } from "../../../../model/kept/kept-volumes.ts";
 import { dataOwnerNamed } from "../../../../model/kept/records.ts";
 import { isOfCompose, keptFoldersOf } from "../../../../model/mounts/kept-paths.ts";
@@ -12,6 +15,7 @@ import { deletedVolumesOf } from "./deleted-data.ts";
 import { type Edit, nameOf, shortNameOf } from "./edit.ts";
 import { dataChangesOf } from "./left-behind.ts";
 import { checkHeirs, checkOtherStacks, checkStrays } from "./other-writers.ts";
+import { successorAt } from "./take-over.ts";
 
 /** What an edit does to data. */
 export interface DataCheck {
@@ -55,9 +59,17 @@ export function checkServiceEdit(view: StoreView, spec: ServiceSpec): string[] {
   return check(view, { stack: stackOfSpec(spec), requested: [spec], isWhole: false }, []).warnings;
 }
 
-/** Pure: the warnings for `service rollback`, which is never refused. */
-export function checkRollback(view: StoreView, { previousSpec }: Service): string[] {
+/** Pure: the warnings for `service rollback`. Throws FAILED_PRECONDITION if that would add a second writer. */
+export function checkRollback(view: StoreView, service: Service): string[] {
+  const { spec, previousSpec } = service;
   if (!previousSpec) return [];
+  for (const path of wantedPathsOf(previousSpec)) {
+    const successor = !overlapsAny(path, wantedPathsOf(spec)) && successorAt(view, service, path);
+    if (successor)
+      throw failedPrecondition(
+        `service ${nameOf(spec)} cannot roll back, because it has handed ${describeStorage(path)} over to service ${nameOf(successor.spec)}: take the mount from that service first, or let both write with \`skep service update --mount-add\``,
+      );
+  }
   const [stack, requested] = [stackOfSpec(previousSpec), [previousSpec]];
   const edit = { stack, requested, before: [], after: requested, isWhole: false };
   const changes = dataChangesOf(view, edit).map(({ text }) => text);

@@ -14,9 +14,7 @@ import { mayStillRun } from "../../../../model/may-still-run.ts";
 import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
 import { isGuestOf } from "../../../../model/volumes/guest-task.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-
-/** By the id of a service: the spec that it is going to get, or null if it is going to be removed. */
-export type Goals = ReadonlyMap<string, ServiceSpec | null>;
+import { type Goals, goalsOf } from "./goals.ts";
 
 /** A service with its new spec. It need not be stored yet. */
 type Taker = Pick<Service, "id" | "spec" | "handover">;
@@ -65,20 +63,23 @@ export function takeOver(
 
 /**
  * Like `takeOver`, for a change of one service. While another service holds what this one has yielded, only a spec that
- * adds the mount asks for two writers. Scaling the service or rolling it back does not.
+ * adds the mount asks for two writers. Scaling the service does not.
  */
 export function takeOverAlone(
   tx: Transaction,
   taker: Taker,
   before?: Service,
-  isRollback = false,
 ): Pick<Service, "handover"> {
   const isWithheld = (path: string) =>
-    overlapsAny(path, before?.handover?.yielded ?? []) &&
-    (isRollback || overlapsAny(path, wantedPathsOf(before?.spec))) &&
-    neighboursOf(tx, taker).some((other) => overlapsAny(path, heldPathsOf(other)));
+    before && overlapsAny(path, wantedPathsOf(before.spec)) && successorAt(tx, before, path);
   const paths = gainedPaths(before, taker.spec).filter((path) => !isWithheld(path));
-  return takeOver(tx, taker, paths);
+  return takeOver(tx, taker, paths, goalsOf(tx, stackOfSpec(taker.spec)));
+}
+
+/** Pure: the service that holds a path which this one has yielded. */
+export function successorAt(view: StoreView, service: Service, path: string): Service | undefined {
+  if (!overlapsAny(path, service.handover?.yielded ?? [])) return undefined;
+  return neighboursOf(view, service).find((other) => overlapsAny(path, heldPathsOf(other)));
 }
 
 /** Bars the tasks of the service that write one of the paths. */
