@@ -104,6 +104,25 @@ table(
   },
 );
 
+const aJob = (image: string, totalCompletions: number) =>
+  aNamedService("job", { task: { container: { image } }, replicatedJob: { totalCompletions } });
+
+table(
+  "a job whose deploy is undone",
+  ([earlier, present]: [number, number]) => {
+    const job = aJob("job:2", present);
+    const step = aStep(job, { action: "STEP_UPDATE", before: aJob("job:1", earlier).spec });
+    return apply("undo", { ...undoing, steps: [step] }, { service: [job] }).services[0]?.spec;
+  },
+  {
+    "gets its former image, but no further replica, which would run": [
+      [2, 1],
+      aJob("job:1", 1).spec,
+    ],
+    "keeps the replicas that it has gained": [[1, 2], aJob("job:1", 2).spec],
+  },
+);
+
 table(
   "the end of a release that has changed a secret",
   ([fields, id, error]: [ReleaseInput, string, Error?]) =>

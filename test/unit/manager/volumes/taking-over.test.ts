@@ -3,6 +3,7 @@ import type { Service } from "../../../../src/gen/skep/Service.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
 import type { VolumeInput } from "../../../../src/gen/skep/Volume.ts";
 import {
+  checkRollback,
   checkServiceEdit,
   checkStackEdit,
 } from "../../../../src/platform/manager/data/handover/check-edit.ts";
@@ -14,7 +15,7 @@ import {
   stateWith,
   stateWithData,
 } from "../../../support/fakes/states.ts";
-import { having, refused, table } from "../../../support/tables.ts";
+import { accepted, having, refused, table } from "../../../support/tables.ts";
 import {
   aHolderOf,
   aMount,
@@ -175,5 +176,29 @@ table(
       [redis("shop_db"), running(redis("blog_db"))],
       refused(/second database server/),
     ],
+  },
+);
+
+table(
+  "the rollback of a service to a volume",
+  ([present, others]: [Service, Service[]]) => {
+    const service = { ...present, previousSpec: old().spec };
+    return checkRollback(stateWithData({ service: [service, ...others] }), service);
+  },
+  {
+    "is refused while its successor holds the volume": [
+      [old(yielding, []), [taker]],
+      refused(/has handed volume data over to service shop_new: take the mount/),
+    ],
+    "passes once the successor has lost the mount": [
+      [old(yielding, []), [aMounter("shop_new", [])]],
+      accepted,
+    ],
+    "passes while the successor is being deleted": [
+      [old(yielding, []), [aMounter("shop_new", ["data"], deleting)]],
+      accepted,
+    ],
+    "passes if the two have only shared it": [[old({}, []), [taker]], accepted],
+    "passes if it adds no mount": [[old(yielding), [taker]], accepted],
   },
 );
