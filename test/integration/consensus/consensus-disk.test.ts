@@ -21,7 +21,8 @@ for (const size of [3, 5]) {
     let cluster: TestCluster;
     let containers: Map<string, number>;
 
-    before(async () => {
+    before(async function () {
+      this.timeout(size * 90_000); // The managers join and restart one by one.
       cluster = await TestCluster.create({ managers: size, images: [webImage("1")] });
       await startWorkload(cluster, size);
       containers = pidsOf(await cluster.containersOf("web"));
