@@ -193,9 +193,10 @@ export function keepLogs(daemons: readonly TestDaemon[]): void {
   const keep = process.env["SKEP_TEST_LOGS"];
   if (keep === undefined) return;
   mkdirSync(keep, { recursive: true });
+  const time = new Date().toISOString(); // The next cluster gets the same names.
   for (const { host, logFile } of daemons) {
     try {
-      copyFileSync(logFile, join(keep, `${host.name}.log`));
+      copyFileSync(logFile, join(keep, `${time}-${host.name}.log`));
     } catch {
       // The daemon never started.
     }

@@ -1,5 +1,5 @@
 import type { ChildProcess } from "node:child_process";
-import { closeSync, existsSync, mkdirSync, openSync } from "node:fs";
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { request } from "node:http";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -76,7 +76,10 @@ export class TestDaemon {
     });
     await until(`the API of ${this.host.name}`, 60_000, async () => {
       if (this.#process === undefined) {
-        throw new Error(`${this.kind} on ${this.host.name} ended; see ${this.logFile}`);
+        // The log is deleted with its host.
+        const lastLines = readFileSync(this.logFile, "utf8").split("\n").slice(-30).join("\n");
+        const status = child.signalCode ?? `exit code ${child.exitCode}`;
+        throw new Error(`${this.kind} on ${this.host.name} ended with ${status}:\n${lastLines}`);
       }
       return (await this.api("GET", "/_ping").catch(() => undefined))?.status === 200;
     });
