@@ -280,6 +280,15 @@ describe("the source tree", () => {
     assert.deepEqual(wrong, []);
   });
 
+  it("is mirrored by the folders of test/unit", () => {
+    const tests = readdirSync(join(root, "test/unit"), { recursive: true, encoding: "utf8" });
+    const withoutSource = tests
+      .map((path) => dirname(path))
+      .filter((folder) => !existsSync(join(source, folder)));
+    // These test bench/, docs/ and test/support.
+    assert.deepEqual(new Set(withoutSource), new Set(["bench", "docs", "support"]));
+  });
+
   it("has no folder that the table does not know", () => {
     assert.deepEqual(
       folders.filter((name) => !(name in mayImport)),

@@ -13,7 +13,7 @@ const critical =
   /volume|backup|handover|expir|remov|prun|reap|retention|orchestrator|undo|stop|\/ca\/|membership|access|privilege|admi[st]|secret|assignment/;
 /** The tests of other code, which would only cost time. */
 const unrelated =
-  /unit\/(base|bench|builder|ca|client|dashboard|dns|docs|fuzz|image|local-networks|network|overlay|raft|rpc|runtime|store|support|tidy|cli\/flags|fields\/(completeness|label-readers|labels))[/.]/;
+  /unit\/(base|bench|builder|ca|client|dashboard|dns|docs|fuzz|image|local-networks|network|overlay|raft|rpc|runtime|store|support|tidy|cli\/(commands\/(bad-flags|removals)|dashboard)|api\/fields\/(completeness|label-readers|labels))[/.]/;
 
 const { values } = parseArgs({
   options: {

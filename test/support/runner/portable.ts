@@ -27,7 +27,7 @@ const asRoot = [
   "unit/image/refused-layers",
   "unit/image/unpack",
   "unit/worker/make-container",
-  "unit/worker/volumes/changed-options",
+  "unit/platform/worker/volumes/changed-options",
 ];
 
 /** The starts of the paths in test/ that need "root", Linux's "/proc", or a program. */
@@ -45,7 +45,7 @@ export const needs: Readonly<Record<string, readonly string[]>> = {
     "unit/runtime/log-reader",
     "unit/runtime/record-exit",
     "unit/worker/containers/file-listings",
-    "unit/worker/volumes/compare-folders",
+    "unit/platform/worker/volumes/compare-folders",
     "unit/worker/volumes/volumes",
   ],
   openssl: [

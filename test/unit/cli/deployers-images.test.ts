@@ -4,7 +4,7 @@ import type { Builder } from "../../../src/model/images/build-request.ts";
 import { releasesOf } from "../../../src/model/releases.ts";
 import { HttpError } from "../../../src/rest/http/http-error.ts";
 import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
-import { checkout, VariableStack } from "../variables/variable-stack.ts";
+import { checkout, VariableStack } from "./env/variable-stack.ts";
 
 const project = (keys = "", more = "") =>
   checkout(`services:\n  web: { build: ., deploy: { replicas: 0 }, ${keys} }\n${more}`, {

@@ -36,7 +36,7 @@ import {
   scaledTo,
   stopped,
   usedBy,
-} from "../manager/volumes/mounting-services.ts";
+} from "../platform/manager/data/volumes/mounting-services.ts";
 
 type Given = [Service, State?, TaskInput?];
 

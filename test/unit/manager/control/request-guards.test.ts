@@ -36,7 +36,10 @@ import { createMemoryStore } from "../../../support/fakes/memory-proposer.ts";
 import { aFile, aNamedService, stateWith } from "../../../support/fakes/states.ts";
 import { seededRandom } from "../../../support/seeded-random.ts";
 import { accepted, having, type Parts, partOf, refused, table } from "../../../support/tables.ts";
-import { aReleaseOf, leaderContext } from "../volumes/mounting-services.ts";
+import {
+  aReleaseOf,
+  leaderContext,
+} from "../../platform/manager/data/volumes/mounting-services.ts";
 
 const aLeader = () => ({
   ...createMemoryStore(),

@@ -25,8 +25,8 @@ import {
   stateWith,
 } from "../../../support/fakes/states.ts";
 import { accepted, having, partOf, refused, table } from "../../../support/tables.ts";
+import { specIn } from "../../platform/manager/data/volumes/mounting-services.ts";
 import { decided } from "../reconciler-steps.ts";
-import { specIn } from "../volumes/mounting-services.ts";
 
 const ipv6 = { network: [aNetwork({ spec: { ipv6Enabled: true } })] };
 const oldManager = aNode({ role: "MANAGER" });

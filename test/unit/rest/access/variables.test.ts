@@ -4,7 +4,7 @@ import type { ServiceJson } from "../../../../src/api/wire/service.ts";
 import type { StackValuesJson } from "../../../../src/api/wire/variables.ts";
 import { shownJson } from "../../../../src/rest/access/hide-values.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
-import { checkout, VariableStack } from "../../variables/variable-stack.ts";
+import { checkout, VariableStack } from "../../cli/env/variable-stack.ts";
 import { GuardedApi } from "./guarded-api.ts";
 
 const compose = `services:

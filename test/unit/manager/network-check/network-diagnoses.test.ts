@@ -1,0 +1,142 @@
+import type { Network } from "../../../../src/gen/skep/Network.ts";
+import { checkNetwork } from "../../../../src/manager/network-check/check-network.ts";
+import { judgePaths } from "../../../../src/manager/network-check/judge-paths.ts";
+import {
+  type Outcome,
+  type Path,
+  pathsByNodes,
+  summaryOf,
+} from "../../../../src/manager/network-check/paths.ts";
+import { planOrders, trialId } from "../../../../src/manager/network-check/plan-orders.ts";
+import { aNetwork } from "../../../support/fakes/builders.ts";
+import { aHost, down, stateWith } from "../../../support/fakes/states.ts";
+import { seededRandom } from "../../../support/seeded-random.ts";
+import { having, type Parts, partOf, table } from "../../../support/tables.ts";
+
+const member = (n: number) => ({ node: aHost(n), name: `host${n}`, address: `10.77.0.${n}` });
+const probe = (given: Parts<Outcome>) =>
+  partOf<Outcome>({
+    from: member(1),
+    to: member(2),
+    sent: 5,
+    received: 5,
+    wrongRoute: "",
+    latencyMs: 1,
+    mtu: 1500,
+    pathMtu: 0,
+    ...given,
+  });
+const over = (network: Network | undefined, ...probes: Parts<Outcome>[]): Path => ({
+  network,
+  nodes: [aHost(1), aHost(2)],
+  outcomes: probes.map(probe),
+});
+const lost = { received: 0 };
+const encrypted = aNetwork({ spec: { driver: { options: { encrypted: "" } } } });
+
+table("the diagnosis of two nodes", (paths: Path[]) => judgePaths(paths, 4789), {
+  "rests on the hosts if they share no network": [
+    [over(undefined, lost)],
+    having([{ kind: "unreachable" }]),
+  ],
+  "accepts hosts that answer in one direction": [[over(undefined, lost, {})], []],
+  "names a missing route": [
+    [over(undefined, { ...lost, wrongRoute: "none" })],
+    having([{ kind: "route", problem: /is missing\.$/ }]),
+  ],
+  "does not blame a route over which other containers answer": [
+    [over(undefined, { wrongRoute: "eth1" }), over(aNetwork(), lost, {})],
+    having([{ kind: "container", remedy: /--data-path-from/ }]),
+  ],
+  "names a single silent container": [
+    [over(aNetwork(), lost, {})],
+    having([{ problem: /from host2 \(10.77.0.2\)\.$/ }]),
+  ],
+  "counts several": [
+    [over(aNetwork(), lost, lost, {})],
+    having([{ problem: /2 probes between host1 and host2 failed/ }]),
+  ],
+  "blames neither NAT nor checksums within a node": [
+    [{ ...over(aNetwork(), lost, lost, { tcpFails: true }), nodes: [aHost(1), aHost(1)] }],
+    having([{ problem: /within host1/, remedy: /restart them\.$/ }]),
+  ],
+  "does not blame checksums on a lossy path": [
+    [over(aNetwork(), { received: 3, tcpFails: true })],
+    having([{ kind: "loss" }]),
+  ],
+  "explains a silent overlay by the hosts' route": [
+    [over(aNetwork(), lost), over(undefined, { wrongRoute: "eth1" })],
+    having([{ kind: "route" }]),
+  ],
+  "finds the hosts' low MTU beside a working overlay": [
+    [over(aNetwork(), {}), over(undefined, { pathMtu: 1400 })],
+    having([{ kind: "mtu" }]),
+  ],
+  "does not suspect NAT in the tunnel": [
+    [over(encrypted, lost, {})],
+    having([{ remedy: /restart them\.$/ }]),
+  ],
+  "blames the hosts' links for the MTU of the trial network": [
+    [over(aNetwork({ id: trialId }), { pathMtu: 1400 })],
+    having([{ remedy: /ip link set LINK mtu 1400/ }]),
+  ],
+});
+
+table(
+  "pairs of nodes",
+  (peers: number[]) =>
+    pathsByNodes(peers.map((n) => probe({ to: member(n) }))).map(([path]) => path?.nodes[1].id),
+  {
+    "are sorted by hostname": [
+      [3, 4, 2],
+      ["node2", "node3", "node4"],
+    ],
+  },
+);
+
+describe("a check of the network", () => {
+  it("tells nodes that do not report from those that cannot be probed", async () => {
+    const node = [1, 2, 3].map((n) =>
+      aHost(n, { dataPathAddress: `10.77.0.${n}` }, n === 3 ? down : {}),
+    );
+    const view = stateWith({ node: [...node, aHost(4)] });
+    const { problems } = await checkNetwork(
+      { ref: "", ports: [] },
+      {
+        store: { view: () => view },
+        orders: partOf({ run: async () => new Map() }),
+        random: seededRandom(1),
+      },
+    );
+    having([
+      /host1 did not report/,
+      /host2 did not report/,
+      /host3 is down/,
+      /host4 .* not probed/,
+    ])(() => problems.map(({ problem }) => problem));
+  });
+});
+
+table(
+  "the probes of both directions",
+  (outcomes: Outcome[]) => pathsByNodes(outcomes).flat().map(summaryOf),
+  {
+    "form one path, whose MTU may be unknown": [
+      [probe({}), probe({ from: member(2), to: member(1) })],
+      having([{ probes: 2, pathMtu: 0 }]),
+    ],
+  },
+);
+
+table(
+  "a node sets up the trial network",
+  (id: string) =>
+    planOrders(
+      new Map([["node1", [probe({ from: { ...member(1), network: aNetwork({ id }) } })]]]),
+      4789,
+    ).get("node1")?.trial,
+  {
+    "for probes on it": [trialId, having({ port: 4789 })],
+    "for no others": ["network1", null],
+  },
+);

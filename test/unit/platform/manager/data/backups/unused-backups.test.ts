@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import type { Snapshot } from "../../../../../../src/base/restic/output.ts";
+import type { VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
+import { snapshotsToForget } from "../../../../../../src/model/backups/expiry.ts";
+import { dueMsOf } from "../../../../../../src/platform/manager/data/backups/plan-backup.ts";
+import {
+  markIfUnused,
+  woken,
+} from "../../../../../../src/platform/manager/data/backups/resting.ts";
+import { completeObject } from "../../../../../../src/store/object-codecs.ts";
+import { LeaderLoops } from "../../../../../support/fakes/leader-loops.ts";
+
+describe("the backups of a removed stack's volume", () => {
+  const home = { nodeId: "n1", copyId: "c1", generation: 7 };
+  const used = { users: [{ service: "shop_db", isCurrent: true }] };
+  const volumeWith = (more: VolumeInput) =>
+    completeObject("volume", {
+      name: "shop_data",
+      labels: { "skep.backup": "@daily" },
+      home,
+      ...more,
+    });
+  const rows: [name: string, atLastBackup: VolumeInput, now: VolumeInput, isDue: boolean][] = [
+    ["go on until one has the last writes", used, {}, true],
+    ["rest after that", {}, {}, false],
+    ["go on when a service is back", {}, used, true],
+    ["go on when the data has changed", {}, { home: { ...home, generation: 8 } }, true],
+    ["go on when the data was replaced", {}, { home: { ...home, copyId: "c2" } }, true],
+    ["go on when the repository has lost the last", {}, { backups: { missing: {} } }, true],
+  ];
+  for (const [name, atLastBackup, now, isDue] of rows) {
+    it(name, () => {
+      const view = new LeaderLoops(1).memory.store.view();
+      const mark = markIfUnused(view, volumeWith(atLastBackup));
+      const volume = volumeWith({ ...now, backups: { ...now.backups, ...mark } });
+      assert.equal(
+        dueMsOf(view, { ...volume, backups: woken(view, volume) ?? volume.backups }) !== undefined,
+        isDue,
+      );
+    });
+  }
+
+  it("are forgotten only as far as they are chosen and this swarm's", () => {
+    const backup = (pair: string, host = "us", volume = "shop_data"): Snapshot[] =>
+      ["data", "receipt"].map((kind) => ({
+        id: `${pair} ${volume} ${kind}`,
+        host,
+        timeMs: 1,
+        paths: [],
+        tags: [`volume=${volume}`, `pair=${pair}`, kind],
+      }));
+    const snapshots = [
+      ...backup("own"),
+      ...backup("own", "us", "shop_log"),
+      ...backup("inherited", "them"),
+      ...backup("of-another-stack"),
+      ...backup("half").slice(0, 1),
+    ];
+    const chosen = { host: "us", volumeId: "shop_data", pairs: new Set(["own", "inherited"]) };
+    assert.deepEqual(snapshotsToForget(snapshots, chosen), [
+      "own shop_data data",
+      "own shop_data receipt",
+      "half shop_data data",
+    ]);
+  });
+});

@@ -1,0 +1,20 @@
+import type { TransferReportInput } from "../../../../../../src/gen/skep/TransferReport.ts";
+import { reportOf } from "../../../../../../src/platform/manager/data/volumes/advance-transfer.ts";
+import { aHost, aVolume } from "../../../../../support/fakes/states.ts";
+import { table } from "../../../../../support/tables.ts";
+
+const transfer = { id: "t", copyId: "new" };
+
+table(
+  "a transfer goes by",
+  (report: TransferReportInput) =>
+    reportOf(
+      aVolume({ transfer }),
+      aHost(2, { volumes: { transfers: [{ transferId: "t", copyId: "new", ...report }] } }),
+    ) !== undefined,
+  {
+    "its own report": [{}, true],
+    "none of an earlier transfer": [{ transferId: "old" }, false],
+    "none of another volume that moves with it": [{ copyId: "other" }, false],
+  },
+);

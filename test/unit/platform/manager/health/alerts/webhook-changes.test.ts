@@ -1,0 +1,46 @@
+import type { SetWebhookRequest } from "../../../../../../src/gen/skep/SetWebhookRequest.ts";
+import type { Webhook } from "../../../../../../src/gen/skep/Webhook.ts";
+import { nextWebhook } from "../../../../../../src/platform/manager/health/alerts/webhook-setting.ts";
+import { having, partOf, refused, table } from "../../../../../support/tables.ts";
+
+const [url, heartbeatUrl] = ["https://chat.test/key", "https://beat.test/key"];
+const set = (request: Partial<SetWebhookRequest>, present?: Webhook) =>
+  nextWebhook(present, partOf({ url: "", kind: "", ...request }));
+const badUrl = refused(/its URL must begin with/);
+
+table("a first webhook", (request: Partial<SetWebhookRequest>) => set(request), {
+  "needs a URL": [{}, refused(/give its URL/)],
+  "may be a heartbeat alone": [{ heartbeatUrl }, having({ url: "", kind: "", heartbeatUrl })],
+  "needs a URL for a kind": [{ heartbeatUrl, kind: "slack" }, refused(/give its URL/)],
+  "refuses a bad heartbeat": [{ url, heartbeatUrl: "beat" }, refused(/URL of its heartbeat must/)],
+  "refuses a bare word": [{ url: "chat" }, badUrl],
+  "refuses a blank": [{ url: `${url} x` }, badUrl],
+  "refuses a long URL": [{ url: url.padEnd(2_001, "x") }, badUrl],
+  "refuses another protocol": [{ url: "ftp://chat.test" }, badUrl],
+  "is for Slack by default": [{ url: "https://chat.test" }, having({ kind: "slack" })],
+  "knows Teams by the path": [{ url: "https://chat.test/webhookb2/a" }, having({ kind: "teams" })],
+  "knows ntfy by the host": [{ url: "https://ntfy.test/a" }, having({ kind: "ntfy" })],
+  "needs a topic for ntfy": [{ url: "https://ntfy.test" }, refused(/end with its topic/)],
+});
+
+const present = {
+  url: "https://chat.test/webhookb2/a",
+  kind: "mattermost",
+  error: "404",
+  heartbeatUrl,
+  heartbeatError: "500",
+};
+
+table(
+  "a change of the webhook",
+  (request: Partial<SetWebhookRequest>) => set(request, partOf<Webhook>(present)),
+  {
+    "keeps what it does not name": [{ name: "shop" }, having(present)],
+    "may set the kind": [{ kind: "slack" }, having({ kind: "slack" })],
+    "forgets the error of the former receiver": [{ url }, having({ url, error: "" })],
+    "forgets that of the former heartbeat": [
+      { heartbeatUrl: url },
+      having({ heartbeatError: undefined }),
+    ],
+  },
+);

@@ -1,0 +1,36 @@
+import type { Entry } from "../../../../../../src/model/journal/entry.ts";
+import {
+  safeEntry,
+  safeEvent,
+} from "../../../../../../src/platform/manager/health/journal/safe-entry.ts";
+import { having, type Parts, partOf, table } from "../../../../../support/tables.ts";
+
+const mask = (text: string) => text.replaceAll("secret", "***");
+
+table("a stored entry", (fact: Parts<Entry["fact"]>) => safeEntry(partOf({ fact }), mask).fact, {
+  "hides values in free text only": [
+    { cause: "bad secret", task: "secret", count: 2 },
+    { cause: "bad ***", task: "secret", count: 2 },
+  ],
+  "hides them in lists": [
+    { changes: [["Image", "a", "secret"]] },
+    { changes: [["Image", "a", "***"]] },
+  ],
+  "has texts of at most 600 characters": [
+    { cause: "x".repeat(601) },
+    having({ cause: /^x{599}…$/ }),
+  ],
+  "has lists of at most 200 items": [
+    { files: Array(201).fill("f") },
+    { files: Array(200).fill("f") },
+  ],
+});
+
+table(
+  "a stored event",
+  (key: string) => safeEvent(partOf({ attributes: { [key]: "secret" } }), mask).attributes[key],
+  {
+    "hides a value in its image": ["image.new", "***"],
+    "keeps its name": ["name", "secret"],
+  },
+);

@@ -1,0 +1,26 @@
+import assert from "node:assert/strict";
+import { revisionOf } from "../../../../../../src/platform/manager/stacks/variables/revision.ts";
+import { ControlDaemon } from "../../../../../support/cluster/control-daemon.ts";
+import { checkout, idle, VariableStack } from "../../../../cli/env/variable-stack.ts";
+
+describe("the revision of a stack", function () {
+  this.timeout(60_000);
+  let shop: VariableStack;
+  before(async () => {
+    shop = new VariableStack(await ControlDaemon.start());
+  });
+  after(() => shop.stop());
+
+  it("changes with an env file that a deploy stores without a release", async () => {
+    const compose = `services: { web: { ${idle}, env_file: web.env, environment: [A=0] } }`;
+    const deploy = async (value: number) => {
+      const output = await shop.skep(`deploy ${checkout(compose, { "web.env": `A=${value}` })}`);
+      return { isNew: !output.includes("No changes"), revision: revisionOf(shop.view, "shop") };
+    };
+    const { revision } = await deploy(1);
+    assert.deepEqual(await deploy(1), { isNew: false, revision });
+    const edited = await deploy(2);
+    assert.equal(edited.isNew, false);
+    assert.notEqual(edited.revision, revision);
+  });
+});

@@ -1,0 +1,198 @@
+import { composeServiceLabel } from "../../../../../src/api/syntax/compose-labels.ts";
+import { keptVolumeName } from "../../../../../src/api/syntax/kept-volume.ts";
+import { fileLabel, folderLabel } from "../../../../../src/api/syntax/project-files/marks.ts";
+import { suffixOfPath } from "../../../../../src/api/syntax/project-files/path-names.ts";
+import { stackLabel } from "../../../../../src/api/syntax/stack-label.ts";
+import type {
+  DockerContainer,
+  DockerEngine,
+  DockerMount,
+  DockerVolumeJson,
+} from "../../../../../src/platform/worker/adoption/docker-engine.ts";
+import {
+  swarmServiceLabel,
+  uncopiedData,
+  workingDirLabel,
+} from "../../../../../src/platform/worker/adoption/project.ts";
+import { surveySwarm } from "../../../../../src/platform/worker/adoption/survey-swarm.ts";
+import {
+  type HostFacts,
+  type PathFacts,
+  projectPaths,
+  unnamedVolumes,
+} from "../../../../../src/platform/worker/adoption/unnamed-data.ts";
+import type { Copy } from "../../../../../src/worker/volumes/copies/copy.ts";
+import { having, partOf, table } from "../../../../support/tables.ts";
+
+const ofProject = { [stackLabel]: "shop" };
+const data = "/srv/shop/data";
+const mounting = (mount: Partial<DockerMount>, labels: Record<string, string> = {}, Created = 0) =>
+  partOf<DockerContainer>({
+    Id: "c",
+    State: "running",
+    Created,
+    Labels: { [composeServiceLabel]: "db", [workingDirLabel]: "/srv/shop", ...labels },
+    Mounts: [{ Type: "bind", RW: true, Destination: "/data", ...mount }],
+  });
+
+table(
+  "the paths of a project",
+  ([sources, text, labels]: [string[], (string | undefined)?, Record<string, string>?]) => [
+    ...projectPaths({
+      containers: sources.map((one) => mounting({ Source: one }, labels)),
+      text,
+    }).keys(),
+  ],
+  {
+    "include its folder and those nearby, sorted": [
+      [["/srv/shop", data, "/srv/near", "/var/far"]],
+      [".", "../near", "./data"],
+    ],
+    "omit the neighbours of a top-level folder": [
+      [["/etc"], undefined, { [workingDirLabel]: "/shop" }],
+      [],
+    ],
+    "need a project folder": [[["."], undefined, { [workingDirLabel]: "" }], []],
+    "need a service of Compose": [[[data], undefined, { [composeServiceLabel]: "" }], []],
+    "omit those of a swarm's task": [[[data], undefined, { [swarmServiceLabel]: "shop_db" }], []],
+    "omit one that is written as absolute": [[[data], `- ${data}:/data`], []],
+    "include one that is also written as relative": [[[data], `- ./data:${data}`], ["./data"]],
+    "omit one that stays a bind mount": [[[data], "x-skep-mounts: {./data: bind}"], []],
+    "include a neighbour that a variable may name": [[["/srv/near"], "BASE=.."], ["../near"]],
+    "include a far one only below a written path": [
+      [["/var/far/a", "/opt/b"], "BASE=../../var/far"],
+      ["../../var/far/a"],
+    ],
+    "include one beside another that stays a bind mount": [
+      [[data], "x-skep-mounts: {./logs: bind}"],
+      ["./data"],
+    ],
+    "omit a far one if only the parent is written": [[["/var/far"], "BASE=.."], []],
+  },
+);
+
+const copy = (name: string, labels: Record<string, string>, project?: string) =>
+  partOf<Copy>({ name, labels, ...(project && { adoption: { project, source: data } }) });
+const settings = "/srv/shop/app.conf";
+const containers = [mounting({ Source: data })];
+const withVolume = (Name: string) => ({
+  containers: [mounting({ Type: "volume", Name })],
+  volumes: [partOf<DockerVolumeJson>({ Name, Mountpoint: "/v" })],
+});
+const paths = new Map<string, PathFacts>([
+  [data, { type: "folder", changedAtMs: 0 }],
+  [settings, { type: "file", changedAtMs: 5_000 }],
+]);
+
+table(
+  "an adoption",
+  (given: Partial<HostFacts>) =>
+    unnamedVolumes({
+      project: "shop",
+      containers: [],
+      volumes: [],
+      copies: [],
+      text: undefined,
+      paths,
+      ...given,
+    }).map(({ Name }) => Name),
+  {
+    "names a volume after its folder": [{ containers }, ["shop_data"]],
+    "keeps the name of an earlier run": [
+      { containers, copies: [copy("earlier", { ...ofProject, [folderLabel]: "./data" }, "shop")] },
+      ["earlier"],
+    ],
+    "avoids the name of another folder": [
+      { containers, copies: [copy("shop_data", { ...ofProject, [folderLabel]: "../data" })] },
+      [`shop_data-${suffixOfPath("./data")}`],
+    ],
+    "finishes a copy without the containers": [
+      { copies: [copy("earlier", {}, "shop")] },
+      ["earlier"],
+    ],
+    "finishes none of another project": [{ copies: [copy("earlier", {}, "blog")] }, []],
+    "finishes none whose source is gone": [
+      { copies: [copy("earlier", {}, "shop")], paths: new Map() },
+      [],
+    ],
+    "copies settings that changed after their container's creation": [
+      { containers: [mounting({ Source: settings }, {}, 5)] },
+      having([/^shop_app/]),
+    ],
+    "copies no older settings": [
+      { containers: [mounting({ Source: settings }, {}, 6), ...containers] },
+      ["shop_data"],
+    ],
+    "names an anonymous volume after its path": [
+      withVolume("a".repeat(64)),
+      [keptVolumeName("shop", "db", "/data")],
+    ],
+    "renames no named volume": [withVolume("rows"), []],
+    "takes no volume of another project": [
+      {
+        containers,
+        copies: [copy("blog_data", { [stackLabel]: "blog", [folderLabel]: "./data" })],
+      },
+      ["shop_data"],
+    ],
+    "copies an old folder that is named like settings": [
+      {
+        containers: [mounting({ Source: settings }, {}, 6)],
+        paths: new Map<string, PathFacts>([[settings, { type: "folder", changedAtMs: 0 }]]),
+      },
+      having([/^shop_app/]),
+    ],
+    "passes over an anonymous volume that Docker does not list": [
+      { ...withVolume("a".repeat(64)), volumes: withVolume("rows").volumes },
+      [],
+    ],
+  },
+);
+
+table(
+  "the adoption of a stack warns",
+  (Name: string) => uncopiedData([mounting({ Name }, { [swarmServiceLabel]: "shop_db" })]),
+  {
+    "of an anonymous volume": [
+      "a".repeat(64),
+      having([{ name: "shop_db", detail: /at \/data has no name/ }]),
+    ],
+    "of no named one": ["rows", []],
+  },
+);
+
+describe("the survey of Docker's swarm", () => {
+  it("warns only of constraints on its node ids and engine labels", async () => {
+    const Constraints = ["node.id==x", "node.hostname==a", "engine.labels.disk==ssd"];
+    const services = [
+      {
+        Spec: { Name: "shop_db", Labels: ofProject, TaskTemplate: { Placement: { Constraints } } },
+      },
+    ];
+    const docker = Object.assign(partOf<DockerEngine>({}), {
+      json: async (path: string) => (path === "/services" ? services : []),
+    });
+    const { items } = await surveySwarm(docker, "shop");
+    having([
+      { detail: /node.id==x .* use node.hostname/ },
+      { detail: /ssd needs a label of dockerd/ },
+    ])(() => items);
+  });
+});
+
+table(
+  "whether an adopted volume is marked as a file",
+  (Source: string) =>
+    unnamedVolumes({
+      project: "shop",
+      containers: [mounting({ Source })],
+      volumes: [],
+      copies: [],
+      text: undefined,
+      paths,
+    })[0]?.Labels?.[fileLabel],
+  {
+    "for a file": [settings, "true"],
+    "for a folder": [data, undefined],
+  },
+);
