@@ -59,6 +59,8 @@ async function main(): Promise<void> {
   exitPastThreads();
   let daemon: Daemon | undefined;
   const starting = keptAlive(startDaemon(config, log));
+  // An unhandled rejection is a bug, but the node still needs its daemon.
+  process.on("unhandledRejection", (error) => log.error({ err: error }, "unhandled rejection"));
   setImmediate(prepareForRequests);
   let stopping = false;
   for (const signal of ["SIGTERM", "SIGINT", "SIGPWR"] as const) {
@@ -81,8 +83,6 @@ async function main(): Promise<void> {
     log.fatal({ err }, "the daemon could not start");
     refuse(errorMessage(error));
   });
-  // An unhandled rejection is a bug, but the node still needs its daemon.
-  process.on("unhandledRejection", (error) => log.error({ err: error }, "unhandled rejection"));
 }
 
 /**
