@@ -3,6 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { schema } from "../../src/gen/schema.ts";
 import { type Feature, versionHas } from "../../src/model/features/features.ts";
+import { releases } from "../support/released/released-build.ts";
+import { type StoredFields, storedFieldsOf } from "../support/released/stored-fields.ts";
 import { releasedFolder } from "../support/testdata.ts";
 
 /**
@@ -48,34 +50,38 @@ const rules: Record<string, Rule> = {
   "TaskStatus.localRestarts": { ifLost: "these restarts do not count as attempts" },
 };
 
-interface ProtoType {
-  readonly fields?: Record<string, unknown>;
-  readonly values?: Record<string, number>;
-}
-
 describe("the stored fields", () => {
-  const types: Record<string, ProtoType> = JSON.parse(schema).nested.skep.nested;
-  // Each message and enum that the Raft log and the snapshots of 0.5.0 can contain, with its names.
-  const released: Record<string, string[]> = JSON.parse(
-    readFileSync(join(releasedFolder, "cf816ad1/stored-fields.json"), "utf8"),
-  );
-  const before = Object.entries(released).flatMap(([type, names]) =>
-    names.map((name) => `${type}.${name}`),
-  );
-  const now = Object.keys(released).flatMap((type) =>
-    Object.keys({ ...types[type]?.fields, ...types[type]?.values }).map(
-      (name) => `${type}.${name}`,
-    ),
-  );
+  const stored = storedFieldsOf(schema);
 
-  it("are those of 0.5.0, and those with a rule for older managers", () => {
-    const known = [...before, ...Object.keys(rules)];
-    const withoutRule = now.filter((name) => !known.includes(name));
-    const gone = known.filter((name) => !now.includes(name));
-    assert.deepEqual({ withoutRule, gone }, { withoutRule: [], gone: [] });
-    for (const [name, rule] of Object.entries(rules)) {
-      if ("feature" in rule)
-        assert.ok(!versionHas("0.5.0", rule.feature), `${name} needs a feature that 0.5.0 lacks`);
-    }
+  for (const version of ["0.5.0", "0.6.0"] as const) {
+    it(`are those of ${version}, and those with a rule for older managers`, () => {
+      const file = join(releasedFolder, releases[version], "stored-fields.json");
+      const released: StoredFields = JSON.parse(readFileSync(file, "utf8"));
+      const before = qualifiedNames(released);
+      const now = qualifiedNames(stored, Object.keys(released));
+      const added = now.filter((name) => !before.includes(name));
+      const withoutRule = added.filter((name) => !(name in rules));
+      const gone = before.filter((name) => !now.includes(name));
+      assert.deepEqual({ withoutRule, gone }, { withoutRule: [], gone: [] });
+      for (const [name, rule] of Object.entries(rules)) {
+        if (added.includes(name) && "feature" in rule)
+          assert.ok(
+            !versionHas(version, rule.feature),
+            `${name} needs a feature that ${version} lacks`,
+          );
+      }
+    });
+  }
+
+  it("include all that have a rule", () => {
+    const now = qualifiedNames(stored);
+    assert.deepEqual(
+      Object.keys(rules).filter((name) => !now.includes(name)),
+      [],
+    );
   });
 });
+
+function qualifiedNames(fields: StoredFields, types = Object.keys(fields)): string[] {
+  return types.flatMap((type) => fields[type]?.map((name) => `${type}.${name}`) ?? []);
+}

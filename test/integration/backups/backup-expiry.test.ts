@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readdirSync, writeFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import { scriptImage } from "../../support/cluster/script-service.ts";
+import { shiftedClock } from "../../support/cluster/shifted-clock.ts";
 import { TestCluster } from "../../support/cluster/test-cluster.ts";
 import type { TestDaemon } from "../../support/cluster/test-daemon.ts";
 import { until } from "../../support/until.ts";
@@ -89,14 +90,10 @@ describe("the expiry of a volume that keeps one backup", function () {
   });
 });
 
-/** Returns a function that puts the daemon's clock days ahead. libfaketime would not work in the jail of rsync. */
+/** Returns a function that puts the daemon's clock days ahead. */
 async function restartWithClock(daemon: TestDaemon): Promise<(days: number) => void> {
-  const file = join(daemon.host.stateDir, "days");
-  const set = (days: number) => writeFileSync(file, String(days));
-  const script = `const now = Date.now; Date.now = () => now() + 864e5 * require("fs").readFileSync("${file}", "utf8");`;
-  writeFileSync(`${file}.cjs`, script);
-  set(0);
+  const clock = shiftedClock(daemon.host);
   await daemon.stop();
-  await daemon.start(["env", `NODE_OPTIONS=--require=${file}.cjs`]);
-  return set;
+  await daemon.start(clock.prefix);
+  return (days) => clock.setOffset(days * 86_400_000);
 }

@@ -38,31 +38,33 @@ const withNewVersion: Step[] = [
   { edits: [], keepsAll: true },
 ];
 
-describe("a cluster of 0.5.0 with each kind of data", function () {
-  this.timeout(1_200_000);
-  let ground: RealGround;
-  before(async () => {
-    ground = await RealGround.create({ build: await releasedBuild("0.5.0") });
-    await ground.skep("swarm update --dispatcher-heartbeat 60s");
-  });
-  after(() => ground?.cluster.destroy());
+for (const version of ["0.5.0", "0.6.0"] as const) {
+  describe(`a cluster of ${version} with each kind of data`, function () {
+    this.timeout(1_200_000);
+    let ground: RealGround;
+    before(async () => {
+      ground = await RealGround.create({ build: await releasedBuild(version) });
+      await ground.skep("swarm update --dispatcher-heartbeat 60s");
+    });
+    after(() => ground?.cluster.destroy());
 
-  it("is upgraded node by node without a restart of a task, and keeps every marker", async () => {
-    const life = new Life(ground);
-    const live = async (steps: readonly Step[]) => {
-      const { failure, story } = await life.run(steps);
-      assert.ok(failure === undefined, [...story, failure].join("\n"));
-    };
-    const running = async () => new Set((await ground.containers()).map(({ id }) => id));
-    life.toleratesFalseAlarms = true;
-    await live(withOldVersion);
-    life.toleratesFalseAlarms = false;
-    const before = await running();
-    for (const daemon of ground.workers.toSpliced(1, 0, ground.manager)) {
-      await daemon.restartAs(projectRoot);
-      await live([{ edits: [], keepsAll: true }]);
-    }
-    assert.deepEqual([before.size, await running()], [5, before]);
-    await live(withNewVersion);
+    it("is upgraded node by node without a restart of a task, and keeps every marker", async () => {
+      const life = new Life(ground);
+      const live = async (steps: readonly Step[]) => {
+        const { failure, story } = await life.run(steps);
+        assert.ok(failure === undefined, [...story, failure].join("\n"));
+      };
+      const running = async () => new Set((await ground.containers()).map(({ id }) => id));
+      life.toleratesFalseAlarms = version === "0.5.0";
+      await live(withOldVersion);
+      life.toleratesFalseAlarms = false;
+      const before = await running();
+      for (const daemon of ground.workers.toSpliced(1, 0, ground.manager)) {
+        await daemon.restartAs(projectRoot);
+        await live([{ edits: [], keepsAll: true }]);
+      }
+      assert.deepEqual([before.size, await running()], [5, before]);
+      await live(withNewVersion);
+    });
   });
-});
+}

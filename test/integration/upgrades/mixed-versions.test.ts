@@ -144,21 +144,23 @@ describe("a cluster of mixed versions", function () {
     await cluster.converged("new_alone", 1, { timeoutMs: waitMs });
   });
 
-  it("keeps its containers while all managers return to 0.5.0, and are upgraded again", async () => {
-    const released = await releasedBuild("0.5.0");
-    await cluster.converged("all", 3, { timeoutMs: waitMs });
-    const before = await cluster.containersOf("all", cluster.daemons);
-    for (const [build, version] of [
-      [released, "0.5.0"],
-      [projectRoot, skepVersion],
-    ] as const) {
-      for (const daemon of cluster.daemons) {
-        await daemon.restartAs(build);
-        await seenWith(daemon, version);
+  for (const release of ["0.5.0", "0.6.0"] as const) {
+    it(`keeps its containers while all managers return to ${release}, and are upgraded again`, async () => {
+      const released = await releasedBuild(release);
+      await cluster.converged("all", 3, { timeoutMs: waitMs });
+      const before = await cluster.containersOf("all", cluster.daemons);
+      for (const [build, version] of [
+        [released, release],
+        [projectRoot, skepVersion],
+      ] as const) {
+        for (const daemon of cluster.daemons) {
+          await daemon.restartAs(build);
+          await seenWith(daemon, version);
+        }
+        assert.deepEqual(await cluster.containersOf("all", cluster.daemons), before);
       }
-      assert.deepEqual(await cluster.containersOf("all", cluster.daemons), before);
-    }
-  });
+    });
+  }
 
   /** Restores a new backup on the spare host by a build, and leaves again. Resolves with the error, or "". */
   async function restoreBy(build: string): Promise<string> {

@@ -7,9 +7,11 @@ import { projectRoot } from "../cluster/test-daemon.ts";
 import { buildTestImage } from "../images/test-image.ts";
 import { until } from "../until.ts";
 import type * as Interfaces from "./interfaces.ts";
+import { makeForum, releasedDisk } from "./released-forum.ts";
 import { makeLedger, readPast } from "./released-ledger.ts";
 import { floatingIp, makeWiki, wikiOn } from "./released-project.ts";
 import { makeSite, releasedRepository } from "./released-site.ts";
+import { storedFieldsOf } from "./stored-fields.ts";
 
 // Creates a cluster and saves its state folders for test/released. BUILD is a built checkout of the release, by default
 // this one. Write the folder's stack.yml first, then run this as root:
@@ -23,14 +25,20 @@ const ofBuild: typeof Interfaces = await import(
 );
 const interfaces = await ofBuild.interfacesOfThisVersion();
 writeFileSync(join(folder, "interfaces.json"), `${JSON.stringify(interfaces, undefined, 2)}\n`);
+const { schema }: { schema: string } = await import(join(build, "dist/src/gen/schema.js"));
+writeFileSync(join(folder, "stored-fields.json"), JSON.stringify(storedFieldsOf(schema)));
 mkdirSync(releasedRepository);
+mkdirSync(releasedDisk);
 const cluster = await TestCluster.create({ managers: 0, spares: 2, build });
 try {
+  await runCommand("mount", ["--bind", releasedDisk, releasedDisk]);
   const [manager, worker] = cluster.spares;
   await make(must(manager, "the manager"), must(worker, "the worker"));
 } finally {
   await cluster.destroy();
   rmSync(releasedRepository, { recursive: true });
+  await runCommand("umount", [releasedDisk]);
+  rmSync(releasedDisk, { recursive: true });
 }
 
 type Daemon = TestCluster["first"];
@@ -53,6 +61,7 @@ async function make(manager: Daemon, worker: Daemon): Promise<void> {
   await makeStatefulService(manager, worker);
   writeFileSync(join(folder, "site-root.pem"), await makeSite(manager, releasedRepository));
   await makeWiki(wikiOn(manager));
+  await makeForum(manager);
   await makeLedger(manager);
   await skep(manager, "swarm", "update", "--encrypted");
   await skep(manager, "swarm", "address", "add", floatingIp);
@@ -84,6 +93,7 @@ async function make(manager: Daemon, worker: Daemon): Promise<void> {
   writeFileSync(join(folder, "unlock.key"), must(/SWMKEY-\S+/.exec(locked)?.[0], "the unlock key"));
   await manager.stop();
   await pack(manager, "locked-manager");
+  writeFileSync(join(folder, "saved-at"), `${new Date().toISOString()}\n`);
 }
 
 async function pack({ host }: Daemon, name: string): Promise<void> {

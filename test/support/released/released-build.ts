@@ -20,7 +20,11 @@ export const releases = {
   "0.3.0": "7687929",
   "0.4.0": "09fdd86e",
   "0.5.0": "cf816ad1",
+  "0.6.0": "2afce078",
 } as const;
+
+/** CI tests the upgrade from this one. */
+export const previousRelease = "0.6.0";
 
 /**
  * The folder with a build of a released version, for `TestDaemon.build`. It is made from this repository's history,
