@@ -107,7 +107,7 @@ describe("the npm package", function () {
     await works(bin);
   });
 
-  it("can be installed as the README says, while npm blocks scripts and git addresses", async function () {
+  it("can be installed as the tutorial says, while npm blocks scripts and git addresses", async function () {
     if (!existsSync(join(root, ".git"))) this.skip();
     const [clone, prefix] = [join(host.stateDir, "skep"), join(host.stateDir, "from-clone")];
     await runCommand("git", ["clone", "--quiet", root, clone]);

@@ -1,16 +1,12 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { blocksOf, missingLines, transcriptsOf } from "../../support/manual/page-transcript.ts";
+import { missingLines, transcriptsOf } from "../../support/manual/page-transcript.ts";
 import { releasedFolder } from "../../support/testdata.ts";
 
 const read = (path: string): string => readFileSync(join(releasedFolder, "../..", path), "utf8");
 
 describe("the shop's compose file", () => {
-  it("is the first one in README.md, as it stands", () => {
-    assert.equal(blocksOf(read("README.md"), "yaml")[0], read("examples/shop/compose.yaml"));
-  });
-
   it("has at most 45 lines", () => {
     assert.ok(read("examples/shop/compose.yaml").trimEnd().split("\n").length <= 45);
   });

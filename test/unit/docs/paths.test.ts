@@ -16,6 +16,17 @@ describe("the docs, READMEs and decisions", () => {
     );
     assert.deepEqual(broken, []);
   });
+
+  it("have every page of the manual in the index", () => {
+    const index = readFileSync(join(root, "docs/README.md"), "utf8");
+    const pages = ["guides", "reference", "internals"].flatMap((folder) =>
+      readdirSync(join(root, "docs", folder)).map((name) => `${folder}/${name}`),
+    );
+    assert.deepEqual(
+      pages.filter((page) => page.endsWith(".md") && !index.includes(`](${page})`)),
+      [],
+    );
+  });
 });
 
 describe("brokenReferences", () => {
