@@ -15,21 +15,24 @@ demo: machine deps-demo compile
 console-picture: machine deps-cluster deps-browser compile
 	@node dist/demo/demo.js --picture=docs/console.png
 
-## Runs unit and contract tests, the simulation, and real daemons for every main ability.
-test: machine deps-test compile
-	@node scripts/run-tests.mjs test
+run_tests = node dist/test/support/runner/main.js
 
-## Runs all other tests: faults, other clients, the browser, the application, stock machines and upgrades.
+## Runs the fast tests, a seed of each simulator, and real daemons for the main abilities. It checks no types.
+test: machine deps-test
+	@node scripts/quick-build.mjs
+	@$(run_tests) test
+
+## Runs all other tests. `make test-full PART=volumes` runs one part, such as a folder of test/integration.
 test-full: machine deps-test-full compile
-	@node scripts/run-tests.mjs test-full
+	@$(run_tests) $(or $(PART),test-full)
 
-## Runs `make test` and a third of `make test-full`, which the latest commits choose.
+## Runs the compiler, `make test`, and a fixed list of files that covers every area and the previous release.
 test-ci: machine deps-test-full compile
-	@node scripts/run-tests.mjs ci
+	@$(run_tests) test-ci
 
 ## Boots the arm64 package in an emulated machine, and runs a build, a container, a route and a volume's move.
 test-arm64: machine deps-arm64 compile
-	@node scripts/run-tests.mjs test-arm64
+	@$(run_tests) arm64
 
 ## Says how many of 100 random bugs the tests catch. test/mutation/README.md describes SEED and ARGS.
 mutants: deps-test

@@ -30,7 +30,7 @@ async function run() {
     if (error.errors === undefined) console.error(error.message);
     return 1;
   }
-  // As in run-tests.mjs, only npm gets these certificates.
+  // As in test/support/runner/main.ts, only npm gets these certificates.
   const { NODE_EXTRA_CA_CERTS = "", ...env } = process.env;
   const { status } = spawnSync("node_modules/.bin/mocha", [...files.map(outputOf), ...options], {
     stdio: "inherit",

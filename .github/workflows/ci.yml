@@ -14,7 +14,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
@@ -26,10 +26,51 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory '*'
+      - run: make lint compile test
+
+  test-full:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part:
+          - access
+          - backups
+          - builds
+          - clients
+          - consensus
+          - console
+          - containers
+          - deploys
+          - hosts
+          - images
+          - membership
+          - monitoring
+          - networks
+          - routes
+          - services
+          - upgrades
+          - volumes
+          - unit
+          - contract
+          - simulation
+          - seeds
+          - mutation
+          - app
+          - host
+    container:
+      image: node:24-bookworm
+      options: --init --privileged --cgroupns=host --volume /tmp --volume /dev:/dev --volume /lib/modules:/lib/modules:ro
+    steps:
+      - uses: actions/checkout@v5
+        with:
           fetch-depth: 0 # Tests of upgrades build the released versions.
           persist-credentials: false
       - run: git config --global --add safe.directory '*'
-      - run: make lint test
+      - run: make test-full PART=${{ matrix.part }}
 
   audit:
     runs-on: ubuntu-24.04
@@ -61,7 +102,7 @@ jobs:
           path: release/
 
   publish:
-    needs: [test, audit, build]
+    needs: [test, test-full, audit, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:

@@ -35,7 +35,7 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
   };
 
   before(async function () {
-    this.timeout(1_200_000); // The machines may have to be made first.
+    this.timeout(3_600_000); // The machines may have to be made first.
     network = await createStockMachines(["bookworm", "trixie"]);
     const [debian12, debian13] = network.machines;
     assert.ok(debian12 && debian13);

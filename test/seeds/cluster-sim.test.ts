@@ -57,7 +57,7 @@ const interesting = [
 ];
 
 describe("a simulated cluster", function () {
-  this.timeout(0); // The number of steps limits a run, which may have to wait long for a processor.
+  this.timeout(0); // The number of steps limits a run.
 
   it(`keeps its guarantees with ${seeds} more seeds, which have every kind of fault`, async () => {
     const { failures, counts } = await runSeeds({ from, seeds, steps, heaviest: false });

@@ -24,7 +24,7 @@ function pairs(names: readonly string[], source: string, target: string): string
 }
 
 describe("the volumes of a simulated cluster", function () {
-  this.timeout(0); // The number of steps limits a run, which may have to wait long for a processor.
+  this.timeout(0); // The number of steps limits a run.
 
   it("keep every acknowledged write, with each fault at each step of moves, backups and restores", async () => {
     let missing = required;

@@ -8,7 +8,7 @@ const seeds = 100;
 const steps = 5_000;
 
 describe("a simulated cluster", function () {
-  this.timeout(0); // The number of steps limits a run, which may have to wait long for a processor.
+  this.timeout(0); // The number of steps limits a run.
 
   it(`keeps its guarantees with ${seeds} seeds of ${steps} steps`, async () => {
     const { failures } = await runSeeds({ from: 1, seeds, steps, heaviest: false });

@@ -26,7 +26,7 @@ const required = [
 ];
 
 describe("a simulated user who edits a project", function () {
-  this.timeout(0); // The number of edits limits a run, which may have to wait long for a processor.
+  this.timeout(0); // The number of edits limits a run.
 
   it("gets no second writer and no wrong copy, sees every release end, and is told the truth", async () => {
     const run = await runSeeds({ from: 1, seeds, steps: 1, heaviest: false, edits: true, jobs: 1 });

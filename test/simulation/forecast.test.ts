@@ -14,7 +14,7 @@ const required = [
 ];
 
 describe("the forecast in a simulated cluster", function () {
-  this.timeout(0); // The number of seeds limits a run, which may have to wait long for a processor.
+  this.timeout(0); // The number of seeds limits a run.
 
   it("says what happens when a host is taken away", async () => {
     const run = await runSeeds({

@@ -161,7 +161,7 @@ async function alertsOf(
 }
 
 describe("an ordinary week", function () {
-  this.timeout(0); // Simulated time limits a run, which may have to wait long for a processor.
+  this.timeout(0); // Simulated time limits a run.
 
   it("sends no alert", async () => assert.deepEqual(await alertsOf(7 * day), []));
 

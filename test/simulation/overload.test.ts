@@ -19,7 +19,7 @@ const overloads: readonly Overload[] = [
 ];
 
 describe("Raft under overload", function () {
-  this.timeout(0); // Simulated time limits a run, which may have to wait long for a processor.
+  this.timeout(0); // Simulated time limits a run.
   let group: SlowGroup;
   const statuses = () => group.up().map(({ node }) => node.status());
   const assertCalm = (): void => {

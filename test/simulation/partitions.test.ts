@@ -20,7 +20,7 @@ const required = [
 ];
 
 describe("partial failures in a simulated cluster", function () {
-  this.timeout(0); // The number of seeds limits a run, which may have to wait long for a processor.
+  this.timeout(0); // The number of seeds limits a run.
 
   it("leave healthy tasks in service, and are named", async () => {
     const run = await runSeeds({

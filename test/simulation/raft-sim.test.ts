@@ -8,7 +8,7 @@ const firstSeed = Number(process.env["RAFT_SIM_FIRST"] ?? 1);
 const steps = 2_000;
 
 describe("a simulated raft group", function () {
-  this.timeout(0); // The number of steps limits a run, which may have to wait long for a processor.
+  this.timeout(0); // The number of steps limits a run.
 
   it(`keeps its guarantees with ${seeds} seeds of ${steps} steps`, () => {
     const totals = { elections: 0, committed: 0, reads: 0 };

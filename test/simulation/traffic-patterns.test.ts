@@ -51,7 +51,7 @@ function addTroubles(cluster: RoutedCluster): void {
 }
 
 describe("updates under seeded traffic", function () {
-  this.timeout(0); // Simulated time limits a run, which may have to wait long for a processor.
+  this.timeout(0); // Simulated time limits a run.
 
   it("never fail a good version, in 1,000 patterns", () => {
     const failed: string[] = [];

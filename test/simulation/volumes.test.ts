@@ -9,7 +9,7 @@ const seedsMax = 120;
 const steps = 10_000;
 
 describe("the volumes of a simulated cluster", function () {
-  this.timeout(0); // The number of steps limits a run, which may have to wait long for a processor.
+  this.timeout(0); // The number of steps limits a run.
 
   it(`keep every acknowledged write, with ${seeds} seeds`, async () => {
     const run = await runSeeds({ from: 1, seeds, steps, heaviest: false, volumes: true, jobs: 1 });

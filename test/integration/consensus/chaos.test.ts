@@ -15,7 +15,7 @@ import { pause } from "../../support/raft/consensus-scenario.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 import { until } from "../../support/until.ts";
 
-const seed = Number(process.env["SKEP_CHAOS_SEED"] ?? Date.now() % 1_000_000);
+const seed = Number(process.env["SKEP_CHAOS_SEED"] ?? 1);
 const durationMs = 20_000;
 const ports = new Map([
   ["a", 8101],

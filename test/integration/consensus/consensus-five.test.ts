@@ -13,7 +13,7 @@ import {
 } from "../../support/raft/consensus-scenario.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
-const seed = Number(process.env["SKEP_CHAOS_SEED"] ?? Date.now() % 1_000_000);
+const seed = Number(process.env["SKEP_CHAOS_SEED"] ?? 1);
 const mixedMs = 12_000;
 
 describe(`consistency of five managers while some fail (seed ${seed})`, function () {

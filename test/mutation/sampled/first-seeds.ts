@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { tryCommand } from "../../../src/base/command.ts";
 import { runClusterSim } from "../../simulator/cluster/cluster-sim.ts";
 
-// The first seeds of the simulations of `make test`. Each is a test, so that a mutant runs only those that it matters to.
+// The first seeds of test/simulation. Each is a test, so that a mutant runs only those that it matters to.
 
 const clusters = [
   [4, { steps: 5_000 }],

@@ -61,7 +61,7 @@ const failuresMax = 3;
 const watchEveryMs = 30_000;
 /**
  * A thread is in an endless loop if it has no event while the process computes for so long. The wall clock cannot tell:
- * at the lowest priority on a busy machine, a thread may need minutes just to load its modules.
+ * on a very busy machine, a thread may need minutes just to load its modules.
  */
 const stuckCpuMs = 60_000;
 

@@ -63,7 +63,7 @@ export async function createStockMachines(
 }
 
 /** What such machines start from, made where it is not in the cache: an image for each of the releases, which differ. */
-export async function stockImages(
+async function stockImages(
   releases: readonly DebianRelease[],
 ): Promise<{ images: readonly MachineImage[]; payload: string }> {
   const images = [webImageAs("nginx:1.27", "1.27"), webImageAs("nginx:1.28", "1.28")];

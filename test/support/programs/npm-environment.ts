@@ -1,5 +1,5 @@
 /**
- * The environment for programs that download from npm's registry. scripts/run-tests.mjs unsets NODE_EXTRA_CA_CERTS,
+ * The environment for programs that download from npm's registry. The test runner unsets NODE_EXTRA_CA_CERTS,
  * and this sets it again, because the registry may be behind a proxy with a private CA.
  */
 export function npmEnvironment(): NodeJS.ProcessEnv {

@@ -1,4 +1,7 @@
-// The result in the output of a process that scripts/run-tests.mjs has started, and the total result.
+// Reads the result of a mocha process from its output, and adds the results up.
+
+/** How much is shown of the output of a group whose process has crashed. */
+const crashLettersMax = 8_192;
 
 export interface Counts {
   readonly passed: number;
@@ -8,17 +11,18 @@ export interface Counts {
 
 /** A completed process that has run some test files. */
 export interface TestRun {
-  /** The file's name, or the suite with the number of files. */
+  /** The name of the file or group. */
   readonly title: string;
   readonly files: readonly string[];
   readonly exitCode: number | null;
   /** The output without colours. Only the end of a long output is kept. */
   readonly output: string;
+  readonly seconds: number;
 }
 
 export interface Outcome {
   readonly total: Counts;
-  /** The output of each failed process, followed by a line for each failure. */
+  /** A line for each failure. */
   readonly failures: readonly string[];
   /** A line with the first failure of each file that failed and then passed when it ran alone. */
   readonly flaky: readonly string[];
@@ -26,6 +30,21 @@ export interface Outcome {
 
 export function hasFailed(run: TestRun): boolean {
   return run.exitCode !== 0 || countsIn(run.output)?.failed !== 0;
+}
+
+/** One line for a process, followed by its skipped tests, or by its output if it has failed. */
+export function reportOf(run: TestRun): string {
+  const { title, files, seconds, output } = run;
+  const counts = countedIn(run);
+  const name = files.length > 1 ? `${title} (${files.length} files)` : title;
+  const time = `${Math.round(seconds)} s`.padStart(6);
+  const line = `${time}  ${name}: ${counts.passed} of ${counts.passed + counts.failed}`;
+  if (hasFailed(run)) return `FAIL ${line}\n${detailsOf(run)}`;
+  return [`ok   ${line}`, ...(output.match(/^skipped: .*$/gm) ?? [])].join("\n");
+}
+
+export function countsText({ passed, failed, skipped }: Counts): string {
+  return `${passed} passed, ${failed} failed, ${skipped} skipped`;
 }
 
 /** The total result of all runs. `repeated` has the second runs of failed files, which replace the first ones. */
@@ -41,7 +60,7 @@ export function concludeRuns(
   });
   return {
     total: last.map(countedIn).reduce(sum, { passed: 0, failed: 0, skipped: 0 }),
-    failures: [...failed.map(detailsOf), ...failed.flatMap(summariesOf)],
+    failures: failed.flatMap(summariesOf),
     flaky: recovered.map(
       (run) => `flaky: ${run.title} failed, and passed when it ran alone: ${summariesOf(run)[0]}`,
     ),
@@ -70,10 +89,11 @@ function sum(a: Counts, b: Counts): Counts {
   };
 }
 
-function detailsOf({ title, exitCode, output }: TestRun): string {
-  const told = output.search(/^ +\d+ failing$/m);
-  const text = told >= 0 ? output.slice(told) : output.slice(-4096);
-  return `--- ${title} (exit code ${exitCode})\n${text.replace(/^failed: .*\n/gm, "")}`;
+/** A single file's output may have logs that explain the failure. A group's would list thousands of passed tests. */
+function detailsOf({ files, output }: TestRun): string {
+  if (files.length === 1) return output;
+  const failuresAt = output.search(/^ +\d+ failing$/m);
+  return output.slice(failuresAt >= 0 ? failuresAt : -crashLettersMax);
 }
 
 function summariesOf({ title, exitCode, output }: TestRun): readonly string[] {

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
-import { concludeRuns, hasFailed, type TestRun } from "../../support/runner/test-runs.ts";
+import { concludeRuns, hasFailed, reportOf, type TestRun } from "../../support/runner/test-runs.ts";
+import { table } from "../../support/tables.ts";
 
 const run = (title: string, exitCode: number, output: string): TestRun => ({
   title,
   files: [title],
   exitCode,
   output,
+  seconds: 1.6,
 });
 const good = run("a.test.js", 0, "  ok\n3 passed, 0 failed, 1 skipped\n");
 const bad = run(
@@ -18,10 +20,7 @@ describe("the outcome of all test processes", () => {
   it("adds up what each process counted", () => {
     const { total, failures, flaky } = concludeRuns([good, bad], new Map());
     assert.deepEqual(total, { passed: 7, failed: 1, skipped: 1 });
-    assert.deepEqual(failures, [
-      "--- b.test.js (exit code 1)\n  1 failing\n4 passed, 1 failed, 0 skipped\n",
-      "failed: b waits: late",
-    ]);
+    assert.deepEqual(failures, ["failed: b waits: late"]);
     assert.deepEqual(flaky, []);
   });
 
@@ -48,4 +47,24 @@ describe("the outcome of all test processes", () => {
     assert.deepEqual(cases.map(hasFailed), [true, true]);
     assert.deepEqual(concludeRuns(cases, new Map()).total, { passed: 3, failed: 2, skipped: 0 });
   });
+});
+
+table("reportOf", reportOf, {
+  "a passed file has one line": [good, "ok      2 s  a.test.js: 3 of 3"],
+  "skipped tests are named": [
+    { ...good, output: `skipped: a mounts\n${good.output}` },
+    /3 of 3\nskipped: a mounts$/,
+  ],
+  "a failed file has all its output": [
+    { ...bad, output: `a log\n${bad.output}` },
+    `FAIL    2 s  b.test.js: 4 of 5\na log\n${bad.output}`,
+  ],
+  "a failed group has only its failures": [
+    { ...bad, title: "unit", files: ["a", "b"], output: `  a passes\n${bad.output}` },
+    `FAIL    2 s  unit (2 files): 4 of 5\n${bad.output}`,
+  ],
+  "a crashed group has its last words": [
+    { ...bad, files: ["a", "b"], output: "out of memory" },
+    /^FAIL .*\nout of memory$/,
+  ],
 });

@@ -1,25 +1,26 @@
-import { suiteOf } from "./test-plan.ts";
+import { isListed } from "./suites.ts";
 
-// Which files `npm test` runs. It installs nothing and needs no root, unlike `make test`, which leaves nothing out.
+// What unit and contract tests need beyond Node. The lists name files and folders.
 
 export interface Machine {
-  readonly isRoot: boolean;
   readonly hasProc: boolean;
   hasProgram(name: string): boolean;
 }
 
-const portableSuites = ["unit", "contract", "simulation"];
-
 /** These give files to other users, or mount something. */
-const asRoot = [
-  "contract/build",
+export const rootFiles = [
+  "contract/build-reads",
+  "contract/build-session",
+  "contract/buildkit",
   "contract/daemon/full-task-store",
   "contract/damaged-files",
   "contract/deploy-keys",
-  "contract/image/build-files/",
+  "contract/image/build-files",
   "contract/image/damaged-layers",
   "contract/image/registry-manners",
   "contract/restic",
+  "contract/restic-damage",
+  "contract/volumes/orders",
   "unit/fuzz",
   "unit/image/image-store",
   "unit/image/outlines",
@@ -28,30 +29,26 @@ const asRoot = [
   "unit/image/unpack",
   "unit/worker/make-container",
   "unit/platform/worker/volumes/changed-options",
+  "unit/worker/volumes/volumes",
 ];
 
-/** The starts of the paths in test/ that need "root", Linux's "/proc", or a program. */
-export const needs: Readonly<Record<string, readonly string[]>> = {
-  root: asRoot,
+/** The fast files that need Linux's "/proc", or a program. */
+export const requirements: Readonly<Record<string, readonly string[]>> = {
   "/proc": [
-    ...asRoot,
     "contract/base/freed-memory",
     "contract/base/open-in-root",
-    "contract/log-collection",
     "contract/rpc/rpc",
-    "contract/volumes/",
+    "contract/volumes",
     "unit/base/young-garbage",
     "unit/daemon/needed-ports",
     "unit/runtime/log-reader",
     "unit/runtime/record-exit",
     "unit/worker/containers/file-listings",
     "unit/platform/worker/volumes/compare-folders",
-    "unit/worker/volumes/volumes",
   ],
   openssl: [
     "contract/ca/rotation-chains",
     "contract/raft-over-grpc",
-    "contract/raft-transport",
     "contract/rpc/rpc",
     "unit/ca/certificates",
     "unit/ca/signer",
@@ -60,16 +57,17 @@ export const needs: Readonly<Record<string, readonly string[]>> = {
     "unit/rpc/recheck",
     "unit/rpc/request-limits",
   ],
-  restic: ["contract/restic"],
   "dpkg-deb": ["contract/make-package"],
 };
 
-/** Pure: what the machine lacks to run a file, if anything. `path` is relative to dist/test. */
-export function lackOf(path: string, machine: Machine): string | undefined {
-  if (!portableSuites.includes(suiteOf(path).name)) return "what the targets of make set up";
-  const has = (need: string): boolean =>
-    ({ root: machine.isRoot, "/proc": machine.hasProc })[need] ?? machine.hasProgram(need);
-  return Object.keys(needs).find(
-    (need) => needs[need]?.some((start) => path.startsWith(start)) && !has(need),
-  );
+export function needsRoot(file: string): boolean {
+  return isListed(file, rootFiles);
+}
+
+/** Pure: what the machine lacks to run a fast file, if anything. */
+export function missingRequirement(file: string, machine: Machine): string | undefined {
+  const has = (name: string) => (name === "/proc" ? machine.hasProc : machine.hasProgram(name));
+  return Object.entries(requirements).find(
+    ([name, files]) => isListed(file, files) && !has(name),
+  )?.[0];
 }

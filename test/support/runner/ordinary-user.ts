@@ -1,13 +1,17 @@
 // Lets root run tests as the user "nobody", so that it notices a test of `npm test` that needs root.
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { tempFolder } from "../folders.ts";
 
 const nobody = 65534;
 // The user may still read everything, because the checkout or Node may lie in root's home. Without the secure bit,
 // access(2) would not count that right.
-const readsAll = ["--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search", "--securebits=+no_setuid_fixup"];
+const readsAll = [
+  "--inh-caps=+dac_read_search",
+  "--ambient-caps=+dac_read_search",
+  "--securebits=+no_setuid_fixup",
+];
 const probe = `fs.accessSync(path.resolve("package.json"), fs.constants.R_OK);
   fs.rmdirSync(fs.mkdtempSync(os.tmpdir() + "/skep-"));
   for (const program of ["node_modules/.bin/mocha", "node_modules/.bin/esbuild", "bin/skep.cjs"])
@@ -15,9 +19,8 @@ const probe = `fs.accessSync(path.resolve("package.json"), fs.constants.R_OK);
   if (fs.existsSync(".git")) child_process.execFileSync("git", ["rev-parse", "HEAD"]);`;
 
 /** The words before a command that runs as that user. Undefined if the machine does not allow it. */
-export function asOrdinaryUser() {
-  const home = mkdtempSync(join(tmpdir(), "skep-home-"));
-  process.on("exit", () => rmSync(home, { recursive: true, force: true }));
+export function asOrdinaryUser(): string[] | undefined {
+  const home = tempFolder("home");
   // Git refuses the checkout of another user.
   writeFileSync(join(home, ".gitconfig"), "[safe]\ndirectory = *\n");
   const ofRoot = Object.keys(process.env).filter((name) => name.startsWith("XDG_"));
@@ -27,7 +30,8 @@ export function asOrdinaryUser() {
     "--pdeathsig=keep",
     ...["env", ...ofRoot.flatMap((name) => ["-u", name]), `HOME=${home}`],
   ];
-  const works = (program, ...words) => spawnSync(program, words).status === 0;
-  const isAllowed = works("chown", `${nobody}`, home) && works("setpriv", ...args, process.execPath, "-e", probe);
+  const works = (program: string, ...words: string[]) => spawnSync(program, words).status === 0;
+  const isAllowed =
+    works("chown", `${nobody}`, home) && works("setpriv", ...args, process.execPath, "-e", probe);
   return isAllowed ? ["setpriv", ...args] : undefined;
 }

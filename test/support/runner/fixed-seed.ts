@@ -1,0 +1,5 @@
+import fc from "fast-check";
+import { wholeNumber } from "../whole-number.ts";
+
+// Mocha loads this before the tests. By default, fast-check would draw other cases in each run.
+fc.configureGlobal({ seed: wholeNumber("SKEP_TEST_SEED", 1) });
