@@ -25,5 +25,6 @@ export default class CiReporter extends mocha.reporters.Spec {
 
 function summaryOf(test: mocha.Test): { title: string; message: string } {
   const message = (test.err?.message ?? "").replace(/\s+/g, " ");
-  return { title: test.fullTitle(), message: message.slice(0, messageLettersMax) };
+  const source = test.file?.replace(/^.*\/dist\/(.*)js$/, "$1ts") ?? "outside a test";
+  return { title: `${source}: ${test.fullTitle()}`, message: message.slice(0, messageLettersMax) };
 }

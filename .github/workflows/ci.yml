@@ -14,7 +14,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
@@ -26,9 +26,10 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
+          fetch-depth: 0 # Tests of upgrades build the released versions.
           persist-credentials: false
       - run: git config --global --add safe.directory '*'
-      - run: make lint compile test
+      - run: .ci/run
 
   test-full:
     runs-on: ubuntu-24.04

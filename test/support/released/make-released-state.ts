@@ -15,7 +15,7 @@ import { storedFieldsOf } from "./stored-fields.ts";
 
 // Creates a cluster and saves its state folders for test/released. BUILD is a built checkout of the release, by default
 // this one. Write the folder's stack.yml first, then run this as root:
-//   node dist/test/support/released/make-released-state.js test/released/VERSION [BUILD]
+//   node dist/test/support/released/make-released-state.js test/released/COMMIT [BUILD]
 // The certificates are valid for ten years, since the folders could not be opened after the usual 90 days.
 
 const folder = resolve(must(process.argv[2], "the folder to write to"));

@@ -1,5 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
+import { constants } from "node:os";
 import { errorMessage } from "../../../src/base/errors.ts";
 import { provideNewDocker } from "../programs/docker-on-path.ts";
 import { type Job, planJobs, runInLanes } from "./jobs.ts";
@@ -18,6 +19,10 @@ import { selectFiles, tierOf } from "./tiers.ts";
 // npm needs them (test/support/programs/npm-environment.ts).
 process.env["SKEP_TEST_EXTRA_CA_CERTS"] = process.env["NODE_EXTRA_CA_CERTS"] ?? "";
 delete process.env["NODE_EXTRA_CA_CERTS"];
+
+// Unlike a signal's default action, this calls the listeners of "exit", which name the unfinished files.
+for (const signal of ["SIGINT", "SIGTERM"] as const)
+  process.on(signal, () => process.exit(128 + constants.signals[signal]));
 
 const machine: Machine = {
   hasProc: existsSync("/proc/self"),

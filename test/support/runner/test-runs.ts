@@ -15,6 +15,7 @@ export interface TestRun {
   readonly title: string;
   readonly files: readonly string[];
   readonly exitCode: number | null;
+  readonly signal: NodeJS.Signals | null;
   /** The output without colours. Only the end of a long output is kept. */
   readonly output: string;
   readonly seconds: number;
@@ -96,10 +97,10 @@ function detailsOf({ files, output }: TestRun): string {
   return output.slice(failuresAt >= 0 ? failuresAt : -crashLettersMax);
 }
 
-function summariesOf({ title, exitCode, output }: TestRun): readonly string[] {
+function summariesOf({ title, exitCode, signal, output }: TestRun): readonly string[] {
   return (
     output.match(/^failed: .*$/gm) ?? [
-      `failed: ${title} ended without a result (exit code ${exitCode})`,
+      `failed: ${title} ended without a result (${signal ?? `exit code ${exitCode}`})`,
     ]
   );
 }

@@ -82,12 +82,19 @@ export function tierOf(file: string): Tier {
   }
 }
 
-/** The files of the named commands and parts. A part has all files of its folder, in whichever tier. */
+/** The files of the named commands, parts and suites. A part has all files of its folder, in whichever tier. */
 export function selectFiles(files: readonly string[], names: readonly string[]): string[] {
-  const parts = [...new Set(files.map(partOf))].sort((a, b) => a.localeCompare(b));
+  const parts = [...new Set(files.flatMap(foldersOf))].sort((a, b) => a.localeCompare(b));
   const unknown = names.find((name) => !tiersByCommand.has(name) && !parts.includes(name));
   if (unknown !== undefined || names.length === 0)
     throw new Error(`the tests have no part "${unknown ?? ""}"; choose from ${parts.join(", ")}`);
   const tiers = names.flatMap((name) => tiersByCommand.get(name) ?? []);
-  return files.filter((file) => tiers.includes(tierOf(file)) || names.includes(partOf(file)));
+  return files.filter(
+    (file) =>
+      tiers.includes(tierOf(file)) || foldersOf(file).some((folder) => names.includes(folder)),
+  );
+}
+
+function foldersOf(file: string): string[] {
+  return [suiteOf(file).name, partOf(file)];
 }

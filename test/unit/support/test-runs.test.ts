@@ -6,6 +6,7 @@ const run = (title: string, exitCode: number, output: string): TestRun => ({
   title,
   files: [title],
   exitCode,
+  signal: null,
   output,
   seconds: 1.6,
 });
@@ -40,6 +41,13 @@ describe("the outcome of all test processes", () => {
     assert.deepEqual(total, { passed: 4, failed: 1, skipped: 0 });
     assert.equal(failures.at(-1), "failed: b ends: never");
     assert.deepEqual(flaky, []);
+  });
+
+  it("names the signal that has killed a process", () => {
+    const killed: TestRun = { ...good, exitCode: null, signal: "SIGKILL", output: "" };
+    assert.deepEqual(concludeRuns([killed], new Map()).failures, [
+      "failed: a.test.js ended without a result (SIGKILL)",
+    ]);
   });
 
   it("takes a process that ended badly for a failure, whatever it counted", () => {

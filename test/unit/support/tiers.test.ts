@@ -88,13 +88,14 @@ table("selectFiles", (names: string[]) => selectFiles([fast, smoke, ci, full], n
   "make test-ci": [["test-ci"], [fast, smoke, ci]],
   "make test-full": [["test-full"], [ci, full]],
   "an area, in all tiers": [["membership"], [smoke, full]],
+  "all areas": [["integration"], [smoke, full]],
   "several parts": [
     ["unit", "simulation"],
     [fast, ci],
   ],
   "an unknown part": [
     ["unit", "member"],
-    refused(/"member"; choose from membership, simulation, unit$/),
+    refused(/"member"; choose from integration, membership, simulation, unit$/),
   ],
   "no name": [[], refused(/choose from/)],
 });
