@@ -21,8 +21,7 @@ const tree = {
   ".dockerignore": "**/old.*\n.d*",
 };
 
-describe("what a build reads", function () {
-  this.timeout(120_000);
+describe("what a build reads", () => {
   const threads = new BuildFiles({ clock: systemClock, insecureRegistries: [] }, 500);
   let bench: ContextBench;
   let project: string;

@@ -34,8 +34,7 @@ function contentOf(folder: string): string {
   return execFileSync("sh", ["-c", script], { cwd: folder, encoding: "utf8" });
 }
 
-describe("the session of a build by skep", function () {
-  this.timeout(60_000);
+describe("the session of a build by skep", () => {
   let bench: ContextBench;
   let project: string;
   let seen: string;

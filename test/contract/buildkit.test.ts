@@ -21,8 +21,7 @@ const Docker: new (
 } = createRequire(import.meta.url)("dockerode");
 const linkMode = 2 ** 27 + 0o777;
 
-describe("BuildKit's API", function () {
-  this.timeout(30_000);
+describe("BuildKit's API", () => {
   let bench: ContextBench;
   let dial: () => Socket;
   /** Where the last build has found its context. */

@@ -13,8 +13,7 @@ const recorded: {
   cases: { name: string; dockerfile: string; query: Record<string, string>; key: string }[];
 } = JSON.parse(readFileSync(join(projectRoot, "test/testdata/builds/deploy-keys.json"), "utf8"));
 
-describe("the key of a deploy's build", function () {
-  this.timeout(30_000);
+describe("the key of a deploy's build", () => {
   let bench: ContextBench;
   let project: string;
   let umask: number;

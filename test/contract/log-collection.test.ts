@@ -21,8 +21,7 @@ const clock: Clock = {
   setTimer: (ms, fn) => systemClock.setTimer([250, 20_000].includes(ms) ? ms / 25 : ms, fn),
 };
 
-describe("a node's logs for the collector", function () {
-  this.timeout(60_000);
+describe("a node's logs for the collector", () => {
   let folder: string;
   let server: Server;
   let collection: LogCollection;

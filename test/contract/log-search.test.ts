@@ -7,8 +7,7 @@ import { buffersMax } from "../../src/runtime/logs/search/chunk-buffers.ts";
 import { LogSearches, searchesMax } from "../../src/runtime/logs/search/log-searches.ts";
 import { type LineOptions, readLines } from "../../src/runtime/logs/whole-lines.ts";
 
-describe("the search of a log", function () {
-  this.timeout(120_000);
+describe("the search of a log", () => {
   const searches = new LogSearches();
   let folder: string;
   let path: string;

@@ -5,9 +5,7 @@ import { lookUpSites } from "../../src/platform/manager/health/forecast/look-up-
 import { aService } from "../support/fakes/builders.ts";
 import { createMemoryStore } from "../support/fakes/memory-proposer.ts";
 
-describe("the addresses of sites", function () {
-  this.timeout(30_000);
-
+describe("the addresses of sites", () => {
   it("come from DNS, and are unknown for names that are reserved or get no answer", async () => {
     const { store, seed, clock } = createMemoryStore();
     for (const host of ["*.example.com", "mute.example.org", "shop.test"]) {

@@ -11,8 +11,7 @@ import { downloadFiles } from "../../src/cli/hosts/package/download.ts";
 import { tempFolder } from "../support/folders.ts";
 import { replaceEnvironment } from "../support/programs/replace-environment.ts";
 
-describe("the making of the package, on a machine without npm, zstd and dpkg", function () {
-  this.timeout(30_000);
+describe("the making of the package, on a machine without npm, zstd and dpkg", () => {
   const env = { ...process.env };
   let folder: string;
   let restore: () => void;

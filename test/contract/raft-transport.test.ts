@@ -45,8 +45,7 @@ class Inbox implements TransportHandler {
 }
 
 // gRPC reconnects after a second.
-describe("the raft transport over gRPC", function () {
-  this.timeout(30_000);
+describe("the raft transport over gRPC", () => {
   let ca: TestCa;
   const closing: (() => Promise<void> | void)[] = [];
 

@@ -15,8 +15,7 @@ async function* inPieces(bytes: Buffer): AsyncGenerator<Buffer> {
   for (let at = 0; at < bytes.length; at += 500) yield bytes.subarray(at, at + 500);
 }
 
-describe("the saved image of a mounted folder", function () {
-  this.timeout(60_000);
+describe("the saved image of a mounted folder", () => {
   const files = randomBytes(70_001);
   let folder: string;
   before(async () => {

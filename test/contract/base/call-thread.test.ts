@@ -6,8 +6,7 @@ const program = fileURLToPath(
   new URL("../../support/programs/native-thread-main.js", import.meta.url),
 );
 
-describe("a thread that is loading native code", function () {
-  this.timeout(70_000);
+describe("a thread that is loading native code", () => {
   const cases = [
     { name: "its idle time is over", given: "idle", want: 0, says: /^$/ },
     { name: "it is cancelled", given: "cancel", want: 0, says: /^$/ },

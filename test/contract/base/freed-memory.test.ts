@@ -24,8 +24,7 @@ process.stdout.write(String(Math.round(before - (await collected()))));
 `;
 
 describe("freed memory between used memory", () => {
-  it("returns to the system with the setting", function () {
-    this.timeout(30_000);
+  it("returns to the system with the setting", () => {
     const [asEver, givenBack] = ["as ever", "given back"].map((how) => {
       const args = ["--expose-gc", "--input-type=module", "-e", program, how];
       const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });

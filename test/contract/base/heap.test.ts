@@ -34,8 +34,7 @@ process.stdout.write(String(collections));
 `;
 
 describe("the young generation", () => {
-  it("is collected more often and in smaller amounts with the setting", function () {
-    this.timeout(60_000);
+  it("is collected more often and in smaller amounts with the setting", () => {
     const counts = ["as ever", "often"].map((how) => {
       const args = ["--input-type=module", "-e", program, how];
       const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });

@@ -13,9 +13,7 @@ const renamer = `
     renameSync(path + "-moved", path);
   }`;
 
-describe("opening a file in a container's root", function () {
-  this.timeout(60_000);
-
+describe("opening a file in a container's root", () => {
   it("follows .. while other files are renamed", async () => {
     const root = tempFolder("in-root");
     writeFiles(root, { "etc/passwd": "root", other: "" });

@@ -5,8 +5,7 @@ import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { binaries } from "../../support/cluster/test-daemon.ts";
 
 describe("the program skep", () => {
-  it("escapes the texts of users, and keeps the colours of a --format", async function () {
-    this.timeout(30_000);
+  it("escapes the texts of users, and keeps the colours of a --format", async () => {
     const daemon = await ControlDaemon.start();
     const skep = async (...args: string[]) =>
       (await promisify(execFile)(binaries.skep, ["-H", daemon.address, ...args])).stdout;

@@ -5,8 +5,7 @@ import { ControlDaemon } from "../../support/cluster/control-daemon.ts";
 import { binaries } from "../../support/cluster/test-daemon.ts";
 
 // This daemon accepts releases, and never carries them out.
-describe("a command that waits for a release", function () {
-  this.timeout(120_000);
+describe("a command that waits for a release", () => {
   let daemon: ControlDaemon;
   const deploy = "deploy -p shop -f - --resolve-image never";
   const goesOn = /goes on with release 1\s+`skep stack history shop 1 --wait`/;

@@ -12,8 +12,7 @@ const root = dirname(dirname(binaries.skep));
 /** The directory of this build, with src/ and test/. */
 const built = dirname(dirname(dirname(dirname(fileURLToPath(import.meta.url)))));
 
-describe("the bundled command", function () {
-  this.timeout(60_000);
+describe("the bundled command", () => {
   const folder = tempFolder("bundle");
   let bundle: string;
 

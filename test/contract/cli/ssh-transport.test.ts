@@ -30,8 +30,7 @@ describe("the transport by ssh", () => {
     process.env["PATH"] = path;
   });
 
-  it("sends many requests through one login that greets, and gathers no listeners", async function () {
-    this.timeout(30_000);
+  it("sends many requests through one login that greets, and gathers no listeners", async () => {
     const { options } = sshTransport({
       kind: "ssh",
       host: "east.invalid",

@@ -15,8 +15,7 @@ import { seededRandom } from "../../support/seeded-random.ts";
 
 const owner = { nodeId: "node1", clusterId: "cluster1" };
 
-describe("old data keys", function () {
-  this.timeout(60_000);
+describe("old data keys", () => {
   let folder: string;
   let runs = 0;
 

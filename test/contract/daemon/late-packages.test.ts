@@ -9,5 +9,5 @@ describe("the daemon's bundle", () => {
     const { stdout } = await runCommand(process.execPath, ["-e", script, bundle, "--version"]);
     assert.match(stdout, /skepd\.cjs/);
     assert.doesNotMatch(stdout, /dist\/skep\/lib\//);
-  }).timeout(60_000);
+  });
 });

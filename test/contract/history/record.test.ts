@@ -14,8 +14,7 @@ const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 const always = { sinceMs: 0, untilMs: Number.POSITIVE_INFINITY };
 
-describe("the managers' record", function () {
-  this.timeout(120_000);
+describe("the managers' record", () => {
   let managers: RecordingManagers;
 
   const lead = (name: string, values: number[], everyMs = 10_000) =>

@@ -11,8 +11,7 @@ import { ImageStore } from "../../../src/image/image-store.ts";
 import { MockRegistry, mockImage } from "../../support/images/mock-registry.ts";
 import { buildSmallImage, sha256 } from "../../support/images/test-image.ts";
 
-describe("damaged layers", function () {
-  this.timeout(120_000);
+describe("damaged layers", () => {
   let root = "";
   let store: ImageStore;
   let mounted: string[] = [];

@@ -27,8 +27,7 @@ class SkippingClock extends FakeClock {
   }
 }
 
-describe("a registry", function () {
-  this.timeout(60_000);
+describe("a registry", () => {
   const registries: MockRegistry[] = [];
   let image: MockImage;
   let root = "";

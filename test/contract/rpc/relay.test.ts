@@ -10,8 +10,7 @@ import { RpcServer } from "../../../src/rpc/server/rpc-server.ts";
 import { TestCa } from "../../support/certificates/test-certificates.ts";
 import { fixedIdentity } from "../../support/fakes/fixed-identity.ts";
 
-describe("the relay", function () {
-  this.timeout(60_000);
+describe("the relay", () => {
   let ca: TestCa;
   let caller: TlsIdentity;
   let servers: RpcServer[];

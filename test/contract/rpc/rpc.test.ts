@@ -248,8 +248,7 @@ describe("rpc over mutual TLS", () => {
     await assert.rejects(waiting, (error) => isClusterError(error, "CANCELLED"));
   });
 
-  it("keeps streams with an old certificate open beyond the next keepalive", async function () {
-    this.timeout(15_000);
+  it("keeps streams with an old certificate open beyond the next keepalive", async () => {
     const pool = poolOf(source);
     const upload = pool.upload(address, "Raft", "SendSnapshot");
     await upload.write({ data: Buffer.alloc(2) });

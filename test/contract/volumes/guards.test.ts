@@ -8,8 +8,7 @@ import { forgetOrders } from "../../../src/platform/worker/volumes/orders/order-
 import { until } from "../../support/until.ts";
 import { anOrder, aVolumeTask, VolumeNode } from "../../support/volumes/volume-node.ts";
 
-describe("the guards of a node's volumes", function () {
-  this.timeout(120_000);
+describe("the guards of a node's volumes", () => {
   let node: VolumeNode;
   let id: string;
   beforeEach(async () => {

@@ -7,8 +7,7 @@ import { tempFolder } from "../../support/folders.ts";
 
 const kindOf = async (...args: Parameters<typeof lookAt>) => (await lookAt(...args))?.kind;
 
-describe("the kind of a host's path", function () {
-  this.timeout(30_000);
+describe("the kind of a host's path", () => {
   const folder = tempFolder("paths");
   before(() => {
     for (const name of ["my $data", "share"]) mkdirSync(join(folder, name));

@@ -6,8 +6,7 @@ import { anonymousLabel } from "../../../src/worker/volumes/volume.ts";
 import { until } from "../../support/until.ts";
 import { anOrder, VolumeNode } from "../../support/volumes/volume-node.ts";
 
-describe("a node's inventory of volumes", function () {
-  this.timeout(120_000);
+describe("a node's inventory of volumes", () => {
   let node: VolumeNode;
   beforeEach(async () => {
     node = new VolumeNode();

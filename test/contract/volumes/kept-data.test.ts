@@ -17,8 +17,7 @@ import {
   noteMountPoints,
 } from "../../../src/worker/volumes/copies/untouched.ts";
 
-describe("the data of a kept volume", function () {
-  this.timeout(120_000);
+describe("the data of a kept volume", () => {
   let root = "";
   const at = (path: string) => join(root, path);
   const taker = (isRetry = false) => ({

@@ -9,8 +9,7 @@ import { whileUnsealed } from "../../../src/worker/volumes/copies/while-unsealed
 import { until } from "../../support/until.ts";
 import { anOrder, aVolumeTask, VolumeNode } from "../../support/volumes/volume-node.ts";
 
-describe("a node that follows orders for volumes", function () {
-  this.timeout(120_000);
+describe("a node that follows orders for volumes", () => {
   let node: VolumeNode;
   let old: string;
   beforeEach(async () => {

@@ -39,8 +39,7 @@ const rows = [
   ["removes nothing without its ledger", "echo '[' >.skep-files", "rm a", "a:1 d/b:1"],
 ] as const;
 
-describe("a volume with the files of a project", function () {
-  this.timeout(120_000);
+describe("a volume with the files of a project", () => {
   let top: string;
   let count = 0;
   const sh = (folder: string, script: string) =>

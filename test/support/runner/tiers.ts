@@ -23,6 +23,7 @@ export const slowFiles = [
   "unit/cli/env",
   "unit/daemon/dockerd-options", // It is fast, but `make test` does not install dockerd.
   "unit/platform/manager/releases/leader-changes",
+  "unit/raft/storage/level-log",
 ];
 
 /** They may use only the group "test" of scripts/install-deps. */

@@ -71,8 +71,7 @@ describe("the key of a step", () => {
   }
 });
 
-describe("cache mounts", function () {
-  this.timeout(60_000); // Each use waits for the disk.
+describe("cache mounts", () => {
   let folder: string;
   let mounts: CacheMounts;
   beforeEach(async () => {

@@ -15,8 +15,7 @@ services:
   web: {image: images.test/a, depends_on: [db]}
   tool: {image: images.test/a, profiles: [tools]}`;
 
-describe("stack config and stack diff", function () {
-  this.timeout(60_000);
+describe("stack config and stack diff", () => {
   let daemon: ControlDaemon;
   const folder = tempFolder("previews");
   const file = () => join(folder, "compose.yaml");

@@ -12,8 +12,7 @@ const project = (keys = "", more = "") =>
   });
 const privileges = "cap_add: [SYS_ADMIN]";
 
-describe("an administrator's deploy of what a deployer has built", function () {
-  this.timeout(60_000);
+describe("an administrator's deploy of what a deployer has built", () => {
   let shop: VariableStack;
   let builds = 0;
   const steps = () => releasesOf(shop.view, "shop").flatMap((one) => one.steps);

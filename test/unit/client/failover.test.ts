@@ -177,5 +177,5 @@ describe("a client of several hosts", () => {
     const client = ofCluster();
     const answers = await Promise.all(Array.from({ length: 600 }, () => client.post("/x")));
     assert.deepEqual([...new Set(answers)], ["a"]);
-  }).timeout(60_000);
+  });
 });

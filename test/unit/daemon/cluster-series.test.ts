@@ -117,8 +117,7 @@ describe("the swarm's series for Prometheus", () => {
     assert.equal(await page(), "");
   });
 
-  it("come in small pieces for thousands of tasks, between which other work runs", async function () {
-    this.timeout(30_000);
+  it("come in small pieces for thousands of tasks, between which other work runs", async () => {
     const { metrics, store, measure } = aLeader(3_000);
     measure();
     let [nowMs, turnAtMs, tasks] = [0, 0, 0];

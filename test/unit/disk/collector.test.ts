@@ -17,8 +17,7 @@ import { testImageConfig } from "../../support/images/test-image.ts";
 
 const hourMs = 3_600_000;
 
-describe("the collector", function () {
-  this.timeout(30_000);
+describe("the collector", () => {
   let root = "";
   let clock: FakeClock;
   let images: ImageStore;

@@ -26,8 +26,7 @@ describe("the decision records", () => {
   });
 
   // paths.test.ts checks the citations in pages.
-  it("exist wherever the code cites one", function () {
-    this.timeout(60_000);
+  it("exist wherever the code cites one", () => {
     const citations = ["bin", "proto", "scripts", "src"]
       .flatMap((top) =>
         readdirSync(join(root, top), { recursive: true, encoding: "utf8" }).map((path) =>

@@ -7,8 +7,7 @@ import { releasedFolder } from "../../support/testdata.ts";
 const root = join(releasedFolder, "../..");
 
 describe("the docs, READMEs and decisions", () => {
-  it("name only links, anchors, paths, commands and decisions that exist", function () {
-    this.timeout(60_000);
+  it("name only links, anchors, paths, commands and decisions that exist", () => {
     const repository = readRepository();
     assert.ok(repository.pages.size > 100, "the pages were found");
     const broken = [...repository.pages.keys()].flatMap((page) =>

@@ -10,8 +10,7 @@ import { encodeHeader } from "../../../src/image/layers/write-header.ts";
 import { tempFolder } from "../../support/folders.ts";
 import { packTar, sha256, type TarEntry } from "../../support/images/test-image.ts";
 
-describe("uncompressed layers", function () {
-  this.timeout(60_000); // Unpacking waits for the disk.
+describe("uncompressed layers", () => {
   const large = randomBytes(5_000_001);
   const root = tempFolder("outlines");
   let content: ContentStore;

@@ -49,8 +49,7 @@ describe("verifyOffer", () => {
   }
 });
 
-describe("IncomingImage", function () {
-  this.timeout(30_000); // Unpacking waits for the disk.
+describe("IncomingImage", () => {
   const { signal } = new AbortController();
   let root = "";
   let tar: Buffer;

@@ -33,8 +33,7 @@ function archiveOf(list: string, tars: readonly Buffer[], layer: Buffer): Promis
   return packTar([...blobs, { name: list, content }]);
 }
 
-describe("an archive with a tar file that is no valid layer", function () {
-  this.timeout(60_000); // Unpacking waits for the disk.
+describe("an archive with a tar file that is no valid layer", () => {
   const root = tempFolder("refused");
   let store: ImageStore;
   let bad: Buffer;

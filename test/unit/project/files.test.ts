@@ -77,11 +77,13 @@ services:
     assert.equal(fieldsOf(result, "two").image, "a");
   });
 
-  it("reads a long map in linear time", function () {
-    this.timeout(20_000);
+  it("reads a long map in linear time", () => {
+    const cpuBefore = process.cpuUsage();
     const lines = Array.from({ length: 50_000 }, (_, at) => `      V${at}: x\n`).join("");
     const { errors } = read(`services:\n  a:\n    image: x\n    environment:\n${lines}`);
     assert.deepEqual(errors, []);
+    // Unlike the wall clock, CPU time does not grow on a busy machine.
+    assert.ok(process.cpuUsage(cpuBefore).user < 20_000_000, "it took over 20 s of CPU time");
   });
 
   const large: { name: string; given: string; want: RegExp }[] = [

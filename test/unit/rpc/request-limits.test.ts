@@ -16,8 +16,7 @@ import { until } from "../../support/until.ts";
 
 const mebibyte = 1024 * 1024;
 
-describe("the size of requests", function () {
-  this.timeout(30_000);
+describe("the size of requests", () => {
   let ca: TestCa;
   let server: RpcServer;
   let address: string;

@@ -40,8 +40,7 @@ const steps: readonly ((log: LevelLog) => Promise<void>)[] = [
     }),
 ];
 
-describe("a raft log on a full or broken disk", function () {
-  this.timeout(20_000);
+describe("a raft log on a full or broken disk", () => {
   let folder: string;
 
   beforeEach(() => {

@@ -9,8 +9,7 @@ const key = String.raw`\[([\w.]+|"[^"]+")(?:\[\w+\])?\]`;
 const lookUp = new RegExp(String.raw`(?=\[)(?<!delete [\w.?]+)(?<=[\w.)])${key}(?! = )`, "g");
 const unpacking = new RegExp(String.raw`${key}: [a-z](?=[^{};]*\} =)`, "g");
 
-describe("each label of Skep", function () {
-  this.timeout(60_000);
+describe("each label of Skep", () => {
   let sources: Sources;
   let spelled: string[];
 

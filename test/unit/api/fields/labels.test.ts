@@ -4,8 +4,7 @@ import { labelRows } from "../../../../src/api/fields/labels.ts";
 import { ControlDaemon } from "../../../support/cluster/control-daemon.ts";
 
 describe("labels that look like Skep's", () => {
-  it("are in the table if and only if the code names them", function () {
-    this.timeout(60_000);
+  it("are in the table if and only if the code names them", () => {
     const src = new URL("../../../../../src/", import.meta.url);
     const named = readdirSync(src, { recursive: true, encoding: "utf8" })
       .filter((path) => path.endsWith(".ts") && !/^(gen|api\/fields)\//.test(path))

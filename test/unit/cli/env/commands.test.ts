@@ -14,8 +14,7 @@ const files = {
 const oneService = (keys: string, rest = "") =>
   checkout(`services:\n  web: { ${idle}, ${keys} }\n${rest}`);
 
-describe("the variables of a stack", function () {
-  this.timeout(60_000);
+describe("the variables of a stack", () => {
   let shop: VariableStack;
   let [ann, ci] = ["", ""];
   const isUnchanged = async (...all: string[]) => {

@@ -13,8 +13,7 @@ const keys = `${idle}, env_file: web.env, environment: { PW: "\${PW:?}" }`;
 const compose = `services:\n  web: { ${keys} }\n  tool: { ${keys}, profiles: [tools] }`;
 const fileOf = (flags: string) => flags.split(" ")[1] ?? "";
 
-describe("a clone without env files", function () {
-  this.timeout(60_000);
+describe("a clone without env files", () => {
   let shop: VariableStack;
   let [ann, clone] = ["", ""];
   const config = async (host: string, file: string, ...flags: string[]) =>

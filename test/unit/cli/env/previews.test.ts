@@ -5,8 +5,7 @@ import { checkout, fileIn, idle, VariableStack } from "./variable-stack.ts";
 
 const compose = `services: { web: { ${idle}, environment: { PW: "\${PW:-none}" } } }`;
 
-describe("a preview", function () {
-  this.timeout(60_000);
+describe("a preview", () => {
   const { CI = "" } = process.env;
   let shop: VariableStack;
   let ann = "";

@@ -39,8 +39,7 @@ const stored: Record<string, readonly [RegExp, string, string?]> = {
   ],
 };
 
-describe("`skep env set` and a deploy", function () {
-  this.timeout(60_000);
+describe("`skep env set` and a deploy", () => {
   let shop: VariableStack;
   const specOf = (name: string) => shop.view.byName("service", `shop_${name}`)?.spec;
   const hasNoChanges = async (line: string) =>

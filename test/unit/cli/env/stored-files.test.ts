@@ -16,8 +16,7 @@ const files = {
 };
 const firstEnv = ["DB=live-db", "PW=hunter1", "URL=pg://hunter1@db"];
 
-describe("the stored env files of a stack", function () {
-  this.timeout(60_000);
+describe("the stored env files of a stack", () => {
   let shop: VariableStack;
   let client: ApiClient;
   let [ann, ci] = ["", ""];

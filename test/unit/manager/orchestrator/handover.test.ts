@@ -25,8 +25,7 @@ const startFirst = { update: { order: "START_FIRST", parallelism: 1 } } as const
 const atOnce = { update: { parallelism: 0 } };
 const nowhere = { task: { placement: { constraints: ["node.id==none"] } } };
 
-describe("the handover from an old task to its successor", function () {
-  this.timeout(20_000);
+describe("the handover from an old task to its successor", () => {
   let leader: LeaderLoops;
   afterEach(() => leader.stop());
 

@@ -9,8 +9,7 @@ import { specWith } from "../../../support/raft/toy-cluster.ts";
 
 const three = { replicated: { replicas: 3 } };
 
-describe("tasks that are rejected for a fault of their node", function () {
-  this.timeout(20_000);
+describe("tasks that are rejected for a fault of their node", () => {
   let leader: LeaderLoops;
   afterEach(() => leader.stop());
 

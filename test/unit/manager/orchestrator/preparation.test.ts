@@ -29,8 +29,7 @@ const outcomes = {
   ROLLBACK_UPDATE: "ROLLBACK_COMPLETED",
 } as const;
 
-describe("an update whose successors cannot be prepared", function () {
-  this.timeout(20_000);
+describe("an update whose successors cannot be prepared", () => {
   let leader: LeaderLoops;
   afterEach(() => leader.stop());
 

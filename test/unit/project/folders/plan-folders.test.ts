@@ -323,8 +323,7 @@ const rows: readonly (readonly [name: string, deploys: Deploy[], want: string[] 
   ],
 ];
 
-describe("what the mounts of a project become", function () {
-  this.timeout(30_000);
+describe("what the mounts of a project become", () => {
   let top: string;
   beforeEach(() => {
     top = tempFolder("folders");

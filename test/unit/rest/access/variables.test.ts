@@ -12,8 +12,7 @@ const compose = `services:
 configs: { page: { content: "is $PW" } }`;
 const path = "/stacks/shop/variables";
 
-describe("the rights to variables", function () {
-  this.timeout(60_000);
+describe("the rights to variables", () => {
   let shop: VariableStack;
   let api: GuardedApi;
 

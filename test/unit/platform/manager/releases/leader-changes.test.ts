@@ -81,8 +81,7 @@ const cases = [
   },
 ];
 
-describe("a release whose leader is killed after any of its writes", function () {
-  this.timeout(120_000);
+describe("a release whose leader is killed after any of its writes", () => {
   for (const { name, earlier, request, fails, services, key, migrations } of cases) {
     it(`ends as one whole release: ${name}`, async () => {
       let writes = 1;

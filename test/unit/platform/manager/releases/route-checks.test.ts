@@ -51,7 +51,7 @@ describe("the routes of a release's new service", () => {
       cluster.killLeaderAfter(writes);
       assert.equal((await cluster.deploy(site("new", "get:500"))).state, "RELEASE_FAILED");
     }
-  }).timeout(60_000);
+  });
 
   it("do not fail a rollback", async () => {
     const cluster = await routedCluster();

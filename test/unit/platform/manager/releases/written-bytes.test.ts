@@ -36,9 +36,7 @@ function withManager(version: string): ReleaseCluster {
 const usesPatches = ({ view }: ReleaseCluster) =>
   must(view.cluster(), "the cluster").features.includes("release-patches");
 
-describe("what a release writes to the log", function () {
-  this.timeout(60_000);
-
+describe("what a release writes to the log", () => {
   for (const [image, state] of [
     ["web:1", "RELEASE_DEPLOYED"],
     ["bad:1", "RELEASE_FAILED"],

@@ -8,8 +8,7 @@ import {
 import { tempFolder } from "../../../../support/folders.ts";
 import { sha256 } from "../../../../support/images/test-image.ts";
 
-describe("a node that serves images", function () {
-  this.timeout(30_000); // Storing a blob waits for the disk.
+describe("a node that serves images", () => {
   const digestOf = (text: string): string => sha256(Buffer.from(text));
   const names = ["app", "private"];
   const root = tempFolder("source");

@@ -98,8 +98,7 @@ const rows: Record<string, Row> = {
   },
 };
 
-describe("the forecast of a disk", function () {
-  this.timeout(30_000);
+describe("the forecast of a disk", () => {
   for (const [name, { until, volume, other, isBusy, want }] of Object.entries(rows)) {
     it(name, () => {
       const step = until > 2 * day ? 2.5 : until > day ? 0.5 : 1 / 12;

@@ -44,8 +44,7 @@ describe("the figures of a host", () => {
   }
 });
 
-describe("the strains of a host", function () {
-  this.timeout(60_000);
+describe("the strains of a host", () => {
   let folder: string;
   let watch: StrainWatch;
 

@@ -37,8 +37,7 @@ interface Given {
   readonly more?: ServiceSpecInput;
 }
 
-describe("what a service with Compose's meaning keeps", function () {
-  this.timeout(60_000);
+describe("what a service with Compose's meaning keeps", () => {
   let cluster: VolumeCluster;
   beforeEach(async () => {
     cluster = new VolumeCluster().start();

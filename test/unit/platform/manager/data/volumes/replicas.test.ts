@@ -37,7 +37,7 @@ describe("replicas with one volume", () => {
       assert.deepEqual(cluster.running("web"), Array(replicas).fill("n2:1"));
       assert.equal(await scale(1), "");
       assert.deepEqual(cluster.running("web"), ["n2:1"]);
-    }).timeout(60_000);
+    });
   }
 
   it("wait for a home that is down, also under a new name", async () => {

@@ -21,8 +21,7 @@ const cases = [true, false].flatMap((isFirst) =>
   ),
 );
 
-describe("a service that was pinned to another node than the data", function () {
-  this.timeout(60_000);
+describe("a service that was pinned to another node than the data", () => {
   let cluster: VolumeCluster;
   beforeEach(() => {
     cluster = new VolumeCluster().start();

@@ -14,8 +14,7 @@ import { advisedCommands, assertAccepted } from "../../../../../support/manual/a
 
 type Given = { readonly cluster?: ClusterInput; readonly node?: NodeInput };
 
-describe("what expires", function () {
-  this.timeout(60_000);
+describe("what expires", () => {
   const root = createRootCa(1_800_000_000_000).certificatePem;
   const endMs = Date.parse(new X509Certificate(root).validTo);
   const [end, later] = [toTimestamp(endMs), toTimestamp(endMs + 100 * dayMs)];

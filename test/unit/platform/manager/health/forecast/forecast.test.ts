@@ -257,9 +257,7 @@ const rows: Record<string, [Given, ...RegExp[]]> = {
   ],
 };
 
-describe("the forecast of a host's loss", function () {
-  this.timeout(60_000);
-
+describe("the forecast of a host's loss", () => {
   for (const [name, [given, ...want]] of Object.entries(rows)) {
     it(`judges ${name}`, async () => {
       const lines = await linesOf(given);

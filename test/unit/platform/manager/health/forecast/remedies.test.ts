@@ -15,9 +15,7 @@ const filesIn = (folder: string) =>
     .map((name) => join(folder, name));
 
 // The tables beside this file check the printed commands, also those whose words or flags are computed.
-describe("the commands in the sources of swarm check", function () {
-  this.timeout(60_000);
-
+describe("the commands in the sources of swarm check", () => {
   it("are accepted by the CLI", async () => {
     const files = [
       ...["platform/manager/health/forecast", "platform/manager/health/problems", "doctor"].flatMap(

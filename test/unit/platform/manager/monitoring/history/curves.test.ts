@@ -14,9 +14,7 @@ import { aReading, midnightMs } from "../../../../../support/history/recording-m
 
 const firstMinute = { sinceMs: midnightMs, untilMs: midnightMs + 60_000, points: 1 };
 
-describe("recorded curves", function () {
-  this.timeout(30_000);
-
+describe("recorded curves", () => {
   it("keep every measure", async () => {
     const pairs = measureNames.map((name, index) => [name, index]);
     const { subjects } = await queryCurves(

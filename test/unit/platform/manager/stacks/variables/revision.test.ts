@@ -3,8 +3,7 @@ import { revisionOf } from "../../../../../../src/platform/manager/stacks/variab
 import { ControlDaemon } from "../../../../../support/cluster/control-daemon.ts";
 import { checkout, idle, VariableStack } from "../../../../cli/env/variable-stack.ts";
 
-describe("the revision of a stack", function () {
-  this.timeout(60_000);
+describe("the revision of a stack", () => {
   let shop: VariableStack;
   before(async () => {
     shop = new VariableStack(await ControlDaemon.start());
