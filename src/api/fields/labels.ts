@@ -28,6 +28,7 @@ export const labelRows: readonly LabelRow[] = [
   ["skep.collect-logs", ["container"], "whether the swarm's collector gets a task's output"],
   ["skep.data-path-from", ["swarm"], "who may send VXLAN packets to the nodes"],
   ["skep.data-path-from.default", ["swarm"], "set by Skep and not shown: the same for a new swarm"],
+  ["skep.database", ["service", "container"], "true or false: whether it counts as a database"],
   ["skep.drain", ["node"], "set by node drain --stop-blocked"],
   ["skep.encrypted", ["swarm"], "whether all overlay networks are encrypted"],
   ["skep.folder", ["volume", "secret"], "set by Skep: the path in the project"],

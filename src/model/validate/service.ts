@@ -5,6 +5,7 @@ import { checkAutoscale } from "../autoscale.ts";
 import { checkBackupLabels } from "../backups/backup-labels.ts";
 import { checkCanary } from "../canary.ts";
 import { checkDistinct, checkInteger, checkSize, invalid } from "../common-checks.ts";
+import { checkDatabaseLabel } from "../database.ts";
 import { checkSchedule } from "../job-schedule.ts";
 import { checkJobTimeout } from "../job-timeout.ts";
 import { keptBackupsOf } from "../kept/labels.ts";
@@ -57,6 +58,7 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkBackupLabels(`of service ${spec.annotations?.name}`, keptBackupsOf(spec));
   checkSchedule(spec);
   checkRebalance(spec);
+  checkDatabaseLabel(spec);
   checkAutoscale(spec);
   checkJobTimeout(spec);
   checkCanary(spec);

@@ -23,7 +23,7 @@ import type { StackNames } from "./stack-names.ts";
 const fileLogDrivers = ["", "json-file", "local", "none"];
 /** Labels that begin with "skep." are settings. These affect only their own service; `judgeSpec` checks routes. */
 const harmlessSetting =
-  /^skep\.(schedule(\.timezone|\.overlap)?|autoscale|rebalance|update-(canary|probe)|job-timeout|access-log|stop-(delay|drain-period)|keep-source|routes|host-ip)$/;
+  /^skep\.(schedule(\.timezone|\.overlap)?|autoscale|database|rebalance|update-(canary|probe)|job-timeout|access-log|stop-(delay|drain-period)|keep-source|routes|host-ip)$/;
 const harmlessNetworkOptions = ["encrypted", "com.docker.network.driver.mtu"];
 const daemonPorts = [2375, 2376, 2377, defaultVxlanPort, workerImagePort, defaultWireguardPort];
 

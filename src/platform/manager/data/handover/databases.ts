@@ -1,26 +1,23 @@
-import { programOf } from "../../../../api/syntax/image-program.ts";
 import { describeStorage } from "../../../../api/syntax/storage-path.ts";
 import { failedPrecondition } from "../../../../base/errors.ts";
+import { isDatabaseMount } from "../../../../model/database.ts";
 import { pathKindOn } from "../../../../model/host-paths/binds.ts";
-import { targetOf } from "../../../../model/mounts/kept-paths.ts";
-import { stackOfSpec } from "../../../../model/releases.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { areAlike, areTwins, nameOf, shortNameOf, type Use } from "./edit.ts";
 
 const overrideLabel = "skep.second-writer";
 
-const servers = /^(postgres|postgis|pgvector|timescaledb|mysql|mariadb|percona|mongo|redis|valkey)/;
-/** Where those keep their data in any image, also in one that a project has built. */
-const dataFolders =
-  /^\/(var\/lib|bitnami)\/(postgresql|mysql|mariadb|mongodb|redis|valkey)(\/(pg)?data|\/\d+\/docker)?$/;
-
 /**
  * Pure: throws FAILED_PRECONDITION if `use` would start a database server on the files of one that another stack runs.
  * The lock file of such a server has a process id, which means nothing in another container.
  */
 export function checkSecondServer(view: StoreView, use: Use, others: readonly Use[]): void {
-  if (!isDatabase(use) || use.spec.annotations?.labels[overrideLabel] === "true") return;
+  if (
+    !isDatabaseMount(use.spec, use.mount) ||
+    use.spec.annotations?.labels[overrideLabel] === "true"
+  )
+    return;
   const first = others.find(
     (other) =>
       other.path === use.path &&
@@ -32,16 +29,6 @@ export function checkSecondServer(view: StoreView, use: Use, others: readonly Us
   if (first === undefined) return;
   throw failedPrecondition(
     `service ${nameOf(use.spec)} would start a second database server in ${describeStorage(use.path)}, and corrupt the data of service ${nameOf(first.spec)}; put \${COMPOSE_PROJECT_NAME} into this copy's name for it, or if it only reads, mount it read-only; to start it anyway, give it ${overrideLabel}=true under deploy.labels`,
-  );
-}
-
-function isDatabase({ spec, mount }: Use): boolean {
-  const { image = "", env = [] } = spec.task?.container ?? {};
-  const target = targetOf(mount);
-  return (
-    dataFolders.test(target) ||
-    env.some((one) => `${one}/`.startsWith(`PGDATA=${target}/`)) ||
-    (servers.test(programOf(image, stackOfSpec(spec))) && ["/data", "/data/db"].includes(target))
   );
 }
 

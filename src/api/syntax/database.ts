@@ -1,0 +1,108 @@
+import { programOf } from "./image-program.ts";
+import type { Labels } from "./service-labels.ts";
+
+/** "true" or "false" overrides the detection. */
+export const databaseLabel = "skep.database";
+export const databaseLabelIn = (labels?: Labels) => labels?.[databaseLabel];
+
+/** The parts of a service's spec that identify a database. */
+export interface DatabaseTraits {
+  readonly stack: string;
+  readonly image: string;
+  /** Those of the container and of the service, because `labels` in a compose file sets the former. */
+  readonly labels: Labels;
+  /** The entrypoint and its arguments, if the spec overrides them. */
+  readonly command: readonly string[];
+  readonly env: readonly string[];
+  /** The targets of writable volumes and bind mounts. */
+  readonly writablePaths: readonly string[];
+  readonly isJob: boolean;
+}
+
+const anyOf = (words: string) => `(${words.trim().split(/\s+/).join("|")})`;
+
+const server = anyOf(`
+  postgres(ql)? postgis pgvector pgvecto-rs pgautoupgrade timescaledb paradedb citus cockroach(db)? yugabyte
+  mysql mariadb percona mssql azure-sql-edge oracle-(xe|free) firebird
+  mongo(db)? couchdb couchbase rethinkdb arangodb surrealdb neo4j cassandra scylla
+  redis valkey keydb dragonfly etcd zookeeper consul rabbitmq kafka redpanda nats minio
+  clickhouse influxdb questdb elasticsearch opensearch solr meilisearch typesense qdrant weaviate milvus
+`);
+const edition = anyOf(`
+  server stack community enterprise oss ha alpine cluster galera xtradb repmgr ${server}
+`);
+const serverImage = new RegExp(`^(db|database|(cp-)?${server}(-${edition})*)(-?[\\d.]+)?$`);
+/** A name such as "acme-redis" may also be an application's, so it counts only with a data directory. */
+const derivedImage = new RegExp(`(^|[-_.])${server}`);
+const toolImage =
+  /export|backup|dump|admin|express|commander|insight|postgrest|[-_](ui|cli|client|proxy|app)$/;
+
+const serverProgram = new RegExp(
+  `^${anyOf("postgres pg_ctl patroni mysqld(_safe)? mariadbd mongod sqlservr (redis|valkey|keydb|rabbitmq|clickhouse)-server")}$`,
+);
+const clientProgram = new RegExp(
+  `^${anyOf(`
+    psql pg_.+ pgbench mysql(admin|check|sh)? mariadb(-admin)? mongo(sh)? influx mc cqlsh etcdctl
+    .+-(cli|client|benchmark) .*(backup|dump|restore).* sleep tail crond?
+  `)}$`,
+);
+/** Words that precede the program in a shell command. */
+const commandPrefix = /^((ba|a|da)?sh|exec|env|do|then|else|if|while|until|!|-\w*|\w+=.*|)$/;
+
+/** Where servers store their data in any image, also in one that a project has built. */
+const serverDirectory = new RegExp(
+  `^/(var/lib|var/opt|bitnami)/${server}\\d?(/(pg)?data(/pgdata)?|/\\d+/(docker|main|data))?$|^/(usr/share|opt)/${server}/data$`,
+);
+const genericDirectories = ["/data", "/data/db"];
+
+/** Pure: whether a service is a stateful server whose data format depends on its version. */
+export function isDatabaseService(traits: DatabaseTraits): boolean {
+  const label = databaseLabelIn(traits.labels);
+  if (label === "true" || label === "false") return label === "true";
+  if (traits.isJob) return false;
+  const programs = programsIn(traits.command);
+  if (programs.some((program) => serverProgram.test(program))) return true;
+  // A script may prepare something with a client, and then hand over to the image's entrypoint.
+  const startsServer = programs.some(
+    (program) =>
+      /entrypoint|^run\.sh$/.test(program) ||
+      (serverImage.test(program) && !clientProgram.test(program)),
+  );
+  if (!startsServer && programs.some((program) => clientProgram.test(program))) return false;
+  const image = traits.image.replace(/\/server(?=$|[:@])/, "-server");
+  const name = programOf(image, traits.stack);
+  if (serverImage.test(name) || serverImage.test(programOf(image, ""))) return true;
+  if (toolImage.test(name)) return false;
+  return dataDirectoriesOf(traits).some(
+    (path) => isServerDirectory(path, traits.env) || derivedImage.test(name),
+  );
+}
+
+/** Pure: the mounts in which a database would store its data, as opposed to its dumps or its configuration. */
+export function dataDirectoriesOf({ writablePaths, env, labels }: DatabaseTraits): string[] {
+  const paths = writablePaths.map((path) => path.replace(/\/+$/, ""));
+  const known = paths.filter(
+    (path) => isServerDirectory(path, env) || genericDirectories.includes(path),
+  );
+  return known.length === 0 && databaseLabelIn(labels) === "true" ? paths : known;
+}
+
+function isServerDirectory(path: string, env: readonly string[]): boolean {
+  return (
+    serverDirectory.test(path) ||
+    env.some((variable) => `${variable}/`.startsWith(`PGDATA=${path}/`))
+  );
+}
+
+// Only the first word of each command counts: "postgres" is also a common name of a user or host.
+function programsIn(command: readonly string[]): string[] {
+  if (command[0]?.startsWith("-")) return [];
+  return command
+    .join(" ")
+    .replace(/\\\n|["']|\b(gosu|su-exec) \S+/g, " ")
+    .split(/[;&|\n]/)
+    .flatMap((line) => {
+      const words = line.split(/\s+/).map((word) => word.replace(/^[^=]*\//, ""));
+      return words.find((word) => !commandPrefix.test(word)) ?? [];
+    });
+}

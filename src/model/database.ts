@@ -1,0 +1,53 @@
+import {
+  type DatabaseTraits,
+  databaseLabel,
+  databaseLabelIn,
+  dataDirectoriesOf,
+  isDatabaseService,
+} from "../api/syntax/database.ts";
+import { stackLabel } from "../api/syntax/stack-label.ts";
+import type { Mount } from "../gen/skep/Mount.ts";
+import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import { invalid } from "./common-checks.ts";
+import { targetOf } from "./mounts/kept-paths.ts";
+import { isJob } from "./service-mode.ts";
+
+/** See `isDatabaseService`. */
+export function isDatabase(spec: ServiceSpec | null): boolean {
+  return spec !== null && isDatabaseService(traitsOf(spec));
+}
+
+/** Whether the service is a database that stores its data in this mount. */
+export function isDatabaseMount(spec: ServiceSpec, mount: Mount): boolean {
+  return isDatabase(spec) && dataDirectoriesOf(traitsOf(spec)).includes(targetOf(mount));
+}
+
+/** Throws INVALID_ARGUMENT for a value other than "true" and "false". */
+export function checkDatabaseLabel({ annotations, task }: ServiceSpec): void {
+  for (const value of [annotations?.labels, task?.container?.labels].map(databaseLabelIn)) {
+    if (value !== undefined && value !== "true" && value !== "false")
+      throw invalid(`value "${value}" (label ${databaseLabel})`, "use true or false");
+  }
+}
+
+function traitsOf(spec: ServiceSpec): DatabaseTraits {
+  const {
+    image = "",
+    command = [],
+    args = [],
+    env = [],
+    mounts = [],
+    labels,
+  } = spec.task?.container ?? {};
+  return {
+    stack: spec.annotations?.labels[stackLabel] ?? "",
+    image,
+    labels: { ...labels, ...spec.annotations?.labels },
+    command: [...command, ...args],
+    env,
+    writablePaths: mounts
+      .filter(({ type, readOnly }) => type !== "TMPFS" && !readOnly)
+      .map(targetOf),
+    isJob: isJob({ spec }),
+  };
+}
