@@ -7,6 +7,7 @@ import { defined } from "../base/defined.ts";
 import { ClusterError, invalidArgument } from "../base/errors.ts";
 import type { Logger } from "../base/log.ts";
 import { type Random, systemRandom } from "../base/random.ts";
+import type { RemoteImage } from "../model/images/image-config.ts";
 import { parsePlatformText } from "../model/images/image-platform.ts";
 import { parseRegistryAuth, type RegistryAuth } from "../model/images/registry-auth.ts";
 import { readArchive } from "./archive/archive-reader.ts";
@@ -33,6 +34,7 @@ import { familiarTag, parseReference } from "./reference.ts";
 import { KnownManifests } from "./registry/known-manifests.ts";
 import { briefPatienceMs } from "./registry/patience.ts";
 import {
+  inspectReference,
   type PullerDeps,
   pullImage,
   type ResolvedReference,
@@ -215,6 +217,19 @@ export class ImageStore {
     const options = defined({ auth: resolveAuth(auth), signal, patienceMs });
     return await this.withContent((parts) =>
       resolveReference(parseReference(text), options, parts),
+    );
+  }
+
+  /** Reads an image without pulling it; undefined if it lacks the architecture. Throws the errors of `pull`. */
+  async inspectRemote(
+    text: string,
+    architecture: string,
+    auth?: RegistryAuth,
+    signal?: AbortSignal,
+  ): Promise<RemoteImage | undefined> {
+    const options = defined({ auth, signal, patienceMs: briefPatienceMs });
+    return await this.withContent((parts) =>
+      inspectReference(parseReference(text), { os: "linux", architecture }, options, parts),
     );
   }
 

@@ -18,6 +18,18 @@ export function table<Given>(
   });
 }
 
+/** Like `table`, for a function that returns a promise. */
+export function asyncTable<Given>(
+  title: string,
+  run: (given: Given) => Promise<unknown>,
+  rows: Readonly<Record<string, readonly [given: NoInfer<Given>, want: unknown]>>,
+): void {
+  describe(title, () => {
+    for (const [name, [given, want]] of Object.entries(rows))
+      it(name, () => run(given).then((result) => check(() => result, want)));
+  });
+}
+
 export const accepted: Check = (call) => assert.doesNotThrow(call);
 
 export function refused(message: RegExp): Check {

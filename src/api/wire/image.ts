@@ -31,7 +31,21 @@ export interface DistributionJson {
   Platforms: { architecture: string; os: string }[];
   /** Not part of Docker's API: the registry has failed, so this is the image that the swarm has last pushed there. */
   RegistryError?: string;
+  /** For each parameter `use`: whether its nodes would run the same image as now. May be absent. */
+  IsSameImage?: boolean[];
+  /** The image's VOLUME paths on those nodes. Absent if they were not read. */
+  Volumes?: string[];
 }
+
+/** Not part of Docker's API: a parameter `use` of that route, which stands for services that name the image. */
+export interface ImageUseJson {
+  /** The digest that they run, or "". */
+  Digest: string;
+  Constraints: readonly string[];
+}
+
+/** Limits the length of the URL. Further uses are compared by digest. */
+export const imageUsesMax = 32;
 
 /** DELETE /images/{name} */
 export type ImageDeleteJson = { Untagged: string } | { Deleted: string };

@@ -7,6 +7,7 @@ import { requireFeature } from "../../client/connection/daemon-features.ts";
 import { pruneOf } from "../../project/load/locate-project.ts";
 import { checkSameProject } from "../../project/plan/check-project.ts";
 import { chooseServices } from "../../project/plan/choose-services.ts";
+import { heldImageLines, withRequestedUpgrades } from "../../project/plan/database-images.ts";
 import { movedTagLines, neverPulledLines, withPullPeriods } from "../../project/plan/moved-tags.ts";
 import { releaseContent } from "../../project/plan/release-request.ts";
 import type { BuiltStack, ResolveImage } from "../../project/plan/resolve-images.ts";
@@ -66,10 +67,7 @@ export async function deploy(
   checkLifetime(flags.expires);
   timeoutOf(flags);
   const resolveImage = parseChoice("--resolve-image", flags.resolveImage, resolveChoices);
-  const project = await openProject({
-    ...flags,
-    file: [...(flags.file ?? []), ...(flags.composeFile ?? [])],
-  });
+  const project = await openProject(projectFlagsOf(flags));
   const run = { session, flags, project, named, resolveImage, rights: readRights(session) };
   await replanning(session, project.stack, () => runSteps(run)).catch((error: unknown) =>
     explainRefusal(run, project, named, error),
@@ -144,11 +142,12 @@ async function read({ session, flags, project, named }: Deploy) {
 }
 
 async function planRelease(
-  { session, flags, project: { stack, folder, sources }, resolveImage }: Deploy,
+  { session, flags, project: { stack, folder, sources }, named, resolveImage }: Deploy,
   { reading, turn, chosen, commit, Prune, buildOptions: { files } }: Read,
   built: BuiltStack,
 ) {
-  const due = withPullPeriods(stack, files.addTo(built.model), turn.releases, {
+  const model = withRequestedUpgrades(stack, files.addTo(built.model), named, flags);
+  const due = withPullPeriods(stack, model, turn.releases, {
     nowMs: session.now(),
     isAsked: resolveImage === "always",
   });
@@ -160,6 +159,7 @@ async function planRelease(
   printLines(session, flags, [
     ...files.lines,
     ...movedTagLines(plan.services, built.images),
+    ...heldImageLines(stack, model, plan.heldImages ?? [], projectFlagsOf(flags)),
     ...neverPulledLines(stack, plan.services, built),
   ]);
   for (const warning of plan.warnings) session.warn(warning);
@@ -197,6 +197,10 @@ async function follow(
   if (!created.Unchanged) await warnOfArchitectures(session, built.images);
   const outcome = { plan, untouched: request.Untouched, seen: await seen };
   if (await carryOut(session, created, flags, outcome)) await printRoutes(session, stack);
+}
+
+function projectFlagsOf(flags: DeployFlags): ProjectFlags {
+  return { ...flags, file: [...(flags.file ?? []), ...(flags.composeFile ?? [])] };
 }
 
 function printLines(session: Session, { quiet }: DeployFlags, lines: readonly string[]): void {

@@ -1,3 +1,4 @@
+import type { DistributionJson } from "../../api/wire/image.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { timeoutSignal } from "../../base/async/timeout-signal.ts";
 import { errorMessage, isClusterError } from "../../base/errors.ts";
@@ -17,28 +18,39 @@ export async function pinImage(
   session: Session,
   spec: ServiceSpecJson,
   headers: Readonly<Record<string, string>>,
-  onUnchecked: () => void = () => {},
 ): Promise<ServiceSpecJson> {
   const image = spec.TaskTemplate.ContainerSpec?.Image ?? "";
   if (image === "" || image.includes("@")) return spec;
+  const { found, warning } = await lookUpImage(session, image, headers);
+  if (warning) session.warn(warning);
+  return found ? withDigest(spec, found.Descriptor.digest, found.Platforms) : spec;
+}
+
+export interface ImageLookup {
+  readonly found?: DistributionJson;
+  /** Set if the registry has failed. */
+  readonly warning?: string;
+}
+
+/** Lets the daemon resolve an image. Each of `uses` is an `ImageUseJson`. Throws like `pinImage`. */
+export async function lookUpImage(
+  session: Session,
+  image: string,
+  headers: Readonly<Record<string, string>>,
+  uses?: readonly string[],
+): Promise<ImageLookup> {
   const signal = AbortSignal.any([session.interrupted, timeoutSignal(answerMs)]);
   try {
-    const found = await session.client.images.resolve(image, { headers, signal });
-    if (found.RegistryError) {
-      session.warn(
-        `the registry of ${image} has failed, so the tag may have moved since the swarm pushed it (${found.RegistryError})`,
-      );
-      onUnchecked();
-    }
-    return withDigest(spec, found.Descriptor.digest, found.Platforms);
+    const found = await session.client.images.resolve(image, { headers, signal, use: uses });
+    if (!found.RegistryError) return { found };
+    const warning = `the registry of ${image} has failed, so the tag may have moved since the swarm pushed it (${found.RegistryError})`;
+    return { found, warning };
   } catch (error) {
     // Without a daemon the command cannot work, so this is not only a warning about the registry.
     if (isClusterError(error, "UNAVAILABLE") && !signal.aborted) throw error;
     if (hasStatus(error, 409)) throw error;
-    session.warn(
-      `image ${image} could not be accessed on a registry to record its digest; nodes may run different versions of it (${errorMessage(error)})`,
-    );
-    onUnchecked();
-    return spec;
+    return {
+      warning: `image ${image} could not be accessed on a registry to record its digest; nodes may run different versions of it (${errorMessage(error)})`,
+    };
   }
 }

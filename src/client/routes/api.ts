@@ -237,7 +237,10 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     list: this.at("/images/json").get<image.ImageSummaryJson[], Filtered>,
     inspect: this.at("/images/{name*}/json").get<object>,
     history: this.at("/images/{name*}/history").get<image.ImageHistoryJson[]>,
-    resolve: this.at("/distribution/{name*}/json").get<image.DistributionJson>,
+    resolve: this.at("/distribution/{name*}/json").get<
+      image.DistributionJson,
+      { use: readonly string[] }
+    >,
     create: this.at("/images/create").postStream<Stream, ImageSource & { upload: Upload }>,
     commit: this.at("/commit").postStream<Stream, CommitQuery>,
     load: this.at("/images/load").postStream<Stream, Flags<"quiet"> & { upload: Upload }>,

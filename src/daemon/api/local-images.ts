@@ -17,6 +17,7 @@ export function localImages(
     list: async () => store.list(),
     find: async (reference) => store.find(reference),
     save: async (references, options) => store.save(references, options),
+    inspectRemote: (...args) => store.inspectRemote(...args),
     resolveDigest: (reference, auth, signal) => store.resolveDigest(reference, auth, signal),
 
     async measure() {

@@ -1,6 +1,7 @@
 import { maskOf } from "../../api/syntax/variables/mask.ts";
 import { ClusterError, isClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
+import type { RemoteImage } from "../../model/images/image-config.ts";
 import type { Platform } from "../../model/images/image-platform.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
 import { type FetchStores, LayerFetch } from "../arrivals/layer-fetch.ts";
@@ -123,6 +124,29 @@ async function resolveAt(client: RegistryClient, deps: PullerDeps): Promise<Reso
   const config = await fetchConfig(document.config, client, deps.content);
   const { os, architecture } = config;
   return { ...common, platforms: architecture === "" ? [] : [{ os, architecture }] };
+}
+
+/** The image that a pull for the platform would get, if there is one. A cached digest needs no request. */
+export async function inspectReference(
+  reference: Reference,
+  platform: Platform,
+  options: Caller,
+  deps: PullerDeps,
+): Promise<RemoteImage | undefined> {
+  return await withMirrors(reference, options, deps, async (client) => {
+    const top = reference.digest
+      ? await fetchListedManifest(client, reference.digest, deps.manifests)
+      : await fetchManifest(client, deps.manifests);
+    try {
+      const { manifest } = await imageManifest(client, top, platform, deps.manifests);
+      const config = await fetchConfig(manifest.config, client, deps.content);
+      checkPlatform(familiarTag(reference), config, platform.architecture);
+      return { id: manifest.config.digest, volumes: config.config.volumes };
+    } catch (error) {
+      if (isClusterError(error, "FAILED_PRECONDITION")) return undefined;
+      throw error;
+    }
+  });
 }
 
 /** Runs `work` with each mirror until one succeeds, and else with the registry. Mirrors get no credentials. */

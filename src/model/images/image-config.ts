@@ -51,3 +51,9 @@ export interface ImageData {
   /** The size of the files in each layer, or that of its blob where the index does not have it. */
   readonly layerBytes: readonly number[];
 }
+
+/** What a registry says of an image for one architecture. */
+export interface RemoteImage {
+  readonly id: string;
+  readonly volumes: readonly string[];
+}

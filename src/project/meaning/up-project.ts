@@ -116,8 +116,8 @@ function decodeUp(tree: MapTree, name: string, context: UpContext, problems: Pro
 
 function factsOf(draft: Draft): UpService {
   const { fields, up, service, heldKeys } = draft;
-  const { pull_policy: policy = "always" } = up;
-  const pulls = readPullPolicy(policy);
+  const { pull_policy: policy } = up;
+  const pulls = policy === undefined ? {} : readPullPolicy(policy);
   if (pulls === undefined) {
     draft.refuse(
       "pull_policy",
@@ -132,7 +132,6 @@ function factsOf(draft: Draft): UpService {
     isEarlier: draft.isEarlier,
     heldKeys: [...heldKeys],
     restartsWith,
-    resolveImage: "always",
     ...pulls,
   };
 }

@@ -17,6 +17,7 @@ import {
 } from "../specs/stack-objects.ts";
 import type { StackState } from "../specs/stack-state.ts";
 import { compareSpecs, type FieldChange } from "./compare-specs.ts";
+import type { HeldImage } from "./database-images.ts";
 
 /** The action for one secret or config. */
 export interface FileStep {
@@ -51,6 +52,9 @@ export interface StackPlan {
   readonly orphans: readonly ServiceJson[];
   /** The tags that may have moved, because their registry has failed. */
   readonly uncheckedImages?: readonly string[];
+  readonly heldImages?: readonly HeldImage[];
+  /** The VOLUME paths of new images, by their references in the specs. */
+  readonly imageVolumes?: ReadonlyMap<string, readonly string[]>;
   readonly warnings: readonly string[];
 }
 

@@ -4,11 +4,22 @@ import { imageOf as exportedImageOf } from "../export/export-fields.ts";
 import { imageLabel, serviceNameOf } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import { isSameReference } from "../values/image-names.ts";
+import { type HeldImage, isDatabaseSpec } from "./database-images.ts";
 
 /** When to ask the registry for the current digest of a tag. */
 export const resolveChoices = ["always", "changed", "never"] as const;
-/** With "edited", a service keeps its image if that is named as in the file that `exportStack` generates. */
-export type ResolveImage = (typeof resolveChoices)[number] | "edited";
+/**
+ * With "edited", a service keeps its image if that is named as in the file that `exportStack` generates. "held" is like
+ * "changed", but asks the registry in order to report a newer image.
+ */
+export type ResolveImage = (typeof resolveChoices)[number] | "edited" | "held";
+
+export interface ImageRequest {
+  readonly spec: ServiceSpecJson;
+  /** The spec that runs. */
+  readonly current: ServiceSpecJson | undefined;
+  readonly when: ResolveImage;
+}
 
 /** An image that was built for this deployment. */
 export interface BuiltImage {
@@ -25,13 +36,16 @@ export interface BuiltStack {
   readonly images: ReadonlyMap<string, BuiltImage>;
 }
 
-/** Pure: when the image of each spec is resolved. A service's `pull_policy` narrows "always". */
+/** Pure: when the image of each spec is resolved. A service's `pull_policy` narrows "always"; without one, a database is held. */
 export function imageChoices(stack: string, { up }: StackModel, given: ResolveImage) {
   const byName = new Map(
     [...(up?.services ?? [])].map(([key, one]) => [serviceNameOf(stack, key), one]),
   );
-  return ({ Name }: ServiceSpecJson) =>
-    (given === "always" && byName.get(Name)?.resolveImage) || given;
+  return (spec: ServiceSpecJson): ResolveImage => {
+    const service = byName.get(spec.Name);
+    if (given !== "always" || service === undefined) return given;
+    return service.resolveImage ?? (isDatabaseSpec(spec) ? "held" : "always");
+  };
 }
 
 /** Pure: the spec with its final image, or undefined if the registry must be asked. `current` is the spec that runs. */
@@ -51,10 +65,38 @@ export function withKnownImage(
       TaskTemplate: { ...(current ?? spec).TaskTemplate, ContainerSpec: { Image: imageOf(spec) } },
     });
   }
+  if (when === "always" || when === "held") return undefined;
   const named =
     current && when === "edited" ? exportedImageOf(current) : current?.Labels[imageLabel];
-  if (current && when !== "always" && named === imageOf(spec)) return withImageOf(spec, current);
+  if (current && named === imageOf(spec)) return withImageOf(spec, current);
   return when === "never" ? spec : undefined;
+}
+
+/** Pure: whether the service keeps its image, whatever the registry answers. */
+export function isHeld({ spec, current, when }: ImageRequest): boolean {
+  if (when !== "held" || current === undefined) return false;
+  return runsTag(current, spec) || isSameReference(current.Labels[imageLabel] ?? "", imageOf(spec));
+}
+
+/** Pure: the spec with its final image. `isSameImage` says that the nodes already run what the registry has `found`. */
+export function chooseImage(
+  request: ImageRequest,
+  found: DistributionJson | undefined,
+  isSameImage: boolean,
+): { readonly spec: ServiceSpecJson; readonly held?: HeldImage } {
+  const { spec, current } = request;
+  const tag = imageOf(spec);
+  const pinned =
+    found && !tag.includes("@") ? withDigest(spec, found.Descriptor.digest, found.Platforms) : spec;
+  if (current && isSameImage && runsTag(current, spec)) return { spec: withImageOf(spec, current) };
+  if (!current || !isHeld(request)) return { spec: withPinnedImage(spec, current, pinned) };
+  const running = imageOf(current);
+  const hasOther =
+    pinned !== spec && !found?.RegistryError && !isSameReference(imageOf(pinned), running);
+  return {
+    spec: withImageOf(spec, current),
+    ...(hasOther && { held: { service: spec.Name, tag, running } }),
+  };
 }
 
 /** Pure: the spec with the image of `pinned`. If the registry has not answered, an unchanged name keeps its digest. */
@@ -90,6 +132,10 @@ export function withDigest(
 
 export function imageOf({ TaskTemplate }: ServiceSpecJson): string {
   return TaskTemplate.ContainerSpec?.Image ?? "";
+}
+
+function runsTag(current: ServiceSpecJson, wanted: ServiceSpecJson): boolean {
+  return isSameReference(imageOf(current).replace(/@.*/, ""), imageOf(wanted));
 }
 
 // Pure: returns `spec` with the resolved image and its platforms of `source`.

@@ -30,8 +30,8 @@ export interface UpService {
   readonly heldKeys: readonly string[];
   /** Its dependencies with `restart: true`. */
   readonly restartsWith: readonly string[];
-  /** What `pull_policy` leaves of `--resolve-image always`. */
-  readonly resolveImage: "always" | "changed" | "never";
+  /** What `pull_policy` leaves of `--resolve-image always`. Absent without a policy. */
+  readonly resolveImage?: "always" | "changed" | "never";
   /** For a policy such as `daily`. */
   readonly pullEveryMs?: number;
 }

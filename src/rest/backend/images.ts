@@ -1,5 +1,5 @@
 import type { Readable } from "node:stream";
-import type { ImageData } from "../../model/images/image-config.ts";
+import type { ImageData, RemoteImage } from "../../model/images/image-config.ts";
 import type { RegistryAuth } from "../../model/images/registry-auth.ts";
 
 /** One step of an image's history, which starts with the newest. */
@@ -83,4 +83,11 @@ export interface LocalImages {
     auth: RegistryAuth | undefined,
     signal: AbortSignal,
   ): Promise<DistributionData>;
+  /** Reads an image without pulling it; undefined if it lacks the architecture. Throws like `resolveDigest`. */
+  inspectRemote(
+    reference: string,
+    architecture: string,
+    auth: RegistryAuth | undefined,
+    signal: AbortSignal,
+  ): Promise<RemoteImage | undefined>;
 }

@@ -192,6 +192,7 @@ export class FakeBackend implements Backend {
       },
       login: async ({ username, serverAddress }) =>
         void this.calls.push(`login ${username} ${serverAddress}`),
+      inspectRemote: async () => undefined,
       resolveDigest: async () => ({
         digest: `sha256:${"a".repeat(64)}`,
         mediaType: "application/vnd.docker.distribution.manifest.v2+json",

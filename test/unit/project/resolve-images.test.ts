@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ServiceJson, ServiceSpecJson } from "../../../src/api/wire/service.ts";
-import { resolveImages } from "../../../src/cli/plan/make-plan.ts";
+import { resolveImages } from "../../../src/cli/plan/look-up-images.ts";
 import { ApiClient } from "../../../src/client/connection/client.ts";
 import { aSession } from "../../support/fakes/session.ts";
 
@@ -38,7 +38,7 @@ describe("images of a stack", () => {
       aSpec("c", "gone:1"),
       aSpec("d", "gone:1"),
     ];
-    const got = await resolveImages(session, specs, [], "always");
+    const { specs: got } = await resolveImages(session, specs, [], "always");
     assert.deepEqual(
       got.map(({ TaskTemplate }) => TaskTemplate.ContainerSpec?.Image),
       ["i:1@sha256:1", "i:1@sha256:1", "gone:1", "gone:1"],
@@ -60,7 +60,9 @@ describe("images of a stack", () => {
         ...aSpec("a", running),
         Labels: { "com.docker.stack.image": "i:1" },
       };
-      const [got] = await resolveImages(
+      const {
+        specs: [got],
+      } = await resolveImages(
         aRegistry().session,
         [aSpec("a", named)],
         [{ Spec } as ServiceJson],
@@ -86,12 +88,9 @@ describe("images of a stack", () => {
         Endpoint: {},
         Spec,
       };
-      const [got] = await resolveImages(
-        aRegistry().session,
-        [aSpec("a", named)],
-        [service],
-        "always",
-      );
+      const {
+        specs: [got],
+      } = await resolveImages(aRegistry().session, [aSpec("a", named)], [service], "always");
       assert.equal(got?.TaskTemplate.ContainerSpec?.Image, want);
     });
   }

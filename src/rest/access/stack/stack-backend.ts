@@ -95,6 +95,7 @@ export function stackBackend({ cluster, node, journal }: Backend, deployer: Depl
       {
         list: async () => [],
         login: (...args) => images.login(...args),
+        inspectRemote: (...args) => images.inspectRemote(...args),
         resolveDigest: (...args) => images.resolveDigest(...args),
       },
       manageNode,

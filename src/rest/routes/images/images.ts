@@ -18,6 +18,7 @@ import { historyJson, imageInspectJson, imageSummaryJson } from "../../translate
 import { withTag } from "../../translate/images/image-name.ts";
 import { layersSize, sharedSizes } from "../../translate/images/image-sizes.ts";
 import { imageConflict } from "./image-conflict.ts";
+import { imageDetails, readImageUses } from "./image-details.ts";
 import { createdAtMs, type ImageAge, matchesImage } from "./image-filters.ts";
 import { queryPlatforms } from "./image-platform.ts";
 import { loadLines, progressReply, pullLines } from "./image-progress.ts";
@@ -223,8 +224,15 @@ async function prune(request: RestRequest, { backend, clock }: RestContext): Pro
 }
 
 async function distribution(request: RestRequest, { backend }: RestContext): Promise<Reply> {
-  const found = await resolveName(request, backend, param(request, "name"));
+  const [name, uses] = [param(request, "name"), readImageUses(request.query)];
+  const found = await resolveName(request, backend, name);
+  const isFromSwarm = "yieldsToRegistry" in found;
+  // Without details, the client compares digests.
+  const details = isFromSwarm
+    ? {}
+    : await imageDetails(request, backend, { name, digest: found.digest }, uses).catch(() => ({}));
   return ok({
+    ...details,
     Descriptor: { mediaType: found.mediaType, digest: found.digest, size: found.sizeBytes },
     Platforms: found.platforms.map(({ os, architecture }) => ({ architecture, os })),
     ...(found.registryError && { RegistryError: found.registryError }),

@@ -1,0 +1,111 @@
+import { type ImageUseJson, imageUsesMax } from "../../api/wire/image.ts";
+import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
+import { forEachLimited } from "../../base/async/for-each-limited.ts";
+import { registryAuthHeaders } from "../../client/connection/registry-auth.ts";
+import type { HeldImage } from "../../project/plan/database-images.ts";
+import {
+  type BuiltImage,
+  chooseImage,
+  type ImageRequest,
+  imageOf,
+  isHeld,
+  type ResolveImage,
+  withKnownImage,
+} from "../../project/plan/resolve-images.ts";
+import { type ImageLookup, lookUpImage } from "../service/pin-image.ts";
+import type { Session } from "../session.ts";
+
+/** So many images are looked up at a time. */
+const lookupsMax = 16;
+
+interface ResolvedImages {
+  readonly specs: ServiceSpecJson[];
+  readonly uncheckedImages: string[];
+  readonly heldImages: HeldImage[];
+  readonly imageVolumes: Map<string, readonly string[]>;
+}
+
+/**
+ * Replaces tags by digests, like `docker stack deploy --resolve-image`. Each image is resolved once, so that its services
+ * get the same digest.
+ */
+export async function resolveImages(
+  session: Session,
+  specs: readonly ServiceSpecJson[],
+  services: readonly Pick<ServiceJson, "Spec">[],
+  choice: ResolveImage | ((spec: ServiceSpecJson) => ResolveImage),
+  built: ReadonlyMap<string, BuiltImage> = new Map(),
+): Promise<ResolvedImages> {
+  const requests = specs.map((spec) => {
+    const current = services.find((service) => service.Spec.Name === spec.Name)?.Spec;
+    const when = typeof choice === "string" ? choice : choice(spec);
+    return {
+      spec,
+      current,
+      when,
+      known: withKnownImage(spec, current, when, built.get(imageOf(spec))),
+    };
+  });
+  const lookups = await lookUpAll(
+    session,
+    requests.filter(({ known }) => !known),
+  );
+  const result: ResolvedImages = {
+    specs: [],
+    uncheckedImages: [],
+    heldImages: [],
+    imageVolumes: new Map(),
+  };
+  for (const request of requests) {
+    if (request.known) {
+      result.specs.push(request.known);
+      continue;
+    }
+    const image = imageOf(request.spec);
+    const { found, warning, uses = [] } = lookups.get(image) ?? {};
+    const isSame = found?.IsSameImage?.[uses.indexOf(useOf(request))] ?? false;
+    const { spec, held } = chooseImage(request, found, isSame);
+    result.specs.push(spec);
+    if (held) result.heldImages.push(held);
+    if (found?.Volumes && imageOf(spec).endsWith(found.Descriptor.digest))
+      result.imageVolumes.set(imageOf(spec), found.Volumes);
+    const needsAnswer = !isHeld(request) && !image.includes("@");
+    if (warning && needsAnswer && !result.uncheckedImages.includes(image)) {
+      session.warn(warning);
+      result.uncheckedImages.push(image);
+    }
+  }
+  return result;
+}
+
+async function lookUpAll(session: Session, requests: readonly ImageRequest[]) {
+  const queries = [];
+  for (const image of new Set(requests.filter(needsLookup).map(({ spec }) => imageOf(spec)))) {
+    const uses = new Set(requests.filter(({ spec }) => imageOf(spec) === image).map(useOf));
+    queries.push({
+      image,
+      uses: [...uses].slice(0, imageUsesMax),
+      headers: await registryAuthHeaders(image),
+    });
+  }
+  const lookups = new Map<string, ImageLookup & { readonly uses: readonly string[] }>();
+  const errors = await forEachLimited(queries, lookupsMax, async ({ image, headers, uses }) => {
+    lookups.set(image, { ...(await lookUpImage(session, image, headers, uses)), uses });
+  });
+  if (errors.length > 0) throw errors[0];
+  return lookups;
+}
+
+// A name with a digest is looked up only for its VOLUMEs, which matter when it replaces another image.
+function needsLookup({ spec, current }: ImageRequest): boolean {
+  const [name, digest] = imageOf(spec).split("@");
+  return digest ? current !== undefined && !imageOf(current).endsWith(digest) : name !== "";
+}
+
+function useOf({ spec, current }: ImageRequest): string {
+  const use: ImageUseJson = {
+    Digest: (current && imageOf(current).split("@")[1]) ?? "",
+    Constraints: spec.TaskTemplate.Placement?.Constraints ?? [],
+  };
+  return JSON.stringify(use);
+}

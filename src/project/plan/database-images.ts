@@ -1,0 +1,75 @@
+import { isDatabaseService } from "../../api/syntax/database.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { shellWord } from "../../base/shell-word.ts";
+import type { ProjectFlags } from "../load/locate-project.ts";
+import { serviceNameOf, stackLabel } from "../names.ts";
+import type { StackModel } from "../schema/stack-model.ts";
+import { isSameReference } from "../values/image-names.ts";
+
+/** A database that stays on its image, although its tag resolves to another. */
+export interface HeldImage {
+  readonly service: string;
+  readonly tag: string;
+  readonly running: string;
+}
+
+/** Pure: see `isDatabaseService`. */
+export function isDatabaseSpec({ Labels, Mode, TaskTemplate }: ServiceSpecJson): boolean {
+  const container = TaskTemplate.ContainerSpec;
+  const { Image = "", Command = [], Args = [], Env = [], Mounts = [] } = container ?? {};
+  return isDatabaseService({
+    stack: Labels[stackLabel] ?? "",
+    image: Image,
+    labels: { ...container?.Labels, ...Labels },
+    command: [...Command, ...Args],
+    env: Env,
+    writablePaths: Mounts.filter(({ Type, ReadOnly }) => Type !== "tmpfs" && !ReadOnly).map(
+      ({ Target }) => Target ?? "",
+    ),
+    isJob: Boolean(Mode?.ReplicatedJob ?? Mode?.GlobalJob),
+  });
+}
+
+/** Pure: the model in which the named services follow their tags, even databases. `--pull` without names means all. */
+export function withRequestedUpgrades(
+  stack: string,
+  model: StackModel,
+  named: readonly string[],
+  { pull = false }: { readonly pull?: boolean },
+): StackModel {
+  if (model.up === undefined) return model;
+  const names = named.flatMap((name) => [name, serviceNameOf(stack, name)]);
+  const services = new Map(model.up.services);
+  for (const [key, service] of services) {
+    const isRequested = named.length === 0 ? pull : names.includes(serviceNameOf(stack, key));
+    if (isRequested) services.set(key, { resolveImage: "always", ...service });
+  }
+  return { ...model, up: { ...model.up, services } };
+}
+
+/** Pure: a line for each held image. Its command repeats the flags that select the project. */
+export function heldImageLines(
+  stack: string,
+  { up }: StackModel,
+  held: readonly HeldImage[],
+  flags: ProjectFlags,
+): string[] {
+  const options = Object.entries({
+    "-p": flags.projectName,
+    "-f": flags.file,
+    "--env-file": flags.envFile,
+    "--project-directory": flags.projectDirectory,
+  }).flatMap(([flag, values = []]) => [values].flat().flatMap((value) => [flag, shellWord(value)]));
+  return held.map(({ service, tag, running }) => {
+    const key = [...(up?.services.keys() ?? [])].find(
+      (key) => serviceNameOf(stack, key) === service,
+    );
+    const command = `\`${["skep deploy", ...options, key ?? service].join(" ")}\``;
+    const [name = "", digest] = running.split("@");
+    const start = `service ${service} is a database and keeps its image`;
+    if (!isSameReference(name, tag))
+      return `${start} ${name}, which was set by hand; ${command} replaces it with ${tag}`;
+    if (!digest) return `${start}, which has no digest; ${command} pins it to the newest ${tag}`;
+    return `${start}, although the tag ${tag} has a newer one; ${command} upgrades it`;
+  });
+}

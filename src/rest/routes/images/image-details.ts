@@ -1,0 +1,97 @@
+import { type DistributionJson, imageUsesMax } from "../../../api/wire/image.ts";
+import { normalizeArchitecture } from "../../../base/architectures.ts";
+import { timeoutSignal } from "../../../base/async/timeout-signal.ts";
+import type { Node } from "../../../gen/skep/Node.ts";
+import { matchesConstraints, parseConstraint } from "../../../model/constraint.ts";
+import { parseRegistryAuth } from "../../../model/images/registry-auth.ts";
+import type { Backend } from "../../backend.ts";
+import { badRequest } from "../../http/http-error.ts";
+import type { RestRequest } from "../../http/request.ts";
+import { noFilters } from "../../translate/cluster/list-filters.ts";
+import { JsonObject } from "../../translate/fields/json-object.ts";
+import { registryTimeoutMs } from "./resolve-name.ts";
+
+interface ImageUse {
+  readonly digest: string;
+  readonly constraints: readonly string[];
+}
+
+/** Reads the parameters `use`, each an `ImageUseJson`. Throws status 400. */
+export function readImageUses(query: URLSearchParams): ImageUse[] {
+  const texts = query.getAll("use");
+  if (texts.length > imageUsesMax)
+    throw badRequest(`invalid use: there are more than ${imageUsesMax}`);
+  return texts.map((text) => {
+    try {
+      const use = new JsonObject(JSON.parse(text));
+      return { digest: use.text("Digest"), constraints: use.texts("Constraints") };
+    } catch {
+      throw badRequest("invalid use: expected a JSON object with Digest and Constraints");
+    }
+  });
+}
+
+/**
+ * What the registry's `digest` means on the nodes that each use allows. Images are compared by their ids, which
+ * annotations, attestations and other platforms do not affect. Throws the errors of the registry.
+ */
+export async function imageDetails(
+  request: Pick<RestRequest, "headers" | "signal">,
+  backend: Backend,
+  { name, digest }: { readonly name: string; readonly digest: string },
+  uses: readonly ImageUse[],
+): Promise<Pick<DistributionJson, "IsSameImage" | "Volumes">> {
+  if (uses.every((use) => use.digest === digest)) return {};
+  const { nodes } = await backend.cluster.listNodes({ filters: noFilters });
+  const auth = parseRegistryAuth(request.headers["x-registry-auth"]);
+  const signal = AbortSignal.any([request.signal, timeoutSignal(registryTimeoutMs)]);
+  const inspect = (version: string, architecture: string) =>
+    backend.node.images.inspectRemote(
+      `${name.split("@")[0]}@${version}`,
+      architecture,
+      auth,
+      signal,
+    );
+  // A registry may delete a manifest once its tag has moved.
+  const runningId = (use: ImageUse, architecture: string) =>
+    inspect(use.digest, architecture).then(
+      (image) => image?.id,
+      () => reportedId(nodes, use.digest, architecture),
+    );
+  const IsSameImage: boolean[] = [];
+  let volumes: string[] | undefined;
+  for (const use of uses) {
+    const matches: boolean[] = [];
+    for (const architecture of architecturesOf(nodes, use)) {
+      const image = await inspect(digest, architecture);
+      const id = use.digest ? await runningId(use, architecture) : undefined;
+      if (image) volumes = [...(volumes ?? []), ...image.volumes];
+      if (image || id) matches.push(image?.id === id);
+    }
+    IsSameImage.push(matches.length > 0 && matches.every(Boolean));
+  }
+  return { IsSameImage, ...(volumes && { Volumes: [...new Set(volumes)] }) };
+}
+
+// Nodes that are down or drained count, because they may return.
+function architecturesOf(nodes: readonly Node[], use: ImageUse): Set<string> {
+  const constraints = use.constraints.map(parseConstraint);
+  const allowed = nodes.filter((node) => matchesConstraints(constraints, node));
+  const names = (allowed.length > 0 ? allowed : nodes).flatMap(
+    ({ description }) => description?.platform?.architecture || [],
+  );
+  return new Set(names.map(normalizeArchitecture));
+}
+
+function reportedId(
+  nodes: readonly Node[],
+  digest: string,
+  architecture: string,
+): string | undefined {
+  return nodes
+    .flatMap(({ description }) => description?.images?.images ?? [])
+    .find(
+      (image) =>
+        image.architecture === architecture && [image.id, ...image.digests].includes(digest),
+    )?.id;
+}
