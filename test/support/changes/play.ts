@@ -66,7 +66,11 @@ export class Play {
     const refusal = command.refusal?.();
     if (exitCode !== 0) {
       this.events.push("refusal");
-      assert.match(output, refusal ?? /has no variable/, "a sound command fails");
+      assert.match(
+        output,
+        refusal ?? command.optionalRefusal ?? /has no variable/,
+        "a sound command fails",
+      );
       assert.deepEqual([after.services, after.production], [before.services, before.production]);
       if (!other) assert.match(dryRun.output, /would be refused|has no variable/);
       if (!output.includes("by hand") || output.includes("newer commit")) return;
@@ -74,6 +78,7 @@ export class Play {
         user: command.user,
         line: `${command.line} --on-undo warn`,
         apply: command.apply,
+        ...(command.earlier && { earlier: command.earlier }),
       });
     }
     // A rollback deploys the changes by hand of its release on purpose, so a later deploy need not name them.

@@ -21,6 +21,8 @@ export interface Command {
   readonly line: string;
   /** Why it must be refused now, if it must. */
   refusal?(): RegExp | undefined;
+  /** Why it may be refused, although it need not be. */
+  readonly optionalRefusal?: RegExp;
   /** What ran in the release to which it returns. */
   readonly earlier?: Seen;
   /** Notes what it has asked for, once it has succeeded. */
@@ -234,10 +236,18 @@ export class Team {
   #rollback(back: number, keeps: boolean): Command | undefined {
     const [number, release] = [...this.#history].at(-1 - back) ?? [];
     if (release === undefined) return undefined;
+    const [byHand, restored] = [Object.entries(this.asked.byHand), release.asked.byHand];
+    // The mount is the same whatever its value.
+    const undoes = byHand.some(([key, value]) =>
+      key.endsWith("mount") ? !(key in restored) : value !== restored[key],
+    );
     return {
       user: "colleague",
       line: `rollback shop --to ${number}${keeps ? " --keep-variables" : ""}`,
       earlier: release.seen,
+      refusal: () => (undoes ? /changed by hand/ : undefined),
+      // A variable may change the same list of mounts.
+      ...(byHand.length > 0 && { optionalRefusal: /changed by hand/ }),
       apply: (output) => {
         // Without the flag, older values may return only with a warning.
         const isOlder = !keeps && output.includes("get the values of release");
