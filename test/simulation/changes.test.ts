@@ -7,17 +7,29 @@ const main = fileURLToPath(new URL("../simulator/changes/main.js", import.meta.u
 describe("the commands of a team in the simulator", function () {
   this.timeout(0);
   it("change what they ask for, and nothing else", async () => {
-    const { exitCode, stdout, stderr } = await tryCommand(
-      process.execPath,
-      [main, "--seeds", "8", "--steps", "12"],
-      { timeoutMs: 3_600_000 },
-    );
-    assert.equal(exitCode, 0, stdout + stderr);
-    const required =
-      "commit edit import set unset rollback docker tool preview overlap refusal".split(" ");
-    assert.deepEqual(
-      required.filter((event) => !stdout.includes(`"${event}"`)),
-      [],
+    const required = "commit edit import set unset rollback docker tool preview overlap refusal";
+    await simulate(["--seeds", "8", "--steps", "12"], required.split(" "));
+  });
+
+  it("make no incident worse", async () => {
+    await simulate(
+      ["--incidents", "--seeds", "30"],
+      [
+        ...["push", "deploy", "update", "retry", "scale", "set", "rotate", "overlap", "lose node"],
+        ...["rejected", "never healthy", "exits", "crashes", "crashes late"],
+        ...["new format", "bad migration", "rollback: success", "service rollback: success"],
+      ],
     );
   });
 });
+
+async function simulate(flags: readonly string[], requiredEvents: readonly string[]) {
+  const { exitCode, stdout, stderr } = await tryCommand(process.execPath, [main, ...flags], {
+    timeoutMs: 3_600_000,
+  });
+  assert.equal(exitCode, 0, stdout + stderr);
+  assert.deepEqual(
+    requiredEvents.filter((event) => !stdout.includes(`"${event}"`)),
+    [],
+  );
+}

@@ -6,7 +6,6 @@ import { errorMessage } from "../../../src/base/errors.ts";
 import { makeProgram } from "../../../src/cli/program.ts";
 import type { CallOptions } from "../../../src/client/connection/client.ts";
 import type { Answer, Ground } from "../../support/changes/ground.ts";
-import type { Play } from "../../support/changes/play.ts";
 import type { User } from "../../support/changes/steps.ts";
 import { aSession } from "../../support/fakes/session.ts";
 import { writeFiles } from "../../support/folders.ts";
@@ -20,6 +19,12 @@ import { heads } from "./stand-ins/git.ts";
 import { startWorker } from "./worker.ts";
 
 const timeMaxMs = 3_600_000;
+
+interface Playable {
+  /** Without it, there is one worker on which every task starts. */
+  startWorkers?(): Promise<void>;
+  run(): Promise<string | undefined>;
+}
 
 class HoldingLeader extends SimLeader {
   /** The next request for a release waits for this. */
@@ -35,37 +40,42 @@ class HoldingLeader extends SimLeader {
 
 /** The product's command line, REST API and leader in this process, in simulated time. */
 export class SimGround implements Ground {
+  /** A command that takes longer gets a Ctrl-C. */
+  interruptAfterMs = timeMaxMs;
   readonly #folder: string;
   readonly #timeline = new Timeline();
-  readonly #clock = new HostClock(this.#timeline).of({
+  readonly clock = new HostClock(this.#timeline).of({
     name: "world",
     isAlive: true,
     pausedUntilMs: 0,
   });
-  readonly #leader = new HoldingLeader(this.#clock, seededRandom(1));
+  readonly leader = new HoldingLeader(this.clock, seededRandom(1));
   readonly #commits: Readonly<Record<string, string>>[] = [];
   /** Time passes only while somebody waits for it, and not while a command loads a module. */
   #sleepers = 1;
+  #commandStartMs = 0;
 
   constructor(folder: string) {
     this.#folder = folder;
     builtCodes.clear();
-    commandTime.sleep = (ms) => this.sleep(ms);
+    // A command that has waited for long polls less often, which saves CPU time.
+    commandTime.sleep = (ms) =>
+      this.sleep(Math.max(ms, (this.clock.now() - this.#commandStartMs) / 3));
   }
 
   /** Resolves with the failure, if there is one. */
-  async run(play: Play): Promise<string | undefined> {
-    const { leadership, errors } = this.#leader;
+  async run(play: Playable): Promise<string | undefined> {
+    const { leadership, errors } = this.leader;
     let outcome: { failure: string | undefined } | undefined;
     leadership.start();
     void leadership.started().then(async () => {
-      await startWorker(this.#leader, this.#clock);
+      await (play.startWorkers?.() ?? startWorker(this.leader, this.clock));
       this.#sleepers -= 1;
       outcome = { failure: await play.run() };
     });
     while (outcome === undefined && this.#timeline.nowMs < timeMaxMs) {
       await turn();
-      if (this.#sleepers + this.#leader.openCalls > 0) this.#timeline.step();
+      if (this.#sleepers + this.leader.openCalls > 0) this.#timeline.step();
       else await realSleep(1);
     }
     void leadership.stop();
@@ -88,20 +98,25 @@ export class SimGround implements Ground {
   async skep(user: User, line: string, meanwhile?: () => Promise<void>): Promise<Answer> {
     const lines: string[] = [];
     const print = (text: string) => void lines.push(text);
+    this.#commandStartMs = this.clock.now();
+    const interrupt = new AbortController();
+    const timer = this.clock.setTimer(this.interruptAfterMs, () => interrupt.abort());
     const session = aSession({
-      client: this.#leader,
+      interrupted: interrupt.signal,
+      client: this.leader,
       print,
       warn: print,
-      now: () => this.#clock.now(),
+      now: () => this.clock.now(),
     });
-    const [words, outer = ""] = [["-H", this.#leader.host, ...line.split(" ")], process.env["CI"]];
+    const [words, outer = ""] = [["-H", this.leader.host, ...line.split(" ")], process.env["CI"]];
     process.env["CI"] = user === "ci" ? "true" : "";
-    this.#leader.hold = meanwhile;
+    this.leader.hold = meanwhile;
     const program = await makeProgram(words, () => session);
     await program.parseAsync(words, { from: "user" }).catch((error: unknown) => {
       print(errorMessage(error));
       process.exitCode = 1;
     });
+    timer.cancel();
     const exitCode = Number(process.exitCode ?? 0);
     [process.exitCode, process.env["CI"]] = [0, outer];
     return { exitCode, output: lines.join("\n") };
@@ -123,14 +138,14 @@ export class SimGround implements Ground {
         Mounts: [...mounts, { Type: "tmpfs", Target }],
       };
     } else task.ContainerSpec = { ...task.ContainerSpec, Env: [...others, value] };
-    await this.#leader.post(`/services/${ID}/update`, {
+    await this.leader.post(`/services/${ID}/update`, {
       query: { version: Version.Index },
       body: Spec,
     });
   }
 
   get<T>(path: string): Promise<T> {
-    return this.#leader.get(path);
+    return this.leader.get(path);
   }
 
   async codeOf(image: string): Promise<string | undefined> {
@@ -139,7 +154,7 @@ export class SimGround implements Ground {
 
   async sleep(ms: number): Promise<void> {
     this.#sleepers += 1;
-    await sleep(this.#clock, ms);
+    await sleep(this.clock, ms);
     this.#sleepers -= 1;
   }
 }

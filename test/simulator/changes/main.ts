@@ -1,19 +1,23 @@
 import { register } from "node:module";
 import { parseArgs } from "node:util";
 import { Play } from "../../support/changes/play.ts";
-import { drawScenario, type Scenario, shrink } from "../../support/changes/steps.ts";
+import { drawScenario, type Shrinkable, shrink } from "../../support/changes/steps.ts";
 import { tempFolder } from "../../support/folders.ts";
+import { drawIncident } from "./incidents/scenario.ts";
 
 // Runs seeds, and prints each failure with the commands of its shortest form.
 
 Error.stackTraceLimit = 0;
 register("./stand-ins/hooks.js", import.meta.url);
 const { SimGround } = await import("./ground.ts");
+const { IncidentPlay } = await import("./incidents/play.ts");
 const { values } = parseArgs({
   options: {
     from: { type: "string", default: "1" },
     seeds: { type: "string", default: "1" },
     steps: { type: "string", default: "6" },
+    incidents: { type: "boolean" },
+    story: { type: "boolean" },
     "no-shrink": { type: "boolean" },
   },
 });
@@ -21,25 +25,41 @@ const [first, total, folder] = [Number(values.from), Number(values.seeds), tempF
 const counts: Record<string, number> = {};
 let failed = 0;
 for (let seed = first; seed < first + total; seed += 1) {
-  const scenario = drawScenario(seed, Number(values.steps));
-  const { failure, events } = await run(scenario);
-  for (const event of events) counts[event] = (counts[event] ?? 0) + 1;
-  if (failure === undefined) continue;
-  failed += 1;
-  print(`seed ${seed}: ${failure.replace(/\s+/g, " ").slice(0, 300)}`);
-  if (values["no-shrink"]) continue;
-  const shortest = await run(
-    await shrink(scenario, async (one) => (await run(one)).failure !== undefined),
-  );
-  print([JSON.stringify(scenario.project), ...shortest.story, shortest.failure].join("\n"));
+  const length = Number(values.steps);
+  const hasPassed = values.incidents
+    ? await runSeed(seed, drawIncident(seed, length), IncidentPlay)
+    : await runSeed(seed, drawScenario(seed, length), Play);
+  if (!hasPassed) failed += 1;
 }
 print(`${JSON.stringify(counts)}\n${total - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;
 
-async function run(scenario: Scenario) {
-  const ground = new SimGround(folder);
-  const play = new Play(ground, scenario);
-  return { failure: await ground.run(play), story: play.story, events: play.events };
+async function runSeed<T extends Shrinkable>(
+  seed: number,
+  scenario: T,
+  Player: new (ground: InstanceType<typeof SimGround>, scenario: T) => Pick<Play, keyof Play>,
+): Promise<boolean> {
+  const run = async (variant: T) => {
+    const ground = new SimGround(folder);
+    const play = new Player(ground, variant);
+    const failure = await ground.run(play);
+    const story = [JSON.stringify(variant.project), ...play.story, failure ?? ""].join("\n");
+    return { failure, story, events: play.events };
+  };
+  const { failure, story, events } = await run(scenario);
+  for (const event of events) counts[event] = (counts[event] ?? 0) + 1;
+  if (values.story) print(story);
+  if (failure === undefined) return true;
+  print(`seed ${seed}: ${failure.replace(/\s+/g, " ").slice(0, 300)}`);
+  if (values["no-shrink"]) return false;
+  const failsAlike = async (simpler: T) => kindOf((await run(simpler)).failure) === kindOf(failure);
+  print((await run(await shrink(scenario, failsAlike))).story);
+  return false;
+}
+
+// The details of a failure follow a colon, a bracket or a line break.
+function kindOf(failure: string | undefined): string | undefined {
+  return failure?.split(/[:(\n]/)[0];
 }
 
 function print(text: string): void {

@@ -31,6 +31,8 @@ export class SimLeader extends ApiClient {
   readonly savedVolumes: VolumeBackup[] = [];
   /** The number of requests that wait for their answers. */
   openCalls = 0;
+  /** The registry's answer. Without it, all images have the same digest. */
+  digestOf: ((reference: string) => string) | undefined;
   readonly #raft = new FakeRaft(1, [{ raftId: 1, nodeId: "m1", address: "m1:2377" }]);
   readonly #app: RestApp;
 
@@ -70,7 +72,15 @@ export class SimLeader extends ApiClient {
     const volumeBackups = async (id: string) =>
       this.savedVolumes.filter(({ volumeId }) => volumeId === id);
     const repository = { ...node.repository, volumeBackups };
-    this.#app = new RestApp({ backend: { cluster, node: { ...node, repository } }, ...deps });
+    const images: typeof node.images = {
+      ...node.images,
+      resolveDigest: async (reference, ...rest) => ({
+        ...(await node.images.resolveDigest(reference, ...rest)),
+        ...(this.digestOf && { digest: this.digestOf(reference) }),
+      }),
+    };
+    const backend = { cluster, node: { ...node, repository, images } };
+    this.#app = new RestApp({ backend, ...deps });
   }
 
   /** The last tasks, and the volumes, for the report of a failure. */

@@ -29,6 +29,11 @@ export interface Scenario {
   readonly steps: readonly Step[];
 }
 
+export interface Shrinkable {
+  readonly project: unknown;
+  readonly steps: readonly { readonly action: unknown; readonly meanwhile?: unknown }[];
+}
+
 export function drawScenario(seed: number, length: number): Scenario {
   const random = seededRandom(seed);
   const project = drawProject(random);
@@ -43,10 +48,10 @@ export function drawScenario(seed: number, length: number): Scenario {
 }
 
 /** Leaves out steps and overlaps as long as the scenario `fails`. */
-export async function shrink(
-  scenario: Scenario,
-  fails: (one: Scenario) => Promise<boolean>,
-): Promise<Scenario> {
+export async function shrink<T extends Shrinkable>(
+  scenario: T,
+  fails: (simpler: T) => Promise<boolean>,
+): Promise<T> {
   for (const [at, { action, meanwhile }] of scenario.steps.entries()) {
     for (const rest of meanwhile ? [[], [{ action: meanwhile }, { action }]] : [[]]) {
       const simpler = { ...scenario, steps: scenario.steps.toSpliced(at, 1, ...rest) };

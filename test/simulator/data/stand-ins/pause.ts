@@ -1,9 +1,9 @@
 /** How the running command waits. */
 export const commandTime = { async sleep(_ms: number): Promise<void> {} };
 
-export async function pause(_: AbortSignal, ms: number): Promise<boolean> {
+export async function pause(interrupted: AbortSignal, ms: number): Promise<boolean> {
   await commandTime.sleep(Math.max(ms, 500));
-  return true;
+  return !interrupted.aborted;
 }
 
 export function pacedPause(interrupted: AbortSignal, leastMs: number): () => Promise<boolean> {
