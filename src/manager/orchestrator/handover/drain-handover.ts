@@ -1,10 +1,15 @@
+import { stopsBlocked } from "../../../api/syntax/drain-label.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { updateConfigOf } from "../../../model/defaults.ts";
+import { bindsOf, pathKindOn } from "../../../model/host-paths/binds.ts";
+import { localDataOf } from "../../../model/host-paths/path-limit.ts";
 import { stopDelayOf } from "../../../model/networks/balancer-labels.ts";
+import { needsAddressOf } from "../../../model/networks/full-subnets.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
-import { isReplicated } from "../../../model/service-mode.ts";
+import { desiredReplicas, isReplicated } from "../../../model/service-mode.ts";
+import { isExternalMount } from "../../../model/volumes/external-mount.ts";
 import { keepGettingRejected } from "../node-faults.ts";
 import {
   byAge,
@@ -14,14 +19,15 @@ import {
   type NodeLookup,
   observedState,
   shouldRun,
+  specVersionOf,
 } from "../task-facts.ts";
 import { isPaused } from "../update-status.ts";
 import { fitsNowhere } from "./handover.ts";
 
 /**
- * Whether a task of a drained node runs on until its replacement does. This is for start-first services behind a proxy,
- * which would otherwise see a service without tasks. The drain goes ahead once a replacement has failed or fits nowhere.
- * A fault of a node is no such failure, unless it keeps repeating. `slot` is sorted by age.
+ * Whether a task of a drained node runs on until its replacement does. This is for start-first services. The drain goes
+ * ahead once a replacement has failed or fits nowhere. A fault of a node is no such failure, unless it keeps repeating.
+ * `slot` is sorted by age.
  */
 export function awaitsReplacement(
   service: Service,
@@ -35,8 +41,8 @@ export function awaitsReplacement(
     isReplicated(service) &&
     !isPaused(service) &&
     updateConfigOf(service).order === "START_FIRST" &&
-    isBehindProxy(service) &&
-    !haveFailed(slot.slice(slot.indexOf(task) + 1))
+    !risksSecondWriter(service, task, nodes) &&
+    canBeReplaced(service, task, slot)
   );
 }
 
@@ -73,6 +79,40 @@ export function keepsLastTask(service: Service): boolean {
 // A stop delay is for a proxy that polls the API.
 function isBehindProxy({ spec }: Service): boolean {
   return stopDelayOf(spec?.annotations?.labels).ms > 0 || isRouted(spec);
+}
+
+/** Whether a replacement that starts first could write data that only this task writes now. */
+function risksSecondWriter(service: Service, task: Task, nodes: NodeLookup): boolean {
+  const node = nodes.get(task.nodeId);
+  if (node === undefined) return false;
+  const volumes = (task.spec?.container?.mounts ?? []).filter(
+    ({ type, readOnly }) => type === "VOLUME" && !readOnly,
+  );
+  const remoteSources = [
+    ...volumes.filter((mount) => isExternalMount(node, mount)).map(({ source }) => source),
+    ...bindsOf(task.spec)
+      .filter(({ path, isWritable }) => isWritable && pathKindOn(node, path) === "PATH_SHARED")
+      .map(({ path }) => path),
+  ];
+  const isExclusive = (source: string) =>
+    desiredReplicas(service) === 1 || source.includes(".Task.Slot");
+  if (remoteSources.some(isExclusive)) return true;
+  // With --stop-blocked, the replacement waits for the data on this node. If the node is activated again, it must not
+  // start there while the task is still stopping.
+  if (!stopsBlocked(node.spec?.annotations?.labels)) return false;
+  return (
+    volumes.some((mount) => !isExternalMount(node, mount)) ||
+    Boolean(task.kept?.volumes.length) ||
+    localDataOf(task, node).length > 0
+  );
+}
+
+function canBeReplaced(service: Service, task: Task, slot: readonly Task[]): boolean {
+  // The failures of an update that was rolled back say nothing about the current spec.
+  const replacements = slot
+    .slice(slot.indexOf(task) + 1)
+    .filter((next) => shouldRun(next) || specVersionOf(next) === specVersionOf(service));
+  return !haveFailed(replacements) && !replacements.some((next) => needsAddressOf(task, next));
 }
 
 function haveFailed(replacements: readonly Task[]): boolean {

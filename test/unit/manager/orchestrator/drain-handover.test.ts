@@ -1,22 +1,38 @@
 import assert from "node:assert/strict";
 import { nodeFaultMessage } from "../../../../src/api/syntax/node-fault-message.ts";
+import type { MountInput } from "../../../../src/gen/skep/Mount.ts";
 import type { NodeInput } from "../../../../src/gen/skep/Node.ts";
+import type { PathKind } from "../../../../src/gen/skep/PathKind.ts";
+import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
+import { awaitsReplacement } from "../../../../src/manager/orchestrator/handover/drain-handover.ts";
 import { reconcileService } from "../../../../src/manager/orchestrator/reconcile-service.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 
 interface Given {
   readonly spec?: ServiceSpecInput;
   readonly node?: NodeInput;
+  readonly service?: ServiceInput;
+  readonly task?: TaskInput;
   readonly next?: TaskInput;
   /** How many earlier replacements were rejected for faults of their nodes. */
   readonly faults?: number;
 }
 
 const nodeFault = { state: "REJECTED", message: nodeFaultMessage } as const;
+const mounting = (mount: MountInput = {}): ServiceSpecInput => ({
+  task: { container: { mounts: [{ type: "VOLUME", source: "data", target: "/data", ...mount }] } },
+});
+const binding = mounting({ type: "BIND", source: "/srv/data" });
+const withPath = (kind: PathKind): NodeInput => ({
+  description: { volumes: { hostPaths: { answers: [{ path: "/srv/data", kind }] } } },
+});
+const stopBlocked: NodeInput = {
+  spec: { availability: "DRAIN", annotations: { labels: { "skep.drain": "stop-blocked" } } },
+};
 
-describe("the only task of a service behind a proxy, on a drained node", () => {
+describe("the only task of a start-first service, on a drained node", () => {
   const cases: { name: string; given: Given; want: string[] }[] = [
     { name: "gets a replacement first", given: {}, want: ["create RUNNING"] },
     {
@@ -60,9 +76,46 @@ describe("the only task of a service behind a proxy, on a drained node", () => {
       given: { faults: 4, next: { status: nodeFault } },
       want: ["task1 SHUTDOWN", "task2 SHUTDOWN", "create READY"],
     },
+    {
+      name: "stops if that needs its address in a full subnet",
+      given: {
+        task: { networks: [{ addresses: ["10.0.0.3/29"] }] },
+        next: {
+          nodeId: "",
+          status: {
+            state: "NEW",
+            err: "full",
+            reason: { kind: "allocation", fullSubnets: ["10.0.0.0/29"] },
+          },
+        },
+      },
+      want: ["task1 SHUTDOWN"],
+    },
+    ...Object.entries<Given>({
+      "if it only reads a plugin's volume": {
+        spec: mounting({ readOnly: true, volume: { driver: "nfs" } }),
+      },
+      "if each node has its own volume": { spec: mounting() },
+      "if it mounts a socket": { spec: binding, node: withPath("PATH_SYSTEM") },
+      "without data, with --stop-blocked": { node: stopBlocked },
+      "after a failed update was rolled back": {
+        service: { specVersion: { index: 30 } },
+        next: { specVersion: { index: 20 }, desiredState: "SHUTDOWN", status: { state: "FAILED" } },
+      },
+    }).map(([when, given]) => ({
+      name: `gets a replacement first ${when}`,
+      given,
+      want: ["create RUNNING"],
+    })),
     ...Object.entries<Given>({
       "with stop-first": { spec: { update: { order: "STOP_FIRST" } } },
-      "without a stop delay": { spec: { annotations: { name: "web" } } },
+      "if it writes a plugin's volume": { spec: mounting({ volume: { driver: "nfs" } }) },
+      "if it writes a local volume, with --stop-blocked": { spec: mounting(), node: stopBlocked },
+      "if it writes a path on a file server": { spec: binding, node: withPath("PATH_SHARED") },
+      "if it writes a local path, with --stop-blocked": {
+        spec: binding,
+        node: { ...withPath("PATH_LOCAL"), ...stopBlocked },
+      },
       "if the node is down": { node: { status: { state: "DOWN" } } },
     }).map(([when, given]) => ({
       name: `stops at once ${when}`,
@@ -73,7 +126,6 @@ describe("the only task of a service behind a proxy, on a drained node", () => {
   for (const { name, given, want } of cases) {
     it(name, () => {
       const spec = aServiceSpec({
-        annotations: { name: "web", labels: { "traefik.enable": "true" } },
         update: { order: "START_FIRST", parallelism: 1 },
         ...given.spec,
       });
@@ -82,7 +134,7 @@ describe("the only task of a service behind a proxy, on a drained node", () => {
         aNode({ id: "node2" }),
       ];
       const tasks = [
-        aTask(),
+        aTask({ spec: spec.task, ...given.task }),
         ...Array.from({ length: given.faults ?? 0 }, (_, index) =>
           aTask({
             id: `task1${index}`,
@@ -94,7 +146,7 @@ describe("the only task of a service behind a proxy, on a drained node", () => {
         ...(given.next ? [aTask({ id: "task2", nodeId: "node2", ...given.next })] : []),
       ];
       const actions = reconcileService(
-        aService({ spec }),
+        aService({ spec, ...given.service }),
         tasks,
         { get: (id) => nodes.find((node) => node.id === id), all: () => nodes },
         { nowMs: 1_800_000_000_000, newId: () => "new" },
@@ -105,6 +157,25 @@ describe("the only task of a service behind a proxy, on a drained node", () => {
         return action.kind === "setDesired" ? `${action.taskId} ${action.desired}` : [];
       });
       assert.deepEqual(described, want);
+    });
+  }
+});
+
+describe("one of two start-first replicas with a plugin's volume, on a drained node", () => {
+  const cases = [
+    { name: "starts first if they share the volume anyway", source: "data", want: true },
+    { name: "stops first if each slot has its own", source: "data{{.Task.Slot}}", want: false },
+  ];
+  for (const { name, source, want } of cases) {
+    it(name, () => {
+      const spec = aServiceSpec({
+        ...mounting({ source, volume: { driver: "nfs" } }),
+        replicated: { replicas: 2 },
+        update: { order: "START_FIRST" },
+      });
+      const task = aTask({ spec: spec.task });
+      const nodes = { get: () => aNode({ spec: { availability: "DRAIN" } }) };
+      assert.equal(awaitsReplacement(aService({ spec }), task, [task], nodes), want);
     });
   }
 });
