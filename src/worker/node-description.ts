@@ -14,7 +14,7 @@ export interface NodeDescriptionOptions {
   readonly labels: Readonly<Record<string, string>>;
   readonly dataPathAddress: string;
   readonly wireguardPort?: number;
-  /** Whether the machine is shutting down. */
+  /** Whether the machine is shutting down, or the node is leaving its swarm. */
   readonly isShuttingDown?: boolean;
   readonly lackingControllers?: readonly string[];
   /** What the node keeps for its system. */

@@ -126,9 +126,9 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
   }
 
   /**
-   * Stops all tasks because the machine shuts down, which `describe` must report by now. The tasks are first removed
-   * from the load balancers of all nodes, and then get their stop signal and grace period. Resolves when they have
-   * stopped.
+   * Stops all tasks because the machine shuts down or the node leaves. `describe` must report `shuttingDown` by now.
+   * The tasks are first removed from the load balancers of all nodes, and then get their stop signal and grace period.
+   * Resolves when they have stopped.
    */
   async shutDown(): Promise<void> {
     const { clock, log, managers, tasks, hasSession } = this.#core;
@@ -158,12 +158,12 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
     await this.#store.close();
   }
 
-  /** Stops and removes all tasks because the node leaves the cluster. */
+  /** Removes all tasks because the node leaves the cluster. Call `shutDown` first, or they lose requests. */
   async leave(): Promise<void> {
     await this.#stopParts("leave");
     await this.platform?.edge.leave();
     await this.#tasks.executor.clear();
-    await Promise.all([this.#stopLogs(), this.#client.leave()]);
+    await Promise.all([this.#stopLogs(), this.#client.leave({ leftSwarm: true })]);
     await this.#store.close();
   }
 

@@ -191,7 +191,7 @@ export class NodeRunner {
     return sent ?? this.state.managers.map((address) => ({ nodeId: "", address }));
   }
 
-  /** For a machine that shuts down: removes the node's tasks from all load balancers, then stops them. */
+  /** Removes the node's tasks from all load balancers, then stops them. The node gets no new ones. */
   async shutDown(): Promise<void> {
     this.#isShuttingDown = true;
     await this.#worker?.shutDown();
@@ -214,10 +214,12 @@ export class NodeRunner {
 
   /** For a node that leaves its swarm: stops its tasks and removes their containers and networks. */
   async leave(): Promise<void> {
+    // This needs a session and a leader, which may depend on this manager's vote.
+    await this.shutDown();
     this.#stopping.abort();
     await this.#reserving();
     await this.#addresses.idle();
-    // Comes first, because a renewal would make a manager that has left the Raft group join it again.
+    // A renewal would make a manager that has left the Raft group join it again.
     await this.#certificate.renewer.stop();
     await Promise.all([this.#joining, this.#refusal.idle()]);
     // Telling the other managers is optional: without it they notice later that this one is gone.

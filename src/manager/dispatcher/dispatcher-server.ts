@@ -82,9 +82,9 @@ export function dispatcherHandlers(
       active().watchHost(nodeIdOf(context), isRelayed ? "" : context.remoteAddress);
       await active().session(nodeIdOf(context), { description, address }, write, context.signal);
     },
-    async heartbeat({ sessionId, leaving, rollCall, clockMs }, context) {
+    async heartbeat({ sessionId, leaving, leftSwarm, rollCall, clockMs }, context) {
       if (leaving) {
-        await active().left(nodeIdOf(context), sessionId);
+        await active().left(nodeIdOf(context), sessionId, leftSwarm);
         return { period: null };
       }
       const periodMs = active().heartbeat(nodeIdOf(context), sessionId, defined({ clockMs }));

@@ -184,10 +184,10 @@ export class Dispatcher {
    * Handles a node that reports its departure, or that its machine has shut down. It counts as down immediately, not
    * only after missed heartbeats.
    */
-  async left(nodeId: string, sessionId: string): Promise<void> {
+  async left(nodeId: string, sessionId: string, leftSwarm = false): Promise<void> {
     this.sessions.check(nodeId, sessionId);
     await this.#deps.store.update((tx) => {
-      changeNode(tx, nodeId, (node) => withState(node, "DOWN", leaveMessage(node)));
+      changeNode(tx, nodeId, (node) => withState(node, "DOWN", leaveMessage(node, leftSwarm)));
     });
     this.#liveness.left(nodeId);
     this.#missing.forget(nodeId);

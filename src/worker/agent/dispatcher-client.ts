@@ -79,10 +79,10 @@ export class DispatcherClient {
   }
 
   /** Tells the leader, after `stop`, not to wait for further heartbeats. Never rejects. */
-  async leave(): Promise<void> {
+  async leave(reason: { readonly leftSwarm?: true } = {}): Promise<void> {
     if (this.#sessionId === "") return;
     const { channels, log } = this.#deps;
-    const request = { sessionId: this.#sessionId, leaving: true };
+    const request = { sessionId: this.#sessionId, leaving: true, ...reason };
     const options = { timeoutMs: leaveTimeoutMs };
     try {
       await channels.unary(this.#leader, "Dispatcher", "Heartbeat", request, options);

@@ -186,10 +186,15 @@ table(
   },
 );
 
-table("a node that closes its session", (given: NodeInput) => leaveMessage(aNode(given)), {
-  "has left": [{}, /has left/],
-  "was shut down if it said so": [shuttingDown, /shut down/],
-});
+table(
+  "a node that closes its session",
+  ([given, leftSwarm]: [NodeInput, boolean]) => leaveMessage(aNode(given), leftSwarm),
+  {
+    "has left": [[{}, false], /has left/],
+    "was shut down if it said so": [[shuttingDown, false], /shut down/],
+    "has left if it shut down in order to leave": [[shuttingDown, true], /has left/],
+  },
+);
 
 table(
   "a node without heartbeats",
