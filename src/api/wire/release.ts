@@ -42,6 +42,8 @@ export interface ReleaseRequestJson extends ReleaseOptionsJson {
   readonly IgnoreTraffic?: boolean;
   /** `Services` get new anonymous volumes. */
   readonly RenewVolumes?: boolean;
+  /** From GET /distribution/{name}/json, for checks of images that no node has pulled yet. */
+  readonly ImageVolumes?: readonly { readonly Image: string; readonly Paths: readonly string[] }[];
   /** As for --expires: "3d", "12h" or "never". */
   readonly Expires?: string;
   readonly Networks?: readonly object[];

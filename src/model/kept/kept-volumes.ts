@@ -2,6 +2,7 @@ import { keptPathIn } from "../../api/syntax/kept-volume.ts";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { overlapsAny } from "../../api/syntax/storage-path.ts";
 import type { Heir } from "../../gen/skep/Heir.ts";
+import type { ImageVolumes } from "../../gen/skep/ImageVolumes.ts";
 import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Node } from "../../gen/skep/Node.ts";
@@ -31,7 +32,13 @@ import { keptLabelsOf } from "./labels.ts";
 export const imageVolumesMax = 8;
 
 /** A service as it is, as it would be, or as it was before its removal. */
-export type DataOwner = Pick<Service, "id" | "spec" | "kept" | "handover" | "madeFolders">;
+export type DataOwner = Pick<Service, "id" | "spec" | "kept" | "handover" | "madeFolders"> &
+  PlannedImages;
+
+/** What the plan of a release has read from registries. */
+export interface PlannedImages {
+  readonly imageVolumes?: readonly ImageVolumes[] | undefined;
+}
 
 /** Data in the cluster whose name is like that of a volume which a service keeps. */
 export interface FoundData {
@@ -93,7 +100,7 @@ export function keptVolumesOf(
     movedTo && spec?.container?.mounts.find((one) => one.source === name && targetOf(one) === path);
   const ofSlot = found.filter((data) => data.slot === (slot || 1) || sharedMountOf(data));
   if (keeper === undefined || ofSlot.length === 0) return [];
-  const ofImage = imageVolumesOf(view.all("node"), spec);
+  const ofImage = imageVolumesOf(view.all("node"), spec, service);
   const isUnsure = ofImage === undefined || ofImage.length >= imageVolumesMax;
   const guessed = isUnsure ? ofSlot.flatMap(({ path }) => path ?? []) : [];
   const namedPaths = (spec?.container?.mounts ?? [])
@@ -134,8 +141,12 @@ export function keptPathsOn(node: Node | undefined, { spec }: Pick<Task, "spec">
   return keptPathsOf(spec, imageVolumesOf(node ? [node] : [], spec) ?? []);
 }
 
-/** Pure: the VOLUME paths of the spec's image; undefined if none of the nodes has it. */
-export function imageVolumesOf(nodes: Iterable<Node>, spec: TaskSpec | null): string[] | undefined {
+/** Pure: the VOLUME paths of the spec's image; undefined if neither the nodes nor the plan know it. */
+export function imageVolumesOf(
+  nodes: Iterable<Node>,
+  spec: TaskSpec | null,
+  plan: PlannedImages = {},
+): string[] | undefined {
   const { tag, digest } = imageKey(spec?.container?.image ?? "");
   const images = [...nodes].flatMap(
     ({ description }) =>
@@ -143,7 +154,9 @@ export function imageVolumesOf(nodes: Iterable<Node>, spec: TaskSpec | null): st
         digest ? id === digest || digests.includes(digest) : tags.some(({ name }) => name === tag),
       ) ?? [],
   );
-  return images.length === 0 ? undefined : [...new Set(images.flatMap(({ volumes }) => volumes))];
+  if (images.length === 0)
+    return plan.imageVolumes?.find(({ image }) => image === spec?.container?.image)?.paths;
+  return [...new Set(images.flatMap(({ volumes }) => volumes))];
 }
 
 /** Whether the node's version keeps anything. */

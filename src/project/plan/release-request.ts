@@ -27,8 +27,10 @@ export function releaseContent(
       BuildKey: images.get(image)?.key ?? "",
     });
   }
+  const ImageVolumes = Array.from(plan.imageVolumes ?? [], ([Image, Paths]) => ({ Image, Paths }));
   return {
     Services,
+    ...(ImageVolumes.length > 0 && { ImageVolumes }),
     Networks: networkRequests(stack, model),
     Secrets: plan.secrets.map(({ request }) => request),
     Configs: plan.configs.map(({ request }) => request),

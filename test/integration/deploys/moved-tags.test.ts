@@ -6,6 +6,7 @@ import { inNetworkNamespace } from "../../../src/base/kernel/linux.ts";
 import { TestCluster } from "../../support/cluster/test-cluster.ts";
 import { sha256, testImageConfig, testImageLayer } from "../../support/images/test-image.ts";
 import { DeployProject } from "../../support/projects/deploy-project.ts";
+import { until } from "../../support/until.ts";
 
 const cmd = ["sh", "-c", "echo x > /data/file; trap 'exit 0' TERM; sleep 9999 & wait"];
 
@@ -97,5 +98,16 @@ volumes: { uploads: {} }`,
   it("upgrades the database when it is named", async () => {
     assert.match(await shop.skep("deploy db"), /shop_db is upgraded/);
     assert.deepEqual(await versions(), ["7.4", "7.4"]);
+  });
+
+  it("warns of a dropped VOLUME before any node has the image", async () => {
+    await publish("7.6", { volumes: ["/store"] });
+    const dryRun = async (services: string) =>
+      (await shop.run(`deploy --dry-run ${services}`)).stderr;
+    // The node reports the first write to an anonymous volume with a delay.
+    await until("the warning", 30_000, async () =>
+      /shop_db no longer has .* at \/data/.test(await dryRun("db")),
+    );
+    assert.doesNotMatch(await dryRun("web"), /left behind/);
   });
 });

@@ -11,6 +11,7 @@ import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep, ReleaseStepInput } from "../../../gen/skep/ReleaseStep.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { StepProgress } from "../../../gen/skep/StepProgress.ts";
+import { imageVolumesMax } from "../../../model/kept/kept-volumes.ts";
 import { isWell } from "../../../model/routes/update-probe.ts";
 import type { JsonObject } from "../fields/json-object.ts";
 import { timestampJson } from "../fields/time.ts";
@@ -133,6 +134,10 @@ export function readReleaseOptions(
     revision: shortText(body, "Revision"),
     untouchedServices: body.texts("Untouched"),
     ignoresTraffic: body.flag("IgnoreTraffic"),
+    imageVolumes: body.objects("ImageVolumes", (item) => ({
+      image: item.text("Image"),
+      paths: item.texts("Paths").slice(0, imageVolumesMax),
+    })),
     renewsVolumes: body.flag("RenewVolumes"),
     prune: body.enumValue("Prune", pruneWords, "released"),
     timeoutMs: Math.ceil(body.integer("Timeout", { max: timeoutNanosMax }) / 1e6),

@@ -4,7 +4,7 @@ import { failedPrecondition } from "../../../../base/errors.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { wantedPathsOf } from "../../../../model/handover/storages.ts";
-import { imageVolumesOf } from "../../../../model/kept/kept-volumes.ts";
+import { imageVolumesOf, type PlannedImages } from "../../../../model/kept/kept-volumes.ts";
 import { dataOwnerNamed } from "../../../../model/kept/records.ts";
 import { isOfCompose, keptFoldersOf } from "../../../../model/mounts/kept-paths.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
@@ -33,20 +33,28 @@ export function checkStackEdit(
   stack: string,
   requested: readonly ServiceSpec[],
   removed: readonly string[],
-  { isRollback = false } = {},
+  { isRollback = false, imageVolumes }: PlannedImages & { readonly isRollback?: boolean } = {},
 ): DataCheck {
-  const { warnings, changes } = check(view, { stack, requested, isWhole: true }, removed);
+  const { warnings, changes } = check(
+    view,
+    { stack, requested, isWhole: true, imageVolumes },
+    removed,
+  );
   const deleted = isRollback ? requested.flatMap((spec) => deletedVolumesOf(view, spec)) : [];
   return {
-    warnings: [...warnings, ...deleted, ...requested.flatMap((spec) => unkeptWarning(view, spec))],
+    warnings: [
+      ...warnings,
+      ...deleted,
+      ...requested.flatMap((spec) => unkeptWarning(view, spec, { imageVolumes })),
+    ],
     changes: [...changes, ...deleted],
   };
 }
 
 // A release takes a service of `stack deploy` over without a restart, and so without the label that keeps its VOLUMEs.
-function unkeptWarning(view: StoreView, spec: ServiceSpec): string | [] {
+function unkeptWarning(view: StoreView, spec: ServiceSpec, plan: PlannedImages): string | [] {
   if (isOfCompose(spec.task) || isJob({ spec })) return [];
-  const paths = keptFoldersOf(spec.task, imageVolumesOf(view.all("node"), spec.task) ?? []);
+  const paths = keptFoldersOf(spec.task, imageVolumesOf(view.all("node"), spec.task, plan) ?? []);
   if (paths.length === 0) return [];
   return `service ${nameOf(spec)} still runs as \`stack deploy\` made it, so each new task begins without the data in ${paths.join(", ")}; to keep it, add \`${composeServiceLabel}: ${shortNameOf(spec)}\` to its labels, which restarts it once`;
 }

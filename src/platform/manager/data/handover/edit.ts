@@ -3,12 +3,13 @@ import { programOf } from "../../../../api/syntax/image-program.ts";
 import { overlapsAny } from "../../../../api/syntax/storage-path.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { type Storage, storagesOf, writerOf } from "../../../../model/handover/storages.ts";
+import type { PlannedImages } from "../../../../model/kept/kept-volumes.ts";
 import { targetOf } from "../../../../model/mounts/kept-paths.ts";
 import { policyOf } from "../../../../model/mounts/volume-policy.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 
 /** A change that a user asks for, with all services of its stack. */
-export interface Edit {
+export interface Edit extends PlannedImages {
   /** Empty for a service outside of stacks. */
   readonly stack: string;
   readonly before: readonly ServiceSpec[];

@@ -6,7 +6,7 @@ import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { pathsOf, writerOf } from "../../../../model/handover/storages.ts";
 import { answersPaths, hasFilesAt, pathKindOn } from "../../../../model/host-paths/binds.ts";
-import { imageVolumesOf } from "../../../../model/kept/kept-volumes.ts";
+import { imageVolumesOf, type PlannedImages } from "../../../../model/kept/kept-volumes.ts";
 import type { DataRecord } from "../../../../model/kept/records.ts";
 import {
   dataOwnerNamed,
@@ -32,7 +32,7 @@ export interface DataChange {
 }
 
 /** One slot of a service before and after an edit. */
-interface Pair {
+interface Pair extends PlannedImages {
   readonly old: Service;
   readonly spec: ServiceSpec;
   readonly before: readonly DataRecord[];
@@ -43,7 +43,7 @@ interface Pair {
 export function dataChangesOf(view: StoreView, edit: Edit): DataChange[] {
   const gained = gainedUses(edit);
   const pairs = edit.requested.flatMap((spec) =>
-    predecessorsOf(view, edit, spec).flatMap((old) => pairsOf(view, old, spec, gained)),
+    predecessorsOf(view, edit, spec).flatMap((old) => pairsOf(view, old, spec, gained, edit)),
   );
   return pairs.flatMap((pair) =>
     pair.before
@@ -79,7 +79,7 @@ function lossesOf(
   record: DataRecord,
   next: DataRecord | undefined,
 ): string[] {
-  const [{ spec, before, after }, { path, source }] = [pair, record];
+  const [{ before, after }, { path, source }] = [pair, record];
   const below = after.filter((one) => one.path.startsWith(`${path}/`));
   const parts = below.filter((one) => one.source === source + one.path.slice(path.length));
   const data =
@@ -89,7 +89,7 @@ function lossesOf(
       (one) =>
         path.startsWith(`${one.path}/`) && source === one.source + path.slice(one.path.length),
     );
-    return isWithin && !hasVolumeAt(view, spec, path)
+    return isWithin && !hasVolumeAt(view, pair, path)
       ? []
       : [`no longer has ${describeStorage(source)} at ${path}: ${data}`];
   }
@@ -122,8 +122,9 @@ function leavesFolder(
   );
 }
 
-function hasVolumeAt(view: StoreView, { task }: ServiceSpec, path: string): boolean {
-  return keptFoldersOf(task, imageVolumesOf(view.all("node"), task) ?? []).includes(path);
+function hasVolumeAt(view: StoreView, pair: Pair, path: string): boolean {
+  const { task } = pair.spec;
+  return keptFoldersOf(task, imageVolumesOf(view.all("node"), task, pair) ?? []).includes(path);
 }
 
 // A service that only reads a volume of its stack may have written it earlier.
@@ -160,16 +161,23 @@ function predecessorsOf(view: StoreView, edit: Edit, spec: ServiceSpec): Service
   return [own, renamed].flatMap((one) => (one && !sameServiceSpec(one.spec, spec) ? one : []));
 }
 
-function pairsOf(view: StoreView, old: Service, spec: ServiceSpec, gained: readonly Use[]): Pair[] {
+function pairsOf(
+  view: StoreView,
+  old: Service,
+  spec: ServiceSpec,
+  gained: readonly Use[],
+  { imageVolumes }: Edit,
+): Pair[] {
   const own = dataOwnerNamed(view, nameOf(spec));
   // A volume that goes to another service no longer stands in for a VOLUME.
   const had = pathsOf(writerOf(old.spec));
   const given = gained.map(({ path }) => path).filter((path) => overlapsAny(path, had));
   const yielded = [...(own?.handover?.yielded ?? []), ...given];
-  const next = { id: "", ...own, spec, handover: { yielded, awaitedServiceIds: [] } };
+  const next = { id: "", ...own, spec, imageVolumes, handover: { yielded, awaitedServiceIds: [] } };
   return [...new Set([old, next].flatMap((one) => recordedSlotsOf(view, one)))].map((slot) => ({
     old,
     spec,
+    imageVolumes,
     after: recordsOf(view, next, slot),
     before: recordsOf(view, old, slot).filter((record) => old.id !== "" || isStored(view, record)),
   }));

@@ -4,7 +4,7 @@ import type { CreateReleaseRequest } from "../../../../gen/skep/CreateReleaseReq
 import type { Mount } from "../../../../gen/skep/Mount.ts";
 import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
 import { writerOf } from "../../../../model/handover/storages.ts";
-import { imageVolumesOf } from "../../../../model/kept/kept-volumes.ts";
+import { imageVolumesOf, type PlannedImages } from "../../../../model/kept/kept-volumes.ts";
 import { dataOwnerNamed } from "../../../../model/kept/records.ts";
 import type { Keeper } from "../../../../model/mounts/kept-paths.ts";
 import {
@@ -31,7 +31,7 @@ export function withRenewals(
     const { labels, mounts = [] } = keeper?.spec?.container ?? {};
     const present = dataOwnerNamed(view, step.spec?.annotations?.name ?? "")?.spec?.task;
     if (!keeper) return step;
-    const renews = request.renewsVolumes && mayHaveAnonymous(view, keeper);
+    const renews = request.renewsVolumes && mayHaveAnonymous(view, keeper, request);
     const renewal = renews ? newId() : renewalIn(present?.container?.labels);
     if (renewal === "") return step;
     const changed = withContainer(step, { labels: { ...labels, [renewalLabel]: renewal } });
@@ -52,8 +52,8 @@ export function withRenewals(
   return { ...request, services };
 }
 
-function mayHaveAnonymous(view: StoreView, keeper: Keeper): boolean {
-  const ofImage = imageVolumesOf(view.all("node"), keeper.spec);
+function mayHaveAnonymous(view: StoreView, keeper: Keeper, plan: PlannedImages): boolean {
+  const ofImage = imageVolumesOf(view.all("node"), keeper.spec, plan);
   if (ofImage === undefined || keptFoldersOf(keeper.spec, ofImage).length > 0) return true;
   return keeper.spec?.container?.mounts.some((mount) => namesKept(keeper, mount)) ?? false;
 }
