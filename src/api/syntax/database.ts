@@ -31,7 +31,7 @@ const server = anyOf(`
 const edition = anyOf(`
   server stack community enterprise oss ha alpine cluster galera xtradb repmgr ${server}
 `);
-const serverImage = new RegExp(`^(db|database|(cp-)?${server}(-${edition})*)(-?[\\d.]+)?$`);
+const serverImage = new RegExp(`^(cp-)?${server}(-${edition})*(-?[\\d.]+)?$`);
 /** A name such as "acme-redis" may also be an application's, so it counts only with a data directory. */
 const derivedImage = new RegExp(`(^|[-_.])${server}`);
 const toolImage =

@@ -45,7 +45,7 @@ export function withBuildFlags(command: Command): Command {
       collect,
     )
     .option("--no-cache", "run all steps of the builds again")
-    .option("--pull", "pull base images even if the node has them, and upgrade databases");
+    .option("--pull", "pull base images even if the node has them");
 }
 
 /** Adds the flags for registries, which `stack deploy` has too. */

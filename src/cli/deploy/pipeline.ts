@@ -146,7 +146,7 @@ async function planRelease(
   { reading, turn, chosen, commit, Prune, buildOptions: { files } }: Read,
   built: BuiltStack,
 ) {
-  const model = withRequestedUpgrades(stack, files.addTo(built.model), named, flags);
+  const model = withRequestedUpgrades(stack, files.addTo(built.model), named);
   const due = withPullPeriods(stack, model, turn.releases, {
     nowMs: session.now(),
     isAsked: resolveImage === "always",

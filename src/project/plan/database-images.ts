@@ -30,19 +30,18 @@ export function isDatabaseSpec({ Labels, Mode, TaskTemplate }: ServiceSpecJson):
   });
 }
 
-/** Pure: the model in which the named services follow their tags, even databases. `--pull` without names means all. */
+/** Pure: the model in which the named services follow their tags, even databases. */
 export function withRequestedUpgrades(
   stack: string,
   model: StackModel,
   named: readonly string[],
-  { pull = false }: { readonly pull?: boolean },
 ): StackModel {
   if (model.up === undefined) return model;
   const names = named.flatMap((name) => [name, serviceNameOf(stack, name)]);
   const services = new Map(model.up.services);
   for (const [key, service] of services) {
-    const isRequested = named.length === 0 ? pull : names.includes(serviceNameOf(stack, key));
-    if (isRequested) services.set(key, { resolveImage: "always", ...service });
+    if (names.includes(serviceNameOf(stack, key)))
+      services.set(key, { resolveImage: "always", ...service });
   }
   return { ...model, up: { ...model.up, services } };
 }

@@ -27,7 +27,7 @@ const databases: Row[] = [
   ["registry.example/mssql/server:2022-latest"],
   ["percona/percona-server-mongodb"],
   ["rabbitmq:4-management"],
-  ["shop-db"],
+  ["shop-postgres"],
   ["shop-store", volume("/var/lib/mysql/")],
   ["shop-store", { ...volume("/data"), env: ["PGDATA=/data/pg"] }],
   ["shop-queue", { args: ["redis-server", "/etc/redis.conf"] }],

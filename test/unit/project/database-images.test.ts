@@ -17,14 +17,13 @@ const defaults = {
   keys: "",
   running: old,
   named: [] as string[],
-  pull: false,
   isSame: false,
   isRegistryDown: false,
 };
 
 // The last deploy's file named redis:7.
 async function plan(given: Partial<typeof defaults>) {
-  const { image, keys, running, named, pull, isSame, isRegistryDown } = { ...defaults, ...given };
+  const { image, keys, running, named, isSame, isRegistryDown } = { ...defaults, ...given };
   const text = `services: {db: {image: "${image}", ${keys}}}`;
   const written = readStack(
     [{ file: "f", text }],
@@ -33,7 +32,7 @@ async function plan(given: Partial<typeof defaults>) {
     { readBytes: () => undefined },
     "up",
   ).model;
-  const model = withRequestedUpgrades("s", written, named, { pull });
+  const model = withRequestedUpgrades("s", written, named);
   const spec = must(draftSpecs("s", model)[0], "the spec");
   const Spec = {
     ...spec,
@@ -63,7 +62,7 @@ const optOut = "labels: {skep.database: 'false'}";
 
 asyncTable("the image of a database", plan, {
   "stays when its tag moves": [{}, held],
-  "stays as a dependency": [{ named: ["web"], pull: true }, held],
+  "stays as a dependency": [{ named: ["web"] }, held],
   "stays under another spelling": [{ image: "library/redis:7" }, held],
   "stays without a registry": [{ isRegistryDown: true }, [old]],
   "stays if it was set by hand": [
@@ -82,7 +81,6 @@ asyncTable("the image of a database", plan, {
   "changes to the file's digest": [{ image: moved, isRegistryDown: true }, [moved]],
   "changes if it is named": [{ named: ["db"] }, [moved]],
   "changes if it is named in full": [{ named: ["s_db"] }, [moved]],
-  "changes with --pull": [{ pull: true }, [moved]],
   "changes by its policy": [{ keys: "pull_policy: always" }, [moved]],
   "stays by its policy": [{ keys: "pull_policy: missing", named: ["db"] }, [old]],
   "changes if its label opts out": [{ keys: optOut }, [moved]],
