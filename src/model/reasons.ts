@@ -58,6 +58,8 @@ function updateText(state: UpdateState, reason: UpdateReasonFacts | undefined): 
   const noun = state.startsWith("ROLLBACK") ? "rollback" : "update";
   const answers =
     reason?.kind === "bad-answers" && `task ${reason.taskId} answered ${reason.detail}`;
+  if (reason?.kind === "rollback-failed")
+    return `rollback undone due to failure or early termination of task ${reason.taskId}`;
   if (state.endsWith("COMPLETED")) return `${noun} completed${answers ? ` after ${answers}` : ""}`;
   if (reason === undefined) return `${noun} in progress`;
   if (state === "UPDATING") return `update in progress: ${reason.detail}`;

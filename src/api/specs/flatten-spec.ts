@@ -124,7 +124,7 @@ function canonical(value: unknown): unknown {
 }
 
 // Users choose the keys of these maps, so an empty value is meaningful.
-function hasUserKeys(path: string): boolean {
+export function hasUserKeys(path: string): boolean {
   return ["Labels", "Options", "Sysctls", "DriverOpts"].includes(lastName(path));
 }
 

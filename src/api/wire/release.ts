@@ -23,6 +23,17 @@ export interface ReleaseOptionsJson {
   readonly Timeout?: number;
   /** Which other services of the stack are removed. The default is those of the present release. */
   readonly Prune?: "released" | "all" | "none";
+  readonly Rollback?: RollbackOptionsJson;
+}
+
+export interface RollbackOptionsJson {
+  /** Databases get the images of the earlier release too. */
+  readonly AllowDowngrade?: boolean;
+  /** The names of secrets and configs that keep their current content. */
+  readonly KeepSecrets?: readonly string[];
+  readonly KeepConfigs?: readonly string[];
+  /** The request's `Services` include the changes by hand, so the next deploy still names those. */
+  readonly KeepChanges?: boolean;
 }
 
 /** Body of POST /stacks/{name}/releases. The objects have the bodies of their own routes. */
@@ -116,6 +127,8 @@ export interface ReleaseServiceJson {
   readonly WasStopped?: boolean;
   /** The update replaces no task, and repeats no finished one. */
   readonly KeepsTasks?: boolean;
+  /** A job runs again, because its last run had another spec. */
+  readonly RanOtherSpec?: boolean;
   /** Tasks of it were broken before the release. Absent once the release has succeeded and mended them. */
   readonly WasBroken?: boolean;
   /** For a new service: the routes whose last answer to Skep's GET in this release was 5xx, or 0 for none. */
@@ -190,6 +203,8 @@ export interface ReleaseCreatedJson {
   readonly Warnings: readonly string[];
   /** The warnings which say that a service no longer finds its data. */
   readonly DataChanges?: readonly string[];
+  /** In a rollback: a database keeps its image, although the earlier release had another one. */
+  readonly SkipsDowngrade?: boolean;
   /** In the dry run of a rollback: what the earlier release was made from. */
   readonly Inputs?: InputsJson;
 }

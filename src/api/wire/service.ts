@@ -196,6 +196,8 @@ export interface UpdateStatusJson {
   StartedAt?: string;
   CompletedAt?: string;
   Message?: string;
+  /** The paused rollback is about to be undone, unless its tasks recover. */
+  AwaitsFallback?: boolean;
   /** Not part of Docker's API: what `Message` says, for programs. */
   Reason?: { Kind: UpdateReasonKind; TaskID: string; Detail: string };
 }
@@ -217,6 +219,8 @@ export interface StandingJson {
 export interface ServiceJson extends ObjectJson {
   Spec: ServiceSpecJson;
   PreviousSpec?: ServiceSpecJson;
+  /** The previous spec never worked, so no rollback returns to it. */
+  PreviousSpecFailed?: boolean;
   Endpoint: {
     Spec?: EndpointSpecJson;
     Ports?: PortJson[];

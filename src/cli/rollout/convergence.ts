@@ -22,6 +22,8 @@ export interface Convergence extends Verdict {
   readonly settled: boolean;
   /** An update or rollback has ended, including its monitor time. */
   readonly updateEnded: boolean;
+  /** Some slots run, and all others wait for a node. */
+  readonly lacksOnlyNodes: boolean;
   /** Set when the update or rollback was paused, which for a job means that it has failed for good. */
   readonly failure?: string;
   /** What the update is waiting for, such as the answers of a canary. */
@@ -47,8 +49,12 @@ export function convergenceOf(
   const paused = State === "paused" ? "update" : State === "rollback_paused" ? "rollback" : "";
   const failure = isJob(service.Spec) ? Message : `service ${paused} paused: ${Message}`;
   const note = State === "updating" ? updateReason(service)?.detail : undefined;
+  const pending = [...bySlot.values()].filter(
+    ({ Status }) => Status.State === "pending" && Status.Err,
+  );
   return {
     ...verdict,
+    lacksOnlyNodes: verdict.running > 0 && verdict.running + pending.length >= wanted,
     lines: slots.map(
       ({ label, state, shortError }) => `${label}: ${state}${shortError && `   ${shortError}`}`,
     ),

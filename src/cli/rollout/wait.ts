@@ -52,13 +52,12 @@ export async function waitForService(
       ? 0
       : (Spec.UpdateConfig?.Monitor ?? defaultMonitorMs * 1e6) / 1e6;
     const stable = stableSince !== undefined && session.now() - stableSince >= monitorMs;
-    if (state.settled && (stable || (state.converged && state.updateEnded))) {
+    const isDone = state.updateEnded && (state.converged || state.lacksOnlyNodes);
+    if (state.settled && (stable || isDone)) {
       if (state.rollback && options.rollback !== true) {
         throw new Error(`service rolled back: ${rolledBackFor ?? UpdateStatus?.Message ?? ""}`);
       }
-      if (!options.quiet)
-        session.print(isJob(Spec) ? "job complete" : `Service ${serviceId} converged`);
-      return;
+      return reportEnd(session, service, state, options);
     }
     const isLate = session.now() > (options.untilMs ?? Number.POSITIVE_INFINITY);
     if (isLate || !(await pause())) {
@@ -70,12 +69,30 @@ export async function waitForService(
   }
 }
 
+function reportEnd(
+  session: Session,
+  { ID, Spec }: ServiceJson,
+  state: Convergence,
+  { quiet }: WaitOptions,
+): void {
+  if (!state.converged)
+    session.warn(
+      `service ${Spec.Name} runs ${state.running} of ${state.wanted} tasks, and the others fit on no node; see \`skep service ps ${Spec.Name}\``,
+    );
+  else if (!quiet) session.print(isJob(Spec) ? "job complete" : `Service ${ID} converged`);
+}
+
 async function throwFailure(
   session: Session,
   service: ServiceJson,
   state: Convergence,
   hasTasks: boolean,
 ): Promise<void> {
+  if (service.UpdateStatus?.AwaitsFallback) return;
+  if (state.updateEnded && updateReason(service)?.kind === "rollback-failed") {
+    const text = `the earlier version of service ${service.Spec.Name} does not start, so the one that ran is back`;
+    throw await taskFailure(session, text, updateReason(service)?.taskId);
+  }
   if (state.failure !== undefined)
     throw await taskFailure(session, state.failure, updateReason(service)?.taskId);
   const { Standing, JobStatus } = service;

@@ -7,6 +7,7 @@ import { invalid, parseCount } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { requirePortAddresses, withNamedAddresses } from "../rollout/bound-ports.ts";
 import { waitForService } from "../rollout/wait.ts";
+import { tasksInSlots, waitForAddedReplicas } from "../rollout/wait-for-replicas.ts";
 import type { Session } from "../session.ts";
 import { specOfFlags } from "./create-spec.ts";
 import { kebabCase } from "./field-flags.ts";
@@ -65,10 +66,9 @@ export async function changeService(
   const complete = { ...flags, ...defined({ envAdd, networkRm, securityOptAdd }) };
   await checkDaemonHasFlags(session.client, flags);
   const files = await resolveFiles(session, "-add", flags.secretAdd, flags.configAdd);
-  const service = await putSpec(session, name, flags, (spec) => {
-    for (const warning of unusedRemovals(spec, complete)) session.warn(warning);
-    return updatedSpec(spec, complete, files);
-  });
+  const service = await session.client.services.inspect(name);
+  for (const warning of unusedRemovals(service.Spec, complete)) session.warn(warning);
+  await putSpec(session, service, flags, updatedSpec(service.Spec, complete, files));
   session.print(name);
   if (flags.detach !== true) {
     const { quiet = false, force = false } = flags;
@@ -132,28 +132,49 @@ export async function scaleServices(
   // A wrong name or mode must change no other service.
   for (const { name, replicas } of wanted.slice(1))
     setReplicas((await session.client.services.inspect(name)).Spec, replicas);
-  const ids: string[] = [];
+  const waits: (() => Promise<void>)[] = [];
   for (const { name, replicas } of wanted) {
-    const { ID } = await putSpec(session, name, flags, (spec) => {
-      const changed = structuredClone(spec);
-      setReplicas(changed, replicas);
-      return changed;
-    });
+    waits.push(await scaleService(session, name, replicas, flags));
     session.print(`${name} scaled to ${replicas}`);
-    ids.push(ID);
   }
-  if (flags.detach === true) return;
-  for (const id of ids) await waitForService(session, id, { quiet: false });
+  for (const wait of flags.detach === true ? [] : waits) await wait();
+}
+
+// Resolves with the wait for the result.
+async function scaleService(
+  session: Session,
+  name: string,
+  replicas: number,
+  flags: ServiceFlags,
+): Promise<() => Promise<void>> {
+  const service = await session.client.services.inspect(name);
+  const { ID, Spec, UpdateStatus } = service;
+  const isPaused = ({ UpdateStatus: status, JobStatus }: ServiceJson) =>
+    !JobStatus && status?.State?.endsWith("paused");
+  const former = isPaused(service) ? await tasksInSlots(session, ID) : undefined;
+  const scaled = structuredClone(Spec);
+  setReplicas(scaled, replicas);
+  // An unchanged spec would resume the update.
+  if (!former || replicas !== Spec.Mode.Replicated?.Replicas)
+    await putSpec(session, service, flags, scaled);
+  // Docker and older managers end the pause.
+  if (former && isPaused(await session.client.services.inspect(ID)))
+    return () =>
+      waitForAddedReplicas(session, service, new Set(former.map(({ Slot }) => Slot)), replicas);
+  return () =>
+    waitForService(session, ID, {
+      quiet: false,
+      rollback: UpdateStatus?.State === "rollback_started",
+    });
 }
 
 async function putSpec(
   session: Session,
-  name: string,
+  service: ServiceJson,
   flags: ServiceFlags,
-  change: (spec: ServiceSpecJson) => ServiceSpecJson,
-): Promise<ServiceJson> {
-  const service = await session.client.services.inspect(name);
-  const changed = withNamedAddresses(change(service.Spec), service.Spec);
+  wanted: ServiceSpecJson,
+): Promise<void> {
+  const changed = withNamedAddresses(wanted, service.Spec);
   await requirePortAddresses(session.client, [changed]);
   const image = changed.TaskTemplate.ContainerSpec?.Image ?? "";
   const auth = await registryAuthHeaders(image);
@@ -168,7 +189,6 @@ async function putSpec(
     },
   });
   for (const warning of Warnings ?? []) session.warn(warning);
-  return service;
 }
 
 // Reports mistakes that do not depend on the service before any request is sent.

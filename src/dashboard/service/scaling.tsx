@@ -24,7 +24,6 @@ export function ScaleButtons({ service }: { readonly service: ServiceJson }) {
       const isOff = text === "" || text === "off";
       return { ...spec, Labels: isOff ? others : { ...others, [autoscaleLabel]: text } };
     });
-  const warning = <PausedWarning service={service} />;
   return (
     <>
       {policy === undefined && (
@@ -39,7 +38,6 @@ export function ScaleButtons({ service }: { readonly service: ServiceJson }) {
               defaultValue={String(Spec.Mode.Replicated?.Replicas ?? 0)}
             />
           </label>
-          {warning}
         </ConfirmButton>
       )}
       <ConfirmButton
@@ -60,7 +58,7 @@ export function ScaleButtons({ service }: { readonly service: ServiceJson }) {
         <p class="muted">
           Write it as for <code>--autoscale</code>. An empty policy turns autoscaling off.
         </p>
-        {warning}
+        <PausedWarning service={service} />
       </ConfirmButton>
     </>
   );

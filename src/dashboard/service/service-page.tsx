@@ -84,7 +84,7 @@ function Service({ service, taskId, hasTerminal }: Props) {
       <ChangeImage service={service} onWarnings={setWarnings} />
       <Restart service={service} />
       {Spec.Mode.Replicated && <ScaleButtons service={service} />}
-      {service.PreviousSpec && <RollBack service={service} />}
+      {service.PreviousSpec && !service.PreviousSpecFailed && <RollBack service={service} />}
     </>
   );
   return (

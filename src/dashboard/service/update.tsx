@@ -51,14 +51,10 @@ export function UpdateProgress({ service }: Props) {
   );
 }
 
-/** For the dialog of any change of a service. */
+/** For the dialog of any change except scaling. */
 export function PausedWarning({ service: { UpdateStatus } }: Props) {
   if (!UpdateStatus?.State?.endsWith("paused")) return null;
-  return (
-    <p class="notice busy">
-      This change resumes the paused update, and a rollback then undoes only this change.
-    </p>
-  );
+  return <p class="notice busy">This change resumes the paused update.</p>;
 }
 
 /** Shows what a rollback would change, and then starts it. */
@@ -81,7 +77,7 @@ export function RollBack({ service }: Props) {
           submit={{ label: "Roll back", action }}
           onClose={() => setSeen(undefined)}
         >
-          <p>A rollback undoes the last change of the service:</p>
+          <p>A rollback makes these changes:</p>
           <LoadedDiff path="/console/rollback-diff" query={{ id: service.ID }} />
         </Dialog>
       )}

@@ -2,10 +2,10 @@ import { failedPrecondition } from "../../base/errors.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { UpdateStatus } from "../../gen/skep/UpdateStatus.ts";
 import { onRequest, updateReasonOf, updateState } from "../../model/reasons.ts";
+import { specHistoryOf } from "../../model/specs/spec-history.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { resolve } from "../common/resolve.ts";
-import { isPaused, isRollback } from "../orchestrator/update-status.ts";
-import { isUpdating } from "../orchestrator/updates/update.ts";
+import { isPaused, isRollback, isUpdating } from "../orchestrator/update-status.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
 
 /** The control method that pauses and resumes updates and rollbacks. */
@@ -16,7 +16,7 @@ export function pauseUpdateMethods({ store, clock }: ControlDeps) {
         const service = resolve(tx, "service", ref);
         const updateStatus = nextUpdateStatus(service, paused, clock.now());
         if (updateStatus !== service.updateStatus)
-          tx.update("service", { ...service, updateStatus });
+          tx.update("service", { ...service, ...retryOf(service), updateStatus });
       });
       return {};
     },
@@ -47,4 +47,10 @@ export function nextUpdateStatus(service: Service, paused: boolean, nowMs: numbe
 function withoutCanary(status: UpdateStatus | null): UpdateStatus | null {
   if (!status?.traffic || status.traffic.canaryEnded) return status;
   return { ...status, traffic: { ...status.traffic, canaryEnded: true } };
+}
+
+/** A new spec version gives the slots that have failed another attempt, which counts for the resumed update. */
+function retryOf(service: Service): Partial<Service> {
+  if (!isPaused(service) || updateReasonOf(service)?.kind !== "task-failed") return {};
+  return { specVersion: null, specHistory: { ...specHistoryOf(service), followsFailure: true } };
 }

@@ -3,6 +3,7 @@ import { newId } from "../../base/ids.ts";
 import type { HandEdit } from "../../gen/skep/HandEdit.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { isReplicated } from "../../model/service-mode.ts";
+import { writtenVersionOf } from "../../model/specs/spec-history.ts";
 import { withStopped } from "../../model/stopped-service.ts";
 import { validateServiceSpec } from "../../model/validate/service.ts";
 import type { Transaction } from "../../store/store-view.ts";
@@ -10,9 +11,10 @@ import { checkVersion, isPendingDelete, required, resolve } from "../common/reso
 import type { WriteContext } from "./admission.ts";
 import { matchesService } from "./filters.ts";
 import type { ControlDeps, ControlMethods } from "./methods.ts";
+import { rollbackSpecOf } from "./rollback-spec.ts";
 import { countTasks } from "./service-counts.ts";
 import { earlierVersionWarnings } from "./service-references.ts";
-import { writeNewService, writeRemoval, writeUpdate } from "./write-service.ts";
+import { writeNewService, writeRemoval, writeRollback, writeUpdate } from "./write-service.ts";
 
 /** Control methods for services. */
 export function serviceMethods(deps: ControlDeps) {
@@ -51,18 +53,31 @@ export function serviceMethods(deps: ControlDeps) {
       if (wanted !== null) validateServiceSpec(wanted);
       const { id, warnings } = await store.update((tx) => {
         const service = resolve(tx, "service", request.serviceId);
-        checkVersion(service, request.version);
-        const change = { spec: wanted, registryAuthFrom: request.registryAuthFrom };
+        checkVersion(
+          { ...service, specVersion: { index: writtenVersionOf(service) } },
+          request.version,
+        );
+        const { spec, warnings: ofTarget } = wanted
+          ? { spec: wanted, warnings: [] }
+          : rollbackSpecOf(service);
         const ofRequest = admissions.flatMap(
           (one) => one.beforeRequest?.(tx, wanted, service) ?? [],
         );
-        const ofSpec = writeUpdate(tx, withStopped(service, false, clock.now()), change, context());
+        const started = withStopped(service, false, clock.now());
+        const ofSpec = request.rollback
+          ? writeRollback(tx, started, spec, context())
+          : writeUpdate(
+              tx,
+              started,
+              { spec, registryAuthFrom: request.registryAuthFrom },
+              context(),
+            );
         for (const one of admissions) one.afterUpdate?.(tx, service, request, clock.now());
         // Clients wait for the tasks of an update, so it ends a stop.
         if (service.stopped)
           ofSpec.push(`service ${service.spec?.annotations?.name} was stopped, and starts again`);
-        const ofFiles = request.rollback ? earlierVersionWarnings(tx, service.previousSpec) : [];
-        return { id: service.id, warnings: [...ofRequest, ...ofSpec, ...ofFiles] };
+        const ofFiles = request.rollback ? earlierVersionWarnings(tx, spec) : [];
+        return { id: service.id, warnings: [...ofTarget, ...ofRequest, ...ofSpec, ...ofFiles] };
       });
       return written(id, warnings);
     },

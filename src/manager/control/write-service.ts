@@ -1,17 +1,22 @@
-import { ClusterError, errorMessage, failedPrecondition } from "../../base/errors.ts";
+import { ClusterError, errorMessage } from "../../base/errors.ts";
 import type { JobStatus } from "../../gen/skep/JobStatus.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { UpdateServiceRequest } from "../../gen/skep/UpdateServiceRequest.ts";
-import { withAutoscaledReplicas } from "../../model/autoscale.ts";
 import { canaryWarnings } from "../../model/canary.ts";
 import { scheduleOf } from "../../model/job-schedule.ts";
-import { onRequest, updateState } from "../../model/reasons.ts";
 import { accessLogWarnings } from "../../model/routes/service-routes.ts";
-import { desiredReplicas, isJob, serviceModeOf } from "../../model/service-mode.ts";
+import { isJob, serviceModeOf } from "../../model/service-mode.ts";
+import { differsOnlyInReplicas } from "../../model/specs/same-specs.ts";
 import { toTimestamp } from "../../model/time.ts";
 import type { StoreView, Transaction } from "../../store/store-view.ts";
 import { requireServiceFeatures } from "../features/admit.ts";
+import {
+  withRestoredSpec,
+  withScaledSpec,
+  withUpdatedSpec,
+} from "../orchestrator/stability/replace-spec.ts";
+import { assessSpec } from "../orchestrator/stability/spec-outcome.ts";
 import type {
   AdjustedSpec,
   Admission,
@@ -45,21 +50,46 @@ export function writeNewService(
   return [...warnings, ...more, ...specWarnings(tx, spec)];
 }
 
-/** Without a spec, the service is rolled back. */
+export interface SpecChange extends Pick<UpdateServiceRequest, "registryAuthFrom"> {
+  readonly spec: ServiceSpec;
+  /** Whether scaling also starts an unfinished update anew. */
+  readonly restartsUpdate?: boolean;
+}
+
 export function writeUpdate(
   tx: Transaction,
   stored: Service,
-  { spec, registryAuthFrom }: Pick<UpdateServiceRequest, "spec" | "registryAuthFrom">,
+  change: SpecChange,
   context: WriteContext,
 ): string[] {
-  const { updated, warnings } =
-    spec === null
-      ? { updated: rolledBack(tx, stored, context), warnings: [] }
-      : changed(tx, stored, spec, registryAuthFrom, context);
-  const before = { stored, isRollback: spec === null };
-  const { warnings: more, ...records } = recorded(tx, updated, before, context);
+  const { updated, warnings } = changed(tx, stored, change, context);
+  return [...warnings, ...written(tx, updated, { stored, isRollback: false }, context)];
+}
+
+/** Returns the service to a spec that it has had. */
+export function writeRollback(
+  tx: Transaction,
+  stored: Service,
+  spec: ServiceSpec,
+  context: WriteContext,
+): string[] {
+  const { nowMs } = context;
+  const before = { stored, isRollback: true };
+  checkReferences(tx, stored.spec?.annotations?.name ?? stored.id, spec);
+  checkSpec(tx, stored.id, spec, before, context);
+  const restored = withRestoredSpec(stored, spec, assessSpec(tx, stored, nowMs), nowMs);
+  return written(tx, { ...restored, jobStatus: jobStatusOf(spec, stored, nowMs) }, before, context);
+}
+
+function written(
+  tx: Transaction,
+  updated: Service,
+  before: Before,
+  context: WriteContext,
+): string[] {
+  const { warnings, ...records } = recorded(tx, updated, before, context);
   tx.update("service", { ...updated, ...records });
-  return [...warnings, ...more, ...specWarnings(tx, updated.spec)];
+  return [...warnings, ...specWarnings(tx, updated.spec)];
 }
 
 /** The orchestrator removes the tasks and then the service. The name can be used again immediately. */
@@ -127,8 +157,7 @@ function checkName(tx: Transaction, spec: ServiceSpec): void {
 function changed(
   tx: Transaction,
   service: Service,
-  wanted: ServiceSpec,
-  registryAuthFrom: string,
+  { spec: wanted, registryAuthFrom, restartsUpdate }: SpecChange,
   context: WriteContext,
 ): { readonly updated: Service; readonly warnings: string[] } {
   if (wanted.annotations?.name !== service.spec?.annotations?.name) {
@@ -142,32 +171,22 @@ function changed(
   const complete = withRegistryAuth(service, resolved, registryAuthFrom);
   const { spec, warnings } = adjusted(tx, complete, context, service);
   const jobStatus = jobStatusOf(resolved, service, context.nowMs);
-  return { updated: { ...withSpec(service, spec), updateStatus: null, jobStatus }, warnings };
+  const current = assessSpec(tx, service, context.nowMs);
+  if (current.isRollingOut && !restartsUpdate && differsOnlyInReplicas(service.spec, spec))
+    return {
+      updated: withScaledSpec(service, spec),
+      warnings: [...warnings, ...pauseWarnings(service)],
+    };
+  const updated = { ...withUpdatedSpec(service, spec, current, context.nowMs), jobStatus };
+  return { updated, warnings };
 }
 
-// The store sets the version of this write.
-function withSpec(service: Service, spec: ServiceSpec): Service {
-  const { spec: previousSpec, specVersion: previousSpecVersion } = service;
-  return { ...service, spec, specVersion: null, previousSpec, previousSpecVersion };
-}
-
-/** Swaps the current and the previous spec, so that a second rollback undoes the first. */
-function rolledBack(tx: Transaction, service: Service, context: WriteContext): Service {
-  const name = service.spec?.annotations?.name ?? service.id;
-  if (service.previousSpec === null) {
-    throw failedPrecondition(`service ${name} does not have a previous spec to roll back to`);
-  }
-  checkReferences(tx, name, service.previousSpec);
-  checkSpec(tx, service.id, service.previousSpec, { stored: service, isRollback: true }, context);
-  return {
-    ...withSpec(service, withAutoscaledReplicas(service.previousSpec, desiredReplicas(service))),
-    updateStatus: {
-      ...updateState("ROLLBACK_STARTED", onRequest),
-      startedAt: toTimestamp(context.nowMs),
-      completedAt: null,
-    },
-    jobStatus: jobStatusOf(service.previousSpec, service, context.nowMs),
-  };
+function pauseWarnings({ spec, updateStatus }: Service): string[] {
+  if (updateStatus?.state !== "UPDATE_PAUSED") return [];
+  const name = spec?.annotations?.name;
+  return [
+    `the update of service ${name} stays paused; \`skep service resume ${name}\` continues it, and \`skep service rollback ${name}\` undoes it`,
+  ];
 }
 
 // Objects that only the previous spec uses may have been removed, because only current specs protect them.

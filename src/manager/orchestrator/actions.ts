@@ -1,3 +1,5 @@
+import type { Service } from "../../gen/skep/Service.ts";
+import type { SpecOutcome } from "../../gen/skep/SpecOutcome.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { Trial } from "../../gen/skep/Trial.ts";
@@ -46,8 +48,18 @@ export type Action =
       /** The spec version that the decision was based on. The action is ignored when there is a newer one. */
       readonly specVersion: number;
       readonly status: UpdateStatus;
+      /** To be recorded for the spec of an update that has completed. */
+      readonly outcome?: SpecOutcome;
     }
-  /** Restores the previous spec and starts a rollback. */
+  | {
+      readonly kind: "setSpecHistory";
+      readonly serviceId: string;
+      readonly specVersion: number;
+      readonly fields: Partial<
+        Pick<Service, "specHistory" | "previousSpec" | "previousSpecVersion">
+      >;
+    }
+  /** Starts a rollback to the previous spec, or after a failed rollback to its fallback. */
   | {
       readonly kind: "rollBack";
       readonly serviceId: string;

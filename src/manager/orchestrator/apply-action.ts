@@ -1,15 +1,15 @@
 import { unreachable } from "../../base/assert.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import { withAutoscaledReplicas } from "../../model/autoscale.ts";
 import { withReason } from "../../model/reasons.ts";
-import { desiredReplicas } from "../../model/service-mode.ts";
 import { withSettingsOf } from "../../model/specs/same-specs.ts";
+import { specHistoryOf } from "../../model/specs/spec-history.ts";
 import { taskStateOrder } from "../../model/task-state.ts";
 import { toTimestamp } from "../../model/time.ts";
 import { adopted, givenUp, isUnreachable } from "../../model/unreachable.ts";
 import type { Decision } from "../../store/reconcile-loop.ts";
 import type { Transaction } from "../../store/store-view.ts";
 import { type Action, earliestWake } from "./actions.ts";
+import { withRevertedSpec } from "./stability/replace-spec.ts";
 import { hasEnded, isUnassigned, shouldRun, specVersionOf } from "./task-facts.ts";
 
 /** The part of a transaction that actions need. */
@@ -90,14 +90,12 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
       if (task) tx.update("task", { ...task, trafficFailure });
       return;
     }
-    case "setUpdateStatus": {
-      const service = currentService(tx, action);
-      if (service) tx.update("service", { ...service, updateStatus: action.status });
-      return;
-    }
+    case "setUpdateStatus":
+    case "setSpecHistory":
     case "rollBack": {
       const service = currentService(tx, action);
-      if (service) rollBack(tx, service, action.status);
+      const changed = service && changedService(service, action, nowMs);
+      if (changed) tx.update("service", changed);
       return;
     }
     case "removeTask":
@@ -159,15 +157,15 @@ function currentService(
   return specVersionOf(service) === about.specVersion ? service : undefined;
 }
 
-function rollBack(tx: ActionStore, service: Service, status: Service["updateStatus"]): void {
-  if (service.previousSpec === null) return;
-  tx.update("service", {
-    ...service,
-    spec: withAutoscaledReplicas(service.previousSpec, desiredReplicas(service)),
-    // An empty version is replaced by the version of this write.
-    specVersion: null,
-    previousSpec: null,
-    previousSpecVersion: null,
-    updateStatus: status,
-  });
+function changedService(
+  service: Service,
+  action: Extract<Action, { kind: "setUpdateStatus" | "setSpecHistory" | "rollBack" }>,
+  nowMs: number,
+): Service | undefined {
+  if (action.kind === "rollBack") return withRevertedSpec(service, action.status, nowMs);
+  if (action.kind === "setSpecHistory") return { ...service, ...action.fields };
+  const { status: updateStatus, outcome } = action;
+  if (outcome === undefined) return { ...service, updateStatus };
+  const specHistory = { ...specHistoryOf(service), outcome, followsFailure: false, fallback: null };
+  return { ...service, updateStatus, specHistory };
 }

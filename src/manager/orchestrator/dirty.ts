@@ -1,5 +1,6 @@
 import { routesIn } from "../../api/syntax/service-labels.ts";
 import type { Service } from "../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { type Constraint, matchesConstraints, parseConstraint } from "../../model/constraint.ts";
@@ -9,6 +10,7 @@ import { routedPorts } from "../../model/routes/service-routes.ts";
 import {
   asksTheSame,
   runsAlike,
+  sameContainer,
   sameEndpoint,
   samePlacement,
   sameSettings,
@@ -51,6 +53,8 @@ export function dirtyTest(service: Service, nodes: NodeLookup): (task: Task) => 
     differences.set(version, difference);
     return (
       difference.inOthers ||
+      // A retry is tested in the slot that has failed, instead of another healthy one.
+      (Boolean(task.trafficFailure) && service.specHistory?.followsFailure === true) ||
       (difference.inPlacement && !placementFits(task)) ||
       (difference.inSettings && isUnassigned(task)) ||
       (difference.reservesMore && !hasEnded(task) && !nodes.hasRoom?.(task.nodeId, service)) ||
@@ -59,6 +63,16 @@ export function dirtyTest(service: Service, nodes: NodeLookup): (task: Task) => 
       (task.endpoint !== null && !sameEndpoint(service.spec?.endpoint, task.endpoint.spec)) ||
       lacksRoutedPort(service, task)
     );
+  };
+}
+
+/** Whether tasks of one service have the container of `spec`. Each spec version is compared only once. */
+export function containerTest(spec: ServiceSpec | null): (task: Task) => boolean {
+  const matches = new Map<number, boolean>();
+  return (task) => {
+    const version = specVersionOf(task);
+    if (!matches.has(version)) matches.set(version, sameContainer(task.spec, spec?.task));
+    return matches.get(version) === true;
   };
 }
 

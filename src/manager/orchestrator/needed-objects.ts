@@ -6,9 +6,8 @@ import type { StoreView } from "../../store/store-view.ts";
 import { isPendingDelete } from "../common/resolve.ts";
 import { nodesOf } from "./node-list.ts";
 import { slotKeysOf, slotsOf } from "./slots.ts";
-import { isPaused } from "./update-status.ts";
+import { isPaused, isUpdating } from "./update-status.ts";
 import { fallbackOf } from "./updates/stand-in.ts";
-import { isUpdating } from "./updates/update.ts";
 
 /** A service that keeps a secret, config or network from being removed. */
 export interface User {

@@ -17,8 +17,8 @@ import {
   shouldRun,
   specVersionOf,
 } from "./task-facts.ts";
+import { isUpdating } from "./update-status.ts";
 import { fallbackOf } from "./updates/stand-in.ts";
-import { isUpdating } from "./updates/update.ts";
 
 /** The rules for the task history. */
 export interface RetentionRules {

@@ -7,8 +7,7 @@ import { desiredReplicas, isReplicated } from "../../model/service-mode.ts";
 import { type NodeInfo, nodeInfoOf } from "../../scheduler/node-info.ts";
 import { schedule } from "../../scheduler/schedule.ts";
 import { hasEnded, observedState, shouldRun } from "./task-facts.ts";
-import { isPaused } from "./update-status.ts";
-import { isUpdating } from "./updates/update.ts";
+import { isPaused, isUpdating } from "./update-status.ts";
 
 /** A node with all of its tasks. */
 export interface LoadedNode {

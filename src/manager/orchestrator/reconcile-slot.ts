@@ -1,6 +1,7 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { serviceModeOf } from "../../model/service-mode.ts";
+import { awaitsFallback } from "../../model/specs/spec-history.ts";
 import type { Action } from "./actions.ts";
 import { keepsLastTask } from "./handover/drain-handover.ts";
 import { replicatedRules } from "./modes/replicated.ts";
@@ -9,7 +10,8 @@ import { isOccupied, numberedSlot, slotsOf } from "./slots.ts";
 import { superviseSlot } from "./supervise-slot.ts";
 import type { NodeLookup } from "./task-facts.ts";
 import { withUnreachable } from "./unreachable/plan-unreachable.ts";
-import { isUpdating, planUpdate } from "./updates/update.ts";
+import { isUpdating } from "./update-status.ts";
+import { planUpdate } from "./updates/update.ts";
 
 /**
  * Whether a change of a task can only affect its own slot. That is true for replicated services that are not being
@@ -21,6 +23,7 @@ export function isDecidedBySlot(service: Service): boolean {
     !service.pendingDelete &&
     !service.stopped &&
     !isUpdating(service) &&
+    !awaitsFallback(service) &&
     !keepsLastTask(service)
   );
 }
@@ -41,6 +44,6 @@ export function reconcileSlot(
   if (slot === undefined || slot.outdated) return undefined;
   return withUnreachable(service, slot.tasks, { nodes, nowMs: context.nowMs }, () => [
     ...superviseSlot(service, slot, nodes, replicatedRules(service), context),
-    ...planUpdate(service, [slot], isOccupied, context),
+    ...planUpdate(service, [slot], isOccupied, context).actions,
   ]);
 }

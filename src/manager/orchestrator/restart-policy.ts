@@ -1,10 +1,15 @@
 import type { Task } from "../../gen/skep/Task.ts";
-import { type RestartPolicyValues, stopGracePeriodMs } from "../../model/defaults.ts";
+import {
+  type RestartPolicyValues,
+  restartPolicyOf,
+  stopGracePeriodMs,
+} from "../../model/defaults.ts";
 import { restartPolicyOfTask } from "../../model/job-schedule.ts";
 import { localRestartsOf } from "../../model/local-restarts.ts";
 import { mayStillRun } from "../../model/may-still-run.ts";
 import { beforeStopSignalMs } from "../../model/networks/balancer-labels.ts";
 import { isNodeFault } from "../../model/pressure.ts";
+import { routesOf } from "../../model/routes/service-routes.ts";
 import { haveSameSpec } from "./dirty.ts";
 import { afterNodeFaultsMs } from "./node-faults.ts";
 import {
@@ -24,6 +29,17 @@ import {
 
 /** How long a node may take to stop a task, besides the task's own drain and grace periods. */
 const stopSlackMs = 60_000;
+/** A service that is restarted after so long a delay is meant to end, like a job with a schedule. */
+const restMs = 60_000;
+
+/** Whether the task has failed. An exit with code 0 counts if the service was meant to keep running, or has a route. */
+export function hasFailed(task: Task): boolean {
+  const state = observedState(task);
+  if (state !== "COMPLETE") return state === "FAILED" || state === "REJECTED";
+  if (routesOf(task.serviceAnnotations?.labels).length > 0) return true;
+  const { condition, delayMs } = restartPolicyOf(task.spec);
+  return task.jobIteration === null && condition === "RESTART_ANY" && delayMs < restMs;
+}
 
 /**
  * Whether the slot gets a replacement for `ended`, its newest task. Attempts are counted from the slot's tasks of the

@@ -19,7 +19,7 @@ import {
   stopTask,
 } from "./task-facts.ts";
 import { besideUnreachableMs } from "./unreachable/replacement-wait.ts";
-import { fallbackOf, planStandIn } from "./updates/stand-in.ts";
+import { fallbackOf, planMoveInUpdate, planStandIn } from "./updates/stand-in.ts";
 
 /** How the slots of a service are supervised. */
 export interface SlotRules {
@@ -28,6 +28,8 @@ export interface SlotRules {
   readonly startFirst: boolean;
   /** Whether an empty slot may get a new task now. A global service's node may be paused. */
   mayCreate(slot: Slot): boolean;
+  /** The slots whose old task the update does not let stop yet. */
+  readonly held?: ReadonlySet<Slot> | undefined;
 }
 
 /**
@@ -45,6 +47,8 @@ export function superviseSlot(
   const actions: Action[] = slot.lost.map((task) => loseTask(task, nodes));
   const barred = stopBarred(service, slot);
   if (barred.length > 0) return [...actions, ...barred];
+  const move = planMoveInUpdate(service, slot, nodes, context);
+  if (move !== undefined) return [...actions, ...move];
   const standIn = rules.mayCreate(slot) ? planStandIn(service, slot, nodes, context) : undefined;
   actions.push(...(standIn ?? []));
   if (!isOccupied(slot)) {
@@ -63,7 +67,7 @@ export function superviseSlot(
   if (next !== undefined && old !== undefined) {
     const isCanary = slot.outdated && hasCanaryBesideOld(service);
     const startFirst = rules.startFirst || isMoving(slot) || isCanary;
-    if (keepsPlace(old, next, startFirst))
+    if (keepsPlace(old, next, startFirst) || rules.held?.has(slot))
       actions.push(...planTrial(old, next, startFirst, context));
     else if (!isCanary || !staysBesideCanary(old, next)) surplus.push(old);
   }

@@ -9,6 +9,7 @@ import type { UpdateTraffic } from "../../gen/skep/UpdateTraffic.ts";
 import { updateReasonOf, updateState } from "../../model/reasons.ts";
 import { rollbackSettings } from "../../model/rollback-settings.ts";
 import { asksTheSame } from "../../model/specs/same-specs.ts";
+import { rollbackTargetOf } from "../../model/specs/spec-history.ts";
 import { timestampMs, toTimestamp } from "../../model/time.ts";
 import type { Action } from "./actions.ts";
 import { specVersionOf } from "./task-facts.ts";
@@ -39,10 +40,22 @@ export function isRollback(service: Service): boolean {
   return state === "ROLLBACK_STARTED" || state === "ROLLBACK_PAUSED";
 }
 
+/** Whether an update or a rollback is in progress. */
+export function isUpdating(service: Service): boolean {
+  const state = service.updateStatus?.state;
+  return state === "UPDATING" || state === "ROLLBACK_STARTED";
+}
+
+export function isPausedByFailure(service: Service): boolean {
+  return isPaused(service) && updateReasonOf(service)?.kind !== "on-request";
+}
+
 /** When the current update started; 0 when that is unknown. */
 export function startedAtMs(service: Service): number {
   return timestampMs(service.updateStatus?.startedAt);
 }
+
+type StatusAction = Extract<Action, { kind: "setUpdateStatus" }>;
 
 /** What an update waits for, and what a gate must remember across elections. */
 export interface UpdateNote {
@@ -68,7 +81,7 @@ export function continueUpdate(
   return [setStatus(service, "UPDATING", reason, { ...started, ...defined({ traffic }) })];
 }
 
-export function completeUpdate(service: Service, nowMs: number): Action {
+export function completeUpdate(service: Service, nowMs: number): StatusAction {
   const completedAt = toTimestamp(nowMs);
   return isRollback(service)
     ? setStatus(service, "ROLLBACK_COMPLETED", updateReasonOf(service), { completedAt })
@@ -94,9 +107,9 @@ export function failUpdate(
     const rollback = service.updateStatus?.rollback;
     return setStatus(service, "ROLLBACK_PAUSED", cause, defined({ rollback }));
   }
-  // After `service scale` amid the update, a rollback would spread the failing tasks' spec, and nothing would judge it.
+  // An older leader may have stored the failing spec as the previous one. A rollback would spread it unchecked.
   const isFutile = failure !== "" && asksTheSame(service.previousSpec?.task, service.spec?.task);
-  if (action === "ROLLBACK_UPDATE" && service.previousSpec !== null && !isFutile) {
+  if (action === "ROLLBACK_UPDATE" && rollbackTargetOf(service) !== null && !isFutile) {
     return {
       kind: "rollBack",
       serviceId: service.id,
@@ -118,7 +131,7 @@ function setStatus(
   state: UpdateState,
   reason: UpdateReasonFacts | undefined,
   fields: Partial<UpdateStatus>,
-): Action {
+): StatusAction {
   return {
     kind: "setUpdateStatus",
     serviceId: service.id,

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import { backupLabels } from "../../api/syntax/volume-labels.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
+import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { restartPolicyOf } from "../defaults.ts";
 import { normalEndpoint, normalPlacement, normalService, normalTask } from "./normal-form.ts";
@@ -26,6 +27,18 @@ export const runsAlike = comparing((given: Spec) => {
   };
   return normalTask(spec && { ...spec, container: container ?? null });
 });
+
+/** Like `runsAlike`, but a forced update makes no difference. */
+export function sameContainer(a: Spec, b: Spec): boolean {
+  return runsAlike(a && { ...a, forceUpdate: b?.forceUpdate ?? 0 }, b);
+}
+
+/** Whether the specs differ in the number of replicas, and in nothing else. */
+export function differsOnlyInReplicas(before: ServiceSpec | null, after: ServiceSpec): boolean {
+  if (!before?.replicated || before.replicated.replicas === after.replicated?.replicas)
+    return false;
+  return sameServiceSpec(before, { ...after, replicated: before.replicated });
+}
 
 /** Whether a task is placed and restarted alike with both specs. */
 export function sameSettings(a: Spec, b: Spec): boolean {

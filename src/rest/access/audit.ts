@@ -1,5 +1,6 @@
 import { withDeadline } from "../../base/async/deadline.ts";
 import type { Annotations } from "../../gen/skep/Annotations.ts";
+import { rollbackTargetOf } from "../../model/specs/spec-history.ts";
 import type { ClusterApi } from "../backend/cluster-api.ts";
 import { fromLocal } from "../http/http-error.ts";
 import type { Reply } from "../http/reply.ts";
@@ -100,10 +101,11 @@ async function storedSubject(
 
 async function findPreviousSpec(cluster: ClusterApi, ref: string): Promise<Subject> {
   const { service } = await cluster.getService({ ref });
+  const target = service && rollbackTargetOf(service);
   return {
     name: service?.spec?.annotations?.name,
-    image: service?.previousSpec?.task?.container?.image,
-    replicas: service?.previousSpec?.replicated?.replicas,
+    image: target?.task?.container?.image,
+    replicas: target?.replicated?.replicas,
   };
 }
 

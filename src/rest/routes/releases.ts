@@ -22,6 +22,7 @@ import { inputsJson, readInputs } from "../translate/cluster/inputs.ts";
 import {
   progressJson,
   readReleaseOptions,
+  readRollbackOptions,
   readStep,
   releaseJson,
 } from "../translate/cluster/release.ts";
@@ -131,10 +132,22 @@ async function rollback(request: RestRequest, context: RestContext): Promise<Rep
   const rollbackTo = queryInteger(request.query, "to", 0);
   if (rollbackTo < 0) throw badRequest(`"${rollbackTo}" is not the number of a release`);
   const body = new JsonObject((await readOptionalJson(request)) ?? {});
-  const wanted = body.has("Inputs")
-    ? (await readRelease(body, context)).wanted
-    : readReleaseOptions(body, context.identity);
-  return await create(request, context, { ...wanted, isRollback: true, rollbackTo }, []);
+  const options = body.object("Rollback");
+  const wanted =
+    body.has("Inputs") || options
+      ? (await readRelease(body, context)).wanted
+      : readReleaseOptions(body, context.identity);
+  return await create(
+    request,
+    context,
+    {
+      ...wanted,
+      ...(options && { rollbackOptions: readRollbackOptions(options) }),
+      isRollback: true,
+      rollbackTo,
+    },
+    [],
+  );
 }
 
 async function create(
@@ -165,6 +178,7 @@ async function create(
     Unchanged: answer.isUnchanged,
     Warnings: [...new Set([...warnings, ...answer.warnings, ...held])],
     ...(answer.dataChanges?.texts.length ? { DataChanges: answer.dataChanges.texts } : {}),
+    ...(answer.skipsDowngrade && { SkipsDowngrade: true }),
     ...(inputs && { Inputs: inputsJson(inputs) }),
   };
   return isDryRun || answer.isUnchanged ? ok(json) : created(json);

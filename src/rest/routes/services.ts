@@ -4,6 +4,7 @@ import type { ServiceCounts } from "../../gen/skep/ServiceCounts.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { specEntryId } from "../../model/journal/entry.ts";
 import { hostNetwork } from "../../model/networks/host-network.ts";
+import { rollbackTargetOf, writtenVersionOf } from "../../model/specs/spec-history.ts";
 import { readJson } from "../http/body.ts";
 import { parseFilters } from "../http/filters.ts";
 import { badRequest, clusterGet } from "../http/http-error.ts";
@@ -145,7 +146,7 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   const before = new Set(service.endpoint?.ports.map(({ publishedPort }) => publishedPort));
   const added = body.endpoint?.ports.filter(({ publishedPort }) => !before.has(publishedPort));
   const held = context.backend.node.portWarnings?.(added ?? []);
-  const next = isRollback ? service.previousSpec : pinned.spec;
+  const next = isRollback ? (rollbackTargetOf(service) ?? service.spec) : pinned.spec;
   const changes = await changedFields(context, service.spec, next);
   const { warnings } = await context.backend.cluster.updateService({
     byHand: handEdit(
@@ -164,7 +165,7 @@ async function update(request: RestRequest, context: RestContext): Promise<Reply
   const isForced = next?.task?.forceUpdate !== service.spec?.task?.forceUpdate;
   request.onEffect?.({
     changes: isForced ? [...changes, ["ForceUpdate"]] : changes,
-    replaces: specEntryId(service.id, service.specVersion?.index ?? 0),
+    replaces: specEntryId(service.id, writtenVersionOf(service)),
   });
   return ok({
     Warnings: warningsJson(

@@ -35,7 +35,14 @@ export type TaskReasonKind =
   | "warning";
 
 /** Why an update waits, was paused or was rolled back. */
-export type UpdateReasonKind = "on-request" | "canary" | "traffic" | "task-failed" | "bad-answers";
+export type UpdateReasonKind =
+  | "on-request"
+  | "canary"
+  | "traffic"
+  | "task-failed"
+  | "bad-answers"
+  /** A rollback could not start its tasks, so the service returns to the version that ran. */
+  | "rollback-failed";
 
 /** Why a request has failed, where a client acts on it and the status does not tell. */
 export type ErrorReason =

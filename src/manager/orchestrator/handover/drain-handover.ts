@@ -1,14 +1,14 @@
 import { stopsBlocked } from "../../../api/syntax/drain-label.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { updateConfigOf } from "../../../model/defaults.ts";
-import { bindsOf, pathKindOn } from "../../../model/host-paths/binds.ts";
+import { isDatabase } from "../../../model/database.ts";
+import { updateConfigOf, writesToMounts } from "../../../model/defaults.ts";
 import { localDataOf } from "../../../model/host-paths/path-limit.ts";
 import { stopDelayOf } from "../../../model/networks/balancer-labels.ts";
 import { needsAddressOf } from "../../../model/networks/full-subnets.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
-import { desiredReplicas, isReplicated } from "../../../model/service-mode.ts";
+import { isReplicated } from "../../../model/service-mode.ts";
 import { isExternalMount } from "../../../model/volumes/external-mount.ts";
 import { keepGettingRejected } from "../node-faults.ts";
 import {
@@ -39,7 +39,6 @@ export function awaitsReplacement(
     isOnDrainedNode(task, nodes) &&
     observedState(task) === "RUNNING" &&
     isReplicated(service) &&
-    !isPaused(service) &&
     updateConfigOf(service).order === "START_FIRST" &&
     !risksSecondWriter(service, task, nodes) &&
     canBeReplaced(service, task, slot)
@@ -81,22 +80,14 @@ function isBehindProxy({ spec }: Service): boolean {
   return stopDelayOf(spec?.annotations?.labels).ms > 0 || isRouted(spec);
 }
 
-/** Whether a replacement that starts first could write data that only this task writes now. */
+/** Whether a replacement that starts first could be a second writer of data that allows only one. */
 function risksSecondWriter(service: Service, task: Task, nodes: NodeLookup): boolean {
   const node = nodes.get(task.nodeId);
   if (node === undefined) return false;
+  if (isDatabase(service.spec) && writesToMounts(service.spec)) return true;
   const volumes = (task.spec?.container?.mounts ?? []).filter(
     ({ type, readOnly }) => type === "VOLUME" && !readOnly,
   );
-  const remoteSources = [
-    ...volumes.filter((mount) => isExternalMount(node, mount)).map(({ source }) => source),
-    ...bindsOf(task.spec)
-      .filter(({ path, isWritable }) => isWritable && pathKindOn(node, path) === "PATH_SHARED")
-      .map(({ path }) => path),
-  ];
-  const isExclusive = (source: string) =>
-    desiredReplicas(service) === 1 || source.includes(".Task.Slot");
-  if (remoteSources.some(isExclusive)) return true;
   // With --stop-blocked, the replacement waits for the data on this node. If the node is activated again, it must not
   // start there while the task is still stopping.
   if (!stopsBlocked(node.spec?.annotations?.labels)) return false;
@@ -108,10 +99,11 @@ function risksSecondWriter(service: Service, task: Task, nodes: NodeLookup): boo
 }
 
 function canBeReplaced(service: Service, task: Task, slot: readonly Task[]): boolean {
-  // The failures of an update that was rolled back say nothing about the current spec.
+  // The failures of an update that is paused or was rolled back say nothing about the spec of the replacement.
+  const versions = [task, ...(isPaused(service) ? [] : [service])].map(specVersionOf);
   const replacements = slot
     .slice(slot.indexOf(task) + 1)
-    .filter((next) => shouldRun(next) || specVersionOf(next) === specVersionOf(service));
+    .filter((next) => shouldRun(next) || versions.includes(specVersionOf(next)));
   return !haveFailed(replacements) && !replacements.some((next) => needsAddressOf(task, next));
 }
 

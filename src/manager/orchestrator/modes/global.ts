@@ -5,7 +5,7 @@ import { matchesConstraints, parseConstraint } from "../../../model/constraint.t
 import { allows } from "../../../model/volumes/allowed-nodes.ts";
 import type { Action } from "../actions.ts";
 import { isPrepared } from "../handover/handover.ts";
-import { createTask, type DecisionContext } from "../new-task.ts";
+import type { DecisionContext } from "../new-task.ts";
 import type { NodeList } from "../node-list.ts";
 import { isOccupied, nodeSlot, type Slot, slotsOf } from "../slots.ts";
 import { superviseSlot } from "../supervise-slot.ts";
@@ -17,9 +17,10 @@ import {
   specVersionOf,
   stopTask,
 } from "../task-facts.ts";
-import { isPaused as isUpdatePaused } from "../update-status.ts";
-import { isUpdating, planUpdate } from "../updates/update.ts";
-import { isStartFirst } from "../updates/update-settings.ts";
+import { isStartFirst } from "../update-settings.ts";
+import { isPaused as isUpdatePaused, isUpdating } from "../update-status.ts";
+import { fillSlots } from "../updates/added-slots.ts";
+import { planUpdate } from "../updates/update.ts";
 
 /** Plans the next actions of a global service: one task on each node that keeps tasks and matches the constraints. */
 export function reconcileGlobal(
@@ -38,12 +39,15 @@ export function reconcileGlobal(
     }
   }
   const actions: Action[] = [];
+  const eligibleSlots = slots.filter((slot) => eligible.has(slot.key.nodeId));
+  const mayUpdate = (slot: Slot) => isOccupied(slot) && !isPaused(nodes.get(slot.key.nodeId));
+  const update = planUpdate(service, eligibleSlots, mayUpdate, context);
   const rules = {
     desiredState: "RUNNING",
     startFirst: isStartFirst(service),
     mayCreate: (slot: Slot) => !isPaused(nodes.get(slot.key.nodeId)),
+    held: update.held,
   } as const;
-  const eligibleSlots = slots.filter((slot) => eligible.has(slot.key.nodeId));
   // Nodes that an update excludes keep their tasks until another node has prepared the new spec.
   const isProven = eligibleSlots.some((slot) => slot.clean.some(isPrepared));
   for (const slot of slots) {
@@ -54,12 +58,10 @@ export function reconcileGlobal(
       actions.push(...slot.lost.map(stopTask));
     } else actions.push(...leaveNode(slot, nodes));
   }
-  for (const node of eligible.values()) {
-    if (isPaused(node) || slotByNode.has(node.id)) continue;
-    actions.push(createTask(service, { slot: 0, nodeId: node.id }, "RUNNING", context));
-  }
-  const mayUpdate = (slot: Slot) => isOccupied(slot) && !isPaused(nodes.get(slot.key.nodeId));
-  actions.push(...planUpdate(service, eligibleSlots, mayUpdate, context));
+  const keys = [...eligible.values()]
+    .filter((node) => !isPaused(node) && !slotByNode.has(node.id))
+    .map(({ id }) => ({ slot: 0, nodeId: id }));
+  actions.push(...fillSlots(service, keys, eligibleSlots, nodes, context), ...update.actions);
   return actions;
 }
 

@@ -2,13 +2,16 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { desiredReplicas } from "../../../model/service-mode.ts";
 import type { Action } from "../actions.ts";
-import { createTask, type DecisionContext } from "../new-task.ts";
+import type { DecisionContext } from "../new-task.ts";
 import { removeTasks } from "../removal.ts";
+import type { Slot } from "../slots.ts";
 import { isOccupied, numberedSlot, slotsOf } from "../slots.ts";
 import { type SlotRules, superviseSlot } from "../supervise-slot.ts";
 import type { NodeLookup } from "../task-facts.ts";
+import { isStartFirst } from "../update-settings.ts";
+import { fillSlots, isUnfinishedUpdate } from "../updates/added-slots.ts";
 import { planUpdate } from "../updates/update.ts";
-import { isStartFirst } from "../updates/update-settings.ts";
+import { works } from "../updates/update-progress.ts";
 import { lowestFree, scaleDownVictims } from "./scale.ts";
 
 /**
@@ -23,18 +26,19 @@ export function reconcileReplicated(
 ): Action[] {
   const slots = slotsOf(service, tasks, nodes, numberedSlot);
   const replicas = desiredReplicas(service);
-  const victims = new Set(scaleDownVictims(slots, slots.length - replicas, nodes));
+  const isSpared = (slot: Slot) => isUnfinishedUpdate(service) && slot.outdated && works(slot);
+  const victims = new Set(scaleDownVictims(slots, slots.length - replicas, nodes, isSpared));
   const actions = [...victims].flatMap((slot) => removeTasks(slot.tasks));
 
   const kept = slots.filter((slot) => !victims.has(slot)).sort((a, b) => a.key.slot - b.key.slot);
-  const rules = replicatedRules(service);
+  const update = planUpdate(service, kept, isOccupied, context);
+  const rules = { ...replicatedRules(service), held: update.held };
   for (const slot of kept) actions.push(...superviseSlot(service, slot, nodes, rules, context));
 
   const usedNumbers = new Set(kept.map((slot) => slot.key.slot));
-  for (const number of lowestFree(usedNumbers, Math.max(0, replicas - kept.length), 1)) {
-    actions.push(createTask(service, { slot: number, nodeId: "" }, "RUNNING", context));
-  }
-  actions.push(...planUpdate(service, kept, isOccupied, context));
+  const added = lowestFree(usedNumbers, Math.max(0, replicas - kept.length), 1);
+  const keys = added.map((slot) => ({ slot, nodeId: "" }));
+  actions.push(...fillSlots(service, keys, kept, nodes, context), ...update.actions);
   return actions;
 }
 

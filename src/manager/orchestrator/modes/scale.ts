@@ -14,7 +14,7 @@ export function lowestFree(taken: ReadonlySet<number>, count: number, first: num
 /**
  * Chooses the `count` slots to remove when a service is scaled down. Empty slots come first, then those without a node,
  * then those behind the most broken data paths, then those on the nodes with the most tasks of the service. Among
- * those, slots that are not running come first.
+ * those, slots that are not running come first. Spared slots come after all of these.
  * Volumes change this: a task that is on the node of the service's volume goes last, and slots that have volumes of
  * their own go from the highest down, so that each number of replicas always means the same volumes.
  */
@@ -22,6 +22,7 @@ export function scaleDownVictims(
   slots: readonly Slot[],
   count: number,
   nodes?: NodeLookup,
+  isSpared: (slot: Slot) => boolean = () => false,
 ): Slot[] {
   if (count <= 0) return [];
   if (slots.some(hasOwnVolume))
@@ -39,9 +40,10 @@ export function scaleDownVictims(
   const ranked = ordered.map((slot, order) => ({
     slot,
     order,
+    protection: isAtHome(slot) ? 2 : Number(isSpared(slot)),
     rank: isAtHome(slot) ? -1 : rankOf(slot, copies) + pathsOf(slot) * slots.length,
   }));
-  ranked.sort((a, b) => b.rank - a.rank || b.order - a.order);
+  ranked.sort((a, b) => a.protection - b.protection || b.rank - a.rank || b.order - a.order);
   return ranked.slice(0, count).map(({ slot }) => slot);
 }
 

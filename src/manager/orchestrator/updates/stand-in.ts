@@ -5,6 +5,7 @@ import { isBarred } from "../../../model/handover/bars.ts";
 import { isJob } from "../../../model/service-mode.ts";
 import { asksTheSame } from "../../../model/specs/same-specs.ts";
 import type { Action } from "../actions.ts";
+import { haveSameSpec } from "../dirty.ts";
 import { fitsNowhere, isPrepared } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
 import { mayRestart } from "../restart-policy.ts";
@@ -14,16 +15,17 @@ import {
   endedByItself,
   hasEnded,
   isOnDownNode,
+  isOnDrainedNode,
   isOnLostNode,
   type NodeLookup,
   observedAtMs,
   observedState,
   runningAtMs,
   specVersionOf,
+  stopTask,
 } from "../task-facts.ts";
-import { isPaused } from "../update-status.ts";
-import { isUpdating } from "./update.ts";
-import { isStartFirst } from "./update-settings.ts";
+import { isStartFirst } from "../update-settings.ts";
+import { isPaused, isUpdating } from "../update-status.ts";
 
 /**
  * The task whose spec the slot falls back to as long as no newer spec has taken over: the last one that was started.
@@ -49,8 +51,9 @@ export function fallbackOf(service: Service, slot: Slot): Task | undefined {
 
 /**
  * Restarts a slot's old task with its own spec and restart policy while its successor has failed before it took over,
- * fits nowhere or is still being prepared. Otherwise an update that cannot proceed would lose a replica with each crash
- * and each lost node. Returns undefined if the old spec is not needed.
+ * fits nowhere or is still being prepared, or while a paused update has not reached the slot.
+ * Otherwise an update that cannot proceed would lose a replica with each crash and each lost node.
+ * Returns undefined if the old spec is not needed.
  */
 export function planStandIn(
   service: Service,
@@ -66,9 +69,9 @@ export function planStandIn(
     (task) => specVersionOf(task) > specVersionOf(old) && endedByItself(task),
   );
   const [next] = slot.clean;
-  if (!hasFailed && (next === undefined || !(isUpdating(service) || isPaused(service)))) {
-    return undefined;
-  }
+  const isOpen = isUpdating(service) || isPaused(service);
+  const isHalted = service.updateStatus?.state === "UPDATE_PAUSED";
+  if (!hasFailed && !(next === undefined ? isHalted : isOpen)) return undefined;
   if (next !== undefined && !fitsNowhere(next) && !isLost) return undefined;
   // A successor that may run already would not wait for the stand-in.
   if (next?.desiredState === "RUNNING" && !isStartFirst(service)) return undefined;
@@ -78,16 +81,37 @@ export function planStandIn(
   const sinceMs = endedByItself(old) ? observedAtMs(old) : createdAtMs(next ?? old);
   const atMs = waits ? sinceMs + restartPolicyOf(old.spec).delayMs : 0;
   if (atMs > context.nowMs) return [{ kind: "wakeAt", atMs }];
+  return [createCopy(service, slot, old, context)];
+}
+
+/**
+ * Moves a start-first task off a drained node with its own spec, while an update is paused or has not reached its slot.
+ * Returns undefined for any other slot.
+ */
+export function planMoveInUpdate(
+  service: Service,
+  slot: Slot,
+  nodes: NodeLookup,
+  context: DecisionContext,
+): Action[] | undefined {
+  const [leaving, copy] = slot.dirty;
+  if (!leaving?.moving || slot.clean.length > 0 || !isOnDrainedNode(leaving, nodes))
+    return undefined;
+  if (!isPaused(service) && !(isUpdating(service) && slot.outdated)) return undefined;
+  if (copy === undefined) return [createCopy(service, slot, leaving, context)];
+  if (!haveSameSpec(leaving, copy)) return undefined;
+  return observedState(copy) === "RUNNING" ? [stopTask(leaving)] : [];
+}
+
+function createCopy(service: Service, slot: Slot, old: Task, context: DecisionContext): Action {
   const former = { ...service, spec: service.spec && { ...service.spec, task: old.spec } };
   const { task } = createTask(former, slot.key, "RUNNING", context, slot.tasks);
   const { spec, specVersion, logDriver } = old;
-  return [
-    {
-      kind: "createTask",
-      task: { ...task, spec, specVersion, logDriver },
-      specVersion: specVersionOf(service),
-    },
-  ];
+  return {
+    kind: "createTask",
+    task: { ...task, spec, specVersion, logDriver },
+    specVersion: specVersionOf(service),
+  };
 }
 
 // A task that ends quickly is never seen running.

@@ -2,8 +2,11 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
+import { reasonOf } from "../../../model/reasons.ts";
 import { routesOf } from "../../../model/routes/service-routes.ts";
 import { timestampMs } from "../../../model/time.ts";
+import { isUnreachable } from "../../../model/unreachable.ts";
+import { fitsNowhere } from "../handover/handover.ts";
 import { isRunning, type Slot } from "../slots.ts";
 import {
   endedByItself,
@@ -121,4 +124,23 @@ export function failuresOf(service: Service, tracked: readonly TrackedSlot[]): F
 /** Whether the slot has a running task that has not failed by its answers. */
 export function works(slot: Slot): boolean {
   return isRunning(slot) && !slot.dirty.some((task) => task.trafficFailure);
+}
+
+/** Whether no node takes the slot's new task. A wait for the volume of a task that this update replaces does not count. */
+export function isUnschedulable(service: Service, { slot, progress }: TrackedSlot): boolean {
+  const next = slot.clean.find(fitsNowhere);
+  if (progress.kind !== "busy" || next === undefined) return false;
+  if (reasonOf(next)?.kind === "no-node") return true;
+  return !isRunning(slot) && !slot.tasks.some((task) => wasReplaced(service, task));
+}
+
+/** Whether the task ran until the present update stopped it. */
+export function wasReplaced(service: Service, task: Task): boolean {
+  return (
+    runningAtMs(task) !== undefined &&
+    !shouldRun(task) &&
+    !endedByItself(task) &&
+    !isUnreachable(task) &&
+    timestampMs(task.meta?.updatedAt) >= startedAtMs(service)
+  );
 }

@@ -7,19 +7,39 @@ import { createTask, type DecisionContext } from "../new-task.ts";
 import { afterNodeFaultsMs } from "../node-faults.ts";
 import { mayRestart } from "../restart-policy.ts";
 import { isRunning, type Slot } from "../slots.ts";
+import { planFallback } from "../stability/fallback.ts";
+import { recoverRollbackTarget } from "../stability/older-versions/lost-target.ts";
+import { outcomeAtCompletion } from "../stability/spec-outcome.ts";
 import { endedByItself, observedAtMs, specVersionOf } from "../task-facts.ts";
 import type { GateVerdict } from "../update-gate.ts";
+import { configOf, failureRatioMax, startsBesideOld, watchedMsOf } from "../update-settings.ts";
 import {
   completeUpdate,
   continueUpdate,
   failUpdate,
   isPaused,
+  isPausedByFailure,
+  isUpdating,
   startedAtMs,
 } from "../update-status.ts";
-import { failuresOf, needsUpdate, progressOf, type TrackedSlot, works } from "./update-progress.ts";
-import { configOf, failureRatioMax, startsBesideOld, watchedMsOf } from "./update-settings.ts";
+import { heldAfterFailure, heldHandovers } from "./held-handovers.ts";
+import type { Reservation } from "./reserved-slots.ts";
+import { inUpdateOrder, reserveSlots } from "./reserved-slots.ts";
+import {
+  failuresOf,
+  isUnschedulable,
+  needsUpdate,
+  progressOf,
+  type TrackedSlot,
+} from "./update-progress.ts";
 
 const retryPollMs = 1_000;
+
+export interface UpdatePlan {
+  readonly actions: Action[];
+  /** The slots whose old task must not stop yet. */
+  readonly held?: ReadonlySet<Slot>;
+}
 
 /**
  * Plans the next actions of a rolling update. It keeps no state between calls: the progress of each slot is determined
@@ -31,17 +51,22 @@ export function planUpdate(
   slots: readonly Slot[],
   mayUpdate: (slot: Slot) => boolean,
   context: DecisionContext,
-): Action[] {
-  if (isPaused(service)) return [];
+): UpdatePlan {
+  const { nowMs } = context;
+  if (isPausedByFailure(service)) {
+    const actions = [
+      ...planFallback(service, slots, nowMs),
+      ...recoverRollbackTarget(service, slots),
+    ];
+    return { actions, held: heldAfterFailure(service, slots, nowMs) };
+  }
+  if (isPaused(service)) return { actions: [] };
   const config = configOf(service);
   const watchedMs = watchedMsOf(service);
   const tracked = slots.map((slot) => ({
     slot,
     progress: progressOf(service, slot, watchedMs),
   }));
-  const waiting = tracked.filter(
-    ({ slot, progress }) => progress.kind === "waiting" && mayUpdate(slot),
-  );
   const isActive = isUpdating(service);
   const isDue = ({ slot, progress }: TrackedSlot) => needsUpdate(progress) && mayUpdate(slot);
   const gates = isActive || tracked.some(isDue) ? (context.gates ?? []) : [];
@@ -49,42 +74,72 @@ export function planUpdate(
     0,
     ...gates.map((gate) => gate.excusedSlots?.(service, slots.length) ?? 0),
   );
-  const stranded = tracked.filter(isStranded).slice(0, excused);
+  const isServing = slots.some(isRunning);
+  const stranded = tracked
+    .filter(isStranded)
+    .filter((item, at) => at < excused || (isServing && isUnschedulable(service, item)));
   const awaited = tracked.filter((one) => !stranded.includes(one));
   if (!isActive && !awaited.some(isDue)) {
-    return replaceRunning(service, tracked, mayUpdate, 0, context);
+    return { actions: replaceRunning(service, tracked, mayUpdate, 0, context) };
   }
 
-  const { nowMs } = context;
   const failures = isActive ? failuresOf(service, awaited) : [];
   const failed = failures.filter(({ reason }, at) => reason || at >= excused - stranded.length);
   const [first] = failed;
   if (first !== undefined && config.failureAction !== "CONTINUE_UPDATE") {
     const total = tracked.filter(({ progress }) => progress.kind !== "untouched").length;
     if (failed.length / total > failureRatioMax(service)) {
-      return [failUpdate(service, config.failureAction, first, nowMs)];
+      const actions = [failUpdate(service, config.failureAction, first, nowMs)];
+      return { actions, held: heldAfterFailure(service, slots, nowMs) };
     }
   }
   const awaitedSlots = awaited.map(({ slot }) => slot);
   let verdict: GateVerdict | undefined;
   for (const gate of gates)
     verdict ??= gate.judge?.(service, awaitedSlots, failures.length > 0, nowMs);
-  if (isActive && verdict?.actions.length) return [...verdict.actions];
+  const reservation = reserveSlots(service, awaited, mayUpdate, nowMs);
+  const held = heldHandovers(service, awaited, reservation.slots, nowMs);
+  if (isActive && verdict?.actions.length) return { actions: [...verdict.actions], held };
+  return { actions: advance(service, awaited, { mayUpdate, verdict, reservation }, context), held };
+}
+
+interface Limits {
+  mayUpdate(slot: Slot): boolean;
+  readonly verdict: GateVerdict | undefined;
+  readonly reservation: Reservation;
+}
+
+/** Begins further slots, or completes the update. */
+function advance(
+  service: Service,
+  tracked: readonly TrackedSlot[],
+  { mayUpdate, verdict, reservation }: Limits,
+  context: DecisionContext,
+): Action[] {
+  const { nowMs } = context;
+  const isActive = isUpdating(service);
   const actions = continueUpdate(service, isActive, verdict, nowMs);
   if (verdict) actions.push({ kind: "wakeAt", atMs: verdict.atMs });
+  if (Number.isFinite(reservation.untilMs))
+    actions.push({ kind: "wakeAt", atMs: reservation.untilMs });
+  const open = tracked.filter(
+    (item) => !reservation.slots.has(item.slot) && !isUnschedulable(service, item),
+  );
+  const waiting = open.filter(
+    ({ slot, progress }) => progress.kind === "waiting" && mayUpdate(slot),
+  );
   const slotsMax = verdict?.slotsMax ?? Number.POSITIVE_INFINITY;
-  const steps = updateSlots(service, awaited, waiting, slotsMax, context);
+  const steps = updateSlots(service, open, waiting, slotsMax, context);
   const begun = steps.filter(({ kind }) => kind === "createTask").length;
-  const retries = replaceRunning(service, awaited, mayUpdate, begun, context);
-  actions.push(...steps, ...retries);
+  actions.push(...steps, ...replaceRunning(service, open, mayUpdate, begun, context));
   // Further attempts go on after the update if it tolerates their failures, and may never all rest at the same time.
   const sinceMs = startedAtMs(service);
-  const isBusy = awaited.some(
+  const isBusy = tracked.some(
     ({ progress }) => progress.kind === "busy" && (progress.failure?.atMs ?? -1) < sinceMs,
   );
-  if (isActive && waiting.length === 0 && !isBusy && slotsMax === Number.POSITIVE_INFINITY) {
+  const isHeldUp = reservation.awaitsProof || slotsMax !== Number.POSITIVE_INFINITY;
+  if (isActive && waiting.length === 0 && !isBusy && !isHeldUp)
     actions.push(finishOrWait(service, tracked, nowMs));
-  }
   return actions;
 }
 
@@ -93,7 +148,7 @@ function isStranded({ slot, progress }: TrackedSlot): boolean {
   return progress.kind === "busy" && !isRunning(slot) && slot.clean.some(fitsNowhere);
 }
 
-/** Starts the update of as many waiting slots as `parallelism` and `slotsMax` allow. Slots that do not work come first. */
+/** Starts the update of as many waiting slots as `parallelism` and `slotsMax` allow. */
 function updateSlots(
   service: Service,
   tracked: readonly TrackedSlot[],
@@ -118,10 +173,10 @@ function updateSlots(
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
     else order.push(one);
   }
-  order.sort(
-    (a, b) => Number(works(a.slot)) - Number(works(b.slot)) || a.slot.key.slot - b.slot.key.slot,
-  );
-  for (const { slot } of order.slice(0, Math.max(0, Math.min(free, slotsMax)))) {
+  for (const { slot } of inUpdateOrder(service, order).slice(
+    0,
+    Math.max(0, Math.min(free, slotsMax)),
+  )) {
     actions.push(createSuccessor(service, slot, context));
   }
   return actions;
@@ -185,11 +240,10 @@ function finishOrWait(service: Service, tracked: readonly TrackedSlot[], nowMs: 
   }
   const quietMs = watchedMsOf(service);
   if (nowMs < lastMs + quietMs) return { kind: "wakeAt", atMs: lastMs + quietMs };
-  return completeUpdate(service, nowMs);
-}
-
-/** Whether an update or a rollback is in progress. */
-export function isUpdating(service: Service): boolean {
-  const state = service.updateStatus?.state;
-  return state === "UPDATING" || state === "ROLLBACK_STARTED";
+  const outcome = outcomeAtCompletion(
+    service,
+    tracked.map(({ slot }) => slot),
+    nowMs,
+  );
+  return { ...completeUpdate(service, nowMs), outcome };
 }

@@ -10,6 +10,8 @@ import {
 import { isPendingDelete } from "../../../manager/common/resolve.ts";
 import type { ChangedFile, FileUpdate } from "../../../manager/control/admission.ts";
 import { checkVariables } from "../../../manager/control/service-references.ts";
+import { withUpdatedSpec } from "../../../manager/orchestrator/stability/replace-spec.ts";
+import { assessSpec } from "../../../manager/orchestrator/stability/spec-outcome.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import type { Transaction } from "../../../store/store-view.ts";
 import { noteByHand } from "../releases/by-hand.ts";
@@ -24,6 +26,7 @@ export function rollOut(
   table: FileTable,
   id: string,
   isChosen: (service: Service) => boolean,
+  nowMs: number,
 ): { readonly updated: Service[]; readonly kept: Service[] } {
   const name = fileName(must(tx.get(table, id), `the ${table}`));
   const others = new Set(versionsOf(tx, table, name).map((version) => version.id));
@@ -37,14 +40,7 @@ export function rollOut(
     const before = must(service.spec, "the service's spec");
     const spec = withFileIds(before, table, ([used]) => (others.has(used) ? id : used));
     checkVariables(tx, spec);
-    tx.update("service", {
-      ...service,
-      spec,
-      specVersion: null,
-      previousSpec: before,
-      previousSpecVersion: service.specVersion,
-      updateStatus: null,
-    });
+    tx.update("service", withUpdatedSpec(service, spec, assessSpec(tx, service, nowMs), nowMs));
   }
   return { updated, kept: users.filter((service) => !updated.includes(service)) };
 }
@@ -62,7 +58,13 @@ export function changeContent(
   const isOutside = (service: Service) =>
     deployedStack === "" || stackOfSpec(service.spec) !== deployedStack;
   const isAllowed = (service: Service) => !isLimited || serviceIds.includes(service.id);
-  const { updated, kept } = rollOut(tx, table, id, (one) => isOutside(one) && isAllowed(one));
+  const { updated, kept } = rollOut(
+    tx,
+    table,
+    id,
+    (one) => isOutside(one) && isAllowed(one),
+    context.nowMs,
+  );
   if (isChanged) noteByHand(tx, table, stored.spec, byHand, context.nowMs);
   const updatedServices = namesOf(updated);
   return {

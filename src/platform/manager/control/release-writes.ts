@@ -3,6 +3,7 @@ import { writeNewNetwork } from "../../../manager/control/networks.ts";
 import {
   writeNewService,
   writeRemoval,
+  writeRollback,
   writeUpdate,
 } from "../../../manager/control/write-service.ts";
 import { validateNetworkSpec } from "../../../model/validate/network.ts";
@@ -45,18 +46,13 @@ export function releaseWrites(): Writes {
       const warnings = writeUpdate(
         tx,
         { ...service, ...origin },
-        { spec, registryAuthFrom: "spec" },
+        { spec, registryAuthFrom: "spec", restartsUpdate: true },
         { admissions, nowMs },
       );
       return [...warnings, ...warningsOf(tx, service.id, nowMs)];
     },
-    returnService: (tx, service, previousSpec, nowMs) =>
-      writeUpdate(
-        tx,
-        { ...service, previousSpec },
-        { spec: null, registryAuthFrom: "" },
-        { admissions, nowMs },
-      ),
+    returnService: (tx, service, spec, nowMs) =>
+      writeRollback(tx, service, spec, { admissions, nowMs }),
     removeService: (tx, service) => writeRemoval(tx, service, admissions),
     rollOutFile: rollOut,
   };

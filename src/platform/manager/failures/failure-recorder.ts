@@ -4,6 +4,7 @@ import type { Failure } from "../../../gen/skep/Failure.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import type { LogBroker } from "../../../manager/logs/log-broker.ts";
+import { hasFailed } from "../../../manager/orchestrator/restart-policy.ts";
 import { hasEnded, observedAtMs, shouldRun } from "../../../manager/orchestrator/task-facts.ts";
 import { killsOf } from "../../../model/memory-kills.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
@@ -19,7 +20,6 @@ import {
 import { stackMask } from "../stacks/variables/hidden.ts";
 import { failureOf, isNews, killRecordOf, withFailure } from "./failure-records.ts";
 import { readLastLines } from "./last-lines.ts";
-import { hasFailed } from "./task-failure.ts";
 
 /** The cluster gets at most one entry in this time, for at most `servicesPerRound` services. */
 const roundMs = 1_000;

@@ -27,12 +27,13 @@ import { type MoveContext, rollOutToOthers } from "./apply-move.ts";
 import { carriedChanges } from "./by-hand.ts";
 import { contentOf, haveSameContent } from "./content.ts";
 import { damageWarnings, withDamage } from "./damage.ts";
+import { withoutDowngrades } from "./databases.ts";
 import { assertRelease } from "./invariants.ts";
 import { dropSurplus } from "./kept.ts";
 import { withLaterCommit } from "./later-commit.ts";
 import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
 import { encryptionWarnings, putObjects } from "./put-objects.ts";
-import { withGivenValues } from "./rollback-values.ts";
+import { withGivenValues, withRetainedFiles } from "./rollback-values.ts";
 import { formerFilesWarnings, withUntouched } from "./untouched.ts";
 
 /** A release must fit into one entry of the log. */
@@ -71,7 +72,12 @@ export function acceptRelease(
   if (newest !== undefined && isUnderWay(newest)) throw oneAtATime(newest);
   checkRevision(tx, request);
 
-  const content = withGivenValues(contentOf(request, releases), request);
+  const wanted = withRetainedFiles(
+    tx,
+    withGivenValues(contentOf(request, releases), request),
+    request,
+  );
+  const { content, warnings: ofDatabases } = withoutDowngrades(tx, wanted, request, context.nowMs);
   const ids = new Map<string, string>();
   const idOf = (key: string) => ids.set(key, ids.get(key) ?? context.newId()).get(key) ?? "";
   const put = (into: Transaction) => putObjects(into, content, { ...context, stack, idOf });
@@ -114,7 +120,7 @@ export function acceptRelease(
   if (release.files.some(({ outcome }) => outcome === "changed")) {
     const trial = context.begin();
     put(trial);
-    for (const file of release.files) rollOutToOthers(trial, release, file, context.writes);
+    for (const file of release.files) rollOutToOthers(trial, release, file, context);
   }
   const specs = steps.flatMap(
     ({ action, spec, serviceId }) =>
@@ -123,6 +129,7 @@ export function acceptRelease(
   const removed = removals.map(({ name }) => name);
   const ofData = checkStackEdit(tx, stack, specs, removed, request);
   warnings.push(
+    ...ofDatabases,
     ...ofData.warnings,
     ...admitExpiry(tx, given, specs),
     ...strays.map(
@@ -137,6 +144,7 @@ export function acceptRelease(
     ...formerFilesWarnings(tx, release),
     ...outsiderWarnings(tx, release, context),
   );
+  const answer = { warnings, basis, ...(ofDatabases.length > 0 && { skipsDowngrade: true }) };
   const last = request.origin?.inputs?.basedOn ? serving : newest;
   const present = last && withRenewedKeys(withInputsOf(last, request), release);
   if (present !== undefined && changesNothing(release, present)) {
@@ -147,7 +155,7 @@ export function acceptRelease(
     const confirmed = withLaterCommit(releasesOf(tx, stack), request.origin);
     if (confirmed !== undefined) tx.update("release", confirmed);
     storeChanged(tx, release, context.nowMs);
-    return { release: present, isUnchanged: true, warnings, basis };
+    return { ...answer, release: present, isUnchanged: true };
   }
   const stored =
     requestId && warnings.length > 0 ? { ...release, warnings: { texts: [...warnings] } } : release;
@@ -156,7 +164,7 @@ export function acceptRelease(
   tx.create("release", stored);
   allowPatches(tx, stored);
   dropSurplus(tx, stack);
-  return { release, isUnchanged: false, warnings, basis, dataChanges: { texts: ofData.changes } };
+  return { ...answer, release, isUnchanged: false, dataChanges: { texts: ofData.changes } };
 }
 
 function allowPatches(tx: Transaction, { steps }: Release): void {
@@ -216,7 +224,11 @@ function basisOf(before: StoreView, { number, steps, networks }: Release): strin
   return createHash("sha256").update(JSON.stringify(facts)).digest("hex");
 }
 
-function outsiderWarnings(tx: Transaction, release: Release, { writes }: MoveContext): string[] {
+function outsiderWarnings(
+  tx: Transaction,
+  release: Release,
+  { writes, nowMs }: MoveContext,
+): string[] {
   const own = new Set(release.steps.map(({ serviceId }) => serviceId));
   const fate = release.isLimited
     ? "keeps the former content"
@@ -224,7 +236,7 @@ function outsiderWarnings(tx: Transaction, release: Release, { writes }: MoveCon
   return release.files.flatMap(({ table, name, id, outcome }) => {
     if (outcome !== "changed") return [];
     // With no service chosen, this writes nothing and only lists the users.
-    const users = writes.rollOutFile(tx, table as FileTable, id, () => false).kept;
+    const users = writes.rollOutFile(tx, table as FileTable, id, () => false, nowMs).kept;
     return users
       .filter((user) => !own.has(user.id))
       .map(

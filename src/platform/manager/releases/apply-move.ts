@@ -5,11 +5,13 @@ import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { FileTable } from "../../../manager/common/file-references.ts";
+import { assessSpec } from "../../../manager/orchestrator/stability/spec-outcome.ts";
 import { wantedPathsOf } from "../../../model/handover/storages.ts";
-import { runsAlike } from "../../../model/specs/same-specs.ts";
+import { runsAlike, sameServiceSpec } from "../../../model/specs/same-specs.ts";
+import { rollbackTargetOf } from "../../../model/specs/spec-history.ts";
 import { withStopped } from "../../../model/stopped-service.ts";
 import { toTimestamp } from "../../../model/time.ts";
-import type { Transaction } from "../../../store/store-view.ts";
+import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { goalsAhead, goalsBack } from "../data/handover/goals.ts";
 import { yieldPaths } from "../data/handover/take-over.ts";
 import { checkChangedDrivers } from "../data/volumes/changed-drivers.ts";
@@ -17,6 +19,7 @@ import { makeCurrent } from "../stacks/file-versions/versions.ts";
 import { stackMask } from "../stacks/variables/hidden.ts";
 import { storeChanged } from "../stacks/variables/release-inputs.ts";
 import { withDamageLeft } from "./damage.ts";
+import { undoTargetOf } from "./databases.ts";
 import { staysForSetup } from "./first-start.ts";
 import { handOverTo } from "./handovers.ts";
 import { assertProgress, assertRelease } from "./invariants.ts";
@@ -118,7 +121,7 @@ function begun(
   step: ReleaseStep,
   context: MoveContext,
 ): Release {
-  const before = serviceOf(tx, step)?.spec ?? null;
+  const before = specToUndoTo(tx, step, context.nowMs);
   try {
     const { serviceId } = writeStep(tx, release.steps, step, release.rollbackTo > 0, context);
     // The service may have got something on the way, such as stored credentials.
@@ -136,6 +139,15 @@ function begun(
   }
 }
 
+// Undoing a release must not roll out the spec of an earlier update that has failed.
+function specToUndoTo(view: StoreView, step: ReleaseStep, nowMs: number): ServiceSpec | null {
+  const service = serviceOf(view, step);
+  if (service === undefined) return null;
+  const { outcome, isRollingOut } = assessSpec(view, service, nowMs);
+  const isUnproven = isRollingOut && outcome !== "SPEC_STABLE" && step.action !== "STEP_RETRY";
+  return (isUnproven && rollbackTargetOf(service)) || service.spec;
+}
+
 function undone(
   tx: Transaction,
   release: Release,
@@ -144,15 +156,22 @@ function undone(
 ): Release {
   const undoneAt = toTimestamp(context.nowMs);
   try {
-    const serviceId = undoStep(tx, release, step, context);
+    const service = step.begunAt && serviceOf(tx, step);
+    const before =
+      service && step.before ? undoTargetOf(tx, service, step.before, context.nowMs) : step.before;
+    const serviceId = undoStep(tx, release, { ...step, before }, context);
     const barred = step.wasBarred ? tx.get("service", serviceId) : undefined;
     if (barred !== undefined) yieldPaths(tx, barred, wantedPathsOf(barred.spec));
     const started = step.wasStopped ? tx.get("service", serviceId) : undefined;
     if (started !== undefined) tx.update("service", withStopped(started, true, context.nowMs));
     const { spec } = tx.get("service", serviceId) ?? {};
-    const isNotBack =
-      step.begunAt && step.before && spec && !runsAlike(spec.task, step.before.task);
-    return withStep(release, step, { undoneAt, serviceId, ...(isNotBack && { isNotBack }) });
+    const isNotBack = step.begunAt && before && spec && !runsAlike(spec.task, before.task);
+    return withStep(release, step, {
+      undoneAt,
+      serviceId,
+      ...(isNotBack && { isNotBack }),
+      ...(before !== step.before && { keepsImage: true }),
+    });
   } catch (error) {
     if (!isClusterError(error)) throw error;
     const failure = must(release.failure, "the failure");
@@ -189,7 +208,8 @@ function undoStep(
   if (before === null) writes.removeService(tx, service);
   else if (runsOnce(steps, step) || (step.hadCompleted && isAtRest(tx, service)))
     record(tx, service, withPresentRun(service, before));
-  else if (action !== "STEP_RETRY") writes.returnService(tx, service, before, nowMs);
+  else if (action !== "STEP_RETRY" && !sameServiceSpec(before, service.spec))
+    writes.returnService(tx, service, before, nowMs);
   return serviceId;
 }
 
@@ -204,11 +224,11 @@ export function rollOutToOthers(
   tx: Transaction,
   { steps, isLimited }: Release,
   { table, id, beforeId }: Release["files"][number],
-  writes: Writes,
+  { writes, nowMs }: Pick<MoveContext, "writes" | "nowMs">,
 ): void {
   if (isLimited || beforeId === "") return;
   const own = new Set(steps.map(({ serviceId }) => serviceId));
-  writes.rollOutFile(tx, table as FileTable, id, (user) => !own.has(user.id));
+  writes.rollOutFile(tx, table as FileTable, id, (user) => !own.has(user.id), nowMs);
 }
 
 function ended(tx: Transaction, release: Release, { writes, nowMs }: MoveContext): Release {
@@ -219,7 +239,7 @@ function ended(tx: Transaction, release: Release, { writes, nowMs }: MoveContext
     if (file.beforeId === "" || tx.byName(table, file.name)?.id !== file.id) continue;
     try {
       if (hasFailed) makeCurrent(tx, table, file.beforeId, nowMs);
-      else rollOutToOthers(tx, release, file, writes);
+      else rollOutToOthers(tx, release, file, { writes, nowMs });
     } catch (error) {
       // Since the release was accepted, a user has removed the version, or has put the name to a use that it does not fit.
       if (!isClusterError(error)) throw error;

@@ -32,13 +32,15 @@ export function noteByHand(
 /** Pure: what a new release takes over of the changes by hand: those of the objects that it leaves as they run. */
 export function carriedChanges(
   releases: readonly Release[],
-  { keptServices, origin }: CreateReleaseRequest,
+  { keptServices, origin, rollbackOptions }: CreateReleaseRequest,
   { files }: Content,
 ): Pick<Release, "byHand"> {
   // `skep env` changes only its variables in the specs that run.
   const { basedOn = 0, changed = [] } = origin?.inputs ?? {};
   const isLeft = ({ kind, name }: HandChange) =>
     basedOn > 0 ||
+    rollbackOptions?.retainsChanges ||
+    (kind === "secret" && rollbackOptions?.retainedSecrets.includes(name)) ||
     (kind === "service" ? keptServices.includes(name) : !files.some((file) => file.name === name));
   const stays = (field: string) => !changed.some((name) => field.endsWith(`.Env[${name}]`));
   const changes = releases

@@ -3,8 +3,9 @@ import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { hasFailed } from "../../../manager/orchestrator/restart-policy.ts";
 import { byAge, createdAtMs, endedByItself } from "../../../manager/orchestrator/task-facts.ts";
-import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
+import { isUpdating } from "../../../manager/orchestrator/update-status.ts";
 import { restartPolicyOf, updateConfigOf } from "../../../model/defaults.ts";
 import { scheduleOf } from "../../../model/job-schedule.ts";
 import { platformAdvice } from "../../../model/platform.ts";
@@ -14,7 +15,6 @@ import { isJob } from "../../../model/service-mode.ts";
 import { sameEndpoint, sameTaskSpec } from "../../../model/specs/same-specs.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { hasFailed } from "../failures/task-failure.ts";
 import { isBroken } from "../standing/broken-slot.ts";
 import { judgeService, type Standing } from "../standing/judge-service.ts";
 import { endText, faultText, titleOf, waitText } from "../standing/texts.ts";
@@ -92,7 +92,9 @@ export function judgeStep(
 ): Verdict {
   const wait = waitFor(view, release, step, nowMs);
   const state = service.updateStatus?.state ?? "";
-  const isRolledBack = release.rollbackTo === 0 && state.startsWith("ROLLBACK");
+  const isRolledBack =
+    (release.rollbackTo === 0 && state.startsWith("ROLLBACK")) ||
+    updateReasonOf(service)?.kind === "rollback-failed";
   if (isRolledBack) return updateFailure(view, service, wait);
   if (!hasSpec(service, step.spec)) {
     const message = `service ${step.name} was changed by somebody else during the deploy`;

@@ -1,8 +1,12 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { TaskSpec } from "../../../gen/skep/TaskSpec.ts";
+import { fileTables, withFileIds } from "../../../manager/common/file-references.ts";
+import { specVersionOf } from "../../../manager/orchestrator/task-facts.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
 import { scheduleOf } from "../../../model/job-schedule.ts";
 import { isJob } from "../../../model/service-mode.ts";
+import { sameContainer } from "../../../model/specs/same-specs.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { type Rollout, rolloutOf } from "../standing/rollout.ts";
 import { wantedSlots } from "../standing/wanted-slots.ts";
@@ -18,6 +22,22 @@ export function hasRunToEnd(view: StoreView, service: Service): boolean {
     return false;
   const { completed, wanted } = lastRunOf(view, service);
   return wanted > 0 && completed >= wanted;
+}
+
+/** Pure: whether the last run completed with another container than the spec has, as after a rollback. */
+export function ranOtherSpec(view: StoreView, service: Service): boolean {
+  const { spec } = service;
+  const withoutVersions = (task: TaskSpec | null) =>
+    spec &&
+    fileTables.reduce((rest, table) => withFileIds(rest, table, () => ""), { ...spec, task }).task;
+  return deployedSlots(view, service).slots.some(({ tasks, finished }) => {
+    const last = tasks.at(-1);
+    if (!finished || last?.status?.state !== "COMPLETE") return false;
+    // A rotated secret gives a job a new spec version, and is no reason for a run.
+    return specVersionOf(last) === specVersionOf(service)
+      ? !sameContainer(last.spec, spec?.task)
+      : !sameContainer(withoutVersions(last.spec), withoutVersions(spec?.task ?? null));
+  });
 }
 
 /** Pure: whether none of the service's tasks runs or is about to. */

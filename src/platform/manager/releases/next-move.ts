@@ -3,6 +3,7 @@ import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
+import { upgradeDecidedAtMs } from "./databases.ts";
 import { stoppedEarly } from "./handovers.ts";
 import {
   type Failure,
@@ -110,8 +111,13 @@ function withPeers({ steps }: Release, first: ReleaseStep): ReleaseStep[] {
 // In reverse order, each service finds its ports free again.
 function nextUndo(release: Release, view: StoreView, nowMs: number): Move {
   const { steps, failure } = release;
-  const step =
-    steps.findLast(({ begunAt, undoneAt }) => begunAt && !undoneAt) ?? stoppedEarly(view, release);
+  const open = steps.filter(({ begunAt, undoneAt }) => begunAt && !undoneAt);
+  const waits = open.map((step) => upgradeDecidedAtMs(view, release, step, nowMs));
+  const waitsUntilMs = Math.min(...waits.filter((atMs) => atMs > nowMs));
+  const step = open.findLast((_, at) => (waits[at] ?? 0) <= nowMs) ?? stoppedEarly(view, release);
+  // Other services go back meanwhile, except those that may have given their ports or data to the database.
+  if (Number.isFinite(waitsUntilMs) && (!step?.begunAt || step.action === "STEP_REMOVE"))
+    return { kind: "wait", untilMs: waitsUntilMs };
   const untilMs = timestampMs(failure?.at) + logWaitMs;
   const needsLog = failure !== null && failure.taskId !== "" && !failure.isLogRead;
   // A service takes the logs of its tasks with it.

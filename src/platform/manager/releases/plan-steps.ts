@@ -25,7 +25,7 @@ import { type MoveContext, writeStep } from "./apply-move.ts";
 import type { Content } from "./content.ts";
 import { isStoppedByBar } from "./handovers.ts";
 import { runsOnce } from "./judge-step.ts";
-import { hasRunToEnd, isAtRest, lastRunOf, withPresentRun } from "./last-run.ts";
+import { hasRunToEnd, isAtRest, lastRunOf, ranOtherSpec, withPresentRun } from "./last-run.ts";
 import { checkOwner, type Objects, withObjectIds } from "./put-objects.ts";
 
 const codec = messageCodec<ServiceSpecInput, ServiceSpec>("ServiceSpec");
@@ -49,7 +49,8 @@ export function serviceSteps(
     const spec = codec.decode(codec.encode(service ? withStateOf(service, due) : due));
     checkFiles(view, spec);
     // A job runs when it is created, so a rollback leaves out one that is gone.
-    if (service === undefined && isOnce && request.isRollback) return [];
+    const staysGone = isOnce || request.untouchedServices.includes(wanted.name);
+    if (service === undefined && staysGone && request.isRollback) return [];
     const isKept = service !== undefined && request.keptServices.includes(wanted.name);
     const action = isKept
       ? "STEP_KEEP"
@@ -65,9 +66,7 @@ export function serviceSteps(
       image,
       action,
       before,
-      ...(action === "STEP_UPDATE" &&
-        service &&
-        keepsTasks(view, service, spec) && { keepsTasks: true }),
+      ...(service && notesForDiff(view, service, spec, action)),
       serviceId: service?.id ?? "",
     };
   });
@@ -147,6 +146,11 @@ function releasedNames(view: StoreView, releases: readonly Release[]): Set<strin
   );
 }
 
+function notesForDiff(view: StoreView, service: Service, spec: ServiceSpec, action: StepAction) {
+  if (action === "STEP_UPDATE" && keepsTasks(view, service, spec)) return { keepsTasks: true };
+  return action === "STEP_RETRY" && ranOtherSpec(view, service) ? { ranOtherSpec: true } : {};
+}
+
 function notBegun(view: StoreView, service: Service | undefined) {
   const wasBarred = service !== undefined && isStoppedByBar(service);
   const hadCompleted = service !== undefined && hasRunToEnd(view, service);
@@ -178,6 +182,7 @@ function actionFor(
   const { failed, givenUp, completed, wanted } = lastRunOf(view, service);
   const isStuck = isOnce ? failed !== undefined : givenUp !== undefined || isPaused(service);
   if (isStuck || isStoppedByBar(service)) return "STEP_RETRY";
+  if (!isRollback && ranOtherSpec(view, service)) return "STEP_RETRY";
   if (!service.stopped) return "STEP_KEEP";
   // Work that was done before the stop is not repeated.
   return completed >= wanted ? "STEP_RECORD" : "STEP_RETRY";
@@ -190,7 +195,8 @@ function hasDoneWork(view: StoreView, service: Service, spec: ServiceSpec): bool
     runsAlike(spec.task, former?.task) &&
     sameEndpoint(spec.endpoint, former?.endpoint) &&
     spec.replicatedJob?.totalCompletions === former?.replicatedJob?.totalCompletions;
-  if (!isJob(service) || scheduleOf(service) || !isSameWork) return false;
+  if (!isJob(service) || scheduleOf(service) || !isSameWork || ranOtherSpec(view, service))
+    return false;
   const { completed, wanted } = lastRunOf(view, { ...service, spec });
   return completed >= wanted;
 }

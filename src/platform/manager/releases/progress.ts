@@ -1,8 +1,12 @@
 import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
 import type { StepProgress } from "../../../gen/skep/StepProgress.ts";
+import { updateReasonOf } from "../../../model/reasons.ts";
+import { awaitsFallback } from "../../../model/specs/spec-history.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
+import { keptImageText } from "./databases.ts";
 import { judgeGoal, runsOnce, serviceOf, type Verdict } from "./judge-step.ts";
 import { lastRunOf } from "./last-run.ts";
 import { gatesOf, verdictOn } from "./next-move.ts";
@@ -49,7 +53,19 @@ function wayBack(
     nowMs,
     damage: step.damage,
   };
-  return [shown(step, view, judgeGoal(view, service, "updated", wait))];
+  if (awaitsFallback(service)) {
+    const note = "its earlier version has failed to start";
+    return [shown(step, view, { kind: "working", untilMs: nowMs, note })];
+  }
+  const progress = shown(step, view, judgeGoal(view, service, "updated", wait));
+  return [progress.state === "done" ? { ...progress, note: exceptionOf(step, service) } : progress];
+}
+
+// Why a service that has gone back does not run what it ran before the release; "" if it does.
+function exceptionOf({ name, keepsImage }: ReleaseStep, service: Service): string {
+  if (updateReasonOf(service)?.kind === "rollback-failed")
+    return `service ${name} keeps its new version, because the earlier one no longer starts`;
+  return keepsImage ? keptImageText(service.spec) : "";
 }
 
 function shown(step: ReleaseStep, view: StoreView, verdict: Verdict): StepProgress {

@@ -1,14 +1,17 @@
 import { invalidArgument } from "../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { FileTable } from "../../../manager/common/file-references.ts";
 import { type FileSpec, fileTables, withFileIds } from "../../../manager/common/file-references.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
+import type { StoreView } from "../../../store/store-view.ts";
 import { withChangedNetworks } from "../stacks/variables/changed-networks.ts";
 import type { Content } from "./content.ts";
 
-/** Pure: the content of a rollback, with the specs and objects into which its client has filled today's variables. */
+/** Pure: the content of a rollback, with the specs and objects into which its client has filled today's variables or changes. */
 export function withGivenValues(content: Content, request: CreateReleaseRequest): Content {
   const { inputs, compose = "" } = request.origin ?? {};
-  if (!request.isRollback || !inputs) return content;
+  if (!request.isRollback || !(inputs || request.rollbackOptions)) return content;
   const named = <T extends Parameters<typeof stackOfSpec>[0]>(
     specs: readonly T[],
     name: string,
@@ -40,7 +43,7 @@ export function withGivenValues(content: Content, request: CreateReleaseRequest)
   );
   return {
     ...content,
-    origin: content.origin && { ...content.origin, inputs, compose },
+    origin: content.origin && { ...content.origin, ...(inputs && { inputs, compose }) },
     services,
     networks: withChangedNetworks(
       content.networks.map((spec) => ({ spec })),
@@ -51,6 +54,32 @@ export function withGivenValues(content: Content, request: CreateReleaseRequest)
       const { table, name } = file;
       const spec = named<FileSpec>(request[`${table}s`], name);
       return spec ? { table, name, spec } : file;
+    }),
+  };
+}
+
+/** Pure: the content of a rollback in which the chosen secrets and configs keep their current versions. */
+export function withRetainedFiles(
+  view: StoreView,
+  content: Content,
+  { rollbackOptions: options }: CreateReleaseRequest,
+): Content {
+  if (!options) return content;
+  const currentId = (table: FileTable, name: string) => {
+    const names = table === "secret" ? options.retainedSecrets : options.retainedConfigs;
+    return names.includes(name) ? view.byName(table, name)?.id : undefined;
+  };
+  const withCurrent = (spec: ServiceSpec, table: FileTable) =>
+    withFileIds(spec, table, ([id, name]) => currentId(table, name) ?? id);
+  return {
+    ...content,
+    services: content.services.map((step) => ({
+      ...step,
+      spec: step.spec && fileTables.reduce(withCurrent, step.spec),
+    })),
+    files: content.files.map((file) => {
+      const id = currentId(file.table, file.name);
+      return id === undefined ? file : { table: file.table, name: file.name, id };
     }),
   };
 }

@@ -18,5 +18,6 @@ export interface Writes {
     table: FileTable,
     id: string,
     isChosen: (service: Service) => boolean,
+    nowMs: number,
   ): { readonly kept: readonly Service[] };
 }

@@ -1,6 +1,6 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import { haveSameSpec } from "../../../manager/orchestrator/dirty.ts";
-import { mayRestart } from "../../../manager/orchestrator/restart-policy.ts";
+import { hasFailed, mayRestart } from "../../../manager/orchestrator/restart-policy.ts";
 import type { Slot } from "../../../manager/orchestrator/slots.ts";
 import {
   createdAtMs,
@@ -9,7 +9,6 @@ import {
   runningAtMs,
 } from "../../../manager/orchestrator/task-facts.ts";
 import type { StoreView } from "../../../store/store-view.ts";
-import { hasFailed } from "../failures/task-failure.ts";
 import { isUp, judgeSlot, lifeOf } from "./judge-slot.ts";
 
 /** Tasks that have run for longer have worked, however they have ended. */

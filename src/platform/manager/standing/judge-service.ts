@@ -12,8 +12,7 @@ import {
   shouldRun,
   specVersionOf,
 } from "../../../manager/orchestrator/task-facts.ts";
-import { isPaused, isRollback } from "../../../manager/orchestrator/update-status.ts";
-import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
+import { isPaused, isRollback, isUpdating } from "../../../manager/orchestrator/update-status.ts";
 import { awaitsFirstRun } from "../../../model/job-schedule.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
 import { releasesOf, stackOfSpec } from "../../../model/releases.ts";

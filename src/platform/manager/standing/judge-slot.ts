@@ -2,6 +2,7 @@ import { isAboutVolume, isPull } from "../../../api/syntax/reasons/kinds.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { haveSameSpec } from "../../../manager/orchestrator/dirty.ts";
+import { hasFailed } from "../../../manager/orchestrator/restart-policy.ts";
 import type { Slot } from "../../../manager/orchestrator/slots.ts";
 import {
   hasEnded,
@@ -10,12 +11,11 @@ import {
   observedState,
   runningAtMs,
 } from "../../../manager/orchestrator/task-facts.ts";
-import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
+import { isUpdating } from "../../../manager/orchestrator/update-status.ts";
 import { waitOf } from "../../../model/reasons.ts";
 import { isUpOn } from "../../../model/unreachable.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { withVolumeNote } from "../data/volumes/task-notes.ts";
-import { hasFailed } from "../failures/task-failure.ts";
 import type { Cause } from "./fault.ts";
 import { changedAtMs, slotQuietSinceMs } from "./quiet-since.ts";
 

@@ -16,8 +16,7 @@ import {
   shouldRun,
   specVersionOf,
 } from "../../../manager/orchestrator/task-facts.ts";
-import { isPaused, isRollback } from "../../../manager/orchestrator/update-status.ts";
-import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
+import { isPaused, isRollback, isUpdating } from "../../../manager/orchestrator/update-status.ts";
 import {
   clusterSettingsOf,
   restartPolicyOf,

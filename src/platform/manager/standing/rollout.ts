@@ -3,6 +3,7 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { dirtyTest } from "../../../manager/orchestrator/dirty.ts";
 import { nodesOf } from "../../../manager/orchestrator/node-list.ts";
+import { hasFailed } from "../../../manager/orchestrator/restart-policy.ts";
 import { isCompleted, isRunning, type Slot } from "../../../manager/orchestrator/slots.ts";
 import {
   createdAtMs,
@@ -21,7 +22,6 @@ import { isJob } from "../../../model/service-mode.ts";
 import { servesUnreachable } from "../../../model/unreachable.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { withVolumeNote } from "../data/volumes/task-notes.ts";
-import { hasFailed } from "../failures/task-failure.ts";
 
 /**
  * A slot that is restarted without limit has failed after so many attempts, over at least this time. A program may

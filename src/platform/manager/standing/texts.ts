@@ -1,8 +1,7 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { endedByItself, observedState } from "../../../manager/orchestrator/task-facts.ts";
-import { startedAtMs } from "../../../manager/orchestrator/update-status.ts";
-import { isUpdating } from "../../../manager/orchestrator/updates/update.ts";
+import { isUpdating, startedAtMs } from "../../../manager/orchestrator/update-status.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
 import { isJob } from "../../../model/service-mode.ts";
 import { timestampMs } from "../../../model/time.ts";
@@ -65,7 +64,8 @@ export function updateFaultText(view: StoreView, service: Service, standing: Sta
   const answers =
     reason?.kind === "bad-answers" && `task ${fault.taskId} answered ${reason.detail}`;
   const failure = answers ? undefined : failureText(view, service, fault.taskId);
-  if (fault.kind !== "rolled-back") return sentence(message, failure);
+  if (fault.kind !== "rolled-back" || reason?.kind === "rollback-failed")
+    return sentence(message, failure);
   return sentence("its update has failed and was rolled back", answers || failure);
 }
 

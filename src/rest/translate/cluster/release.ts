@@ -9,6 +9,7 @@ import type {
 import type { CreateReleaseRequestInput } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { Release } from "../../../gen/skep/Release.ts";
 import type { ReleaseStep, ReleaseStepInput } from "../../../gen/skep/ReleaseStep.ts";
+import type { RollbackOptions } from "../../../gen/skep/RollbackOptions.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { StepProgress } from "../../../gen/skep/StepProgress.ts";
 import { imageVolumesMax } from "../../../model/kept/kept-volumes.ts";
@@ -144,6 +145,16 @@ export function readReleaseOptions(
   };
 }
 
+/** Throws status 400. */
+export function readRollbackOptions(options: JsonObject): RollbackOptions {
+  return {
+    allowsDowngrade: options.flag("AllowDowngrade"),
+    retainedSecrets: options.texts("KeepSecrets"),
+    retainedConfigs: options.texts("KeepConfigs"),
+    retainsChanges: options.flag("KeepChanges"),
+  };
+}
+
 /** Reads an item of `Services`, whose `spec` has been read. Throws status 400. */
 export function readStep(item: JsonObject, spec: ServiceSpec): ReleaseStepInput {
   const registryAuth = item.text("RegistryAuth");
@@ -173,6 +184,7 @@ function stepJson({
   before,
   wasStopped,
   keepsTasks,
+  ranOtherSpec,
   routeCheck,
   damage,
   buildKey,
@@ -187,6 +199,7 @@ function stepJson({
     Action: actions[action],
     ...(wasStopped && { WasStopped: true }),
     ...(keepsTasks && { KeepsTasks: true }),
+    ...(ranOtherSpec && { RanOtherSpec: true }),
     ...(damage && { WasBroken: true }),
     ...(failing.length > 0 && { FailingRoutes: failing }),
     ...(routeCheck?.failsVisitors && { FailsVisitors: true }),

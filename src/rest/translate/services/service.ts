@@ -9,8 +9,8 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceCounts } from "../../../gen/skep/ServiceCounts.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { ServiceStanding } from "../../../gen/skep/ServiceStanding.ts";
-import type { UpdateStatus } from "../../../gen/skep/UpdateStatus.ts";
 import { updateReasonOf } from "../../../model/reasons.ts";
+import { awaitsFallback, rollbackTargetOf } from "../../../model/specs/spec-history.ts";
 import { objectJson } from "../fields/common.ts";
 import { nameFor, updateStateNames } from "../fields/enum-names.ts";
 import { omitEmpty, omitUndefined } from "../fields/omit-empty.ts";
@@ -38,7 +38,8 @@ export function serviceJson(service: Service, options: ServiceJsonOptions = {}):
     ...(service.previousSpec && { PreviousSpec: specJson(service.previousSpec) }),
     Endpoint: service.endpoint === null ? { Spec: {} } : endpointJson(service.endpoint),
     ...omitUndefined({
-      UpdateStatus: updateStatusJson(service.updateStatus),
+      UpdateStatus: updateStatusJson(service),
+      PreviousSpecFailed: service.previousSpec && !rollbackTargetOf(service) ? true : undefined,
       Rebalancing: service.rebalancing ? true : undefined,
       Stopped: service.stopped ? true : undefined,
       Autoscale: autoscaleJson(service),
@@ -92,14 +93,16 @@ function standingJson(standing: ServiceStanding): StandingJson {
   };
 }
 
-function updateStatusJson(status: UpdateStatus | null): UpdateStatusJson | undefined {
+function updateStatusJson(service: Service): UpdateStatusJson | undefined {
+  const status = service.updateStatus;
   if (status === null || status.state === "UPDATE_NONE") return undefined;
-  const reason = updateReasonOf({ updateStatus: status });
+  const reason = updateReasonOf(service);
   return omitUndefined({
     State: nameFor(updateStateNames, status.state),
     StartedAt: status.startedAt === null ? undefined : timestampJson(status.startedAt),
     CompletedAt: status.completedAt === null ? undefined : timestampJson(status.completedAt),
     Message: status.message,
+    AwaitsFallback: awaitsFallback(service) ? true : undefined,
     Reason: reason && { Kind: reason.kind, TaskID: reason.taskId, Detail: reason.detail },
   });
 }

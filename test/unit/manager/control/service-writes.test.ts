@@ -2,9 +2,12 @@ import { must } from "../../../../src/base/assert.ts";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskSpecInput } from "../../../../src/gen/skep/TaskSpec.ts";
+import type { WriteContext } from "../../../../src/manager/control/admission.ts";
 import { limitWarnings } from "../../../../src/manager/control/limit-warnings.ts";
+import { rollbackSpecOf } from "../../../../src/manager/control/rollback-spec.ts";
 import { resolveReferences } from "../../../../src/manager/control/service-references.ts";
-import { writeUpdate } from "../../../../src/manager/control/write-service.ts";
+import { writeRollback, writeUpdate } from "../../../../src/manager/control/write-service.ts";
+import type { Transaction } from "../../../../src/store/store-view.ts";
 import { aNetwork, aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
 import { aFile, aHost, stateWith } from "../../../support/fakes/states.ts";
 import { accepted, having, refused, table } from "../../../support/tables.ts";
@@ -77,16 +80,19 @@ const withSecret = (secretName: string, name = "file") =>
     task: { container: { secrets: [{ secretId: "id-key", secretName, file: { name } }] } },
   });
 
+/** Without a spec, it rolls back. */
+function write(tx: Transaction, spec: ServiceSpec | null, context: WriteContext): string[] {
+  const service = must(tx.get("service", "service1"), "the service");
+  return spec
+    ? writeUpdate(tx, service, { spec, registryAuthFrom: "" }, context)
+    : writeRollback(tx, service, rollbackSpecOf(service).spec, context);
+}
+
 table(
   "the update of a service",
   ([given, spec]: [ServiceInput, ServiceSpec | null]) => {
     const tx = stateWith({ service: [aService(given)], secret: [aFile("key", "\0")] });
-    writeUpdate(
-      tx,
-      must(tx.get("service", "service1"), "the service"),
-      { spec, registryAuthFrom: "" },
-      { admissions: [], nowMs: 0 },
-    );
+    write(tx, spec, { admissions: [], nowMs: 0 });
     return tx.get("service", "service1");
   },
   {
@@ -120,22 +126,17 @@ table(
   "an admission",
   (spec: ServiceSpec | null) => {
     const tx = stateWith({ service: [aService({ previousSpec: aServiceSpec() })] });
-    return writeUpdate(
-      tx,
-      must(tx.get("service", "service1"), "the service"),
-      { spec, registryAuthFrom: "" },
-      {
-        nowMs: 0,
-        admissions: [
-          {
-            adjust: (_view, wanted) => ({ spec: wanted, warnings: ["adjusted"] }),
-            record: (_tx, _service, { isRollback }) => ({
-              warnings: [isRollback ? "rollback" : "update"],
-            }),
-          },
-        ],
-      },
-    );
+    return write(tx, spec, {
+      nowMs: 0,
+      admissions: [
+        {
+          adjust: (_view, wanted) => ({ spec: wanted, warnings: ["adjusted"] }),
+          record: (_tx, _service, { isRollback }) => ({
+            warnings: [isRollback ? "rollback" : "update"],
+          }),
+        },
+      ],
+    });
   },
   {
     "adjusts and records an update": [aServiceSpec(), ["adjusted", "update"]],

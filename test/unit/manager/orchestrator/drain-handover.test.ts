@@ -6,7 +6,6 @@ import type { PathKind } from "../../../../src/gen/skep/PathKind.ts";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpecInput } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { TaskInput } from "../../../../src/gen/skep/Task.ts";
-import { awaitsReplacement } from "../../../../src/manager/orchestrator/handover/drain-handover.ts";
 import { reconcileService } from "../../../../src/manager/orchestrator/reconcile-service.ts";
 import { aNode, aService, aServiceSpec, aTask } from "../../../support/fakes/builders.ts";
 
@@ -92,8 +91,8 @@ describe("the only task of a start-first service, on a drained node", () => {
       want: ["task1 SHUTDOWN"],
     },
     ...Object.entries<Given>({
-      "if it only reads a plugin's volume": {
-        spec: mounting({ readOnly: true, volume: { driver: "nfs" } }),
+      "with a plugin's volume": {
+        spec: mounting({ volume: { driver: "nfs" } }),
       },
       "if each node has its own volume": { spec: mounting() },
       "if it mounts a socket": { spec: binding, node: withPath("PATH_SYSTEM") },
@@ -109,9 +108,10 @@ describe("the only task of a start-first service, on a drained node", () => {
     })),
     ...Object.entries<Given>({
       "with stop-first": { spec: { update: { order: "STOP_FIRST" } } },
-      "if it writes a plugin's volume": { spec: mounting({ volume: { driver: "nfs" } }) },
+      "if it is a database": {
+        spec: mounting({ target: "/var/lib/mysql", volume: { driver: "nfs" } }),
+      },
       "if it writes a local volume, with --stop-blocked": { spec: mounting(), node: stopBlocked },
-      "if it writes a path on a file server": { spec: binding, node: withPath("PATH_SHARED") },
       "if it writes a local path, with --stop-blocked": {
         spec: binding,
         node: { ...withPath("PATH_LOCAL"), ...stopBlocked },
@@ -157,25 +157,6 @@ describe("the only task of a start-first service, on a drained node", () => {
         return action.kind === "setDesired" ? `${action.taskId} ${action.desired}` : [];
       });
       assert.deepEqual(described, want);
-    });
-  }
-});
-
-describe("one of two start-first replicas with a plugin's volume, on a drained node", () => {
-  const cases = [
-    { name: "starts first if they share the volume anyway", source: "data", want: true },
-    { name: "stops first if each slot has its own", source: "data{{.Task.Slot}}", want: false },
-  ];
-  for (const { name, source, want } of cases) {
-    it(name, () => {
-      const spec = aServiceSpec({
-        ...mounting({ source, volume: { driver: "nfs" } }),
-        replicated: { replicas: 2 },
-        update: { order: "START_FIRST" },
-      });
-      const task = aTask({ spec: spec.task });
-      const nodes = { get: () => aNode({ spec: { availability: "DRAIN" } }) };
-      assert.equal(awaitsReplacement(aService({ spec }), task, [task], nodes), want);
     });
   }
 });

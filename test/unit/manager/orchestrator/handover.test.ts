@@ -49,6 +49,13 @@ describe("the handover from an old task to its successor", () => {
     await leader.deploy("web", specWith("v2", { ...before, ...change }));
   }
 
+  // The last old task stays for the monitor period.
+  async function finishUpdate(beforeStep: () => void): Promise<void> {
+    await leader.settle(beforeStep);
+    await leader.memory.clock.run(5_000);
+    await leader.settle(beforeStep);
+  }
+
   const serving = () =>
     leader.tasks
       .filter(isServing)
@@ -155,7 +162,7 @@ describe("the handover from an old task to its successor", () => {
     it(name, async () => {
       await update(...given);
       const counts: number[] = [];
-      await leader.settle(() => {
+      await finishUpdate(() => {
         assertNoNodeIsOverbooked();
         counts.push(leader.tasks.filter(isServing).length);
       });
@@ -191,7 +198,7 @@ describe("the handover from an old task to its successor", () => {
       await crashAll();
       assert.match(serving(), /^v1@. v1@.$/);
       leader.memory.seed("node", aNode({ id: "none" }));
-      await leader.settle();
+      await finishUpdate(() => name === "global" || assert.notEqual(serving(), ""));
       assert.match(serving(), /^v2@( v2@)?$/);
     });
   }

@@ -222,6 +222,8 @@ describe("an update whose successors cannot be prepared", () => {
     } as const;
     await leader.deploy("web", specWith("v2", { replicated: { replicas: 2 }, update }));
     await leader.settle();
+    await leader.memory.clock.run(5_000);
+    await leader.settle();
     await crash();
     await pass(8, () => assert.ok(serving().length >= 1));
     assert.deepEqual(images(), ["v1", "v1"]);

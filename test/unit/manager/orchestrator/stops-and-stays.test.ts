@@ -196,7 +196,7 @@ table(
   {
     "in a replicated service": [[{}], true],
     "not in a global one": [[{ global: {} }], false],
-    "not in a paused update": [[{}, { updateStatus: { state: "UPDATE_PAUSED" } }], false],
+    "also in a paused update": [[{}, { updateStatus: { state: "UPDATE_PAUSED" } }], true],
   },
 );
 

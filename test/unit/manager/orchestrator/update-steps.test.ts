@@ -2,12 +2,14 @@ import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
 import type { UpdateConfigInput } from "../../../../src/gen/skep/UpdateConfig.ts";
 import type { GateVerdict, UpdateGate } from "../../../../src/manager/orchestrator/update-gate.ts";
 import { planUpdate } from "../../../../src/manager/orchestrator/updates/update.ts";
+import { aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
 import { partOf, table } from "../../../support/tables.ts";
 import {
   atHundred,
   attempts,
   canary,
   ended,
+  held,
   inWords,
   newSpec,
   next,
@@ -26,7 +28,9 @@ import {
 function plan(given: Scene & { gate?: UpdateGate; isBlocked?: boolean }): string {
   const { service, slots } = staged(given);
   const gates = given.gate ? [given.gate] : [];
-  return inWords(planUpdate(service, slots, () => !given.isBlocked, { ...atHundred, gates }));
+  return inWords(
+    planUpdate(service, slots, () => !given.isBlocked, { ...atHundred, gates }).actions,
+  );
 }
 
 const settings = (given: UpdateConfigInput) => ({ update: { parallelism: 1, ...given } });
@@ -37,7 +41,96 @@ const crashed = next(1, ended("FAILED", 70, 60));
 const badAnswers = { trafficFailure: { at: { seconds: 70 }, reason: "errors" } };
 const delayed = settings({ delay: { seconds: 10 } });
 
+const young = next(1, seen("RUNNING", 98));
+const checked = aTaskSpec({
+  container: { image: "web:2", healthcheck: { test: ["CMD", "true"] } },
+});
+const retried = {
+  previousSpec: aServiceSpec(),
+  specHistory: { followsFailure: true, since: { seconds: 10 } },
+};
+const earlierCrash = next(1, ended("FAILED", 40, 32), { id: "crash", specVersion: { index: 0 } });
+
+table("the old tasks that an update reserves", plan, {
+  "include the last until a new one has outlived the monitor period": [
+    { tasks: [young, old(2)] },
+    "wake at 103",
+  ],
+  "include no other": [{ tasks: [young, old(2), old(3)] }, `wake at 103, ${second}`],
+  "include the last of a single batch": [{ tasks: two, spec: settings({ parallelism: 2 }) }, first],
+  "are none with one replica": [{ tasks: [old(1)] }, first],
+  "include it until a new one is healthy": [
+    { tasks: two, spec: { task: checked, ...settings({ parallelism: 2 }) } },
+    first,
+  ],
+  "are none after a health check": [{ tasks: [young, old(2)], spec: { task: checked } }, second],
+  "are none if failures are ignored": [
+    { tasks: [young, old(2)], spec: settings({ failureAction: "CONTINUE_UPDATE" }) },
+    second,
+  ],
+  "are none if the other slot fits nowhere": [{ tasks: [next(1, unplaced), old(2)] }, second],
+  "are all after a failure": [{ tasks: [young, old(2), old(3)], service: retried }, "wake at 103"],
+  "stay until a retry has outlived the earlier crash": [
+    { tasks: [earlierCrash, young, old(2)], service: retried },
+    "wake at 110",
+  ],
+  "go once the retry is proven": [
+    { tasks: [earlierCrash, next(1), old(2)], service: retried },
+    second,
+  ],
+});
+
+const prepared = (slot: number) => next(slot, seen("READY"), held);
+
+table(
+  "the slots whose handover waits",
+  (scene: Scene) => {
+    const { service, slots } = staged(scene);
+    return [...(planUpdate(service, slots, () => true, atHundred).held ?? [])].map(
+      ({ key }) => key.slot,
+    );
+  },
+  {
+    "are those beyond the parallelism": [
+      { tasks: [...two, prepared(1), prepared(2), next(3)] },
+      [2],
+    ],
+    "do not wait for one that fits nowhere": [
+      { tasks: [...two, next(1, unplaced), prepared(2), next(3)] },
+      [],
+    ],
+    "are all when the update fails": [{ tasks: [crashed, old(2), prepared(2)] }, [2]],
+  },
+);
+
+const failedRollback = {
+  ...updateWith({ state: "ROLLBACK_PAUSED", reason: { kind: "task-failed", taskId: "try1" } }),
+  specHistory: { fallback: aServiceSpec() },
+};
+const firstTry = ended("FAILED", 90, 89);
+
+table(
+  "a rollback that has failed",
+  (tries: TaskInput[]) => plan({ tasks: attempts(...tries), service: failedRollback }),
+  {
+    "stays paused until clients have seen that": [[ended("FAILED", 99)], "wake at 101"],
+    "is undone without a further attempt": [[firstTry], "rollBack"],
+    "waits a while for a second attempt": [
+      [firstTry, { ...seen("READY"), ...held }],
+      "wake at 105",
+    ],
+    "waits for that attempt's health check": [[firstTry, starting], ""],
+    "is undone if that fails too": [[firstTry, ended("FAILED", 96), starting], "rollBack"],
+    "is not undone once a task is proven": [[firstTry, seen("RUNNING", 94)], "setSpecHistory"],
+  },
+);
+
 table("a rolling update", plan, {
+  "completes without a slot that fits nowhere": [
+    { tasks: [next(1, unplaced), next(2)] },
+    "UPDATE_COMPLETED",
+  ],
+  "does not complete if no slot fits": [{ tasks: [next(1, unplaced)] }, ""],
   "begins with an outdated slot": [{ tasks: two, service: noUpdate }, `UPDATING, ${first}`],
   "does not begin without one": [{ tasks: [next(1, starting)], service: noUpdate }, ""],
   "does not begin while no slot may get a task": [
@@ -135,7 +228,7 @@ table(
   (tasks: Task[]) => plan({ tasks, gate: { excusedSlots: () => 1 } }),
   {
     "passes a task that fits nowhere": [[next(1, unplaced), old(2)], second],
-    "waits for it while the old one runs": [[...two, next(1, unplaced)], ""],
+    "passes it also while the old one runs": [[...two, next(1, unplaced)], second],
     "waits for a task that starts": [[next(1, starting), old(2)], ""],
     "passes one failure": [oneFailed, second],
     "pauses at the second": [[crashed, next(2, ended("FAILED"))], "UPDATE_PAUSED"],

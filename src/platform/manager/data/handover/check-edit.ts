@@ -9,6 +9,7 @@ import { dataOwnerNamed } from "../../../../model/kept/records.ts";
 import { isOfCompose, keptFoldersOf } from "../../../../model/mounts/kept-paths.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { isJob } from "../../../../model/service-mode.ts";
+import { rollbackTargetOf } from "../../../../model/specs/spec-history.ts";
 import { hasNamedVolumes } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { deletedVolumesOf } from "./deleted-data.ts";
@@ -69,7 +70,7 @@ export function checkServiceEdit(view: StoreView, spec: ServiceSpec): string[] {
 
 /** Pure: the warnings for `service rollback`. Throws FAILED_PRECONDITION if that would add a second writer. */
 export function checkRollback(view: StoreView, service: Service): string[] {
-  const { spec, previousSpec } = service;
+  const [spec, previousSpec] = [service.spec, rollbackTargetOf(service)];
   if (!previousSpec) return [];
   for (const path of wantedPathsOf(previousSpec)) {
     const successor = !overlapsAny(path, wantedPathsOf(spec)) && successorAt(view, service, path);

@@ -8,6 +8,7 @@ import {
 } from "../../../../manager/orchestrator/modes/replicated-job.ts";
 import { jobIterationOf } from "../../../../manager/orchestrator/new-task.ts";
 import { nodesOf } from "../../../../manager/orchestrator/node-list.ts";
+import { hasFailed } from "../../../../manager/orchestrator/restart-policy.ts";
 import {
   createdAtMs,
   hasEnded,
@@ -19,7 +20,6 @@ import { isGlobalJob, isJob } from "../../../../model/service-mode.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { hasFailed } from "../../failures/task-failure.ts";
 import { aboutService, hostOf } from "./about.ts";
 
 /** Pure: the runs of jobs that one entry of Raft's log has ended. `view` has its changes. */

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../../../gen/skep/Service.ts";
-import { specVersionOf } from "../../../../manager/orchestrator/task-facts.ts";
 import { shownImageOf } from "../../../../model/images/followed-tag.ts";
 import { type Entry, type Fact, removalId, specEntryId } from "../../../../model/journal/entry.ts";
 import { failureKey } from "../../../../model/memory-kills.ts";
 import { sameServiceSpec } from "../../../../model/specs/same-specs.ts";
+import { writtenVersionOf } from "../../../../model/specs/spec-history.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import { versionOf } from "../../../../store/objects.ts";
 import { aboutService } from "./about.ts";
@@ -53,13 +53,13 @@ export function writeEntries(
   }
   if (hasUpdateFailed(service, before))
     return entry(id, { type: "update-failed", message: service.updateStatus?.message ?? "" });
-  if (specVersionOf(service) === specVersionOf(before)) return [];
+  if (writtenVersionOf(service) === writtenVersionOf(before)) return [];
   if (sameServiceSpec(service.spec, before.spec)) return [];
   const changes = Object.entries(mainFields)
     .map(([field, read]) => [field, read(before), read(service)] as const)
     .filter(([, from, to]) => from !== to);
   const fact = { type: "spec", action: "updated", changes } as const;
-  return entry(specEntryId(service.id, specVersionOf(before)), fact);
+  return entry(specEntryId(service.id, writtenVersionOf(before)), fact);
 }
 
 const mainFields = {

@@ -4,7 +4,10 @@ import { timestampMs } from "../../../../../src/model/time.ts";
 import { ReleaseCluster, step } from "./release-cluster.ts";
 
 const monitorMs = 20_000;
-const watched = { update: { parallelism: 1, monitor: { seconds: monitorMs / 1000 } } };
+const watched = {
+  task: { container: { healthcheck: { test: ["CMD", "true"] } } },
+  update: { parallelism: 1, monitor: { seconds: monitorMs / 1000 } },
+};
 const stack = (db: string, web: string, replicas = 1) => ({
   services: [
     step("db", db, { ...watched, replicated: { replicas } }),

@@ -8,15 +8,13 @@ import type { Task, TaskInput } from "../../../../../../src/gen/skep/Task.ts";
 import type { TaskStatusInput } from "../../../../../../src/gen/skep/TaskStatus.ts";
 import type { Traffic } from "../../../../../../src/gen/skep/Traffic.ts";
 import type { Usage } from "../../../../../../src/gen/skep/Usage.ts";
+import { hasFailed } from "../../../../../../src/manager/orchestrator/restart-policy.ts";
 import {
   failureOf,
   isNews,
   withFailure,
 } from "../../../../../../src/platform/manager/failures/failure-records.ts";
-import {
-  causeOf,
-  hasFailed,
-} from "../../../../../../src/platform/manager/failures/task-failure.ts";
+import { causeOf } from "../../../../../../src/platform/manager/failures/task-failure.ts";
 import {
   currentKills,
   killsToStore,

@@ -1,0 +1,50 @@
+import type { ServiceJson } from "../../api/wire/service.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import { Progress } from "../output/progress.ts";
+import { patiently } from "../patiently.ts";
+import { pacedPause } from "../pause.ts";
+import type { Session } from "../session.ts";
+import { filterQuery } from "../session.ts";
+import { hasEnded } from "./judge.ts";
+import { taskFailure } from "./task-failure.ts";
+
+const pollMs = 200;
+
+/**
+ * Waits for the replicas that scaling has added to a paused update. The service cannot converge, so only the new slots
+ * count. `before` is the service before it was scaled. Rejects if one of their tasks fails.
+ */
+export async function waitForAddedReplicas(
+  session: Session,
+  before: ServiceJson,
+  formerSlots: ReadonlySet<number | undefined>,
+  replicas: number,
+): Promise<void> {
+  const wanted = replicas - (before.Spec.Mode.Replicated?.Replicas ?? 0);
+  const progress = new Progress(session);
+  const pause = pacedPause(session.interrupted, pollMs);
+  if (wanted <= 0) return;
+  do {
+    const tasks = await patiently(session, () => tasksInSlots(session, before.ID));
+    const added = tasks.filter(({ Slot }) => !formerSlots.has(Slot));
+    const running = added.filter(({ Status }) => Status.State === "running").length;
+    progress.show([
+      `added replicas: ${running} out of ${wanted} tasks`,
+      ...new Set(added.flatMap(({ Status }) => Status.Err || [])),
+    ]);
+    if (running >= wanted) return;
+    const ended = added.find(hasEnded);
+    if (ended)
+      throw await taskFailure(
+        session,
+        `an added replica of service ${before.Spec.Name} has ended`,
+        ended.ID,
+      );
+  } while (await pause());
+}
+
+/** The tasks of a service, without those of slots that were scaled away. */
+export async function tasksInSlots({ client }: Session, service: string): Promise<TaskJson[]> {
+  const tasks = await client.tasks.list({ filters: filterQuery([], { service: [service] }) });
+  return tasks.filter(({ DesiredState }) => DesiredState !== "remove");
+}

@@ -1,0 +1,146 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import type { SpecOutcome } from "../../../gen/skep/SpecOutcome.ts";
+import type { UpdateStatus } from "../../../gen/skep/UpdateStatus.ts";
+import { withAutoscaledReplicas } from "../../../model/autoscale.ts";
+import { onRequest, updateState } from "../../../model/reasons.ts";
+import { rollbackSettings } from "../../../model/rollback-settings.ts";
+import { desiredReplicas, isJob } from "../../../model/service-mode.ts";
+import { withDatabaseImageOf } from "../../../model/specs/database-image.ts";
+import { differsOnlyInReplicas, sameContainer } from "../../../model/specs/same-specs.ts";
+import {
+  newSpecHistory,
+  rollbackTargetOf,
+  specHistoryOf,
+} from "../../../model/specs/spec-history.ts";
+import { toTimestamp } from "../../../model/time.ts";
+import { isRollback } from "../update-status.ts";
+import type { SpecAssessment } from "./spec-outcome.ts";
+
+// Pure: how each write of a spec changes the target of a rollback. The store sets a `specVersion` that is null.
+
+/** The service after an update. The replaced spec becomes the target only if it is stable, or if there is no other. */
+export function withUpdatedSpec(
+  service: Service,
+  spec: ServiceSpec,
+  current: SpecAssessment,
+  nowMs: number,
+): Service {
+  const history = specHistoryOf(service);
+  const keepsTarget = current.outcome !== "SPEC_STABLE" && rollbackTargetOf(service) !== null;
+  const isSameContainer = sameContainer(service.spec?.task, spec.task);
+  const previous = keepsTarget
+    ? { previousSpec: scaledAlike(service.previousSpec, service, spec) }
+    : currentAsPrevious(service);
+  const specHistory = newSpecHistory(nowMs, {
+    ...(isSameContainer && { outcome: current.outcome, since: history.since }),
+    previousOutcome: keepsTarget ? history.previousOutcome : outcomeAsOnlyTarget(current),
+    followsFailure: current.outcome === "SPEC_FAILED" || (keepsTarget && history.followsFailure),
+  });
+  return { ...service, ...previous, spec, specVersion: null, updateStatus: null, specHistory };
+}
+
+/** The service after scaling in the middle of an update, which goes on or stays paused. */
+export function withScaledSpec(service: Service, spec: ServiceSpec): Service {
+  const history = specHistoryOf(service);
+  return {
+    ...service,
+    spec: service.spec && { ...service.spec, replicated: spec.replicated ?? null },
+    previousSpec: scaledAlike(service.previousSpec, service, spec),
+    specHistory: {
+      ...history,
+      fallback: scaledAlike(history.fallback, service, spec),
+      scaledVersion: (service.meta?.version?.index ?? 0) + 1,
+    },
+  };
+}
+
+/** The service as a requested rollback to `spec` begins. A second rollback undoes it only if the undone spec is stable. */
+export function withRestoredSpec(
+  service: Service,
+  spec: ServiceSpec,
+  current: SpecAssessment,
+  nowMs: number,
+): Service {
+  const history = specHistoryOf(service);
+  const target = rollbackTargetOf(service);
+  const isRepeated = spec === service.spec;
+  const passesTarget =
+    current.outcome !== "SPEC_STABLE" && target !== null && !sameContainer(target.task, spec.task);
+  const keepsPrevious = isRepeated || passesTarget;
+  const next = { ...service, ...(!keepsPrevious && currentAsPrevious(service)) };
+  const previousOutcome = keepsPrevious ? history.previousOutcome : current.outcome;
+  return {
+    ...next,
+    spec: withAutoscaledReplicas(spec, desiredReplicas(service)),
+    specVersion: null,
+    updateStatus: {
+      ...updateState("ROLLBACK_STARTED", onRequest),
+      startedAt: toTimestamp(nowMs),
+      completedAt: null,
+      ...(passesTarget && { rollback: rollbackSettings(service.spec, spec) }),
+    },
+    specHistory: newSpecHistory(nowMs, {
+      outcome: "SPEC_STABLE",
+      previousOutcome,
+      fallback: isRepeated
+        ? history.fallback
+        : fallbackFor(spec, next.previousSpec, previousOutcome),
+    }),
+  };
+}
+
+/** The service as the orchestrator undoes a failed update, or a failed rollback. The failed spec is discarded. */
+export function withRevertedSpec(
+  service: Service,
+  updateStatus: UpdateStatus,
+  nowMs: number,
+): Service | undefined {
+  const spec = isRollback(service) ? service.specHistory?.fallback : rollbackTargetOf(service);
+  if (!spec) return undefined;
+  return {
+    ...service,
+    spec: withAutoscaledReplicas(spec, desiredReplicas(service)),
+    specVersion: null,
+    previousSpec: null,
+    previousSpecVersion: null,
+    updateStatus,
+    specHistory: newSpecHistory(nowMs, {
+      outcome: "SPEC_STABLE",
+      fallback: isRollback(service) ? null : fallbackFor(spec, service.spec, "SPEC_FAILED"),
+    }),
+  };
+}
+
+function fallbackFor(
+  restored: ServiceSpec,
+  undone: ServiceSpec | null,
+  outcome: SpecOutcome,
+): ServiceSpec | null {
+  if (undone === null || isJob({ spec: undone }) || sameContainer(restored.task, undone.task))
+    return null;
+  if (outcome !== "SPEC_FAILED") return undone;
+  // A database may have converted its files before it failed, so that only its new image can read them.
+  const upgraded = withDatabaseImageOf(restored, undone);
+  return upgraded === restored ? null : upgraded;
+}
+
+function outcomeAsOnlyTarget({ outcome, hasWorked }: SpecAssessment): SpecOutcome {
+  if (outcome === "SPEC_STABLE" || hasWorked) return "SPEC_STABLE";
+  return outcome === "SPEC_FAILED" ? outcome : "SPEC_UNKNOWN";
+}
+
+function currentAsPrevious({ spec, specVersion }: Service) {
+  return { previousSpec: spec, previousSpecVersion: specVersion };
+}
+
+// A rollback keeps the replicas that were chosen during the incident, unless it would then start none.
+function scaledAlike(
+  other: ServiceSpec | null,
+  before: Service,
+  spec: ServiceSpec,
+): ServiceSpec | null {
+  if (!other || !spec.replicated?.replicas || !differsOnlyInReplicas(before.spec, spec))
+    return other;
+  return { ...other, replicated: spec.replicated };
+}

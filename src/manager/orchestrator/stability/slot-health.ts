@@ -1,0 +1,79 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
+import { specHistoryOf } from "../../../model/specs/spec-history.ts";
+import { timestampMs } from "../../../model/time.ts";
+import { containerTest } from "../dirty.ts";
+import { fitsNowhere } from "../handover/handover.ts";
+import { hasFailed, isAttempt } from "../restart-policy.ts";
+import type { Slot } from "../slots.ts";
+import { isOccupied } from "../slots.ts";
+import { endedByItself, hasEnded, observedAtMs, runningAtMs, shouldRun } from "../task-facts.ts";
+import { configOf } from "../update-settings.ts";
+
+/** A task need not outlive earlier crashes by running longer than this. */
+const provingMaxMs = 60_000;
+
+/** How the service's current spec fares in one slot. */
+export interface SlotHealth {
+  readonly state: "proven" | "failing" | "outdated" | "starting" | "unschedulable" | "empty";
+  readonly failures: number;
+  /** The longest that a task of the spec has run. */
+  readonly longestRunMs: number;
+  /** When the running task counts as proven; infinite without one. */
+  readonly provenAtMs: number;
+}
+
+/**
+ * Pure: a task is proven once it has completed its work, or has outlived the monitor period and the earlier crashes of
+ * its slot.
+ */
+export function slotHealthOf(service: Service, nowMs: number): (slot: Slot) => SlotHealth {
+  const sinceMs = timestampMs(specHistoryOf(service).since);
+  const { monitorMs } = configOf(service);
+  const hasContainer = containerTest(service.spec);
+  const isCurrent = (task: Task) =>
+    hasContainer(task) && !(hasEnded(task) && observedAtMs(task) < sinceMs);
+  const longestRunMs = (tasks: readonly Task[]) =>
+    tasks.reduce((longest, task) => Math.max(longest, runTimeMs(task, nowMs)), 0);
+  return (slot) => {
+    const tasks = slot.tasks.filter(isCurrent);
+    const failed = tasks.filter((task) => isAttempt(task) && hasFailed(task));
+    const neededMs = Math.max(monitorMs, Math.min(1.5 * longestRunMs(failed), provingMaxMs));
+    const running = [...slot.clean, ...(slot.outdated ? [] : slot.dirty)].flatMap(
+      (task) => runningAtMs(task) ?? [],
+    );
+    const last = tasks.findLast(endedByItself);
+    const hasCompleted = last !== undefined && !hasFailed(last) && !slot.outdated;
+    const provenAtMs = hasCompleted ? 0 : Math.min(...running) + neededMs;
+    return {
+      state: provenAtMs <= nowMs ? "proven" : failed.length > 0 ? "failing" : openState(slot),
+      failures: failed.length,
+      longestRunMs: longestRunMs(tasks),
+      provenAtMs,
+    };
+  };
+}
+
+/** When the first task of the current spec counts as proven; infinite while none runs. */
+export function earliestProofMs(service: Service, slots: readonly Slot[], nowMs: number): number {
+  const healthOf = slotHealthOf(service, nowMs);
+  let earliestMs = Number.POSITIVE_INFINITY;
+  for (const slot of slots) {
+    earliestMs = Math.min(earliestMs, healthOf(slot).provenAtMs);
+    if (earliestMs <= nowMs) break;
+  }
+  return earliestMs;
+}
+
+function openState(slot: Slot): SlotHealth["state"] {
+  if (slot.outdated) return "outdated";
+  if (slot.clean.some(fitsNowhere)) return "unschedulable";
+  return isOccupied(slot) ? "starting" : "empty";
+}
+
+// A task on a lost node never reports its end, so its run is taken to end with its last change.
+function runTimeMs(task: Task, nowMs: number): number {
+  const liveUntilMs = shouldRun(task) ? nowMs : timestampMs(task.meta?.updatedAt);
+  const endMs = hasEnded(task) ? observedAtMs(task) : liveUntilMs;
+  return endMs - (runningAtMs(task) ?? endMs);
+}

@@ -1,0 +1,52 @@
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { writesToMounts } from "../../../model/defaults.ts";
+import { rollbackTargetOf } from "../../../model/specs/spec-history.ts";
+import { allows } from "../../../model/volumes/allowed-nodes.ts";
+import type { Action } from "../actions.ts";
+import type { DecisionContext } from "../new-task.ts";
+import { createTask } from "../new-task.ts";
+import type { Slot, SlotKey } from "../slots.ts";
+import { earliestProofMs } from "../stability/slot-health.ts";
+import { assessSlots } from "../stability/spec-outcome.ts";
+import type { NodeLookup } from "../task-facts.ts";
+import { specVersionOf } from "../task-facts.ts";
+import { isPaused } from "../update-status.ts";
+
+/** Whether the service is paused in an update, or was scaled during one. Its new spec may not work. */
+export function isUnfinishedUpdate({ updateStatus, specHistory }: Service): boolean {
+  const state = updateStatus?.state;
+  return state === "UPDATE_PAUSED" || (state === "UPDATING" && Boolean(specHistory?.scaledVersion));
+}
+
+/** Pure: the first tasks of new slots. While the new spec of an update is in doubt, they get the stable one. */
+export function fillSlots(
+  service: Service,
+  keys: readonly SlotKey[],
+  slots: readonly Slot[],
+  nodes: NodeLookup,
+  context: DecisionContext,
+): Action[] {
+  const spec = keys.length > 0 ? stableSpecFor(service, slots, context.nowMs) : null;
+  return keys.map((key) => {
+    if (spec === null || (key.nodeId !== "" && !allows(spec.task, nodes.get(key.nodeId))))
+      return createTask(service, key, "RUNNING", context);
+    const stable = { ...service, spec, specVersion: service.previousSpecVersion };
+    return { ...createTask(stable, key, "RUNNING", context), specVersion: specVersionOf(service) };
+  });
+}
+
+function stableSpecFor(
+  service: Service,
+  slots: readonly Slot[],
+  nowMs: number,
+): ServiceSpec | null {
+  const spec = isUnfinishedUpdate(service) ? rollbackTargetOf(service) : null;
+  if (spec === null || service.handover?.yielded.length) return null;
+  const isInDoubt = isPaused(service)
+    ? assessSlots(service, slots, nowMs).outcome !== "SPEC_STABLE"
+    : earliestProofMs(service, slots, nowMs) > nowMs;
+  // The new version may have converted data that only it has been using.
+  const hasData = writesToMounts(spec) || Boolean(service.kept?.volumes.length);
+  return isInDoubt && (!hasData || slots.some(({ outdated }) => outdated)) ? spec : null;
+}

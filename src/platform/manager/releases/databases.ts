@@ -1,0 +1,107 @@
+import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
+import type { Release } from "../../../gen/skep/Release.ts";
+import type { ReleaseStep } from "../../../gen/skep/ReleaseStep.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { isPrepared } from "../../../manager/orchestrator/handover/handover.ts";
+import {
+  earliestProofMs,
+  slotHealthOf,
+} from "../../../manager/orchestrator/stability/slot-health.ts";
+import { assessSpec } from "../../../manager/orchestrator/stability/spec-outcome.ts";
+import { isDatabase } from "../../../model/database.ts";
+import { hasSucceeded, releasesOf } from "../../../model/releases.ts";
+import { withDatabaseImageOf } from "../../../model/specs/database-image.ts";
+import { rollbackTargetOf } from "../../../model/specs/spec-history.ts";
+import { timestampMs } from "../../../model/time.ts";
+import type { StoreView } from "../../../store/store-view.ts";
+import { wantedSlots } from "../standing/wanted-slots.ts";
+import type { Content } from "./content.ts";
+import { serviceOf } from "./judge-step.ts";
+
+// A database that has run with a newer image may have converted its files. So it keeps that image when a release is
+// undone or rolled back.
+
+/** Pure: the content of a rollback in which databases keep their images, with a warning for each. */
+export function withoutDowngrades(
+  view: StoreView,
+  content: Content,
+  { stack, isRollback, rollbackTo, rollbackOptions }: CreateReleaseRequest,
+  nowMs: number,
+): { readonly content: Content; readonly warnings: string[] } {
+  const warnings: string[] = [];
+  if (!isRollback || rollbackOptions?.allowsDowngrade) return { content, warnings };
+  const releases = releasesOf(view, stack).filter(hasSucceeded);
+  // The release that first had this content may have been dropped.
+  const number =
+    rollbackTo ||
+    releases.findLast((release) => (release.rollbackTo || release.number) === content.rollbackTo)
+      ?.number;
+  const services = content.services.map((step) => {
+    const service = view.byName("service", step.name);
+    const newer = service
+      ? specThatRan(view, service, nowMs)
+      : releases.flatMap(({ steps }) => steps).find(({ name, spec }) => spec && name === step.name)
+          ?.spec;
+    const spec = step.spec && withDatabaseImageOf(step.spec, newer ?? null);
+    if (spec === step.spec) return step;
+    warnings.push(
+      `${keptImageText(spec)}; \`skep rollback ${stack} --to ${number} --allow-downgrade\` downgrades it`,
+    );
+    return { ...step, spec, buildKey: "" };
+  });
+  return { content: { ...content, services }, warnings };
+}
+
+/** Pure: the spec that a step returns to when its release is undone. */
+export function undoTargetOf(
+  view: StoreView,
+  service: Service,
+  before: ServiceSpec,
+  nowMs: number,
+): ServiceSpec {
+  const spec = withDatabaseImageOf(before, service.spec);
+  return spec !== before && hasRun(view, service, nowMs) ? spec : before;
+}
+
+/** Pure: until when the undo of a step waits to see whether the new image of a database runs. 0 if it need not wait. */
+export function upgradeDecidedAtMs(
+  view: StoreView,
+  release: Release,
+  step: ReleaseStep,
+  nowMs: number,
+): number {
+  const service = step.action === "STEP_UPDATE" ? serviceOf(view, step) : undefined;
+  if (!service || !step.before || withDatabaseImageOf(step.before, service.spec) === step.before)
+    return 0;
+  const { slots } = wantedSlots(view, service);
+  const hasStarted = slots.some(({ clean }) =>
+    clean.some((task) => task.desiredState === "RUNNING" && isPrepared(task)),
+  );
+  const hasFailed = slots.map(slotHealthOf(service, nowMs)).some(({ failures }) => failures > 0);
+  if (!hasStarted || hasFailed) return 0;
+  return Math.min(
+    earliestProofMs(service, slots, nowMs),
+    timestampMs(release.failure?.at) + release.timeoutMs,
+  );
+}
+
+export function keptImageText(spec: ServiceSpec | null): string {
+  const image = spec?.task?.container?.image.replace(/(@sha256:\w{12})\w+/, "$1…");
+  return `database ${spec?.annotations?.name} keeps the image ${image}, because the earlier one may not read its files`;
+}
+
+function specThatRan(view: StoreView, service: Service, nowMs: number): ServiceSpec | null {
+  if (!isDatabase(service.spec)) return null;
+  const isStable = assessSpec(view, service, nowMs).outcome === "SPEC_STABLE";
+  return isStable || hasRun(view, service, nowMs) ? service.spec : rollbackTargetOf(service);
+}
+
+function hasRun(view: StoreView, service: Service, nowMs: number): boolean {
+  return wantedSlots(view, service)
+    .slots.map(slotHealthOf(service, nowMs))
+    .some(
+      ({ state, failures, longestRunMs }) =>
+        state === "proven" || (longestRunMs > 0 && failures === 0),
+    );
+}

@@ -1,0 +1,96 @@
+import assert from "node:assert/strict";
+import type { ReleaseStepInput } from "../../../../../src/gen/skep/ReleaseStep.ts";
+import { withDatabaseImageOf } from "../../../../../src/model/specs/database-image.ts";
+import { progressOf } from "../../../../../src/platform/manager/releases/progress.ts";
+import { aServiceSpec } from "../../../../support/fakes/builders.ts";
+import { table } from "../../../../support/tables.ts";
+import { ReleaseCluster, step } from "./release-cluster.ts";
+
+const job = { replicatedJob: { maxConcurrent: 1, totalCompletions: 1 } };
+const database = (image: string, source = "data") =>
+  step("db", image, {
+    task: { container: { mounts: [{ type: "VOLUME", source, target: "/data" }] } },
+  });
+const stack = (db: string, web: string) => ({ services: [step("db", db), step("web", web)] });
+
+describe("a database in a release that goes back", () => {
+  let cluster: ReleaseCluster;
+  beforeEach(async () => {
+    cluster = new ReleaseCluster();
+    await cluster.deploy(stack("redis:1", "web:1"));
+  });
+
+  it("keeps an image that has run, without a restart", async () => {
+    const release = await cluster.deploy(stack("redis:2", "web:bad"));
+    assert.deepEqual(cluster.services, ["db redis:2 [redis:2]", "web web:1 [web:1]"]);
+    assert.deepEqual(
+      cluster.started.filter((image) => image.startsWith("redis")),
+      ["redis:1", "redis:2"],
+    );
+    const [db] = progressOf(release, cluster.view, cluster.memory.clock.now());
+    assert.match(db?.note ?? "", /keeps the image redis:2/);
+  });
+
+  for (const image of ["redis:bad", "redis:hangs"])
+    it(`returns from ${image}`, async () => {
+      await cluster.deploy(stack(image, "web:bad"));
+      assert.deepEqual(cluster.services, ["db redis:1 [redis:1]", "web web:1 [web:1]"]);
+    });
+
+  it("is downgraded by a rollback only on request", async () => {
+    await cluster.deploy(stack("redis:2", "web:2"));
+    const { warnings } = await cluster.request({ isRollback: true });
+    assert.match(warnings.join(), /--to 1 --allow-downgrade/);
+    await cluster.finish();
+    assert.deepEqual(cluster.services, ["db redis:2 [redis:2]", "web web:1 [web:1]"]);
+    await cluster.deploy({
+      isRollback: true,
+      rollbackTo: 1,
+      rollbackOptions: { allowsDowngrade: true },
+    });
+    assert.equal(cluster.services[0], "db redis:1 [redis:1]");
+  });
+
+  it("is created again with the image that it had last", async () => {
+    await cluster.deploy(stack("redis:2", "web:1"));
+    await cluster.deploy({ services: [step("web", "web:1")] });
+    await cluster.deploy({ isRollback: true, rollbackTo: 1 });
+    assert.equal(cluster.services[0], "db redis:2 [redis:2]");
+  });
+});
+
+table(
+  "the image of a restored spec",
+  ([restored, newer]: ReleaseStepInput[]) =>
+    withDatabaseImageOf(aServiceSpec(restored?.spec ?? {}), aServiceSpec(newer?.spec ?? {})).task
+      ?.container?.image,
+  {
+    "is the newer one on the same files": [[database("redis:1"), database("redis:2")], "redis:2"],
+    "is its own if the newer one had other files": [
+      [database("redis:1"), database("redis:2", "new")],
+      "redis:1",
+    ],
+    "is its own for an application": [[database("app:1"), database("app:2")], "app:1"],
+  },
+);
+
+describe("a one-shot whose spec went back without a run", () => {
+  const kinds = { job, script: { task: { restart: { condition: "RESTART_NONE" } } } } as const;
+  for (const [kind, spec] of Object.entries(kinds))
+    for (const web of ["web:2", "web:bad"])
+      it(`runs once at the next deploy, as a ${kind} after ${web}`, async () => {
+        const cluster = new ReleaseCluster();
+        const after = { assets: "service_completed_successfully" };
+        const deploy = (assets: string, image: string) =>
+          cluster.deploy({
+            services: [step("assets", assets, spec), step("web", image, {}, after)],
+          });
+        const runs = () => cluster.started.filter((image) => image.startsWith("migrate")).join();
+        await deploy("migrate:1", "web:1");
+        if (!(await deploy("migrate:2", web)).failure) await cluster.deploy({ isRollback: true });
+        assert.equal(runs(), "migrate:1,migrate:2");
+        await deploy("migrate:1", "web:1");
+        await deploy("migrate:1", "web:1");
+        assert.equal(runs(), "migrate:1,migrate:2,migrate:1");
+      });
+});
