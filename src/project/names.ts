@@ -4,9 +4,6 @@ import { invalidArgument } from "../base/errors.ts";
 /** The label that holds the name of an object's stack. Docker uses the same one, so both see each other's stacks. */
 export const stackLabel = "com.docker.stack.namespace";
 
-/** Docker's label for the image name in the compose file, without the resolved digest. */
-export const imageLabel = "com.docker.stack.image";
-
 /** The name of a stack's object: "shop_web" for "web" in the stack "shop". */
 export function scopedName(stack: string, name: string): string {
   return `${stack}_${name}`;

@@ -15,7 +15,11 @@ export interface GuardFlags {
 
 /** Adds `--on-undo` and `--drop-file`. */
 export function withGuardFlags(command: Command): Command {
-  return withDropFlag(command).option(
+  return withUndoFlag(withDropFlag(command));
+}
+
+export function withUndoFlag(command: Command): Command {
+  return command.option(
     "--on-undo <action>",
     "ask, warn or refuse if it would undo the work of others (default: x-skep-on-undo, or else ask, which only warns without a terminal)",
     (text) => parseChoice("--on-undo", text, onUndoChoices),

@@ -1,11 +1,12 @@
 import { maskJson } from "../../api/syntax/variables/mask.ts";
 import type { RollbackJson } from "../../api/wire/console-stack.ts";
-import type { ReleaseCreatedJson } from "../../api/wire/release.ts";
+import type { ReleaseCreatedJson, ReleaseJson } from "../../api/wire/release.ts";
 import { field } from "../../base/json-field.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import { checkStackName } from "../../project/names.ts";
+import { rollbackLosses } from "../../project/undoing/rollback-losses.ts";
 import { betweenText, changesText } from "../deploy/release-texts.ts";
-import { cancelRelease, createRelease, getRelease } from "../stacks/release-calls.ts";
+import { cancelRelease, createRelease, getRelease, listReleases } from "../stacks/release-calls.ts";
 import { readMask } from "../stacks/stored-values.ts";
 import { countField, textField } from "./fields.ts";
 import type { JsonCall } from "./route.ts";
@@ -23,9 +24,15 @@ export async function releaseDiff(call: JsonCall): Promise<string> {
 /** Tries a rollback to the release `to`. With the `diff` that the user has seen, it also starts it. */
 export async function rollBackStack(call: JsonCall): Promise<RollbackJson> {
   const [session, stack, to] = [sessionOf(call), stackOf(call), countField(call.body, "to")];
-  const mask = await readMask(session, stack);
+  const [mask, releases] = await Promise.all([
+    readMask(session, stack),
+    listReleases(session, stack),
+  ]);
   const ask = async (isDryRun: boolean) =>
-    maskJson(rollbackJson(await createRelease(session, stack, {}, { isDryRun, to })), mask);
+    maskJson(
+      rollbackJson(await createRelease(session, stack, {}, { isDryRun, to }), releases),
+      mask,
+    );
   const tried = await ask(true);
   const seen = field(call.body, "diff");
   if (seen === undefined) return tried;
@@ -43,9 +50,13 @@ export async function undoRelease(call: JsonCall): Promise<object> {
   return {};
 }
 
-function rollbackJson({ Release, Unchanged, Warnings }: ReleaseCreatedJson): RollbackJson {
+function rollbackJson(
+  { Release, Unchanged, Warnings }: ReleaseCreatedJson,
+  releases: readonly ReleaseJson[],
+): RollbackJson {
   const diff = Unchanged ? "" : changesText(Release, false);
-  return { number: Release.Number, diff, warnings: Warnings };
+  const losses = Unchanged ? [] : rollbackLosses(releases, Release).map(({ text }) => text);
+  return { number: Release.Number, diff, warnings: [...losses, ...Warnings] };
 }
 
 function stackOf({ body }: JsonCall): string {

@@ -1,8 +1,8 @@
+import { imageLabel } from "../../api/syntax/stack-label.ts";
 import { covers } from "../../api/syntax/users/rights.ts";
 import { deployerKeyMark } from "../../api/wire/build.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { hasStatus, ignoring } from "../../client/routes/api-error.ts";
-import { imageLabel } from "../../project/names.ts";
 import type { RunningStack } from "../../project/plan/check-project.ts";
 import { type PlannedBuild, planBuilds, withImageNames } from "../../project/plan/plan-builds.ts";
 import type { ServiceStep } from "../../project/plan/plan-stack.ts";

@@ -68,6 +68,10 @@ export function failureText(
   if (Failure?.Log) lines.push("its last log lines:", Failure.Log);
   const stuck = wayBack.filter(({ State }) => State === "failed");
   lines.push(...stuck.map(({ Note }) => `on the way back: ${Note}`));
+  const exceptions = undoExceptions(release);
+  lines.push(...exceptions);
+  const undone =
+    exceptions.length > 0 ? "The rest of the deploy was undone" : "The deploy was undone";
   const staying = wayBack.filter(({ State }) => State === "stays").map(({ Name }) => Name);
   if (staying.length > 0) {
     lines.push(
@@ -77,17 +81,19 @@ export function failureText(
   } else if (stuck.length > 0)
     lines.push("The services have their former specs again, but not all of them run.");
   else if (former?.lapses.length)
-    lines.push(
-      `The deploy was undone, but release ${former.number} is not serving:`,
-      ...former.lapses,
-    );
-  else if (former !== undefined)
+    lines.push(`${undone}, but release ${former.number} is not serving:`, ...former.lapses);
+  else if (former !== undefined && exceptions.length === 0)
     lines.push(`The deploy was undone, and release ${former.number} is serving.`);
   else if (Services.every(({ Action }) => Action === "create")) {
     lines.push("Its services were removed again. Their volumes are kept.");
-  } else lines.push("The deploy was undone.");
+  } else lines.push(`${undone}.`);
   if (hasMigration(release)) lines.push(migrationNote);
   return lines.join("\n");
+}
+
+/** Pure: a sentence for each service that an undone release has left at its new version. */
+export function undoExceptions({ Progress = [] }: ReleaseJson): string[] {
+  return Progress.flatMap(({ State, Note }) => (State === "done" && Note) || []);
 }
 
 export const migrationNote = "Going back does not undo a migration: the data stays as it is.";

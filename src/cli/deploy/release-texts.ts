@@ -145,7 +145,9 @@ function stepLines(service: ReleaseServiceJson, names: NetworkNames, isFull: boo
     case "remove":
       return [`- service ${Name}`];
     case "retry":
-      return [`~ service ${Name} has failed, and runs again`];
+      return [
+        `~ service ${Name} ${service.RanOtherSpec ? "last ran as another version" : "has failed"}, and runs again`,
+      ];
     case "record":
       return [`~ service ${Name}, which does not run`, ...fields];
     case "update":

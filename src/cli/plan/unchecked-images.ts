@@ -1,4 +1,4 @@
-import { imageLabel } from "../../project/names.ts";
+import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type { StackPlan } from "../../project/plan/plan-stack.ts";
 import type { Session } from "../session.ts";
 

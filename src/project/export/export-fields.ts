@@ -1,3 +1,4 @@
+import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type {
   ContainerSpecJson,
   ResourcesJson,
@@ -15,7 +16,6 @@ import {
   rollbackFields,
   updateFields,
 } from "../fields/service-fields.ts";
-import { imageLabel } from "../names.ts";
 import { isSameReference } from "../values/image-names.ts";
 import { privilegeSettingsOf } from "../values/privilege-settings.ts";
 import { defaultOrderOf } from "../values/route-flags.ts";

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import { programOf } from "../../api/syntax/image-program.ts";
+import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type { ProjectPlaceJson, ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
-import { imageLabel } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import { serviceSpecOf } from "../specs/stack-service.ts";
 import { withImageNames } from "./plan-builds.ts";

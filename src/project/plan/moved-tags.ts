@@ -1,6 +1,7 @@
+import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type { ReleaseJson } from "../../api/wire/release.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
-import { imageLabel, serviceNameOf } from "../names.ts";
+import { serviceNameOf } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import type { ServiceStep } from "./plan-stack.ts";
 import { type BuiltStack, imageChoices, imageOf } from "./resolve-images.ts";

@@ -1,6 +1,6 @@
+import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type { ReleaseRequestJson } from "../../api/wire/release.ts";
 import { configText } from "../export/print-config.ts";
-import { imageLabel } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import { networkRequests } from "../specs/stack-objects.ts";
 import type { StackPlan } from "./plan-stack.ts";

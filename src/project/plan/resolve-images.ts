@@ -1,7 +1,8 @@
+import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type { DistributionJson } from "../../api/wire/image.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { imageOf as exportedImageOf } from "../export/export-fields.ts";
-import { imageLabel, serviceNameOf } from "../names.ts";
+import { serviceNameOf } from "../names.ts";
 import type { StackModel } from "../schema/stack-model.ts";
 import { isSameReference } from "../values/image-names.ts";
 import { type HeldImage, isDatabaseSpec } from "./database-images.ts";

@@ -1,4 +1,5 @@
 import { hasNoNetwork } from "../../api/syntax/compose-labels.ts";
+import { imageLabel } from "../../api/syntax/stack-label.ts";
 import type {
   NetworkAttachmentConfigJson,
   ResourceRequirementsJson,
@@ -18,7 +19,7 @@ import {
   rollbackFields,
   updateFields,
 } from "../fields/service-fields.ts";
-import { imageLabel, objectName, scopedName, stackLabels } from "../names.ts";
+import { objectName, scopedName, stackLabels } from "../names.ts";
 import type { ServiceFields } from "../schema/decode-service.ts";
 import { servicePorts } from "../schema/service-ports.ts";
 import type { StackModel, StackService } from "../schema/stack-model.ts";

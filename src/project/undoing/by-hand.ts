@@ -12,8 +12,11 @@ export function openChanges(releases: readonly ReleaseJson[]): HandChangeJson[] 
 }
 
 /** Pure: those of the changes that a release takes back. A field counts for the last who has changed it. */
-export function undoneByHand(changes: readonly HandChangeJson[], planned: ReleaseJson): Finding[] {
-  return changes.flatMap((change, at): Finding | [] => {
+export function undoneChanges(
+  changes: readonly HandChangeJson[],
+  planned: ReleaseJson,
+): HandChangeJson[] {
+  return changes.flatMap((change, at) => {
     const later = changes
       .slice(at + 1)
       .filter(({ Kind, Name }) => Kind === change.Kind && Name === change.Name);
@@ -21,11 +24,21 @@ export function undoneByHand(changes: readonly HandChangeJson[], planned: Releas
     const Fields = change.Fields.filter(
       (field) => touched.includes(field) && !later.some((one) => one.Fields.includes(field)),
     );
-    if (Fields.length === 0) return [];
-    const when = change.At.replace(/T(\d\d:\d\d).*/, " $1 UTC");
-    const text = `undoes what ${change.User} changed by hand on ${when}: ${handChangeText({ ...change, Fields })}`;
-    return { kind: "by-hand", text };
+    return Fields.length === 0 ? [] : { ...change, Fields };
   });
+}
+
+/** Pure: a finding for each of the `undoneChanges`. */
+export function undoneByHand(changes: readonly HandChangeJson[], planned: ReleaseJson): Finding[] {
+  return undoneChanges(changes, planned).map((change) => ({
+    kind: "by-hand",
+    text: undoneText(change),
+  }));
+}
+
+export function undoneText(change: HandChangeJson): string {
+  const when = change.At.replace(/T(\d\d:\d\d).*/, " $1 UTC");
+  return `undoes what ${change.User} changed by hand on ${when}: ${handChangeText(change)}`;
 }
 
 /** Pure: such as "service shop_web: Env[SIGNUPS]". */

@@ -1,6 +1,6 @@
+import { imageLabel } from "../../../src/api/syntax/stack-label.ts";
 import type { ReleaseJson } from "../../../src/api/wire/release.ts";
 import type { ServiceSpecJson } from "../../../src/api/wire/service.ts";
-import { imageLabel } from "../../../src/project/names.ts";
 import { baseNames } from "../../../src/project/plan/build-order.ts";
 import { movedTagLines } from "../../../src/project/plan/moved-tags.ts";
 import { changesBetween, changesOfPlan } from "../../../src/project/plan/object-changes.ts";

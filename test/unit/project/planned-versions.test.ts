@@ -1,9 +1,9 @@
+import { imageLabel } from "../../../src/api/syntax/stack-label.ts";
 import type {
   ContainerSpecJson,
   ServiceSpecJson,
   TaskSpecJson,
 } from "../../../src/api/wire/service.ts";
-import { imageLabel } from "../../../src/project/names.ts";
 import { withChangedSecrets } from "../../../src/project/plan/file-versions.ts";
 import { movedTagLines, neverPulledLines } from "../../../src/project/plan/moved-tags.ts";
 import {

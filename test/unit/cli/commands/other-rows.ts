@@ -366,6 +366,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
     rows: {
       "--to": [bad("--to", "last", "the number of a release")],
       "--wait-timeout": [bad("--wait-timeout", "soon", duration)],
+      "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse")],
     },
   },
   "stack rollback": {
@@ -376,6 +377,7 @@ export const otherRows: Readonly<Record<string, OtherRows>> = {
         bad("--to", "0", "the number of a release"),
       ],
       "--wait-timeout": [bad("--wait-timeout", "soon", duration)],
+      "--on-undo": [bad("--on-undo", "never", "ask, warn, refuse")],
     },
   },
   "stack diff": {

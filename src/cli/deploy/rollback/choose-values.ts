@@ -1,0 +1,68 @@
+import type {
+  ReleaseCreatedJson,
+  ReleaseJson,
+  ReleaseRequestJson,
+} from "../../../api/wire/release.ts";
+import type { ServiceJson } from "../../../api/wire/service.ts";
+import type { StackValuesJson } from "../../../api/wire/variables.ts";
+import {
+  differingNames,
+  noInputs,
+  settledInputs,
+} from "../../../project/variables/changed-inputs.ts";
+import { choose, confirm, mayAsk } from "../../input/confirm.ts";
+import { planValues } from "../../plan/plan-values.ts";
+import type { Session } from "../../session.ts";
+import type { RollbackFlags } from "./rollback-run.ts";
+import { withNetworkNames } from "./rollback-run.ts";
+
+/** Resolves with what the request must add if the earlier release gets today's variables. */
+export async function chooseValues(
+  session: Session,
+  { Release: release, Inputs: inputs, Unchanged }: ReleaseCreatedJson,
+  { Stored, Imports }: StackValuesJson,
+  flags: RollbackFlags,
+): Promise<ReleaseRequestJson | undefined> {
+  const { Stack: stack, RollbackTo: number = release.Number } = release;
+  const from = inputs ?? noInputs;
+  const names = differingNames(from, { ...from, Stored, Imports });
+  if (names.length === 0) return undefined;
+  const to = {
+    ...settledInputs(stack, { ...from, Stored, Imports }, names),
+    Changed: [],
+    BasedOn: 0,
+  };
+  const services = servicesIn(release);
+  const plan = await planValues(session, stack, { from, to }, services).catch((error: unknown) => {
+    if (flags.keepVariables) throw error;
+    return { obstacle: "its files do not take them" };
+  });
+  const fact = `the services get the values of release ${number} for ${names.join(", ")}`;
+  const later = `${fact}, but a rollback leaves the stored variables alone, and the next deploy applies them again`;
+  const asks = mayAsk(flags) && !flags.dryRun && !Unchanged;
+  if ("obstacle" in plan) {
+    const reason = `release ${number} cannot get today's values, because ${plan.obstacle}`;
+    if (flags.keepVariables)
+      throw new Error(`${reason}; check out its commit, and run \`skep deploy\``);
+    session.warn(`${later}; ${reason}`);
+    if (asks) await confirm("Roll back anyway?", flags);
+    return undefined;
+  }
+  const question = `Release ${number} had other values for ${names.join(", ")}. Keep today's values? [y/n]`;
+  const keeps =
+    flags.keepVariables ||
+    plan.content.Services.length === 0 ||
+    (asks && (await choose(question, ["yes", "no"])) === "yes");
+  if (keeps) return { ...plan.content, Inputs: to };
+  session.warn(
+    `${later}; \`skep rollback ${stack} --to ${flags.to ?? number} --keep-variables\` keeps today's`,
+  );
+  return undefined;
+}
+
+function servicesIn(release: ReleaseJson): ServiceJson[] {
+  const blank = { ID: "", Version: { Index: 0 }, CreatedAt: "", UpdatedAt: "", Endpoint: {} };
+  return release.Services.flatMap(({ Spec }) =>
+    Spec ? { ...blank, Spec: withNetworkNames(Spec, release) } : [],
+  );
+}

@@ -1,0 +1,60 @@
+import { openChanges } from "../../../project/undoing/by-hand.ts";
+import { changesText } from "../release-texts.ts";
+import { chooseValues } from "./choose-values.ts";
+import { guardRollback } from "./guard-rollback.ts";
+import type { RollbackPlan, RollbackRun } from "./rollback-run.ts";
+import { tryRollback } from "./rollback-run.ts";
+
+/**
+ * Chooses the release, and what it keeps of today's stack. Without a number, it skips the releases that would change
+ * nothing. Throws if none is left, and if the guard refuses.
+ */
+export async function planRollback(run: RollbackRun, to: number): Promise<RollbackPlan> {
+  const { session, stack, releases, flags } = run;
+  const { plan, target, skipsDowngrade } = await planFor(run, to);
+  const { Release, Unchanged } = plan.dryRun;
+  if (flags.to !== undefined || (!Unchanged && changesText(Release, false) !== "")) return plan;
+  const futile = `a rollback to release ${target} would change nothing`;
+  const history = `\`skep stack history ${stack}\` shows the releases, and --to chooses one`;
+  // In these two cases the user most likely means this release, and an earlier one would be a surprise.
+  if (skipsDowngrade)
+    throw new Error(
+      "the rollback would change nothing, because databases keep their images\nadd --allow-downgrade if the earlier image can read today's files",
+    );
+  if (!Unchanged && !plan.request.Services && openChanges(releases).length > 0)
+    throw new Error(
+      `${futile}, because the services were already changed back by hand\n${history}`,
+    );
+  const earlier = releases.find(
+    ({ State, Number: number }) => State === "deployed" && number < target,
+  );
+  if (earlier === undefined)
+    throw new Error(`${futile}, and stack ${stack} has no good release before it\n${history}`);
+  session.warn(`${futile}, so it goes further back`);
+  return await planRollback(run, earlier.Number);
+}
+
+async function planFor(run: RollbackRun, to: number) {
+  const { session, values, flags, releases } = run;
+  const plain = await tryRollback(run, to, {
+    Prune: flags.prune ? "all" : "released",
+    Revision: values?.Revision,
+    ...(flags.allowDowngrade && { Rollback: { AllowDowngrade: true } }),
+  });
+  const { Release, SkipsDowngrade } = plain.dryRun;
+  const content = values?.Revision
+    ? await chooseValues(session, plain.dryRun, values, flags)
+    : undefined;
+  const withValues = content ? await tryRollback(run, to, { ...plain.request, ...content }) : plain;
+  const plan = await guardRollback(run, withValues);
+  // The request now names the databases' present images itself, so the leader no longer warns of them.
+  if (SkipsDowngrade && !plan.dryRun.SkipsDowngrade)
+    for (const text of plain.dryRun.Warnings)
+      if (!plan.dryRun.Warnings.includes(text)) session.warn(text);
+  const named = releases.find(({ Number: number }) => number === to) ?? Release;
+  return {
+    plan,
+    target: named.RollbackTo ?? named.Number,
+    skipsDowngrade: SkipsDowngrade,
+  };
+}

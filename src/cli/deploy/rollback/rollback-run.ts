@@ -1,0 +1,60 @@
+import type {
+  ReleaseCreatedJson,
+  ReleaseJson,
+  ReleaseRequestJson,
+} from "../../../api/wire/release.ts";
+import type { ServiceSpecJson } from "../../../api/wire/service.ts";
+import type { StackValuesJson } from "../../../api/wire/variables.ts";
+import type { OnUndo } from "../../../project/schema/decode-objects.ts";
+import type { ProjectFlags } from "../../project/open-project.ts";
+import type { Session } from "../../session.ts";
+import { createRelease } from "../../stacks/release-calls.ts";
+import type { ReleaseFlags } from "../submit.ts";
+
+export interface RollbackFlags extends ReleaseFlags, ProjectFlags {
+  readonly to?: string;
+  readonly keepVariables?: boolean;
+  readonly keepChanges?: boolean;
+  readonly allowDowngrade?: boolean;
+  readonly onUndo?: OnUndo;
+}
+
+/** What the steps of planning one rollback share. */
+export interface RollbackRun {
+  readonly session: Session;
+  readonly stack: string;
+  /** Newest first, without their specs. */
+  readonly releases: readonly ReleaseJson[];
+  readonly values: StackValuesJson | undefined;
+  readonly flags: RollbackFlags;
+}
+
+export interface RollbackPlan {
+  /** 0 leaves the choice of the release to the leader. */
+  readonly to: number;
+  readonly request: Partial<ReleaseRequestJson>;
+  readonly dryRun: ReleaseCreatedJson;
+}
+
+export async function tryRollback(
+  { session, stack }: RollbackRun,
+  to: number,
+  request: RollbackPlan["request"],
+): Promise<RollbackPlan> {
+  return {
+    to,
+    request,
+    dryRun: await createRelease(session, stack, request, { isDryRun: true, to }),
+  };
+}
+
+/** Pure: a dry run makes up the IDs of networks that are gone, so a spec that is sent back needs their names. */
+export function withNetworkNames(
+  planned: ServiceSpecJson,
+  { Networks }: ReleaseJson,
+): ServiceSpecJson {
+  const spec = structuredClone(planned);
+  for (const network of spec.TaskTemplate.Networks ?? [])
+    network.Target = Networks.find(({ ID }) => ID === network.Target)?.Name ?? network.Target ?? "";
+  return spec;
+}

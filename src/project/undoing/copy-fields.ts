@@ -1,0 +1,43 @@
+import { hasUserKeys, itemKeyIn } from "../../api/specs/flatten-spec.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { field } from "../../base/json-field.ts";
+
+/** Pure: `target` with these fields of `source`, named as in diffs. An item of a list, such as a mount, is copied whole. */
+export function withFieldsOf(
+  target: ServiceSpecJson,
+  source: ServiceSpecJson,
+  fields: readonly string[],
+): ServiceSpecJson {
+  const isAffected = (path: string) =>
+    fields.some(
+      (name) => name === path || name.startsWith(`${path}.`) || name.startsWith(`${path}[`),
+    );
+  const copied = (path: string, into: unknown, from: unknown): unknown => {
+    if (fields.includes(path)) return from;
+    if (path !== "" && !isAffected(path)) return into;
+    const keyOf = path.endsWith(".Env") ? variableName : itemKeyIn(path.replace(/.*\./, ""));
+    if (keyOf) {
+      const isCopied = (item: unknown) => isAffected(`${path}[${keyOf(item)}]`);
+      return [...listOf(into).filter((item) => !isCopied(item)), ...listOf(from).filter(isCopied)];
+    }
+    const entries = Object.keys({ ...(into as object), ...(from as object) }).map((key) => [
+      key,
+      copied(childPath(path, key), field(into, key), field(from, key)),
+    ]);
+    return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+  };
+  return copied("", target, source) as ServiceSpecJson;
+}
+
+function childPath(path: string, key: string): string {
+  if (path === "") return key;
+  return hasUserKeys(path) ? `${path}[${key}]` : `${path}.${key}`;
+}
+
+function variableName(entry: unknown): string {
+  return String(entry).replace(/=.*/s, "");
+}
+
+function listOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}

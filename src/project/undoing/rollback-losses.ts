@@ -1,0 +1,82 @@
+import { filesTargetOf } from "../../api/syntax/project-files/marks.ts";
+import { buildFilesName } from "../../api/syntax/project-files/path-names.ts";
+import type { HandChangeJson, ReleaseJson } from "../../api/wire/release.ts";
+import type { ServiceSpecJson } from "../../api/wire/service.ts";
+import { openChanges, undoneChanges, undoneText } from "./by-hand.ts";
+import { withFieldsOf } from "./copy-fields.ts";
+
+/** A rotated secret or a change by hand that a rollback would undo. */
+export interface Loss extends Pick<HandChangeJson, "Kind" | "Name" | "Fields"> {
+  readonly isRotation: boolean;
+  readonly isByHand?: true;
+  readonly text: string;
+}
+
+/** Pure: `planned` is the dry run of the rollback, and `releases` come newest first. */
+export function rollbackLosses(releases: readonly ReleaseJson[], planned: ReleaseJson): Loss[] {
+  const rotations = [...changedSecrets(planned), ...replacedSecrets(planned)];
+  const byHand = undoneChanges(openChanges(releases), planned);
+  const overlap = (a: Loss, b: HandChangeJson) =>
+    a.Kind === b.Kind &&
+    a.Name === b.Name &&
+    b.Fields.every((name) => a.Fields.some((start) => name.startsWith(start)));
+  return [
+    ...rotations.filter((loss) => !byHand.some((change) => overlap(loss, change))),
+    ...byHand.map((change) => ({
+      ...change,
+      isByHand: true as const,
+      isRotation: rotations.some((loss) => overlap(loss, change)),
+      text: undoneText(change),
+    })),
+  ].map((loss) => ({ ...loss, text: `this rollback ${loss.text}` }));
+}
+
+/** Pure: the services of a planned rollback that differ once they keep what `losses` name. */
+export function specsRetaining(losses: readonly Loss[], planned: ReleaseJson): ServiceSpecJson[] {
+  return planned.Services.flatMap(({ Name, Spec, PreviousSpec }) => {
+    const fields = losses.flatMap((loss) =>
+      loss.Kind === "service" && loss.Name === Name ? loss.Fields : [],
+    );
+    return Spec && PreviousSpec && fields.length > 0
+      ? withFieldsOf(Spec, PreviousSpec, fields)
+      : [];
+  });
+}
+
+// Secrets also carry the project's files, which are part of the code.
+function changedSecrets({ Stack, Secrets, Services }: ReleaseJson): Loss[] {
+  const ofFiles = Services.flatMap(({ Spec }) => secretsOf(Spec))
+    .filter(({ File }) => filesTargetOf(File?.Name))
+    .map(({ SecretName }) => SecretName);
+  return Secrets.filter(
+    ({ Name, Outcome }) =>
+      Outcome === "changed" && !ofFiles.includes(Name) && Name !== buildFilesName(Stack),
+  ).map(({ Name }) => ({
+    Kind: "secret",
+    Name,
+    Fields: ["content"],
+    isRotation: true,
+    text: `undoes the rotation of secret ${Name}`,
+  }));
+}
+
+// Swarm's way to rotate: another secret is mounted at the same target.
+function replacedSecrets({ Services }: ReleaseJson): Loss[] {
+  return Services.flatMap(({ Name, Spec, PreviousSpec }) =>
+    secretsOf(PreviousSpec).flatMap(({ File, SecretName }) => {
+      const earlier = secretsOf(Spec).find((other) => other.File?.Name === File?.Name);
+      if (!earlier || earlier.SecretName === SecretName || filesTargetOf(File?.Name)) return [];
+      return {
+        Kind: "service",
+        Name,
+        Fields: [`TaskTemplate.ContainerSpec.Secrets[${File?.Name}]`],
+        isRotation: true,
+        text: `gives service ${Name} the secret ${earlier.SecretName} again, which ${SecretName} has replaced`,
+      };
+    }),
+  );
+}
+
+function secretsOf(spec: ServiceSpecJson | undefined) {
+  return spec?.TaskTemplate.ContainerSpec?.Secrets ?? [];
+}
