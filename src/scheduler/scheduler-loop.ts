@@ -313,7 +313,8 @@ function startsUpdate(event: StoreEvent): boolean {
   return (
     event.table === "service" &&
     event.object.updateStatus !== null &&
-    event.previous?.updateStatus === null
+    (event.previous?.updateStatus === null ||
+      event.previous?.specVersion?.index !== event.object.specVersion?.index)
   );
 }
 

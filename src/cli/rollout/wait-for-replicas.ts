@@ -1,3 +1,4 @@
+import { updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { Progress } from "../output/progress.ts";
@@ -10,8 +11,14 @@ import { taskFailure } from "./task-failure.ts";
 
 const pollMs = 200;
 
+/** Whether the service's update is paused, or waits for its canary. */
+export function isUpdateHeld(service: ServiceJson): boolean {
+  const isPaused = service.UpdateStatus?.State?.endsWith("paused") === true;
+  return !service.JobStatus && (isPaused || updateReason(service)?.kind === "canary");
+}
+
 /**
- * Waits for the replicas that scaling has added to a paused update. The service cannot converge, so only the new slots
+ * Waits for the replicas that scaling has added to such an update. The service cannot converge, so only the new slots
  * count. `before` is the service before it was scaled. Rejects if one of their tasks fails.
  */
 export async function waitForAddedReplicas(

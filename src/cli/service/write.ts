@@ -7,7 +7,7 @@ import { invalid, parseCount } from "../../project/values/values.ts";
 import { readFlagFile } from "../input/flag-file.ts";
 import { requirePortAddresses, withNamedAddresses } from "../rollout/bound-ports.ts";
 import { waitForService } from "../rollout/wait.ts";
-import { tasksInSlots, waitForAddedReplicas } from "../rollout/wait-for-replicas.ts";
+import { isUpdateHeld, tasksInSlots, waitForAddedReplicas } from "../rollout/wait-for-replicas.ts";
 import type { Session } from "../session.ts";
 import { specOfFlags } from "./create-spec.ts";
 import { kebabCase } from "./field-flags.ts";
@@ -149,16 +149,14 @@ async function scaleService(
 ): Promise<() => Promise<void>> {
   const service = await session.client.services.inspect(name);
   const { ID, Spec, UpdateStatus } = service;
-  const isPaused = ({ UpdateStatus: status, JobStatus }: ServiceJson) =>
-    !JobStatus && status?.State?.endsWith("paused");
-  const former = isPaused(service) ? await tasksInSlots(session, ID) : undefined;
+  const former = isUpdateHeld(service) ? await tasksInSlots(session, ID) : undefined;
   const scaled = structuredClone(Spec);
   setReplicas(scaled, replicas);
   // An unchanged spec would resume the update.
   if (!former || replicas !== Spec.Mode.Replicated?.Replicas)
     await putSpec(session, service, flags, scaled);
   // Docker and older managers end the pause.
-  if (former && isPaused(await session.client.services.inspect(ID)))
+  if (former && isUpdateHeld(await session.client.services.inspect(ID)))
     return () =>
       waitForAddedReplicas(session, service, new Set(former.map(({ Slot }) => Slot)), replicas);
   return () =>

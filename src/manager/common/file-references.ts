@@ -58,3 +58,8 @@ export function versionsOf(view: StoreView, table: FileTable, name: string): Fil
   const key = name.toLowerCase();
   return [...view.all(table)].filter((one) => fileName(one).toLowerCase() === key);
 }
+
+/** For validation: secrets and configs that do not exist yet have no ids. */
+export function withStandInIds(spec: ServiceSpec): ServiceSpec {
+  return fileTables.reduce((one, table) => withFileIds(one, table, ([id]) => id || "new"), spec);
+}

@@ -19,6 +19,8 @@ export function rollbackSpecOf(service: Service): AdjustedSpec {
     throw failedPrecondition(
       `service ${name} has no earlier version that worked; choose one with \`skep service update\``,
     );
-  const warning = `service ${name} was already rolled back, and stays at the last version that worked`;
+  const effect =
+    updateStatus.state === "ROLLBACK_PAUSED" ? "tries that version again" : "stays at that version";
+  const warning = `service ${name} was already rolled back, and ${effect}`;
   return { spec, warnings: [warning] };
 }

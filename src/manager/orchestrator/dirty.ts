@@ -23,6 +23,7 @@ import {
   observedState,
   specVersionOf,
 } from "./task-facts.ts";
+import { isRetry } from "./update-status.ts";
 
 /**
  * Whether a task must be replaced because it differs from its service's current spec. A change of the placement or
@@ -98,12 +99,13 @@ function differenceOf(wanted: TaskSpec | null, spec: TaskSpec | null): Differenc
 /**
  * Whether a task that is not dirty must get its service's settings and version. A slot whose last task has an earlier
  * version always gets another one, so a task whose restarts are limited needs the version even if nothing else differs.
+ * In a retry, the version makes its failure count for the update.
  */
 export function lagsBehind(service: Service, task: Task): boolean {
   if (specVersionOf(task) === specVersionOf(service) || isUnassigned(task)) return false;
   const { condition, maxAttempts } = restartPolicyOf(task.spec);
   const isLimited = condition !== "RESTART_ANY" || maxAttempts > 0;
-  return isLimited || !sameSettings(service.spec?.task, task.spec);
+  return isLimited || isRetry(service) || !sameSettings(service.spec?.task, task.spec);
 }
 
 /** Whether two tasks were created from equal specs, even if the service's version differs. */

@@ -40,10 +40,10 @@ export function servicesThatNeed(
   return users.filter(({ service }) => !isPendingDelete(service));
 }
 
-/** The previous spec, as long as an update or a rollback runs or is paused. */
+/** The previous spec, as long as an update or a rollback runs or is paused, and after one that has failed. */
 export function specToReturnTo(service: Service): ServiceSpec | null {
   const isOpen = !isJob(service) && (isUpdating(service) || isPaused(service));
-  return isOpen ? service.previousSpec : null;
+  return isOpen || service.specHistory?.outcome === "SPEC_FAILED" ? service.previousSpec : null;
 }
 
 // A task that has crashed counts if it is going to be restarted with its own spec.

@@ -19,7 +19,8 @@ import {
   stopTask,
 } from "./task-facts.ts";
 import { besideUnreachableMs } from "./unreachable/replacement-wait.ts";
-import { fallbackOf, planMoveInUpdate, planStandIn } from "./updates/stand-in.ts";
+import { isRetry } from "./update-status.ts";
+import { fallbackOf, isObsolete, planMoveInUpdate, planStandIn } from "./updates/stand-in.ts";
 
 /** How the slots of a service are supervised. */
 export interface SlotRules {
@@ -67,7 +68,8 @@ export function superviseSlot(
   if (next !== undefined && old !== undefined) {
     const isCanary = slot.outdated && hasCanaryBesideOld(service);
     const startFirst = rules.startFirst || isMoving(slot) || isCanary;
-    if (keepsPlace(old, next, startFirst) || rules.held?.has(slot))
+    if (isUnassigned(old) && isObsolete(service, slot, old)) surplus.push(old);
+    else if (keepsPlace(old, next, startFirst) || rules.held?.has(slot))
       actions.push(...planTrial(old, next, startFirst, context));
     else if (!isCanary || !staysBesideCanary(old, next)) surplus.push(old);
   }
@@ -84,7 +86,8 @@ export function superviseSlot(
     // A successor stays READY until it is prepared, so that it also waits for an old task that is restarted meanwhile.
     if (!isPrepared(task) && task === next && fallbackOf(service, slot) !== undefined) continue;
     const atMs = Math.max(
-      promotionTimeMs(task, slot.tasks, nodes) ?? Number.POSITIVE_INFINITY,
+      promotionTimeMs(task, withoutRetriedFailures(service, slot), nodes) ??
+        Number.POSITIVE_INFINITY,
       besideUnreachableMs(service, task, slot.tasks, nodes),
     );
     if (atMs === Number.POSITIVE_INFINITY) continue;
@@ -95,6 +98,14 @@ export function superviseSlot(
     }
   }
   return actions;
+}
+
+// A retry does not wait for the restart delay.
+function withoutRetriedFailures(service: Service, { tasks }: Slot): readonly Task[] {
+  if (!isRetry(service)) return tasks;
+  return tasks.filter(
+    (task) => observedState(task) !== "FAILED" || specVersionOf(task) === specVersionOf(service),
+  );
 }
 
 /** Stops the tasks that write what the service has yielded. One without a node may wait, if the next would be barred too. */

@@ -50,6 +50,11 @@ export function isPausedByFailure(service: Service): boolean {
   return isPaused(service) && updateReasonOf(service)?.kind !== "on-request";
 }
 
+/** Whether the update in progress resumes or replaces one that has failed. */
+export function isRetry(service: Service): boolean {
+  return isUpdating(service) && service.specHistory?.followsFailure === true;
+}
+
 /** When the current update started; 0 when that is unknown. */
 export function startedAtMs(service: Service): number {
   return timestampMs(service.updateStatus?.startedAt);

@@ -162,7 +162,7 @@ describe("updates that cannot make things worse", function () {
     const deploy = async (command: string) => {
       const config =
         "update_config: { order: start-first, failure_action: rollback, monitor: 1m }, rollback_config: { monitor: 200ms }";
-      const service = `{ image: "${image}", command: [sleep, "1000"], environment: [V=${command}], stop_grace_period: 2s, deploy: { replicas: 2, ${config} } }`;
+      const service = `{ image: "${image}", command: [sleep, "1000"], environment: [V=${command}], healthcheck: { test: "true" }, stop_grace_period: 2s, deploy: { replicas: 2, ${config} } }`;
       await run(
         "stack deploy --resolve-image never order -c",
         await file("order.yml", `services: { web: ${service} }`),
@@ -210,7 +210,7 @@ describe("updates that cannot make things worse", function () {
     for (const line of files) assert.match(await refused(line), /in use by .*may be rolled back/);
     await refused(`${update} --env-add A=1`);
     for (const line of [...files, "network rm old"])
-      assert.match(await refused(line), /in use by .*older task/);
+      assert.match(await refused(line), /in use by .*may be rolled back/);
     await run(`${update} --image ${image}`);
     await run("network rm old");
     await run("service rm user");

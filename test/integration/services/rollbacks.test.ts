@@ -92,5 +92,9 @@ describe("a service in an incident, with Skep's and Docker's CLI", function () {
       await run("update -q --env-add VERSION=2 NAME");
       assert.match(await run("rollback -q NAME", [1]), /the one that ran is back|rollback paused/);
       await serves("2", 1);
+      assert.match(
+        await run("inspect --format {{.PreviousSpec.TaskTemplate.ContainerSpec.Env}} NAME"),
+        /VERSION=1/,
+      );
     }));
 });

@@ -115,7 +115,7 @@ describe("skep service exec, pause and resume, from a follower to a worker", fun
     });
   });
 
-  it("resumes an update that a failure has paused", async () => {
+  it("resumes an update that a failure has paused, in the slot that failed", async () => {
     await createScriptService(follower, "shaky", 'test -z "$VERSION" && exec sleep 1000', {
       Mode,
       UpdateConfig: { Parallelism: 1, Delay: 1e9, MaxFailureRatio: 0, Order: "stop-first" },
@@ -131,13 +131,17 @@ describe("skep service exec, pause and resume, from a follower to a worker", fun
       30_000,
       async () => (await serviceOf(follower, "shaky")).UpdateStatus?.State === "paused",
     );
-    await skep(follower, "service", "resume", "-d", "shaky");
-    await until("the update of both slots", 30_000, async () => {
-      return (
-        (await tasksOf(follower, "shaky")).filter(({ Status }) => Status.State === "failed")
-          .length === 2
-      );
-    });
+    assert.match(
+      failed("resume", await follower.skep("service", "resume", "shaky")),
+      /update paused/,
+    );
+    const crashed = (await tasksOf(follower, "shaky")).filter(
+      ({ Status }) => Status.State === "failed",
+    );
+    assert.deepEqual(
+      crashed.map(({ Slot }) => Slot),
+      [1, 1],
+    );
   });
 
   it("reports a node that dies under a command", async () => {

@@ -21,10 +21,12 @@ export async function planRollback(run: RollbackRun, to: number): Promise<Rollba
     throw new Error(
       "the rollback would change nothing, because databases keep their images\nadd --allow-downgrade if the earlier image can read today's files",
     );
-  if (!Unchanged && !plan.request.Services && openChanges(releases).length > 0)
-    throw new Error(
-      `${futile}, because the services were already changed back by hand\n${history}`,
-    );
+  const undoesDeploy = releases.some(
+    ({ State, Number: number, ChangedVariables }) =>
+      State === "deployed" && number > target && !ChangedVariables,
+  );
+  if (!Unchanged && undoesDeploy && openChanges(releases).length > 0)
+    throw new Error(`${futile}, because of what was changed by hand since\n${history}`);
   const earlier = releases.find(
     ({ State, Number: number }) => State === "deployed" && number < target,
   );

@@ -14,7 +14,7 @@ import {
   specHistoryOf,
 } from "../../../model/specs/spec-history.ts";
 import { toTimestamp } from "../../../model/time.ts";
-import { isRollback } from "../update-status.ts";
+import { isPausedByFailure, isRollback } from "../update-status.ts";
 import type { SpecAssessment } from "./spec-outcome.ts";
 
 // Pure: how each write of a spec changes the target of a rollback. The store sets a `specVersion` that is null.
@@ -27,8 +27,10 @@ export function withUpdatedSpec(
   nowMs: number,
 ): Service {
   const history = specHistoryOf(service);
-  const keepsTarget = current.outcome !== "SPEC_STABLE" && rollbackTargetOf(service) !== null;
   const isSameContainer = sameContainer(service.spec?.task, spec.task);
+  // Scaling or restarting after a crash must not cost the way back.
+  const isNoTarget = current.outcome !== "SPEC_STABLE" || (isSameContainer && current.isSuspect);
+  const keepsTarget = isNoTarget && rollbackTargetOf(service) !== null;
   const previous = keepsTarget
     ? { previousSpec: scaledAlike(service.previousSpec, service, spec) }
     : currentAsPrevious(service);
@@ -37,7 +39,12 @@ export function withUpdatedSpec(
     previousOutcome: keepsTarget ? history.previousOutcome : outcomeAsOnlyTarget(current),
     followsFailure: current.outcome === "SPEC_FAILED" || (keepsTarget && history.followsFailure),
   });
-  return { ...service, ...previous, spec, specVersion: null, updateStatus: null, specHistory };
+  // The orchestrator starts an update only for outdated tasks, and the failed one may have left none.
+  const updateStatus =
+    current.outcome === "SPEC_FAILED" && isPausedByFailure(service)
+      ? { ...updateState("UPDATING"), startedAt: toTimestamp(nowMs), completedAt: null }
+      : null;
+  return { ...service, ...previous, spec, specVersion: null, updateStatus, specHistory };
 }
 
 /** The service after scaling in the middle of an update, which goes on or stays paused. */
@@ -85,12 +92,16 @@ export function withRestoredSpec(
       previousOutcome,
       fallback: isRepeated
         ? history.fallback
-        : fallbackFor(spec, next.previousSpec, previousOutcome),
+        : fallbackFor(
+            spec,
+            next.previousSpec,
+            previousOutcome !== "SPEC_FAILED" || current.isServing,
+          ),
     }),
   };
 }
 
-/** The service as the orchestrator undoes a failed update, or a failed rollback. The failed spec is discarded. */
+/** The service as the orchestrator undoes a failed update, whose spec is discarded, or a failed rollback, which can be retried. */
 export function withRevertedSpec(
   service: Service,
   updateStatus: UpdateStatus,
@@ -102,12 +113,13 @@ export function withRevertedSpec(
     ...service,
     spec: withAutoscaledReplicas(spec, desiredReplicas(service)),
     specVersion: null,
-    previousSpec: null,
-    previousSpecVersion: null,
+    ...(isRollback(service)
+      ? currentAsPrevious(service)
+      : { previousSpec: null, previousSpecVersion: null }),
     updateStatus,
     specHistory: newSpecHistory(nowMs, {
       outcome: "SPEC_STABLE",
-      fallback: isRollback(service) ? null : fallbackFor(spec, service.spec, "SPEC_FAILED"),
+      fallback: isRollback(service) ? null : fallbackFor(spec, service.spec, false),
     }),
   };
 }
@@ -115,11 +127,11 @@ export function withRevertedSpec(
 function fallbackFor(
   restored: ServiceSpec,
   undone: ServiceSpec | null,
-  outcome: SpecOutcome,
+  hasRun: boolean,
 ): ServiceSpec | null {
   if (undone === null || isJob({ spec: undone }) || sameContainer(restored.task, undone.task))
     return null;
-  if (outcome !== "SPEC_FAILED") return undone;
+  if (hasRun) return undone;
   // A database may have converted its files before it failed, so that only its new image can read them.
   const upgraded = withDatabaseImageOf(restored, undone);
   return upgraded === restored ? null : upgraded;

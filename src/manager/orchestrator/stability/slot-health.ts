@@ -7,7 +7,14 @@ import { fitsNowhere } from "../handover/handover.ts";
 import { hasFailed, isAttempt } from "../restart-policy.ts";
 import type { Slot } from "../slots.ts";
 import { isOccupied } from "../slots.ts";
-import { endedByItself, hasEnded, observedAtMs, runningAtMs, shouldRun } from "../task-facts.ts";
+import {
+  endedByItself,
+  hasEnded,
+  observedAtMs,
+  observedState,
+  runningAtMs,
+  shouldRun,
+} from "../task-facts.ts";
 import { configOf } from "../update-settings.ts";
 
 /** A task need not outlive earlier crashes by running longer than this. */
@@ -35,15 +42,18 @@ export function slotHealthOf(service: Service, nowMs: number): (slot: Slot) => S
     hasContainer(task) && !(hasEnded(task) && observedAtMs(task) < sinceMs);
   const longestRunMs = (tasks: readonly Task[]) =>
     tasks.reduce((longest, task) => Math.max(longest, runTimeMs(task, nowMs)), 0);
+  // A worker may exit with 0 on purpose, in order to be restarted.
+  const isCrash = (task: Task) =>
+    hasFailed(task) && (observedState(task) !== "COMPLETE" || runTimeMs(task, nowMs) <= monitorMs);
   return (slot) => {
     const tasks = slot.tasks.filter(isCurrent);
-    const failed = tasks.filter((task) => isAttempt(task) && hasFailed(task));
+    const failed = tasks.filter((task) => isAttempt(task) && isCrash(task));
     const neededMs = Math.max(monitorMs, Math.min(1.5 * longestRunMs(failed), provingMaxMs));
     const running = [...slot.clean, ...(slot.outdated ? [] : slot.dirty)].flatMap(
       (task) => runningAtMs(task) ?? [],
     );
     const last = tasks.findLast(endedByItself);
-    const hasCompleted = last !== undefined && !hasFailed(last) && !slot.outdated;
+    const hasCompleted = last !== undefined && !isCrash(last) && !slot.outdated;
     const provenAtMs = hasCompleted ? 0 : Math.min(...running) + neededMs;
     return {
       state: provenAtMs <= nowMs ? "proven" : failed.length > 0 ? "failing" : openState(slot),

@@ -12,7 +12,7 @@ import { isPaused, isPausedByFailure, isRollback, isUpdating } from "../update-s
 import type { SlotHealth } from "./slot-health.ts";
 import { slotHealthOf } from "./slot-health.ts";
 
-/** A spec that has failed counts as stable after all once a task has run this long. */
+/** Earlier failures of a spec no longer count once a task has run this long. */
 const recoveredMs = 300_000;
 /** A later crash loop is not blamed on the spec, because a dependency is the likelier cause. */
 const probationMs = 3_600_000;
@@ -21,6 +21,10 @@ export interface SpecAssessment {
   readonly outcome: Exclude<SpecOutcome, "SPEC_UNKNOWN">;
   /** Whether it has ever worked, if only for the monitor period. */
   readonly hasWorked: boolean;
+  /** Whether a proven task runs, even if others have failed. */
+  readonly isServing: boolean;
+  /** Whether it has failed recently, even if that does not make the outcome a failure. */
+  readonly isSuspect: boolean;
   /** Whether an update or rollback is under way or paused, with work left to do. */
   readonly isRollingOut: boolean;
 }
@@ -39,7 +43,8 @@ export function assessSlots(
   const health = slots.map(slotHealthOf(service, nowMs));
   const isReplaced = !slots.some(({ outdated }) => outdated);
   const isSettled = isReplaced && has(health, "proven") && !has(health, "failing", "starting");
-  const outcome = isFailed(service, slots, health, nowMs)
+  const { isFailed, isSuspect } = assessFailures(service, slots, health, isSettled, nowMs);
+  const outcome = isFailed
     ? "SPEC_FAILED"
     : isFinished(service, health, isSettled, nowMs)
       ? "SPEC_STABLE"
@@ -48,8 +53,11 @@ export function assessSlots(
     outcome,
     hasWorked:
       specHistoryOf(service).outcome === "SPEC_STABLE" || hasOutlivedMonitor(service, health),
+    isServing: has(health, "proven"),
+    isSuspect,
     isRollingOut:
-      (isUpdating(service) || isPaused(service)) && (outcome !== "SPEC_STABLE" || !isSettled),
+      (isUpdating(service) || isPaused(service)) &&
+      (outcome !== "SPEC_STABLE" || !isSettled || isSuspect),
   };
 }
 
@@ -67,22 +75,26 @@ export function outcomeAtCompletion(
     : "SPEC_UNFINISHED";
 }
 
-function isFailed(
+function assessFailures(
   service: Service,
   slots: readonly Slot[],
   health: readonly SlotHealth[],
+  isSettled: boolean,
   nowMs: number,
-): boolean {
+): { readonly isFailed: boolean; readonly isSuspect: boolean } {
   const { outcome, since } = specHistoryOf(service);
   const hasRecovered = health.some(({ longestRunMs }) => longestRunMs >= recoveredMs);
   if (outcome === "SPEC_FAILED" || isPausedByFailure(service)) {
-    const isLeftBroken = ({ outdated, clean }: Slot) =>
-      outdated || clean.some(({ trafficFailure }) => trafficFailure);
-    return !hasRecovered || slots.some(isLeftBroken);
+    const isLeftBroken = slots.some(
+      ({ outdated, clean }) => outdated || clean.some(({ trafficFailure }) => trafficFailure),
+    );
+    return { isFailed: isLeftBroken || !(isSettled || hasRecovered), isSuspect: !hasRecovered };
   }
+  const isSuspect =
+    has(health, "failing") && !hasRecovered && nowMs - timestampMs(since) < probationMs;
   const isCrashLoop =
     health.some(({ failures }) => failures >= 2) && !has(health, "proven", "starting");
-  return isCrashLoop && !hasRecovered && nowMs - timestampMs(since) < probationMs;
+  return { isFailed: isSuspect && isCrashLoop, isSuspect };
 }
 
 function isFinished(

@@ -1,5 +1,6 @@
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { canaryPercentOf } from "../../../model/canary.ts";
 import { writesToMounts } from "../../../model/defaults.ts";
 import { rollbackTargetOf } from "../../../model/specs/spec-history.ts";
 import { allows } from "../../../model/volumes/allowed-nodes.ts";
@@ -45,7 +46,7 @@ function stableSpecFor(
   if (spec === null || service.handover?.yielded.length) return null;
   const isInDoubt = isPaused(service)
     ? assessSlots(service, slots, nowMs).outcome !== "SPEC_STABLE"
-    : earliestProofMs(service, slots, nowMs) > nowMs;
+    : canaryPercentOf(service) !== undefined || earliestProofMs(service, slots, nowMs) > nowMs;
   // The new version may have converted data that only it has been using.
   const hasData = writesToMounts(spec) || Boolean(service.kept?.volumes.length);
   return isInDoubt && (!hasData || slots.some(({ outdated }) => outdated)) ? spec : null;

@@ -3,7 +3,7 @@ import type { Task } from "../../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isBarred } from "../../../model/handover/bars.ts";
 import { isJob } from "../../../model/service-mode.ts";
-import { asksTheSame } from "../../../model/specs/same-specs.ts";
+import { asksTheSame, sameContainer } from "../../../model/specs/same-specs.ts";
 import type { Action } from "../actions.ts";
 import { haveSameSpec } from "../dirty.ts";
 import { fitsNowhere, isPrepared } from "../handover/handover.ts";
@@ -25,7 +25,7 @@ import {
   stopTask,
 } from "../task-facts.ts";
 import { isStartFirst } from "../update-settings.ts";
-import { isPaused, isUpdating } from "../update-status.ts";
+import { isPaused, isRollback, isUpdating } from "../update-status.ts";
 
 /**
  * The task whose spec the slot falls back to as long as no newer spec has taken over: the last one that was started.
@@ -63,7 +63,7 @@ export function planStandIn(
 ): Action[] | undefined {
   if (slot.dirty.length > 0 || slot.clean.some(isPrepared)) return undefined;
   const old = fallbackOf(service, slot);
-  if (old === undefined) return undefined;
+  if (old === undefined || isObsolete(service, slot, old)) return undefined;
   const isLost = endedByItself(old) || isOnLostNode(old, nodes);
   const hasFailed = slot.tasks.some(
     (task) => specVersionOf(task) > specVersionOf(old) && endedByItself(task),
@@ -101,6 +101,21 @@ export function planMoveInUpdate(
   if (copy === undefined) return [createCopy(service, slot, leaving, context)];
   if (!haveSameSpec(leaving, copy)) return undefined;
   return observedState(copy) === "RUNNING" ? [stopTask(leaving)] : [];
+}
+
+/** Whether the spec of an outdated task must not start again, because it has failed or a later one is stable. */
+export function isObsolete(service: Service, slot: Slot, old: Task): boolean {
+  const { specHistory, previousSpec, previousSpecVersion } = service;
+  if (!specHistory) return false;
+  if (isRollback(service)) return !specHistory.fallback && slot.clean.some(fitsNowhere);
+  const isOver =
+    specHistory.outcome === "SPEC_STABLE" && !isUpdating(service) && !isPaused(service);
+  if (isOver) return slot.clean.some(fitsNowhere);
+  return (
+    specHistory.previousOutcome === "SPEC_STABLE" &&
+    specVersionOf(old) < (previousSpecVersion?.index ?? 0) &&
+    !sameContainer(old.spec, previousSpec?.task)
+  );
 }
 
 function createCopy(service: Service, slot: Slot, old: Task, context: DecisionContext): Action {

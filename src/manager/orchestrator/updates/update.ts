@@ -10,7 +10,7 @@ import { isRunning, type Slot } from "../slots.ts";
 import { planFallback } from "../stability/fallback.ts";
 import { recoverRollbackTarget } from "../stability/older-versions/lost-target.ts";
 import { outcomeAtCompletion } from "../stability/spec-outcome.ts";
-import { endedByItself, observedAtMs, specVersionOf } from "../task-facts.ts";
+import { endedByItself, observedAtMs, specVersionOf, stopTask } from "../task-facts.ts";
 import type { GateVerdict } from "../update-gate.ts";
 import { configOf, failureRatioMax, startsBesideOld, watchedMsOf } from "../update-settings.ts";
 import {
@@ -53,13 +53,7 @@ export function planUpdate(
   context: DecisionContext,
 ): UpdatePlan {
   const { nowMs } = context;
-  if (isPausedByFailure(service)) {
-    const actions = [
-      ...planFallback(service, slots, nowMs),
-      ...recoverRollbackTarget(service, slots),
-    ];
-    return { actions, held: heldAfterFailure(service, slots, nowMs) };
-  }
+  if (isPausedByFailure(service)) return planFailurePause(service, slots, nowMs);
   if (isPaused(service)) return { actions: [] };
   const config = configOf(service);
   const watchedMs = watchedMsOf(service);
@@ -101,6 +95,20 @@ export function planUpdate(
   const held = heldHandovers(service, awaited, reservation.slots, nowMs);
   if (isActive && verdict?.actions.length) return { actions: [...verdict.actions], held };
   return { actions: advance(service, awaited, { mayUpdate, verdict, reservation }, context), held };
+}
+
+function planFailurePause(service: Service, slots: readonly Slot[], nowMs: number): UpdatePlan {
+  const held = heldAfterFailure(service, slots, nowMs);
+  // A prepared successor would take over as soon as the old task crashes.
+  const unstarted = [...held].flatMap(({ clean }) =>
+    clean.filter((task) => task.desiredState === "READY"),
+  );
+  const actions = [
+    ...unstarted.map(stopTask),
+    ...planFallback(service, slots, nowMs),
+    ...recoverRollbackTarget(service, slots),
+  ];
+  return { actions, held };
 }
 
 interface Limits {

@@ -9,7 +9,7 @@ import type { SecretSpec } from "../../../gen/skep/SecretSpec.ts";
 import type { Service, ServiceInput } from "../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
-import { fileTables, withFileIds } from "../../../manager/common/file-references.ts";
+import { withStandInIds } from "../../../manager/common/file-references.ts";
 import { tryResolve } from "../../../manager/common/resolve.ts";
 import { limitWarnings } from "../../../manager/control/limit-warnings.ts";
 import { logWarnings } from "../../../manager/control/log-warnings.ts";
@@ -222,11 +222,6 @@ function refusalOf(view: StoreView, spec: ServiceSpec, ownId: string, templates:
   } catch (error) {
     return errorMessage(error);
   }
-}
-
-// Secrets and configs that do not exist yet have no ids.
-function withStandInIds(spec: ServiceSpec): ServiceSpec {
-  return fileTables.reduce((one, table) => withFileIds(one, table, ([id]) => id || "new"), spec);
 }
 
 function resultOf(

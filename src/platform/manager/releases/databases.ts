@@ -15,6 +15,7 @@ import { withDatabaseImageOf } from "../../../model/specs/database-image.ts";
 import { rollbackTargetOf } from "../../../model/specs/spec-history.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
+import { attemptsMax } from "../standing/rollout.ts";
 import { wantedSlots } from "../standing/wanted-slots.ts";
 import type { Content } from "./content.ts";
 import { serviceOf } from "./judge-step.ts";
@@ -78,8 +79,10 @@ export function upgradeDecidedAtMs(
   const hasStarted = slots.some(({ clean }) =>
     clean.some((task) => task.desiredState === "RUNNING" && isPrepared(task)),
   );
-  const hasFailed = slots.map(slotHealthOf(service, nowMs)).some(({ failures }) => failures > 0);
-  if (!hasStarted || hasFailed) return 0;
+  const keepsFailing = slots
+    .map(slotHealthOf(service, nowMs))
+    .some(({ failures }) => failures >= attemptsMax);
+  if (!hasStarted || keepsFailing) return 0;
   return Math.min(
     earliestProofMs(service, slots, nowMs),
     timestampMs(release.failure?.at) + release.timeoutMs,
@@ -93,8 +96,10 @@ export function keptImageText(spec: ServiceSpec | null): string {
 
 function specThatRan(view: StoreView, service: Service, nowMs: number): ServiceSpec | null {
   if (!isDatabase(service.spec)) return null;
-  const isStable = assessSpec(view, service, nowMs).outcome === "SPEC_STABLE";
-  return isStable || hasRun(view, service, nowMs) ? service.spec : rollbackTargetOf(service);
+  const { outcome, hasWorked } = assessSpec(view, service, nowMs);
+  return outcome === "SPEC_STABLE" || hasWorked || hasRun(view, service, nowMs)
+    ? service.spec
+    : rollbackTargetOf(service);
 }
 
 function hasRun(view: StoreView, service: Service, nowMs: number): boolean {

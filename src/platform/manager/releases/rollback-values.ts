@@ -2,8 +2,14 @@ import { invalidArgument } from "../../../base/errors.ts";
 import type { CreateReleaseRequest } from "../../../gen/skep/CreateReleaseRequest.ts";
 import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { FileTable } from "../../../manager/common/file-references.ts";
-import { type FileSpec, fileTables, withFileIds } from "../../../manager/common/file-references.ts";
+import {
+  type FileSpec,
+  fileTables,
+  withFileIds,
+  withStandInIds,
+} from "../../../manager/common/file-references.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
+import { validateServiceSpec } from "../../../model/validate/service.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import { withChangedNetworks } from "../stacks/variables/changed-networks.ts";
 import type { Content } from "./content.ts";
@@ -24,6 +30,7 @@ export function withGivenValues(content: Content, request: CreateReleaseRequest)
   const services = content.services.map((step) => {
     const given = named(specs, step.name);
     if (!given) return step;
+    validateServiceSpec(withStandInIds(given));
     // Without its ID, a reference gets the new version.
     const spec = fileTables.reduce(
       (one, table) =>

@@ -163,7 +163,7 @@ function updateFaultOf(service: Service, quietMs: number): UpdateFault | undefin
   if (isPaused(service))
     return kind === "on-request" ? { kind: "held" } : { kind: "paused", taskId };
   // Only a rollback that nobody has asked for discards the spec that it undoes.
-  if (service.previousSpec === null) {
+  if (service.previousSpec === null || kind === "rollback-failed") {
     if (isRollback(service)) return { kind: "rolling-back", taskId };
     if (service.updateStatus?.state === "ROLLBACK_COMPLETED")
       return { kind: "rolled-back", taskId };

@@ -16,6 +16,8 @@ export interface ServiceState {
   readonly capacity: number;
   /** Its containers that are up and work. */
   readonly serving: readonly Container[];
+  /** The images of its tasks that wait for a node. */
+  readonly pending: readonly Image[];
   /** All containers that it ever had, the oldest first. */
   readonly started: readonly Container[];
 }
@@ -43,7 +45,15 @@ export interface Episode extends Outcome {
 
 /** Pure: the first promise about recovery that the episode breaks. */
 export function findViolation(episode: Episode): string | undefined {
-  const checks = [checkRollback, checkUp, checkDatabase, checkAssets, checkSecret, checkScaling];
+  const checks = [
+    checkRollback,
+    checkUp,
+    checkDatabase,
+    checkAssets,
+    checkSecret,
+    checkScaling,
+    checkPending,
+  ];
   const violation = checks.map((check) => check(episode)).find(Boolean);
   return violation && `${violation} (${episode.service}, after ${episode.action.kind})`;
 }
@@ -146,6 +156,15 @@ function checkScaling({ project, service, action, overlapped, before, after }: E
   const wanted = Math.min(after.capacity, had + Math.max(0, after.capacity - before.capacity));
   return after.serving.length < wanted
     ? `too few replicas serve after scaling: ${after.serving.length} of ${wanted}`
+    : undefined;
+}
+
+function checkPending({ action, service, result, after }: Episode) {
+  const isReplaced =
+    rollsBack(action, service) || (action.kind === "update" && action.service === service);
+  if (result !== "success" || !isReplaced || !after.spec.works) return;
+  return after.pending.some((image) => image !== after.spec.image)
+    ? "a replaced version waits to start again"
     : undefined;
 }
 

@@ -156,6 +156,10 @@ export class IncidentPlay {
       spec: { tag, image, replicas, works: this.#programs.works(name, image) },
       capacity: this.#incident.project.isOnePerNode ? Math.min(nodes, replicas) : replicas,
       serving: started.filter(({ isUp, works }) => isUp && works),
+      pending: view
+        .tasksOfService(service.id)
+        .filter(({ status }) => status?.state === "PENDING")
+        .map(({ spec }) => this.#programs.imageOf(spec)),
       started,
     };
   }

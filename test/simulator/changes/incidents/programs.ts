@@ -43,7 +43,8 @@ export class Programs {
   start({ serviceAnnotations, spec }: Task, secret: number): Container {
     const service = serviceAnnotations?.name.replace("shop_", "") ?? "";
     const image = this.imageOf(spec);
-    const works = this.works(service, image);
+    const isFirst = !this.containers.some((container) => container.image === image);
+    const works = this.works(service, image) && !(isFirst && image.version === "fails once");
     if (works) this.#formats.set(service, image.format);
     const comesUp = works || image.version === "crashes" || !spec?.container?.healthcheck;
     const exit = exitOf(service, image, works);

@@ -3,10 +3,12 @@ import { must } from "../../../../src/base/assert.ts";
 /**
  * How an image behaves. "crashes" happens within the monitor period, and "crashes late" after it. "new format" converts
  * its data, on which older images then exit. "bad migration" serves well, but its migration fails.
+ * "fails once" has a new format too, and exits at its first start.
  */
 export type Version =
   | "good"
   | "new format"
+  | "fails once"
   | "bad migration"
   | "rejected"
   | "never healthy"
@@ -34,7 +36,9 @@ export class Registry {
     this.#pushes += 1;
     const number = this.#pushes;
     const tag = moved ?? `${repository}:${number}`;
-    const format = (this.#formats.get(repository) ?? 0) + (version === "new format" ? 1 : 0);
+    const format =
+      (this.#formats.get(repository) ?? 0) +
+      (["new format", "fails once"].includes(version) ? 1 : 0);
     const digest = `sha256:${String(number).padStart(4, "0").repeat(16)}`;
     const image = { number, digest, version, format };
     this.#formats.set(repository, format);

@@ -56,7 +56,7 @@ function drawChange(random: Random, service: Server, tool: Tool, project: Projec
   const pick = <const T>(...items: T[]) => oneOf(random, items);
   const versionOf = (name: Server): Version => {
     const bad = pick("rejected", "never healthy", "exits", "crashes", "crashes late");
-    if (name !== "web") return pick("good", "new format", "new format", bad);
+    if (name !== "web") return pick("good", "new format", "new format", "fails once", bad, bad);
     if (tool === "service") return pick("good", bad, bad, bad);
     // A stack has something to roll back only after a deploy that has succeeded.
     return pick("good", "good", bad, project.hasMigration ? "bad migration" : bad);

@@ -17,8 +17,10 @@ import { having, refused, table } from "../../../support/tables.ts";
 import {
   atHundred,
   attempts,
+  canary,
   draining,
   ended,
+  held,
   inWords,
   newSpec,
   next,
@@ -62,9 +64,13 @@ table(
       { tasks: [next(1, seen("RUNNING", 98))] },
       "SPEC_UNFINISHED",
     ],
-    "is failed in a pause": [{ tasks: [next(1)], service: paused }, "SPEC_FAILED"],
-    "is stable if it has long recovered": [
-      { tasks: [next(1)], service: paused, seconds: 400 },
+    "is failed in a pause": [{ tasks: crashLoop, service: paused }, "SPEC_FAILED"],
+    "is stable if its tasks exit on purpose": [
+      { tasks: attempts(ended("COMPLETE", 70, 60), ended("COMPLETE", 90, 80)), service: completed },
+      "SPEC_STABLE",
+    ],
+    "is stable if it has recovered": [
+      { tasks: crashLoop, service: paused, seconds: 110 },
       "SPEC_STABLE",
     ],
     "stays failed while old tasks are left": [
@@ -101,6 +107,8 @@ function afterSteps([first = "", ...steps]: (string | number)[]): string {
     const current = {
       outcome: hasWorked ? "SPEC_STABLE" : failure,
       hasWorked,
+      isServing: hasWorked || image === "bad-answers",
+      isSuspect: image === "v2-crashed",
       isRollingOut: !hasWorked,
     } as const;
     if (step === "rollback")
@@ -123,6 +131,11 @@ table("a rollback, and its fallback", afterSteps, {
   ],
   "passes them after a fix": [["v1", "bad1", "v2", "rollback"], "v1x3, else v2x3"],
   "may fall back to an unfinished one": [["v1", "slow", "rollback"], "v1x3, else slowx3"],
+  "may fall back to a failed one that serves": [
+    ["v1", "bad-answers", "rollback"],
+    "v1x3, else bad-answersx3",
+  ],
+  "passes scaling after a crash": [["v1", "v2-crashed", 5, "rollback"], "v1x5, else v2-crashedx5"],
   "stays if it is repeated": [["v1", "bad1", "rollback", "rollback"], "v1x3, else none"],
   "keeps the replicas of the incident": [["v1", "bad1", 5, "rollback"], "v1x5, else none"],
   "starts tasks after scaling to 0": [["v1", "bad1", 0, "rollback"], "v1x3, else none"],
@@ -159,6 +172,10 @@ table(
     ],
     "gets it until the new one is proven": [
       { tasks: [old(1)], service: scaled },
+      "create v1 in 3 RUNNING",
+    ],
+    "gets it beside a canary": [
+      { tasks: [next(1), old(2)], spec: canary, service: scaled },
       "create v1 in 3 RUNNING",
     ],
     "gets a proven one": [{ tasks: [next(1), old(2)], service: scaled }, "create v2 in 3 RUNNING"],
@@ -209,5 +226,30 @@ table(
     "waits for it": [[copy(seen("STARTING"))], ""],
     "stops when it runs": [[copy()], "SHUTDOWN old1"],
     "stops if it fits nowhere": [[copy(unplaced)], "SHUTDOWN old1"],
+  },
+);
+
+const stable = { specHistory: { outcome: "SPEC_STABLE" } } as const;
+const bothPending = [old(1, unplaced), next(1, unplaced, held)];
+
+table(
+  "a task that has not started",
+  (scene: Scene) => {
+    const { service, tasks, nodes } = staged({ spec: { replicated: { replicas: 1 } }, ...scene });
+    return inWords(reconcileService(service, tasks, nodes, atHundred));
+  },
+  {
+    "stays with the old spec during the update": [
+      { tasks: bothPending, service: { specHistory: {} } },
+      "",
+    ],
+    "goes once the new spec is stable": [
+      { tasks: bothPending, service: { ...completed, ...stable } },
+      "REMOVE old1, RUNNING new1",
+    ],
+    "goes with the new spec once that has failed": [
+      { tasks: [old(1), next(1, seen("READY"), held)], service: paused },
+      "SHUTDOWN new1",
+    ],
   },
 );

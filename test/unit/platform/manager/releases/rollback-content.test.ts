@@ -32,7 +32,11 @@ table(
   },
 );
 
-const secrets = ["a", "b"].map((name) => ({ secretId: `old-${name}`, secretName: name }));
+const secrets = ["a", "b"].map((name) => ({
+  secretId: `old-${name}`,
+  secretName: name,
+  file: { name },
+}));
 const using = (name: string, image = "app:1") =>
   aStep(aNamedService(name, { task: { container: { image, secrets } } }), {
     image,

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { must } from "../../../../../src/base/assert.ts";
 import type { ReleaseStepInput } from "../../../../../src/gen/skep/ReleaseStep.ts";
+import type { ServiceSpecInput } from "../../../../../src/gen/skep/ServiceSpec.ts";
 import { withDatabaseImageOf } from "../../../../../src/model/specs/database-image.ts";
 import { progressOf } from "../../../../../src/platform/manager/releases/progress.ts";
 import { aServiceSpec } from "../../../../support/fakes/builders.ts";
@@ -93,4 +95,30 @@ describe("a one-shot whose spec went back without a run", () => {
         await deploy("migrate:1", "web:1");
         assert.equal(runs(), "migrate:1,migrate:2,migrate:1");
       });
+});
+
+describe("a failed update that has left no old task", () => {
+  for (const condition of ["RESTART_ANY", "RESTART_NONE"] as const)
+    it(`pauses again at a retry, and rolls back at the next failure, with ${condition}`, async () => {
+      const cluster = new ReleaseCluster();
+      const task = { restart: { condition } };
+      const web = () => must(cluster.view.byName("service", "shop_web"), "the service");
+      const update = async (image: string, more: ServiceSpecInput = {}) => {
+        const { spec = null } = step("web", image, { task, ...more });
+        await cluster.control.updateService({
+          serviceId: web().id,
+          version: web().specVersion,
+          spec,
+        });
+        await cluster.run(30);
+        return web().updateStatus?.state;
+      };
+      await cluster.deploy({ services: [step("web", "web:1", { task })] });
+      assert.deepEqual(
+        [await update("bad:1"), await update("bad:1")],
+        ["UPDATE_PAUSED", "UPDATE_PAUSED"],
+      );
+      await update("bad:2", { update: { parallelism: 1, failureAction: "ROLLBACK_UPDATE" } });
+      assert.deepEqual(cluster.services, ["web web:1 [web:1]"]);
+    });
 });
