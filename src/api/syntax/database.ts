@@ -43,11 +43,14 @@ const serverProgram = new RegExp(
 const clientProgram = new RegExp(
   `^${anyOf(`
     psql pg_.+ pgbench mysql(admin|check|sh)? mariadb(-admin)? mongo(sh)? influx mc cqlsh etcdctl
-    .+-(cli|client|benchmark) .*(backup|dump|restore).* sleep tail crond?
+    .+-(cli|client|benchmark) .*(backup|dump|restore).*
   `)}$`,
 );
+/** These keep a container without a server alive, if they come last. */
+const idleProgram = /^(sleep|tail|crond?)$/;
 /** Words that precede the program in a shell command. */
-const commandPrefix = /^((ba|a|da)?sh|exec|env|do|then|else|if|while|until|!|-\w*|\w+=.*|)$/;
+const commandPrefix =
+  /^((ba|a|da)?sh|exec|env|do|done|fi|wait|then|else|if|while|until|!|-\w*|\w+=.*|)$/;
 
 /** Where servers store their data in any image, also in one that a project has built. */
 const serverDirectory = new RegExp(
@@ -68,7 +71,10 @@ export function isDatabaseService(traits: DatabaseTraits): boolean {
       /entrypoint|^run\.sh$/.test(program) ||
       (serverImage.test(program) && !clientProgram.test(program)),
   );
-  if (!startsServer && programs.some((program) => clientProgram.test(program))) return false;
+  const isClient =
+    programs.some((program) => clientProgram.test(program)) ||
+    idleProgram.test(programs.at(-1) ?? "");
+  if (isClient && !startsServer) return false;
   const image = traits.image.replace(/\/server(?=$|[:@])/, "-server");
   const name = programOf(image, traits.stack);
   if (serverImage.test(name) || serverImage.test(programOf(image, ""))) return true;

@@ -1,18 +1,25 @@
+import { programOf } from "../../api/syntax/image-program.ts";
 import { imageLabel } from "../../api/syntax/stack-label.ts";
+import type { Node } from "../../gen/skep/Node.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import { isDatabase, isDatabaseMount } from "../database.ts";
 import { withImage } from "../images/followed-tag.ts";
 import { imageKey } from "../images/image-key.ts";
+import { imageVolumesOf } from "../kept/kept-volumes.ts";
 
 /**
  * Pure: `restored` with the image of `newer`, if that is a database on the same files, which it may have converted.
- * Otherwise it returns `restored` itself.
+ * Otherwise it returns `restored` itself. `nodes` tell the VOLUMEs of both images.
  */
-export function withDatabaseImageOf(restored: ServiceSpec, newer: ServiceSpec | null): ServiceSpec {
+export function withDatabaseImageOf(
+  restored: ServiceSpec,
+  newer: ServiceSpec | null,
+  nodes: readonly Node[] = [],
+): ServiceSpec {
   const { task, annotations } = restored;
   const source = newer?.task?.container;
   if (!task?.container || !annotations || !source || !isDatabase(newer)) return restored;
-  if (isSameImage(task.container.image, source.image) || hasOtherFiles(restored, newer))
+  if (isSameImage(task.container.image, source.image) || hasOtherFiles(restored, newer, nodes))
     return restored;
   const {
     followsTag: _follows,
@@ -48,15 +55,28 @@ function isSameImage(a: string, b: string): boolean {
   return (imageKey(a).digest || a) === (imageKey(b).digest || b);
 }
 
-// An upgrade by dump and restore leaves the old files alone, and only the old image can read those.
-function hasOtherFiles(restored: ServiceSpec, newer: ServiceSpec): boolean {
-  const filesOf = (spec: ServiceSpec) => {
-    const { mounts = [], env = [] } = spec.task?.container ?? {};
-    const folder = env.find((entry) => entry.startsWith("PGDATA="));
-    return mounts
+// A version that has worked on other files has left the old ones alone, and only the old image finds and reads those.
+function hasOtherFiles(restored: ServiceSpec, newer: ServiceSpec, nodes: readonly Node[]): boolean {
+  const [before, after] = [storageOf(restored, nodes), storageOf(newer, nodes)];
+  const areDisjoint = (a: readonly string[], b: readonly string[]) =>
+    a.length > 0 && !a.some((item) => b.includes(item));
+  const hasMoved = after.volumes !== undefined && areDisjoint(before.volumes ?? [], after.volumes);
+  if (before.mounts.length === 0)
+    return before.volumes?.length && after.volumes ? hasMoved : before.program !== after.program;
+  // An image may drop its VOLUME, or be told its folder, and still use the mount.
+  const followsVolume = Boolean(after.volumes?.length) && after.folder === undefined;
+  return areDisjoint(before.mounts, after.mounts) || (hasMoved && followsVolume);
+}
+
+function storageOf(spec: ServiceSpec, nodes: readonly Node[]) {
+  const { image = "", mounts = [], env = [] } = spec.task?.container ?? {};
+  const folder = env.find((entry) => entry.startsWith("PGDATA="));
+  return {
+    folder,
+    program: programOf(image, ""),
+    volumes: imageVolumesOf(nodes, spec.task),
+    mounts: mounts
       .filter((mount) => isDatabaseMount(spec, mount))
-      .map(({ source, volume }) => [source, volume?.subpath, folder].join());
+      .map(({ source, target, volume }) => [source, target, volume?.subpath, folder].join()),
   };
-  const [before, after] = [filesOf(restored), filesOf(newer)];
-  return before.length > 0 && !before.some((files) => after.includes(files));
 }

@@ -45,7 +45,12 @@ describe("a stack in an incident", function () {
     const healthy = { condition: "service_healthy" };
     const compose = (version: string, migration: string) => ({
       services: {
-        db: { image: `redis:${version}`, volumes: ["db:/data"], deploy: quick },
+        db: {
+          image: `redis:${version}`,
+          volumes: ["db:/data"],
+          healthcheck: { test: "test -f /data/format" },
+          deploy: quick,
+        },
         app: server(version, { volumes: ["app:/data"] }),
         migrate: {
           image: "skep-versioned",

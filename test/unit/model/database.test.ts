@@ -28,6 +28,7 @@ const databases: Row[] = [
   ["percona/percona-server-mongodb"],
   ["rabbitmq:4-management"],
   ["shop-postgres"],
+  ["redis", { args: ["sh", "-c", "sleep 5; exec /start.sh"] }],
   ["shop-store", volume("/var/lib/mysql/")],
   ["shop-store", { ...volume("/data"), env: ["PGDATA=/data/pg"] }],
   ["shop-queue", { args: ["redis-server", "/etc/redis.conf"] }],

@@ -7,7 +7,7 @@ import { afterNodeFaultsMs } from "../node-faults.ts";
 import type { Slot } from "../slots.ts";
 import { isOccupied } from "../slots.ts";
 import { earliestProofMs } from "../stability/slot-health.ts";
-import { createdAtMs, runningAtMs, specVersionOf } from "../task-facts.ts";
+import { createdAtMs, specVersionOf } from "../task-facts.ts";
 import { configOf, isStartFirst } from "../update-settings.ts";
 import { isRollback, startedAtMs } from "../update-status.ts";
 import type { TrackedSlot } from "./update-progress.ts";
@@ -29,7 +29,7 @@ const none: Reservation = {
 };
 
 /**
- * Pure: the last old task is reserved until a new one is proven, or has passed its health check. After a failure, so are
+ * Pure: without a health check, the last old task is reserved until a new one is proven. After a failure, so are
  * all tasks of the stable spec: the next attempt must succeed in the slots that the failure has left. Nothing is reserved
  * unless another slot can bring the proof.
  */
@@ -81,12 +81,10 @@ function reservedUntilMs(service: Service, slots: readonly Slot[], nowMs: number
   if (failureAction === "CONTINUE_UPDATE" || isRecreate) return 0;
   // The tasks of a failed spec are not worth waiting for.
   if (isRollback(service) && !service.specHistory?.fallback) return 0;
-  if (healthTimeMs(service.spec?.task ?? null) === 0 || service.specHistory?.followsFailure)
-    return earliestProofMs(service, slots, nowMs);
-  const hasHealthy = slots.some(({ clean }) =>
-    clean.some((task) => runningAtMs(task) !== undefined),
-  );
-  return hasHealthy || isStartFirst(service) ? 0 : earliestProofMs(service, slots, nowMs);
+  const isChecked = healthTimeMs(service.spec?.task ?? null) > 0;
+  return isChecked && !service.specHistory?.followsFailure
+    ? 0
+    : earliestProofMs(service, slots, nowMs);
 }
 
 /** Pure: slots that do not work come first, and those that run the stable spec last. */

@@ -1,4 +1,5 @@
 import { must } from "../../../base/assert.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import { writeNewNetwork } from "../../../manager/control/networks.ts";
 import {
   writeNewService,
@@ -14,19 +15,24 @@ import type { Writes } from "../releases/writes.ts";
 import { routeWarnings } from "../routes/route-warnings.ts";
 import { admissions } from "./admissions.ts";
 import { rollOut } from "./file-rollout.ts";
-import { imageAndPortWarnings, settingWarnings } from "./service-notes.ts";
+import { comparedWith, imageAndPortWarnings, settingWarnings } from "./service-notes.ts";
 
 const origin = { isReleased: true };
 
 /** The writes for releases, with the checks and warnings that a single request gets. */
 export function releaseWrites(): Writes {
   const holdings = new Holdings();
-  const warningsOf = (view: StoreView, id: string, nowMs: number): string[] => {
-    const service = must(view.get("service", id), "the written service");
+  const warningsOf = (
+    view: StoreView,
+    id: string,
+    nowMs: number,
+    before: ServiceSpec | null = null,
+  ): string[] => {
+    const service = comparedWith(must(view.get("service", id), "the written service"), before);
     return [
       ...imageAndPortWarnings({ view, holdings, nowMs }, service),
       ...settingWarnings(view, service),
-      ...routeWarnings(view, service, service.previousSpec),
+      ...routeWarnings(view, service, before),
     ];
   };
   return {
@@ -49,7 +55,7 @@ export function releaseWrites(): Writes {
         { spec, registryAuthFrom: "spec", restartsUpdate: true },
         { admissions, nowMs },
       );
-      return [...warnings, ...warningsOf(tx, service.id, nowMs)];
+      return [...warnings, ...warningsOf(tx, service.id, nowMs, service.spec)];
     },
     returnService: (tx, service, spec, nowMs) =>
       writeRollback(tx, service, spec, { admissions, nowMs }),

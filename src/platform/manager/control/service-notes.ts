@@ -1,6 +1,8 @@
 import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
 import type { ServiceStanding } from "../../../gen/skep/ServiceStanding.ts";
 import { hiddenRouteWarnings } from "../../../manager/allocator/hidden-routes.ts";
+import { tryResolve } from "../../../manager/common/resolve.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { boundPortWarnings, hostModeWarnings } from "../../../manager/control/published-ports.ts";
 import { withJobFailure } from "../../../manager/orchestrator/modes/job-failure.ts";
@@ -48,7 +50,10 @@ export function withServiceNotes(methods: NotedMethods, deps: PlatformControlDep
       return { counts };
     },
     createService: async (request) => warned(await methods.createService(request), holdings, deps),
-    updateService: async (request) => warned(await methods.updateService(request), holdings, deps),
+    async updateService(request) {
+      const before = tryResolve(store.view(), "service", request.serviceId)?.spec;
+      return await warned(await methods.updateService(request), holdings, deps, before);
+    },
   };
 }
 
@@ -61,14 +66,21 @@ async function warned<A extends { service: Service | null; warnings: string[] }>
   answer: A,
   holdings: Holdings,
   deps: PlatformControlDeps,
+  before: ServiceSpec | null = null,
 ): Promise<A> {
+  const service = answer.service && comparedWith(answer.service, before);
   const context = { view: deps.store.view(), holdings, nowMs: deps.clock.now() };
   const more = [
-    ...imageAndPortWarnings(context, answer.service),
-    ...settingWarnings(context.view, answer.service),
+    ...imageAndPortWarnings(context, service),
+    ...settingWarnings(context.view, service),
   ];
-  const ofRoutes = await awaitRouteWarnings(answer.service, deps);
+  const ofRoutes = await awaitRouteWarnings(service, deps);
   return { ...answer, warnings: [...answer.warnings, ...more, ...ofRoutes] };
+}
+
+/** Warnings are about what a write has changed, but the stored previous spec may be an earlier, stable one. */
+export function comparedWith(service: Service, before: ServiceSpec | null): Service {
+  return { ...service, previousSpec: before };
 }
 
 /** The warnings about settings that do not work together, or that no node allows. */

@@ -10,6 +10,7 @@ import {
 } from "../../../manager/orchestrator/stability/slot-health.ts";
 import { assessSpec } from "../../../manager/orchestrator/stability/spec-outcome.ts";
 import { isDatabase } from "../../../model/database.ts";
+import { healthTimeMs } from "../../../model/health-time.ts";
 import { hasSucceeded, releasesOf } from "../../../model/releases.ts";
 import { withDatabaseImageOf } from "../../../model/specs/database-image.ts";
 import { rollbackTargetOf } from "../../../model/specs/spec-history.ts";
@@ -19,9 +20,13 @@ import { attemptsMax } from "../standing/rollout.ts";
 import { wantedSlots } from "../standing/wanted-slots.ts";
 import type { Content } from "./content.ts";
 import { serviceOf } from "./judge-step.ts";
+import { lastRunOf } from "./last-run.ts";
 
 // A database that has run with a newer image may have converted its files. So it keeps that image when a release is
 // undone or rolled back.
+
+/** Without a health check, a server may take this long to find that it cannot read its files. */
+const uncheckedStartMs = 30_000;
 
 /** Pure: the content of a rollback in which databases keep their images, with a warning for each. */
 export function withoutDowngrades(
@@ -44,10 +49,10 @@ export function withoutDowngrades(
       ? specThatRan(view, service, nowMs)
       : releases.flatMap(({ steps }) => steps).find(({ name, spec }) => spec && name === step.name)
           ?.spec;
-    const spec = step.spec && withDatabaseImageOf(step.spec, newer ?? null);
+    const spec = step.spec && withDatabaseImageOf(step.spec, newer ?? null, [...view.all("node")]);
     if (spec === step.spec) return step;
     warnings.push(
-      `${keptImageText(spec)}; \`skep rollback ${stack} --to ${number} --allow-downgrade\` downgrades it`,
+      `${keptImageText(spec)}; \`skep rollback ${stack} --to ${number} --allow-downgrade\` returns to that one too`,
     );
     return { ...step, spec, buildKey: "" };
   });
@@ -61,7 +66,7 @@ export function undoTargetOf(
   before: ServiceSpec,
   nowMs: number,
 ): ServiceSpec {
-  const spec = withDatabaseImageOf(before, service.spec);
+  const spec = withDatabaseImageOf(before, service.spec, [...view.all("node")]);
   return spec !== before && hasRun(view, service, nowMs) ? spec : before;
 }
 
@@ -73,7 +78,11 @@ export function upgradeDecidedAtMs(
   nowMs: number,
 ): number {
   const service = step.action === "STEP_UPDATE" ? serviceOf(view, step) : undefined;
-  if (!service || !step.before || withDatabaseImageOf(step.before, service.spec) === step.before)
+  if (
+    !service ||
+    !step.before ||
+    withDatabaseImageOf(step.before, service.spec, [...view.all("node")]) === step.before
+  )
     return 0;
   const { slots } = wantedSlots(view, service);
   const hasStarted = slots.some(({ clean }) =>
@@ -83,9 +92,12 @@ export function upgradeDecidedAtMs(
     .map(slotHealthOf(service, nowMs))
     .some(({ failures }) => failures >= attemptsMax);
   if (!hasStarted || keepsFailing) return 0;
+  const provenAtMs = earliestProofMs(service, slots, nowMs);
   return Math.min(
-    earliestProofMs(service, slots, nowMs),
-    timestampMs(release.failure?.at) + release.timeoutMs,
+    hasHealthCheck(service)
+      ? provenAtMs
+      : Math.max(provenAtMs, lastRunOf(view, service).upAtMs + uncheckedStartMs),
+    timestampMs(release.failure?.at) + uncheckedStartMs + release.timeoutMs,
   );
 }
 
@@ -96,10 +108,15 @@ export function keptImageText(spec: ServiceSpec | null): string {
 
 function specThatRan(view: StoreView, service: Service, nowMs: number): ServiceSpec | null {
   if (!isDatabase(service.spec)) return null;
-  const { outcome, hasWorked } = assessSpec(view, service, nowMs);
-  return outcome === "SPEC_STABLE" || hasWorked || hasRun(view, service, nowMs)
-    ? service.spec
-    : rollbackTargetOf(service);
+  if (hasRun(view, service, nowMs)) return service.spec;
+  const { outcome, hasWorked, isSuspect } = assessSpec(view, service, nowMs);
+  const hasServed =
+    (outcome === "SPEC_STABLE" && !isSuspect) || (hasWorked && hasHealthCheck(service));
+  return hasServed ? service.spec : rollbackTargetOf(service);
+}
+
+function hasHealthCheck({ spec }: Service): boolean {
+  return healthTimeMs(spec?.task ?? null) > 0;
 }
 
 function hasRun(view: StoreView, service: Service, nowMs: number): boolean {

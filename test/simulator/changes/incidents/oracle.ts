@@ -92,14 +92,14 @@ function updates(action: Action, service: Server): boolean {
 }
 
 // Whether the update settings let a bad version replace the last good task.
-function allowsOutage(project: Project, { spec }: ServiceState): boolean {
+function allowsOutage(project: Project, { spec, capacity }: ServiceState): boolean {
   if (spec.works) return false;
   const { failureAction, parallelism, order, hasHealthCheck } = project;
   if (failureAction !== "pause") return failureAction === "continue";
   return (
     spec.replicas === 1 ||
     (parallelism === 0 && order === "stop-first") ||
-    (hasHealthCheck && spec.image.version === "crashes")
+    (hasHealthCheck && (spec.image.version === "crashes" || parallelism >= capacity))
   );
 }
 
@@ -107,12 +107,21 @@ function checkDatabase(episode: Episode) {
   if (episode.service !== "db") return;
   const commands = [...episode.overlapped, episode];
   const { before } = commands[0] ?? episode;
+  const isUndone =
+    episode.action.kind === "deploy" && episode.output.includes("shop_db keeps the image");
+  if (
+    isUndone &&
+    !episode.project.hasHealthCheck &&
+    episode.after.spec.image.version === "crashes late"
+  )
+    return "an undo keeps a database image that crashes";
   let ran = before.started.findLast(({ works }) => works)?.image ?? before.spec.image;
   for (const { image, works } of episode.after.started.slice(before.started.length)) {
     const isOlder = image.number < ran.number;
     const isPending = image === before.spec.image && !(isOlder && before.spec.works);
     const isAsked = commands.some((command) => asksFor(command, image, isOlder));
-    if (image !== ran && !isPending && !isAsked)
+    const isRecovery = isOlder && ran.version === "crashes late";
+    if (image !== ran && !isPending && !isAsked && !isRecovery)
       return `a database is ${isOlder ? "downgraded" : "upgraded"} unasked: from ${describeImage(ran)} to ${describeImage(image)}`;
     if (works) ran = image;
   }

@@ -59,10 +59,6 @@ table("the old tasks that an update reserves", plan, {
   "include no other": [{ tasks: [young, old(2), old(3)] }, `wake at 103, ${second}`],
   "include the last of a single batch": [{ tasks: two, spec: settings({ parallelism: 2 }) }, first],
   "are none with one replica": [{ tasks: [old(1)] }, first],
-  "include it until a new one is healthy": [
-    { tasks: two, spec: { task: checked, ...settings({ parallelism: 2 }) } },
-    first,
-  ],
   "are none after a health check": [{ tasks: [young, old(2)], spec: { task: checked } }, second],
   "are none if failures are ignored": [
     { tasks: [young, old(2)], spec: settings({ failureAction: "CONTINUE_UPDATE" }) },

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { must } from "../../../../../src/base/assert.ts";
 import type { ReleaseStepInput } from "../../../../../src/gen/skep/ReleaseStep.ts";
 import type { ServiceSpecInput } from "../../../../../src/gen/skep/ServiceSpec.ts";
+import { imageKey } from "../../../../../src/model/images/image-key.ts";
 import { withDatabaseImageOf } from "../../../../../src/model/specs/database-image.ts";
 import { progressOf } from "../../../../../src/platform/manager/releases/progress.ts";
-import { aServiceSpec } from "../../../../support/fakes/builders.ts";
+import { aNode, aServiceSpec } from "../../../../support/fakes/builders.ts";
 import { table } from "../../../../support/tables.ts";
 import { ReleaseCluster, step } from "./release-cluster.ts";
 
@@ -39,6 +40,19 @@ describe("a database in a release that goes back", () => {
       assert.deepEqual(cluster.services, ["db redis:1 [redis:1]", "web web:1 [web:1]"]);
     });
 
+  for (const way of ["an undo", "a rollback"])
+    it(`returns in ${way} from an image that fails after the monitor period`, async () => {
+      cluster.isHealed = true;
+      await cluster.request(stack("redis:bad", "web:2"));
+      await cluster.run(5);
+      if (way === "an undo") await cluster.control.cancelRelease({ stack: "shop" });
+      await cluster.run(12);
+      cluster.isHealed = false;
+      await cluster.finish();
+      if (way === "a rollback") await cluster.deploy({ isRollback: true });
+      assert.equal(cluster.services[0], "db redis:1 [redis:1]");
+    });
+
   it("is downgraded by a rollback only on request", async () => {
     await cluster.deploy(stack("redis:2", "web:2"));
     const { warnings } = await cluster.request({ isRollback: true });
@@ -61,17 +75,41 @@ describe("a database in a release that goes back", () => {
   });
 });
 
+const volumePaths = {
+  "redis:1": ["/data"],
+  "redis:2": ["/data"],
+  "redis:3": ["/store"],
+  "redis:4": [],
+};
+const images = Object.entries(volumePaths).map(([image, volumes]) => ({
+  tags: [{ name: imageKey(image).tag }],
+  volumes,
+}));
+const nodes = [aNode({ description: { images: { images } } })];
+const unmounted = (image: string) => step("db", image);
+
 table(
   "the image of a restored spec",
   ([restored, newer]: ReleaseStepInput[]) =>
-    withDatabaseImageOf(aServiceSpec(restored?.spec ?? {}), aServiceSpec(newer?.spec ?? {})).task
-      ?.container?.image,
+    withDatabaseImageOf(aServiceSpec(restored?.spec ?? {}), aServiceSpec(newer?.spec ?? {}), nodes)
+      .task?.container?.image,
   {
     "is the newer one on the same files": [[database("redis:1"), database("redis:2")], "redis:2"],
-    "is its own if the newer one had other files": [
+    "is the newer one in the same VOLUME": [["redis:1", "redis:2"].map(unmounted), "redis:2"],
+    "is the newer one if a mount stands in for a dropped VOLUME": [
+      [database("redis:1"), database("redis:4")],
+      "redis:4",
+    ],
+    "is its own if the newer one had another volume": [
       [database("redis:1"), database("redis:2", "new")],
       "redis:1",
     ],
+    "is its own if the VOLUME has moved": [["redis:1", "redis:3"].map(unmounted), "redis:1"],
+    "is its own if that has left the mount": [
+      [database("redis:1"), database("redis:3")],
+      "redis:1",
+    ],
+    "is its own after another server": [["mysql:8", "postgres:17"].map(unmounted), "mysql:8"],
     "is its own for an application": [[database("app:1"), database("app:2")], "app:1"],
   },
 );
