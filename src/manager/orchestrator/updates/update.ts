@@ -1,6 +1,8 @@
 import type { Service } from "../../../gen/skep/Service.ts";
+import type { Task } from "../../../gen/skep/Task.ts";
 import { restartPolicyOf } from "../../../model/defaults.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
+import { reasonOf } from "../../../model/reasons.ts";
 import type { Action } from "../actions.ts";
 import { fitsNowhere } from "../handover/handover.ts";
 import { createTask, type DecisionContext } from "../new-task.ts";
@@ -31,6 +33,7 @@ import {
   needsUpdate,
   progressOf,
   type TrackedSlot,
+  works,
 } from "./update-progress.ts";
 
 const retryPollMs = 1_000;
@@ -53,8 +56,7 @@ export function planUpdate(
   context: DecisionContext,
 ): UpdatePlan {
   const { nowMs } = context;
-  if (isPausedByFailure(service)) return planFailurePause(service, slots, nowMs);
-  if (isPaused(service)) return { actions: [] };
+  if (isPaused(service)) return planPause(service, slots, nowMs);
   const config = configOf(service);
   const watchedMs = watchedMsOf(service);
   const tracked = slots.map((slot) => ({
@@ -69,16 +71,18 @@ export function planUpdate(
     ...gates.map((gate) => gate.excusedSlots?.(service, slots.length) ?? 0),
   );
   const isServing = slots.some(isRunning);
-  const stranded = tracked
-    .filter(isStranded)
-    .filter((item, at) => at < excused || (isServing && isUnschedulable(service, item)));
-  const awaited = tracked.filter((one) => !stranded.includes(one));
+  const stranded = new Set(
+    tracked
+      .filter(isStranded)
+      .filter((item, at) => at < excused || (isServing && isUnschedulable(service, item))),
+  );
+  const awaited = tracked.filter((item) => !stranded.has(item));
   if (!isActive && !awaited.some(isDue)) {
     return { actions: replaceRunning(service, tracked, mayUpdate, 0, context) };
   }
 
   const failures = isActive ? failuresOf(service, awaited) : [];
-  const failed = failures.filter(({ reason }, at) => reason || at >= excused - stranded.length);
+  const failed = failures.filter(({ reason }, at) => reason || at >= excused - stranded.size);
   const [first] = failed;
   if (first !== undefined && config.failureAction !== "CONTINUE_UPDATE") {
     const total = tracked.filter(({ progress }) => progress.kind !== "untouched").length;
@@ -97,12 +101,16 @@ export function planUpdate(
   return { actions: advance(service, awaited, { mayUpdate, verdict, reservation }, context), held };
 }
 
-function planFailurePause(service: Service, slots: readonly Slot[], nowMs: number): UpdatePlan {
-  const held = heldAfterFailure(service, slots, nowMs);
-  // A prepared successor would take over as soon as the old task crashes.
-  const unstarted = [...held].flatMap(({ clean }) =>
-    clean.filter((task) => task.desiredState === "READY"),
-  );
+function planPause(service: Service, slots: readonly Slot[], nowMs: number): UpdatePlan {
+  const held = isPausedByFailure(service)
+    ? heldAfterFailure(service, slots, nowMs)
+    : new Set<Slot>();
+  // Such a successor would take over despite the pause, when its old task crashes or a node has room.
+  const isWithdrawn = (slot: Slot, task: Task) =>
+    (held.has(slot) && task.desiredState === "READY") || reasonOf(task)?.kind === "no-node";
+  const unstarted = slots
+    .filter((slot) => slot.outdated && works(slot))
+    .flatMap((slot) => slot.clean.filter((task) => isWithdrawn(slot, task)));
   const actions = [
     ...unstarted.map(stopTask),
     ...planFallback(service, slots, nowMs),
@@ -181,10 +189,8 @@ function updateSlots(
     if (atMs > context.nowMs) actions.push({ kind: "wakeAt", atMs });
     else order.push(one);
   }
-  for (const { slot } of inUpdateOrder(service, order).slice(
-    0,
-    Math.max(0, Math.min(free, slotsMax)),
-  )) {
+  const count = Math.max(0, Math.min(free, slotsMax));
+  for (const { slot } of inUpdateOrder(service, order).slice(0, count)) {
     actions.push(createSuccessor(service, slot, context));
   }
   return actions;

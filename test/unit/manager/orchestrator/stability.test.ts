@@ -247,6 +247,13 @@ table(
       { tasks: bothPending, service: { ...completed, ...stable } },
       "REMOVE old1, RUNNING new1",
     ],
+    "goes if it fits nowhere in a requested pause": [
+      {
+        tasks: [old(1), next(1, unplaced, held)],
+        service: updateWith({ state: "UPDATE_PAUSED", reason: { kind: "on-request" } }),
+      },
+      "REMOVE new1",
+    ],
     "goes with the new spec once that has failed": [
       { tasks: [old(1), next(1, seen("READY"), held)], service: paused },
       "SHUTDOWN new1",
