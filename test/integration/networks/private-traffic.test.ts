@@ -293,8 +293,7 @@ describe("the traffic between nodes", function () {
     await skep(manager, "volume", "move", "rows", "h1");
     await logged("private-log 3");
     await httpGet(manager.host, `http://${worker.host.ip}:8080/?seen-on-the-way-in`);
-    const packets = await end();
-    assert.ok(packets.includes("seen-on-the-way-in"));
+    const packets = await end("seen-on-the-way-in");
     for (const word of ["private-", "shop", "BusyBox", ...hosts.routed])
       assert.ok(!packets.includes(word), word);
   });

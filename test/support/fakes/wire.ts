@@ -9,14 +9,20 @@ import { getJson } from "../cluster/test-cluster.ts";
 import type { TestDaemon } from "../cluster/test-daemon.ts";
 import type { TestHost } from "../cluster/test-hosts.ts";
 import type { NetworkTask } from "../networks/network-services.ts";
+import { until } from "../until.ts";
 
 /** Records the packets on a test host's link that match the filter. The result ends that, and resolves with them. */
-export async function capture(host: TestHost, filter: string): Promise<() => Promise<Buffer>> {
+export async function capture(
+  host: TestHost,
+  filter: string,
+): Promise<(lastText?: string) => Promise<Buffer>> {
   const file = join(host.stateDir, "capture.pcap");
   const record = `exec tcpdump -i eth0 --immediate-mode -B 32768 -U -w - '${filter}' >${file}`;
   const tcpdump = host.spawn("sh", ["-c", record]);
   await once(must(tcpdump.stderr ?? undefined, "tcpdump's messages"), "data");
-  return async () => {
+  return async (lastText = "") => {
+    // tcpdump discards the packets that it has not yet read when it is killed.
+    await until("the last packet", 30_000, async () => readFileSync(file).includes(lastText));
     tcpdump.kill();
     await once(tcpdump, "exit");
     return readFileSync(file);
