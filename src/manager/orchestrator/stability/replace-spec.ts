@@ -7,7 +7,12 @@ import { onRequest, updateState } from "../../../model/reasons.ts";
 import { rollbackSettings } from "../../../model/rollback-settings.ts";
 import { desiredReplicas, isJob } from "../../../model/service-mode.ts";
 import { withDatabaseImageOf } from "../../../model/specs/database-image.ts";
-import { differsOnlyInReplicas, sameContainer } from "../../../model/specs/same-specs.ts";
+import {
+  asksTheSame,
+  differsOnlyInReplicas,
+  sameContainer,
+  sameEndpoint,
+} from "../../../model/specs/same-specs.ts";
 import {
   newSpecHistory,
   rollbackTargetOf,
@@ -31,9 +36,15 @@ export function withUpdatedSpec(
   // Scaling or restarting after a crash must not cost the way back.
   const isNoTarget = current.outcome !== "SPEC_STABLE" || (isSameContainer && current.isSuspect);
   const keepsTarget = isNoTarget && rollbackTargetOf(service) !== null;
-  const previous = keepsTarget
-    ? { previousSpec: scaledAlike(service.previousSpec, service, spec) }
-    : currentAsPrevious(service);
+  // The last write has only scaled or labelled the target, so it has left no update to undo.
+  const isTargetItself =
+    !current.isRollingOut &&
+    asksTheSame(service.previousSpec?.task, service.spec?.task) &&
+    sameEndpoint(service.previousSpec?.endpoint, service.spec?.endpoint);
+  const previous =
+    keepsTarget && !isTargetItself
+      ? { previousSpec: scaledAlike(service.previousSpec, service, spec) }
+      : currentAsPrevious(service);
   const specHistory = newSpecHistory(nowMs, {
     ...(isSameContainer && { outcome: current.outcome, since: history.since }),
     previousOutcome: keepsTarget ? history.previousOutcome : outcomeAsOnlyTarget(current),

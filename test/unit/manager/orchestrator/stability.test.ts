@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import type { ServiceInput } from "../../../../src/gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../src/gen/skep/ServiceSpec.ts";
 import type { Task, TaskInput } from "../../../../src/gen/skep/Task.ts";
@@ -260,3 +261,20 @@ table(
     ],
   },
 );
+
+describe("a service that is scaled before its first task is proven", () => {
+  it("has that scale as the target of the next update", () => {
+    const young = {
+      outcome: "SPEC_UNFINISHED",
+      hasWorked: false,
+      isServing: false,
+      isSuspect: false,
+      isRollingOut: false,
+    } as const;
+    const stopped = withUpdatedSpec(aService({ spec: version("v1") }), version("v1", 0), young, 0);
+    assert.equal(
+      describeSpec(withUpdatedSpec(stopped, version("v2", 0), young, 0).previousSpec),
+      "v1x0",
+    );
+  });
+});
