@@ -71,6 +71,10 @@ async function rollback(
 async function undo(session: Session, release: ReleaseJson, flags: RollbackFlags): Promise<void> {
   const title = `release ${release.Number} of stack ${release.Stack}`;
   if (flags.dryRun) throw new Error(`${title} is being deployed, and a rollback would undo it`);
+  if (flags.keepVariables || flags.keepChanges || flags.allowDowngrade || flags.onUndo)
+    session.warn(
+      "--keep-variables, --keep-changes, --allow-downgrade and --on-undo do not apply when a running deploy is undone",
+    );
   await cancelRelease(session, release.Stack);
   session.print(`Undoing ${title}, which was being deployed`);
   const ended = flags.detach

@@ -1,3 +1,4 @@
+import type { ReleaseJson } from "../../../api/wire/release.ts";
 import { openChanges } from "../../../project/undoing/by-hand.ts";
 import { changesText } from "../release-texts.ts";
 import { chooseValues } from "./choose-values.ts";
@@ -14,6 +15,28 @@ export async function planRollback(run: RollbackRun, to: number): Promise<Rollba
   const { plan, target, skipsDowngrade } = await planFor(run, to);
   const { Release, Unchanged } = plan.dryRun;
   if (flags.to !== undefined || (!Unchanged && changesText(Release, false) !== "")) return plan;
+  const earlier = releaseBefore(stack, releases, {
+    target,
+    skipsDowngrade,
+    isUnchanged: Unchanged,
+  });
+  session.warn(`a rollback to release ${target} would change nothing, so it goes further back`);
+  return await planRollback(run, earlier);
+}
+
+interface SkippedRelease {
+  readonly target: number;
+  readonly skipsDowngrade?: boolean | undefined;
+  /** The rollback would have the content of the present release. */
+  readonly isUnchanged?: boolean;
+}
+
+/** Pure: the release to try after one that would change nothing. Throws if the rollback must not go further back. */
+export function releaseBefore(
+  stack: string,
+  releases: readonly ReleaseJson[],
+  { target, skipsDowngrade, isUnchanged }: SkippedRelease,
+): number {
   const futile = `a rollback to release ${target} would change nothing`;
   const history = `\`skep stack history ${stack}\` shows the releases, and --to chooses one`;
   // In these two cases the user most likely means this release, and an earlier one would be a surprise.
@@ -25,15 +48,14 @@ export async function planRollback(run: RollbackRun, to: number): Promise<Rollba
     ({ State, Number: number, ChangedVariables }) =>
       State === "deployed" && number > target && !ChangedVariables,
   );
-  if (!Unchanged && undoesDeploy && openChanges(releases).length > 0)
+  if (!isUnchanged && undoesDeploy && openChanges(releases).length > 0)
     throw new Error(`${futile}, because of what was changed by hand since\n${history}`);
   const earlier = releases.find(
     ({ State, Number: number }) => State === "deployed" && number < target,
   );
   if (earlier === undefined)
     throw new Error(`${futile}, and stack ${stack} has no good release before it\n${history}`);
-  session.warn(`${futile}, so it goes further back`);
-  return await planRollback(run, earlier.Number);
+  return earlier.Number;
 }
 
 async function planFor(run: RollbackRun, to: number) {

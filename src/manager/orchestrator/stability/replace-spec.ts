@@ -82,7 +82,9 @@ export function withRestoredSpec(
 ): Service {
   const history = specHistoryOf(service);
   const target = rollbackTargetOf(service);
+  // `rollbackSpecOf` returns the current spec itself for a repeated rollback.
   const isRepeated = spec === service.spec;
+  // A stack's rollback may restore another spec than the target, which then remains the way back.
   const passesTarget =
     current.outcome !== "SPEC_STABLE" && target !== null && !sameContainer(target.task, spec.task);
   const keepsPrevious = isRepeated || passesTarget;

@@ -1,0 +1,43 @@
+import type { ReleaseJson } from "../../../src/api/wire/release.ts";
+import { releaseBefore } from "../../../src/cli/deploy/rollback/plan-rollback.ts";
+import { refused, table } from "../../support/tables.ts";
+
+const release = (number: number, given: Partial<ReleaseJson> = {}): ReleaseJson => ({
+  Stack: "shop",
+  Number: number,
+  State: "deployed",
+  User: "ann",
+  GitCommit: "",
+  Files: [],
+  Services: [],
+  Networks: [],
+  Secrets: [],
+  Configs: [],
+  ...given,
+});
+const ByHand = [
+  { Kind: "service", Name: "shop_web", Fields: ["Mode"], User: "ann", At: "", IsCarried: false },
+];
+const earlier = [release(3), release(2, { State: "failed" }), release(1)];
+
+table(
+  "a rollback that would change nothing",
+  ([present, skipped]: [Partial<ReleaseJson>, Parameters<typeof releaseBefore>[2]]) =>
+    releaseBefore("shop", [release(4, present), ...earlier], skipped),
+  {
+    "goes on to the next good release": [[{}, { target: 3 }], 1],
+    "fails if none is left": [[{}, { target: 1 }], refused(/no good release before it/)],
+    "fails if only a database's image differs": [
+      [{}, { target: 3, skipsDowngrade: true }],
+      refused(/--allow-downgrade/),
+    ],
+    "fails if a deploy was undone by hand": [
+      [{ ByHand }, { target: 3 }],
+      refused(/changed by hand/),
+    ],
+    "goes on if only variables were set since": [
+      [{ ByHand, ChangedVariables: ["A"] }, { target: 3 }],
+      1,
+    ],
+  },
+);
