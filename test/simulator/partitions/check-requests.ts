@@ -4,6 +4,7 @@ import type { SimHost } from "./host.ts";
 import type { Witness } from "./witness.ts";
 
 const avoidMs = 5_000;
+const avoidLowMtuMs = 30_000;
 
 /** Checks the balancing rules of every host, as if it sent a request to each backend of each service. */
 export function checkRequests(witness: Witness): void {
@@ -54,6 +55,8 @@ function checkClient(
   if (backends.length === 0) witness.tolerate(avoidMs, describe(undefined));
   for (const run of failing) {
     if (run.end === "stopped" && hearsOf(run)) witness.tolerate(0, describe(run));
+    else if (!reaches(run) && ground.passes("data", client.name, run.host))
+      witness.tolerate(avoidLowMtuMs, `${describe(run)}, behind a low MTU`);
     // Only the leader can tell that a container has ended on another host that answers.
     else if (!reaches(run) || run.host === client.name || hearsOf(run))
       witness.tolerate(avoidMs, describe(run));
