@@ -133,6 +133,10 @@ bench-any-plug: machine deps-cluster deps-routes deps-volumes deps-debian-root c
 bench-partitions: machine deps-cluster deps-docker deps-routes deps-encryption compile
 	@node dist/bench/partitions/main.js $(ARGS)
 
+## Measures the traffic between idle nodes at an MTU of 9001, beside 0.6.0 and Docker Swarm.
+bench-idle-traffic: machine deps-cluster deps-docker deps-routes deps-encryption compile
+	@node dist/bench/partitions/idle-traffic.js $(ARGS)
+
 ## Compares routes with an HAProxy that is configured by hand, and with Traefik.
 bench-routes: machine deps-cluster deps-routes deps-web-load compile
 	@node dist/bench/routes/main.js

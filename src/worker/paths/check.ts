@@ -3,8 +3,10 @@ import type { Probe } from "../../overlay/probes/path-probes.ts";
 import {
   type Health,
   initialHealth,
+  isHealthy,
   isInDoubt,
   missesMax,
+  needsFullSize,
   nextHealth,
   type Verdict,
 } from "./health.ts";
@@ -22,6 +24,9 @@ export class Check {
   #answers: Set<`${"full" | "small"} ${ProbePacket["protocol"]}`> | undefined;
   #lastAnswer: ProbePacket | undefined;
   #turn = 0;
+  #round = { number: 0, hasFullSize: false };
+  /** The number of the last round with full-size probes that has counted. */
+  #lastFullSizeRound = Number.NEGATIVE_INFINITY;
 
   constructor(plan: CheckPlan, token: number) {
     this.plan = plan;
@@ -38,12 +43,17 @@ export class Check {
     return this.health.answers > 0 && this.health.misses < missesMax;
   }
 
-  /** Begins a round, which is one echo request while all is well. Returns whether anything could be sent. */
-  begin(send: (probe: Probe) => boolean): boolean {
-    const isPath = this.plan.kind === "path";
-    const isWell = this.health.verdict === "open" && this.health.misses === 0;
+  /**
+   * Begins a round, which is one echo request while all is well. `number` counts the regular rounds, including those
+   * that this check has skipped. Returns whether anything could be sent.
+   */
+  begin(number: number, send: (probe: Probe) => boolean): boolean {
+    const hasFullSize =
+      this.plan.kind === "path" && needsFullSize(this.health, number - this.#lastFullSizeRound);
+    this.#round = { number, hasFullSize };
+    const isWell = isHealthy(this.health);
     const protocols = isWell ? (["icmp"] as const) : (["icmp", "tcp"] as const);
-    const sizes = isPath && !isWell ? [true, false] : [isPath];
+    const sizes = hasFullSize && !isWell ? [true, false] : [hasFullSize];
     for (let tries = 0; tries < (isWell ? 1 : triesAfterLoss); tries += 1) {
       const [to, source] = (tries === 0 && this.#lastPair()) || this.#nextPair();
       if (to === undefined || source === undefined) continue;
@@ -79,6 +89,12 @@ export class Check {
     const result = this.#result();
     this.#answers = undefined;
     if (result === undefined || (result !== "open" && mayBeOwnFault)) return false;
+    if (this.#round.hasFullSize) this.#lastFullSizeRound = this.#round.number;
+    else if (this.plan.kind === "path" && result === "open" && !isHealthy(this.health)) {
+      // Small probes cannot show that a path has recovered, so the next round has full-size ones.
+      this.#lastFullSizeRound = Number.NEGATIVE_INFINITY;
+      return false;
+    }
     this.health = nextHealth(this.health, result, this.plan.mustAnswer);
     return true;
   }
@@ -87,7 +103,7 @@ export class Check {
     const answers = this.#answers;
     if (answers === undefined) return undefined;
     if (answers.size === 0) return "silent";
-    if (this.plan.kind !== "path" || answers.has("full icmp")) return "open";
+    if (!this.#round.hasFullSize || answers.has("full icmp")) return "open";
     // A reset is small and says nothing about the way back, so it counts only where pings are ignored.
     return answers.has("full tcp") && !answers.has("small icmp") ? "open" : "low-mtu";
   }

@@ -35,6 +35,10 @@ const answersToTrust = 10;
 /** A path that has never worked may be waiting for its first WireGuard handshake, or for a slow peer. */
 const roundsToReport = { broken: 5, neverOpen: 15, open: 10 };
 const roundsToEnd = { withOthers: 2, last: 25 };
+/** With the rounds that confirm a loss, this finds a shrunken MTU within 30 s. */
+const fullSizeIntervalRounds = 26;
+/** After so many silent rounds, small probes are enough to notice that the peer is back. */
+const fullSizeSilencesMax = 60;
 
 /** Pure: the health after a round with this result. `mustAnswer` says that the targets are known to be able to. */
 export function nextHealth(before: Health, result: Verdict, mustAnswer: boolean): Health {
@@ -52,6 +56,17 @@ export function nextHealth(before: Health, result: Verdict, mustAnswer: boolean)
   const period = roundsToReport[verdict === "open" ? "open" : answers > 0 ? "broken" : "neverOpen"];
   if (rounds > 0 && rounds % period === 0 && (verdict === "open" || !isOpen)) reported = verdict;
   return { verdict, reported, rounds, answers, streak, misses, silences };
+}
+
+/** Pure: whether there is no fault, and no loss that hints at one. */
+export function isHealthy({ verdict, misses }: Health): boolean {
+  return verdict === "open" && misses === 0;
+}
+
+/** Pure: whether a path's next round includes full-size probes, so many regular rounds after the last that did. */
+export function needsFullSize(health: Health, roundsSince: number): boolean {
+  if (roundsSince >= fullSizeIntervalRounds) return true;
+  return !isHealthy(health) && health.silences < fullSizeSilencesMax;
 }
 
 /** Pure: whether the next round should follow at once, to confirm a loss. */

@@ -200,7 +200,8 @@ export class PathWatch {
       const isWatched = health.verdict !== "open" && (plan.kind === "path" || health.streak > 0);
       const hasTurn = isWatched || (token + this.#round) % turns[plan.kind] === 0;
       if (!check.isUrgent && !(isRegular && hasTurn)) continue;
-      if (check.begin((probe) => this.#deps.probes.send(probe))) isUrgent ||= check.isUrgent;
+      if (check.begin(this.#round, (probe) => this.#deps.probes.send(probe)))
+        isUrgent ||= check.isUrgent;
     }
     return isUrgent;
   }

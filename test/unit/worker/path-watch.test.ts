@@ -12,6 +12,7 @@ const all = ["web-a", "web-b", "db-b"];
 const withoutB = ["web-a", "db-b"];
 const lost = { serving: false, servesIfReachable: true };
 const [always, never] = [() => true, () => false];
+const onlySmall = ({ isFullSize }: Probe) => !isFullSize;
 
 /** Node a, which has one task of web. Node b has another, and the only one of db. Their names are their addresses. */
 class WatchingNode {
@@ -19,6 +20,7 @@ class WatchingNode {
   readonly gone = new Set<string>();
   readonly watch: PathWatch;
   sent = 0;
+  sentFullSize = 0;
   changes = 0;
   timerDelayMs = 0;
   isApplying = false;
@@ -28,6 +30,7 @@ class WatchingNode {
     const answers: Probe[] = [];
     const send = (probe: Probe) => {
       this.sent += 1;
+      this.sentFullSize += Number(probe.isFullSize);
       if (this.#passes(probe)) answers.push(probe);
       return true;
     };
@@ -108,6 +111,48 @@ describe("a node that watches its data paths", () => {
 
   it("sends one probe a second to a peer", () => assert.equal(new WatchingNode().run(59).sent, 60));
 
+  it("sends few full-size probes", () =>
+    assert.equal(new WatchingNode().run(259).sentFullSize, 10));
+
+  for (const peers of [1, 40]) {
+    it(`finds a shrunken MTU within 30 s, whenever it shrinks (${peers} peers)`, () => {
+      const ids = ["web-a", ...Array.from({ length: peers }, (_, at) => `web-${at}`)];
+      for (let seconds = 0.2; seconds < 30; seconds += 1) {
+        const node = new WatchingNode().assign({}, {}, ids).run(seconds);
+        assert.deepEqual(node.run(29, onlySmall).used, ["web-a"], `after ${seconds} s`);
+      }
+    });
+  }
+
+  const suspicions: Record<string, (node: WatchingNode) => void> = {
+    "on a new path": () => {},
+    "after a lost probe": (node) => node.run(5).run(1, never),
+    "after a short outage": (node) => node.run(5).run(10, never),
+    "after a long outage": (node) => node.run(5).run(100, never),
+    "on a path that has never worked": (node) => node.run(100, never),
+    "after starvation has voided a full-size round": (node) => {
+      node.run(5).timerDelayMs = 800;
+      node.run(60, onlySmall).timerDelayMs = 0;
+    },
+  };
+  for (const [name, prepare] of Object.entries(suspicions)) {
+    it(`finds a low MTU at once ${name}, and avoids it until it is repaired`, () => {
+      const node = new WatchingNode();
+      prepare(node);
+      assert.ok(node.run(4, onlySmall).watch.usable.behindLowMtu?.has("db-b"));
+      const { changes } = node.run(20, onlySmall);
+      assert.deepEqual([node.run(300, onlySmall).changes, node.used], [changes, withoutB]);
+      assert.deepEqual(node.run(4).used, all);
+    });
+  }
+
+  it("sends few full-size probes to a peer that stays silent, and notices its return", () => {
+    const node = new WatchingNode().run(5).run(100, never);
+    const before = node.sentFullSize;
+    assert.equal(node.run(260, never).sentFullSize - before, 60);
+    assert.deepEqual(node.run(5).used, all);
+  });
+
   it("accuses nobody while it is starved", () => {
     const node = new WatchingNode().run(5);
     node.timerDelayMs = 800;
@@ -157,7 +202,7 @@ describe("a node that watches its data paths", () => {
   it("finds a low MTU on the way back, and keeps a last backend behind it", () => {
     const node = new WatchingNode(lost)
       .run(5)
-      .run(10, (one) => !one.isFullSize || one.protocol === "tcp");
+      .run(35, (one) => !one.isFullSize || one.protocol === "tcp");
     assert.deepEqual(node.used, withoutB);
     assert.ok(node.watch.usable.behindLowMtu?.has("db-b"));
     assert.ok(node.watch.report().broken[0]?.passesSmallPackets);
