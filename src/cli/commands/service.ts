@@ -11,6 +11,7 @@ import { takeShortNames } from "../project/short-names.ts";
 import { addServiceForward } from "../relay/forward.ts";
 import { addServiceDebug } from "../relay/service-debug.ts";
 import { addServiceExec } from "../relay/service-exec.ts";
+import { removeService } from "../rollout/unconfirmed-stops.ts";
 import { addCreateFlags, addUpdateFlags, type ServiceFlags } from "../service/flags.ts";
 import { type ServiceLogOptions, showLogs } from "../service/logs.ts";
 import { addServiceRestart } from "../service/restart.ts";
@@ -75,7 +76,7 @@ export function addServiceCommands(program: Command, open: OpenSession): void {
     .alias("remove")
     .description("Remove services")
     .argument("<service...>")
-    .action(onEachName(open, ({ client }, name) => client.services.remove(name)));
+    .action(onEachName(open, (session, name) => removeService(session, name)));
   addServiceExec(service, open);
   addServiceDebug(service, open);
   addServiceForward(service, open);

@@ -3,6 +3,7 @@ import { errorMessage } from "../../base/errors.ts";
 import { Interrupted } from "../exit-code.ts";
 import { patiently } from "../patiently.ts";
 import { pacedPause } from "../pause.ts";
+import { warnOfObsoleteTasks } from "../rollout/unconfirmed-stops.ts";
 import type { Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
@@ -51,6 +52,7 @@ export async function followRelease(
   const release = await awaitRelease(session, created, isQuiet);
   session.setUnfinished?.(release.Failure && `release ${release.Number} has failed`);
   if (release.Failure === undefined) return release;
+  await warnOfObsoleteTasks(session, "stack", release.Stack);
   const releases = await listReleases(session, release.Stack).catch(() => []);
   const present = releases.find(({ State }) => State === "deployed");
   const lapses = present && (await readLapses(session, present).catch(() => undefined));

@@ -7,6 +7,7 @@ import { withUndoFlag } from "../checkout/undo-guard.ts";
 import { Interrupted } from "../exit-code.ts";
 import { chosenStack, withProjectFlags } from "../project/open-project.ts";
 import { ofProject } from "../project/stack-and-services.ts";
+import { warnOfObsoleteTasks } from "../rollout/unconfirmed-stops.ts";
 import type { OpenSession, Session } from "../session.ts";
 import { cancelRelease, listReleases } from "../stacks/release-calls.ts";
 import { readOwnValues } from "../stacks/stored-values.ts";
@@ -80,6 +81,7 @@ async function undo(session: Session, release: ReleaseJson, flags: RollbackFlags
   const ended = flags.detach
     ? undefined
     : await awaitRelease(session, release, flags.quiet ?? false);
+  if (ended) await warnOfObsoleteTasks(session, "stack", release.Stack);
   const stuck = ended?.Progress?.find(({ State }) => State === "failed");
   for (const line of ended ? undoExceptions(ended) : []) session.warn(line);
   if (hasMigration(release)) session.print(migrationNote);

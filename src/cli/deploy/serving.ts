@@ -5,6 +5,7 @@ import { Progress } from "../output/progress.ts";
 import { patiently } from "../patiently.ts";
 import { pause } from "../pause.ts";
 import { type Lapse, lapsesOf } from "../rollout/lapses.ts";
+import { warnOfObsoleteTasks } from "../rollout/unconfirmed-stops.ts";
 import type { Session } from "../session.ts";
 import { listStanding } from "../stacks/stack-state.ts";
 import { escapeControlInLines } from "../text/escape-control.ts";
@@ -33,7 +34,10 @@ export async function reportServing(
 ): Promise<boolean> {
   const { isUnchanged, timeoutMs } = outcome;
   const title = `${release.Number} of stack ${release.Stack}`;
-  const services = await settledServices(session, release, outcome);
+  const [services, caveat] = await Promise.all([
+    settledServices(session, release, outcome),
+    isUnchanged ? undefined : warnOfObsoleteTasks(session, "stack", release.Stack),
+  ]);
   await warnOfConflicts(session, services);
   const lapses = lapsesOf(release, services);
   const broken = isUnchanged
@@ -47,6 +51,7 @@ export async function reportServing(
     const flaws = [
       ...(broken.length > 0 ? [`tasks of ${broken.join(", ")} are still broken`] : []),
       ...(warnings.length > 0 ? ["Skep has not seen all its routes work"] : []),
+      ...(caveat ? [caveat] : []),
     ];
     const state = flaws.length > 0 ? `deployed, but ${flaws.join(", and ")}` : "serving";
     session.print(`${isUnchanged ? "No changes: release" : "Release"} ${title} is ${state}.`);

@@ -4,6 +4,7 @@ import { changesBetween } from "../../project/plan/object-changes.ts";
 import { invalid } from "../../project/values/values.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { ofProject, stackAndReleases } from "../project/stack-and-services.ts";
+import { warnOfObsoleteTasks } from "../rollout/unconfirmed-stops.ts";
 import { type OpenSession, printList, type Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { hideStored } from "../stacks/stored-values.ts";
@@ -84,7 +85,9 @@ async function history(
     if (!isQuiet && isUnderWay(release))
       session.print(`Waiting for release ${awaited} of stack ${stack}`);
     await followRelease(session, release, isQuiet);
-    if (!isQuiet) return session.print(`Release ${awaited} of stack ${stack} has succeeded.`);
+    const caveat = await warnOfObsoleteTasks(session, "stack", stack);
+    const outcome = caveat ? `is deployed, but ${caveat}` : "has succeeded";
+    if (!isQuiet) return session.print(`Release ${awaited} of stack ${stack} ${outcome}.`);
     releases = await listReleases(session, stack);
   }
   if (number === undefined) {

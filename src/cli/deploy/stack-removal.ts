@@ -8,6 +8,11 @@ import { retryFor } from "../patiently.ts";
 import { pause } from "../pause.ts";
 import { chosenStack, type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { hasEnded } from "../rollout/judge.ts";
+import {
+  isOnlyOnDownNodes,
+  tasksByNode,
+  warnOfRemovedStack,
+} from "../rollout/unconfirmed-stops.ts";
 import { filterQuery, type OpenSession, problemText, type Session } from "../session.ts";
 import { endStack } from "../stacks/expiries.ts";
 import { expiriesIfKnown } from "../stacks/older-versions/expiries.ts";
@@ -67,6 +72,7 @@ export async function removeStack(
   if (objects.length === 0) {
     session.print(`Nothing found in stack: ${name}`);
     await printKeptVariables(session, name);
+    await warnOfRemovedStack(session, name);
     return [];
   }
   const users = objects.filter(({ noun }) => noun === "service").map((one) => one.name);
@@ -90,6 +96,7 @@ export async function removeStack(
     session.print("The stack's own volumes still expire; `skep stack ls` says when.");
   await printKeptVariables(session, name);
   if (!detach) await waitForEnd(session, name);
+  await warnOfRemovedStack(session, name);
   return problems;
 }
 
@@ -127,6 +134,7 @@ async function removeWithVolumes(session: Session, name: string): Promise<void> 
   const mounted = users.length === 0 ? [] : await volumesIfKnown(session, { service: users });
   const before = await partsOf(session, name, mounted);
   await endStack(session, name);
+  await warnOfRemovedStack(session, name);
   const after = await partsOf(session, name, mounted);
   if (before.size === 0) session.print(`Nothing found in stack: ${name}`);
   for (const part of before) session.print(`${after.has(part) ? "Keeping" : "Removed"} ${part}`);
@@ -182,7 +190,10 @@ async function waitForEnd(session: Session, name: string): Promise<void> {
   const filters = filterQuery([], { label: [`${stackLabel}=${name}`] });
   for (;;) {
     const tasks = await session.client.tasks.list({ filters });
-    if (tasks.every(hasEnded)) return;
+    const live = tasks.filter((task) => !hasEnded(task));
+    if (live.length === 0) return;
+    const stops = tasksByNode(live, await session.client.nodes.list());
+    if (stops.length > 0 && isOnlyOnDownNodes(stops)) return;
     if (!(await pause(session.interrupted, pollMs))) return;
   }
 }

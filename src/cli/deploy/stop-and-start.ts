@@ -10,7 +10,8 @@ import { pacedPause } from "../pause.ts";
 import { type ProjectFlags, withProjectFlags } from "../project/open-project.ts";
 import { namesInStack, stackAndServices } from "../project/stack-and-services.ts";
 import { convergenceOf } from "../rollout/convergence.ts";
-import { hasEnded, isJob } from "../rollout/judge.ts";
+import { isJob } from "../rollout/judge.ts";
+import { isOnlyOnDownNodes, tasksByNode, warnOfUnreachable } from "../rollout/unconfirmed-stops.ts";
 import { filterQuery, type OpenSession, type Session } from "../session.ts";
 import { getRelease, listReleases } from "../stacks/release-calls.ts";
 import { servicesOf } from "../stacks/stack-state.ts";
@@ -120,20 +121,18 @@ async function waitFor(
     );
     if (Boolean(service.Stopped) !== (verb === "stop"))
       throw new Error(`somebody else has ${service.Stopped ? "stopped" : "started"} ${name} again`);
-    const live = tasks.filter((task) => !hasEnded(task));
     const { isUp, errors } = convergenceOf(service, tasks, nodes);
     const hasStarted = isUp || isJob(service.Spec);
-    if (verb === "stop" ? hasStopped(session, name, live, nodes) : hasStarted) return true;
+    if (verb === "stop" ? hasStopped(session, name, tasks, nodes) : hasStarted) return true;
     if (verb === "start") progress.show(errors.map((text) => `${name} ${text}`));
     if (session.now() > untilMs) break;
   }
   return false;
 }
 
-function hasStopped(session: Session, name: string, live: TaskJson[], nodes: NodeJson[]): boolean {
-  const hosts = nodes.filter(({ ID }) => live.some(({ NodeID }) => NodeID === ID));
-  if (hosts.some(({ Status }) => Status.State !== "down")) return false;
-  for (const { Description } of hosts)
-    session.warn(`node ${Description.Hostname} is down, so ${name} may run there until it is back`);
+function hasStopped(session: Session, name: string, tasks: TaskJson[], nodes: NodeJson[]): boolean {
+  const stops = tasksByNode(tasks, nodes);
+  if (!isOnlyOnDownNodes(stops)) return false;
+  warnOfUnreachable(session, `service ${name}`, stops);
   return true;
 }

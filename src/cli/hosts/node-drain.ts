@@ -90,6 +90,8 @@ export async function reportVolumes(session: Session, nodeId: string, name: stri
       `Keep ${name} running until its volumes have left: \`skep node drain --wait ${name}\` waits for that.`,
     );
   }
+  if (volumes.isDown && volumes.running.length + volumes.unconfirmed.length > 0)
+    session.warn(unconfirmedText(name));
   for (const { Note } of volumes.stuck) session.warn(Note);
   tellOfStaying(session, name, volumes.staying);
   warnOfIdle(session, name, volumes.idle);

@@ -17,6 +17,7 @@ import { problemText, type Session } from "../session.ts";
 import { lendLogins } from "../stacks/lend-logins.ts";
 import { requirePortAddresses, withNamedAddresses } from "./bound-ports.ts";
 import { mayFailForGood } from "./jobs.ts";
+import { removeService } from "./unconfirmed-stops.ts";
 import { waitForService } from "./wait.ts";
 import { waitForDependencies } from "./wait-for.ts";
 
@@ -55,7 +56,7 @@ export async function deployStack(
   if (options.prune) {
     for (const { ID, Spec } of plan.orphans) {
       session.print(`Removing service ${Spec.Name}`);
-      await session.client.services.remove(ID).catch(ignoring(404));
+      await removeService(session, ID, Spec.Name).catch(ignoring(404));
     }
   }
   for (const network of plan.networks) {

@@ -8,6 +8,7 @@ import type { Session } from "../session.ts";
 import { filterQuery } from "../session.ts";
 import { hasEnded } from "./judge.ts";
 import { taskFailure } from "./task-failure.ts";
+import { warnOfObsoleteTasks } from "./unconfirmed-stops.ts";
 
 const pollMs = 200;
 
@@ -30,6 +31,7 @@ export async function waitForAddedReplicas(
   const wanted = replicas - (before.Spec.Mode.Replicated?.Replicas ?? 0);
   const progress = new Progress(session);
   const pause = pacedPause(session.interrupted, pollMs);
+  if (wanted < 0) await warnOfObsoleteTasks(session, "service", before.Spec.Name);
   if (wanted <= 0) return;
   do {
     const tasks = await patiently(session, () => tasksInSlots(session, before.ID));

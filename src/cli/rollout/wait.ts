@@ -1,3 +1,4 @@
+import type { NodeJson } from "../../api/wire/node.ts";
 import { updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
@@ -9,6 +10,12 @@ import { type Convergence, convergenceOf } from "./convergence.ts";
 import { isJob } from "./judge.ts";
 import { observe } from "./observe.ts";
 import { taskFailure } from "./task-failure.ts";
+import {
+  hostnamesOf,
+  readObsoleteTasks,
+  tasksByNode,
+  warnOfUnreachable,
+} from "./unconfirmed-stops.ts";
 
 const pollMs = 200;
 const defaultMonitorMs = 5_000;
@@ -57,7 +64,7 @@ export async function waitForService(
       if (state.rollback && options.rollback !== true) {
         throw new Error(`service rolled back: ${rolledBackFor ?? UpdateStatus?.Message ?? ""}`);
       }
-      return reportEnd(session, service, state, options);
+      return await reportEnd(session, service, state, nodes, options);
     }
     const isLate = session.now() > (options.untilMs ?? Number.POSITIVE_INFINITY);
     if (isLate || !(await pause())) {
@@ -69,17 +76,28 @@ export async function waitForService(
   }
 }
 
-function reportEnd(
+async function reportEnd(
   session: Session,
   { ID, Spec }: ServiceJson,
   state: Convergence,
+  nodes: readonly NodeJson[],
   { quiet }: WaitOptions,
-): void {
+): Promise<void> {
+  const stops = tasksByNode(await readObsoleteTasks(session, { service: [ID] }), nodes);
+  const caveat = warnOfUnreachable(session, `service ${Spec.Name}`, stops);
   if (!state.converged)
     session.warn(
       `service ${Spec.Name} runs ${state.running} of ${state.wanted} tasks, and the others fit on no node; see \`skep service ps ${Spec.Name}\``,
     );
-  else if (!quiet) session.print(isJob(Spec) ? "job complete" : `Service ${ID} converged`);
+  if (!state.converged || quiet) return;
+  if (caveat) {
+    const result = isJob(Spec) ? "The job's run has ended" : `Service ${ID} is updated`;
+    session.print(`${result}, but ${caveat}`);
+    return;
+  }
+  // Until its heartbeat times out, a node that was just cut off looks like one whose tasks use their grace period.
+  if (stops.length > 0) session.print(`Old tasks have yet to stop on ${hostnamesOf(stops)}`);
+  session.print(isJob(Spec) ? "job complete" : `Service ${ID} converged`);
 }
 
 async function throwFailure(

@@ -1,0 +1,117 @@
+import { stackLabel } from "../../api/syntax/stack-label.ts";
+import type { NodeJson } from "../../api/wire/node.ts";
+import type { TaskJson } from "../../api/wire/task.ts";
+import { byText, groupBy } from "../../base/lists.ts";
+import { filterQuery, type Session } from "../session.ts";
+import { escapeControl } from "../text/escape-control.ts";
+import { hasEnded } from "./judge.ts";
+import { listUpToDate, type TaskFilters } from "./observe.ts";
+
+// The reads in this file only lead to warnings, so their failure must not fail a command that has done its work.
+
+/** A node that has not reported the end of some tasks. */
+export interface NodeTasks {
+  readonly hostname: string;
+  readonly state: NodeJson["Status"]["State"];
+  readonly count: number;
+}
+
+/** Pure: the nodes on which any of these tasks may run. */
+export function tasksByNode(tasks: readonly TaskJson[], nodes: readonly NodeJson[]): NodeTasks[] {
+  const byNode = groupBy(tasks.filter(mayRun), ({ NodeID = "" }) => NodeID);
+  return nodes
+    .filter(({ ID }) => byNode.has(ID))
+    .map(({ ID, Description, Status }) => ({
+      hostname: escapeControl(Description.Hostname || ID),
+      state: Status.State,
+      count: byNode.get(ID)?.length ?? 0,
+    }))
+    .sort((a, b) => byText(a.hostname, b.hostname));
+}
+
+/** Pure: whether waiting for these stops is pointless. */
+export function isOnlyOnDownNodes(stops: readonly NodeTasks[]): boolean {
+  return stops.every(({ state }) => state === "down");
+}
+
+export function hostnamesOf(stops: readonly NodeTasks[]): string {
+  return stops.map(({ hostname }) => hostname).join(", ");
+}
+
+/** Warns of each node that cannot be told to stop its tasks. If there is any, returns a caveat for the last line. */
+export function warnOfUnreachable(
+  session: Session,
+  owner: string,
+  stops: readonly NodeTasks[],
+): string | undefined {
+  const unreachable = stops.filter(({ state }) => state !== "ready");
+  for (const { hostname, count } of unreachable) {
+    const tasks = count === 1 ? "1 task" : `${count} tasks`;
+    session.warn(
+      `node ${hostname} is unreachable, so ${tasks} of ${owner} may run there until its daemon reaches the managers`,
+    );
+  }
+  return unreachable.length > 0 ? `${hostnamesOf(unreachable)} may still run old tasks` : undefined;
+}
+
+/** The tasks that were scaled away or outdated, and have not ended. Those that only a failover replaced do not count. */
+export async function readObsoleteTasks(
+  session: Session,
+  filters: TaskFilters,
+): Promise<TaskJson[]> {
+  const stopping = (await readTasks(session, filters)).filter(
+    (task) => mayRun(task) && ["shutdown", "remove"].includes(task.DesiredState ?? ""),
+  );
+  if (stopping.length === 0) return [];
+  const upToDate = await listUpToDate(session, filters).catch(() => []);
+  const ids = new Set(upToDate.map(({ ID }) => ID));
+  return stopping.filter(({ ID, DesiredState }) => DesiredState === "remove" || !ids.has(ID));
+}
+
+/** `warnOfUnreachable` for the obsolete tasks of a service or stack. */
+export async function warnOfObsoleteTasks(
+  session: Session,
+  kind: "service" | "stack",
+  name: string,
+): Promise<string | undefined> {
+  const filters = kind === "stack" ? stackFilters(name) : { service: [name] };
+  const stops = await onUnreachableNodes(session, filters, readObsoleteTasks);
+  return warnOfUnreachable(session, `${kind} ${name}`, stops);
+}
+
+/** `warnOfUnreachable` for all tasks of a stack. */
+export async function warnOfRemovedStack(session: Session, name: string): Promise<void> {
+  const stops = await onUnreachableNodes(session, stackFilters(name), readTasks);
+  warnOfUnreachable(session, `stack ${name}`, stops);
+}
+
+/** Removes a service, and warns of the unreachable nodes that have its tasks. */
+export async function removeService(session: Session, ref: string, name = ref): Promise<void> {
+  // The filter works only while the service exists.
+  const stops = await onUnreachableNodes(session, { service: [ref] }, readTasks);
+  await session.client.services.remove(ref);
+  warnOfUnreachable(session, `service ${name}`, stops);
+}
+
+async function onUnreachableNodes(
+  session: Session,
+  filters: TaskFilters,
+  read: typeof readTasks,
+): Promise<NodeTasks[]> {
+  const nodes = await session.client.nodes.list().catch(() => []);
+  const unreachable = nodes.filter(({ Status }) => Status.State !== "ready");
+  return unreachable.length === 0 ? [] : tasksByNode(await read(session, filters), unreachable);
+}
+
+function readTasks({ client }: Session, filters: TaskFilters): Promise<TaskJson[]> {
+  return client.tasks.list({ filters: filterQuery([], filters) }).catch(() => []);
+}
+
+function stackFilters(name: string): TaskFilters {
+  return { label: [`${stackLabel}=${name}`] };
+}
+
+// A global service's task has its node before that node is told of it.
+function mayRun(task: TaskJson): boolean {
+  return !hasEnded(task) && !["new", "pending"].includes(task.Status.State ?? "new");
+}
