@@ -131,7 +131,7 @@ export class LocalKernel {
   ensureBridge(network: LocalNetwork): Promise<void> {
     return this.#mutex.run(network.bridge, async () => {
       if (this.#bridges.has(network.bridge)) return;
-      this.#outwardMtu = await narrowOutwardMtu(this.#options.mtuMax);
+      this.#outwardMtu = await narrowOutwardMtu(this.#options.mtuMax, this.#outwardMtu);
       await this.#makeBridge(network, (await this.#linkNames()).has(network.bridge));
       await this.#rules.request();
     });
@@ -197,7 +197,8 @@ export class LocalKernel {
   async repair(bridges: readonly LocalNetwork[]): Promise<ReadonlyMap<string, string>> {
     const links = await this.#linkNames();
     await this.#removeLeftovers(links);
-    if (bridges.length > 0) this.#outwardMtu = await narrowOutwardMtu(this.#options.mtuMax);
+    if (bridges.length > 0)
+      this.#outwardMtu = await narrowOutwardMtu(this.#options.mtuMax, this.#outwardMtu);
     for (const network of bridges) {
       await this.#mutex.run(network.bridge, () =>
         this.#makeBridge(network, links.has(network.bridge)),

@@ -80,8 +80,11 @@ export class Reconciler {
     };
   }
 
-  async findUnderlay(): Promise<void> {
-    this.#parts.networks.underlay = await this.#underlay.find(this.#options.dataPathAddress());
+  async findUnderlay(verify = false): Promise<void> {
+    this.#parts.networks.underlay = await this.#underlay.find(
+      this.#options.dataPathAddress(),
+      verify,
+    );
   }
 
   /** Resolves after a run that began after this call. */
@@ -180,7 +183,7 @@ export class Reconciler {
     if (local === "" && networks.state.networks.length > 0) {
       throw new ClusterError("UNAVAILABLE", "this node's data path address is not known yet");
     }
-    await this.findUnderlay();
+    await this.findUnderlay(verify);
     await Promise.all([this.#options.closeVxlanPort?.(), networks.syncTunnel(verify)]);
     if (verify) this.#verifyPresence();
     const errors = await forEachLimited(networks.state.networks, concurrencyMax, async ({ id }) => {

@@ -7,28 +7,42 @@ export const usualMtu = 1500;
 const farAddresses = ["203.0.113.1", "2001:db8:ffff::1"];
 
 interface Route {
-  readonly dev?: string;
+  readonly dev: string;
   readonly metrics?: readonly { readonly mtu?: number }[];
 }
 
-/** The MTU of the host's default route or `mtuMax`, if one of them is below 1500, as in many clouds and VPNs. */
-export async function narrowOutwardMtu(mtuMax = usualMtu): Promise<number | undefined> {
-  const mtu = Math.min(mtuMax, await defaultRouteMtu());
+/**
+ * The MTU of the host's default route or `mtuMax`, if one of them is below 1500, as in many clouds and VPNs. The
+ * `previous` result stays while there is no such route, because containers that start during an outage outlast it.
+ */
+export async function narrowOutwardMtu(
+  mtuMax = usualMtu,
+  previous = usualMtu,
+): Promise<number | undefined> {
+  const route = await defaultRoute();
+  const mtu = Math.min(mtuMax, route ? await routeMtu(route) : previous);
   return mtu < usualMtu ? mtu : undefined;
 }
 
-async function defaultRouteMtu(): Promise<number> {
-  const list = <T>(...args: string[]) => listJson<T>(undefined, "ip", args).catch(() => []);
+/** The host's default route for IPv4, or else for IPv6. */
+export async function defaultRoute(): Promise<Route | undefined> {
   for (const address of farAddresses) {
-    const [route] = await list<Route>("route", "get", address);
-    if (route?.dev === undefined) continue;
-    const [link] = await list<{ mtu?: number }>("link", "show", "dev", route.dev);
-    return Math.min(route.metrics?.[0]?.mtu || usualMtu, link?.mtu ?? usualMtu);
+    const [route] = await askIp<Route>("route", "get", address);
+    if (route?.dev && route.dev !== "lo") return route;
   }
-  return usualMtu;
+  return undefined;
 }
 
 /** Pure: the MTU of a bridge's link, lowered to the outward MTU, but not so far that the link loses IPv6. */
 export function loweredMtu(mtu: number, outwardMtu: number | undefined, hasIpv6: boolean): number {
   return Math.min(mtu, Math.max(outwardMtu ?? mtu, hasIpv6 ? ipv6MtuMin : 0));
+}
+
+async function routeMtu({ dev, metrics }: Route): Promise<number> {
+  const [link] = await askIp<{ mtu?: number }>("link", "show", "dev", dev);
+  return Math.min(metrics?.[0]?.mtu || usualMtu, link?.mtu ?? usualMtu);
+}
+
+function askIp<T>(...args: string[]): Promise<readonly T[]> {
+  return listJson<T>(undefined, "ip", args).catch(() => []);
 }

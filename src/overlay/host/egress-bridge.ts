@@ -90,7 +90,7 @@ export class EgressBridge {
    */
   async review(): Promise<void> {
     const { configuredSubnet, mtuMax, isUsed, log } = this.#options;
-    this.#outwardMtu = await narrowOutwardMtu(mtuMax);
+    this.#outwardMtu = await narrowOutwardMtu(mtuMax, this.#outwardMtu);
     const routes = await this.readRoutes();
     if (configuredSubnet !== "" && this.#subnet !== subnetOf(configuredSubnet)) {
       if (isUsed()) {

@@ -53,7 +53,7 @@ export function planIngressLink(
               `mtu ${mtu} address ${macs.entry} netns ${namespacePath}`,
           ]
         : []),
-      `link set ${names.ingress} up`,
+      `link set ${names.ingress} mtu ${mtu} up`,
       `route replace ${entry}/32 dev ${names.ingress} src ${gateway}`,
       `neigh replace ${entry} lladdr ${macs.entry} dev ${names.ingress} nud permanent`,
     ],
@@ -65,7 +65,7 @@ export function planIngressLink(
       // Other nodes derive the bridge's MAC address from its IP address.
       ...(bridge?.address === macs.node ? [] : [`link set ${networkBridge} address ${macs.node}`]),
       `addr replace ${entry}/32 dev ${ingressUplink}`,
-      `link set ${ingressUplink} up`,
+      `link set ${ingressUplink} mtu ${mtu} up`,
       `neigh replace ${gateway} lladdr ${macs.gateway} dev ${ingressUplink} nud permanent`,
       `route replace default via ${gateway} dev ${ingressUplink} onlink`,
     ],

@@ -2,8 +2,9 @@ import { isIPv4 } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { canonicalIp, isLoopback } from "../../base/ip.ts";
 import { tryIn } from "../../network/kernel/commands.ts";
+import type { LinkInfo } from "../../network/kernel/link-info.ts";
 import { listLinks } from "../../network/kernel/list-links.ts";
-import { usualMtu } from "../../network/kernel/outward-mtu.ts";
+import { defaultRoute, usualMtu } from "../../network/kernel/outward-mtu.ts";
 
 /** The host's side of VXLAN traffic. The underlay is the network that carries the VXLAN packets. */
 export interface Underlay {
@@ -18,6 +19,17 @@ export interface Underlay {
   readonly mtu: number;
 }
 
+/** What the kernel says about the node's data path address. */
+export interface ObservedUnderlay {
+  /** The link that has the address, even if it is down or has no carrier. */
+  readonly addressLink?: LinkInfo | undefined;
+  /** The link of the route to the address, or of the default route if the host has the address itself. */
+  readonly routeLink?: LinkInfo | undefined;
+  readonly routeSource?: string | undefined;
+}
+
+/** Within this range, the kernel accepts the MTUs of all links that are derived from the underlay's. */
+const mtuRange = { min: 576, max: 65_535 } as const;
 /** Size of the headers that VXLAN adds: the inner frame's Ethernet header, VXLAN, UDP and IP. */
 const headerBytes = { ipv4: 50, ipv6: 70 } as const;
 
@@ -26,20 +38,42 @@ export function maxInnerMtu({ local, mtu }: Pick<Underlay, "local" | "mtu">): nu
   return mtu - (isIPv4(local) ? headerBytes.ipv4 : headerBytes.ipv6);
 }
 
-/** Finds the host's underlay. It asks the kernel again only after the address or its link has changed. */
+/** Finds the host's underlay. It asks the kernel again after the address or its link has changed, or to `verify`. */
 export class UnderlayFinder {
-  #end: Underlay = { local: "", source: "", mtu: usualMtu };
-  #link = "";
+  #underlay: Underlay | undefined;
+  #runningLink = "";
 
   /** `address` is the node's data path address, "" while it has none. */
-  async find(address: string): Promise<Underlay> {
+  async find(address: string, verify = false): Promise<Underlay> {
     const local = canonicalIp(address) ?? address;
-    const link = linkWith(local, networkInterfaces());
-    if (local === this.#end.local && link === this.#link) return this.#end;
-    this.#end = await endAt(local, link);
-    this.#link = link;
-    return this.#end;
+    if (local === "" || isLoopback(local)) return { local, source: local, mtu: usualMtu };
+    const runningLink = linkWith(local, networkInterfaces());
+    const previous = this.#underlay?.local === local ? this.#underlay : undefined;
+    if (previous && runningLink === this.#runningLink && !verify) return previous;
+    this.#underlay = nextUnderlay(local, await observe(local, runningLink), previous);
+    this.#runningLink = runningLink;
+    return this.#underlay;
   }
+}
+
+/**
+ * Pure: the underlay at the address `local`. While the address or the route is missing, the `previous` underlay at that
+ * address stays, because a change replaces all VXLAN devices.
+ */
+export function nextUnderlay(
+  local: string,
+  { addressLink, routeLink, routeSource = "" }: ObservedUnderlay,
+  previous?: Underlay,
+): Underlay {
+  const routeMtu = carriesTraffic(routeLink) ? mtuOf(routeLink) : undefined;
+  if (addressLink !== undefined) {
+    const limit = carriesTraffic(addressLink) ? undefined : (routeMtu ?? previous?.mtu);
+    return { local, source: local, mtu: Math.min(mtuOf(addressLink), limit ?? mtuRange.max) };
+  }
+  if (previous && (previous.source === local || routeMtu === undefined)) return previous;
+  // A VXLAN device without a source address uses IPv4, so IPv6 always needs one.
+  const source = isIPv4(local) ? "" : (canonicalIp(routeSource) ?? "::1");
+  return { local, source, mtu: routeMtu ?? usualMtu };
 }
 
 /** Pure: the name of the link that has the address, or "". */
@@ -53,21 +87,34 @@ export function linkWith(
   return found?.[0] ?? "";
 }
 
-async function endAt(local: string, link: string): Promise<Underlay> {
-  // The MTU of loopback is larger than a bridge accepts, and says nothing about the real network.
-  if (local === "" || isLoopback(local)) return { local, source: local, mtu: usualMtu };
-  if (link !== "") return { local, source: local, mtu: await mtuOf(link) };
-  const [route] = await listed<{ dev?: string; prefsrc?: string }>(["route", "get", local]);
-  const mtu = route?.dev === undefined ? usualMtu : await mtuOf(route.dev);
-  // A VXLAN device without a source address uses IPv4, so IPv6 always needs one.
-  const source = isIPv4(local) ? "" : (canonicalIp(route?.prefsrc ?? "") ?? "::1");
-  return { local, source, mtu };
+function isLoopbackLink({ ifname, linkinfo }: LinkInfo): boolean {
+  return ifname === "lo" || linkinfo?.info_kind === "vrf";
 }
 
-async function mtuOf(link: string): Promise<number> {
-  // Node names an address that has a label by that label, such as "eth0:1".
-  const [name] = link.split(":");
-  return (await listLinks(undefined)).find(({ ifname }) => ifname === name)?.mtu ?? usualMtu;
+function carriesTraffic(link: LinkInfo | undefined): boolean {
+  return link !== undefined && !isLoopbackLink(link) && link.linkinfo?.info_kind !== "dummy";
+}
+
+// The MTU of loopback says nothing about the real network.
+function mtuOf(link: LinkInfo | undefined): number {
+  if (!link?.mtu || isLoopbackLink(link)) return usualMtu;
+  return Math.min(Math.max(link.mtu, mtuRange.min), mtuRange.max);
+}
+
+async function observe(local: string, runningLink: string): Promise<ObservedUnderlay> {
+  const links = await listLinks(undefined);
+  const named = (name: string | undefined) => links.find(({ ifname }) => ifname === name);
+  // Node names an address that has a label by that label, such as "eth0:1", and omits links without a carrier.
+  const addressLink =
+    named(runningLink.split(":")[0]) ??
+    named(
+      (await listed<Partial<LinkInfo>>(["addr", "show", "to", local])).find(({ ifname }) => ifname)
+        ?.ifname,
+    );
+  if (carriesTraffic(addressLink)) return { addressLink };
+  if (addressLink) return { addressLink, routeLink: named((await defaultRoute())?.dev) };
+  const [route] = await listed<{ dev?: string; prefsrc?: string }>(["route", "get", local]);
+  return { routeLink: named(route?.dev), routeSource: route?.prefsrc };
 }
 
 /** The output of `ip`; empty if there is no such link or route. */

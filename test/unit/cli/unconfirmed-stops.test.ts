@@ -72,7 +72,7 @@ describe("a command whose service has a task on another node", () => {
   for (const kind of ["nodes", "tasks"] as const) {
     it(`succeeds if it cannot list ${kind} for the warning`, async () => {
       const { session } = prepare("DOWN", removed);
-      session.client[kind].list = () => Promise.reject(new ApiError(403, "forbidden"));
+      session.client[kind].list = () => Promise.reject<never>(new ApiError(403, "forbidden"));
       assert.equal(await warnOfObsoleteTasks(session, "service", "web"), undefined);
       await removeService(session, "web");
       assert.deepEqual(await session.client.services.list(), []);

@@ -95,13 +95,13 @@ describe("planIngressLink", () => {
   const made =
     "link add ska1b2c3up mtu 1500 address 02:42:ac:12:00:01 type veth peer name uplink0 mtu 1500 address 02:42:ac:12:ff:fe netns /x/net-i";
   const hostLines = [
-    "link set ska1b2c3up up",
+    "link set ska1b2c3up mtu 1500 up",
     "route replace 172.18.255.254/32 dev ska1b2c3up src 172.18.0.1",
     "neigh replace 172.18.255.254 lladdr 02:42:ac:12:ff:fe dev ska1b2c3up nud permanent",
   ];
   const routed = [
     "addr replace 172.18.255.254/32 dev uplink0",
-    "link set uplink0 up",
+    "link set uplink0 mtu 1500 up",
     "neigh replace 172.18.0.1 lladdr 02:42:ac:12:00:01 dev uplink0 nud permanent",
     "route replace default via 172.18.0.1 dev uplink0 onlink",
   ];
