@@ -119,7 +119,7 @@ bench-history: deps-npm compile
 
 ## Compares overlay networks, load balancers and encryption with manually configured links, and DNS with Docker's.
 bench-network: machine deps-cluster deps-docker deps-encryption deps-traffic compile
-	@node dist/bench/network/main.js
+	@node dist/bench/network/main.js $(ARGS)
 
 ## Sends 500 requests per second, and counts those lost during updates, drains, restarts and a network partition.
 bench-lost-requests: machine deps-cluster deps-docker compile

@@ -5,8 +5,9 @@ import { docker, nodeIdOf, nodesOf, tasksOf } from "../test/support/cluster/test
 import { type DaemonKind, TestDaemon } from "../test/support/cluster/test-daemon.ts";
 import type { TestHost } from "../test/support/cluster/test-hosts.ts";
 import { buildTestImage } from "../test/support/images/test-image.ts";
+import { resolverProcesses } from "../test/support/networks/resolver-processes.ts";
 import { until } from "../test/support/until.ts";
-import { processesOf, residentMegabytes } from "./memory.ts";
+import { processesOf, proportionalMegabytes, residentMegabytes } from "./memory.ts";
 import type { Figures } from "./targets.ts";
 
 // Measures dockerd or skepd by the same script: three managers in network namespaces, controlled by the docker CLI.
@@ -55,7 +56,13 @@ async function measure(
   const beside = daemons.flatMap(({ host }) =>
     processesOf(host.name).filter((pid) => !idle.get(host.name)?.includes(pid)),
   );
-  const containerMemory = residentMegabytes(beside) / 60;
+  // Most of a resolver's resident memory is Node's code, which the daemon's figure already includes.
+  const resolvers = daemons.flatMap((daemon) => resolverProcesses(daemon).all);
+  const resolverMemory = proportionalMegabytes(resolvers);
+  const others = beside.filter((pid) => !resolvers.includes(pid));
+  const containerMemory = (residentMegabytes(others) + resolverMemory) / 60;
+  if (resolvers.length > 0)
+    tell(`each DNS resolver has ${(resolverMemory / daemons.length).toFixed(1)} MB of PSS`);
   tell(`failures; ${beside.length} processes came with the 60 containers`);
   const failures = await killLeader(daemons);
   return { init, join, create, scale, nodeMemory, containerMemory, ...failures };

@@ -22,6 +22,23 @@ export function memoryMegabytes(pid: number | undefined, field: "VmRSS" | "VmHWM
   return (Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(status)?.[1] ?? 0) * 1024) / 1e6;
 }
 
+/**
+ * The memory of these running processes in MB (10^6 bytes). `Pss` divides each shared page among its users, so it
+ * depends on how many other Node processes run. `Pss_Anon` leaves out the pages of files.
+ */
+export function proportionalMegabytes(
+  pids: readonly number[],
+  field: "Pss" | "Pss_Anon" = "Pss",
+): number {
+  const kilobytes = (pid: number) =>
+    Number(
+      new RegExp(`^${field}: +(\\d+)`, "m").exec(
+        readFileSync(`/proc/${pid}/smaps_rollup`, "utf8"),
+      )?.[1],
+    );
+  return (pids.reduce((sum, pid) => sum + kilobytes(pid), 0) * 1024) / 1e6;
+}
+
 function isIn(pid: string, namespaceInode: number): boolean {
   try {
     return statSync(`/proc/${pid}/ns/net`).ino === namespaceInode;

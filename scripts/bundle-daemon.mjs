@@ -21,6 +21,7 @@ const { metafile, outputFiles } = await build({
     "layer-thread-main": join(dist, "src/image/layers/layer-thread-main.js"),
     "file-thread-main": join(dist, "src/builder/files/file-thread-main.js"),
     "search-thread-main": join(dist, "src/runtime/logs/search/search-thread-main.js"),
+    "resolver-main": join(dist, "src/daemon/networks/resolver-main.js"),
     ...packageEntryPoints,
   },
   outdir: dirname(bundle),
@@ -39,6 +40,7 @@ const { metafile, outputFiles } = await build({
   supported: { "dynamic-import": false },
   plugins: [
     { name: "native-code-beside", setup: loadNativeCodeBeside },
+    { name: "dns-codec-only", setup: loadOnlyDnsCodec },
     { name: "late-packages", setup: loadOnFirstUse },
   ],
   banner: { js: '"use strict"; const bundleUrl = require("node:url").pathToFileURL(__filename).href;' },
@@ -55,6 +57,13 @@ execFileSync(process.execPath, [fileURLToPath(new URL("cache-daemon-code.mjs", i
 // two bytes for each.
 function inAscii(source) {
   return source.replace(/[^\0-\x7f]/g, (wide) => `\\u${wide.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
+
+// The clients and servers of dns2 are unused, and would load TLS, HTTP and HTTP/2 into the resolver process.
+function loadOnlyDnsCodec({ onLoad }) {
+  onLoad({ filter: /node_modules\/dns2\/index\.mjs$/ }, () => ({
+    contents: 'import Packet from "./packet.js"; export default { Packet };',
+  }));
 }
 
 function loadNativeCodeBeside({ onLoad, onEnd }) {

@@ -6,14 +6,16 @@ import { formatTable } from "../../src/cli/text/table.ts";
 import { rotate } from "../../src/overlay/state/backends.ts";
 import { TestCluster } from "../../test/support/cluster/test-cluster.ts";
 import { createHosts, type TestNetwork } from "../../test/support/cluster/test-hosts.ts";
+import { resolverProcesses } from "../../test/support/networks/resolver-processes.ts";
 import { installPeer, installProgram } from "../install-peer.ts";
 import { median } from "../median.ts";
 import { removeWireguard, vxlanByHand, wireguardByHand } from "./by-hand.ts";
+import { idleCpu, resolverMemory } from "./resolver-cost.ts";
 import { image, publishedPort, type Services, startDocker, startServices } from "./setup.ts";
 import { connections, gigabits, giveEachACore, queries, startServers } from "./traffic.ts";
 
 // Compares Skep's networks with links made by hand, and its DNS with Docker's.
-// Usage: main [--seconds 1] [--rounds 15] [--fast-path false]
+// Usage: main [--seconds 1] [--rounds 15] [--fast-path false] [--dns-only]
 
 interface Contender {
   readonly name: string;
@@ -32,13 +34,14 @@ const { values } = parseArgs({
     seconds: { type: "string", default: "1" },
     rounds: { type: "string", default: "15" },
     "fast-path": { type: "string", default: "true" },
+    "dns-only": { type: "boolean", default: false },
   },
 });
 const [seconds, rounds] = [Number(values.seconds), Number(values.rounds)];
 if (![seconds, rounds].every((count) => Number.isInteger(count) && count >= 1 && count <= 60)) {
   throw new Error("--seconds and --rounds take whole numbers from 1 to 60");
 }
-for (const program of ["iperf3", "wrk", "dnsperf"]) {
+for (const program of values["dns-only"] ? ["dnsperf"] : ["iperf3", "wrk", "dnsperf"]) {
   const missing = await installProgram(program, program);
   if (missing !== undefined) throw new Error(missing);
 }
@@ -55,7 +58,10 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) {
 }
 try {
   const services = await startServices(cluster);
-  const rows = [...(await compareTraffic(services)), ...(await compareNames(services))];
+  console.log(`idle resolver: ${await idleCpu(cluster.first)}, ${resolverMemory(cluster.first)}`);
+  const traffic = values["dns-only"] ? [] : await compareTraffic(services);
+  const rows = [...traffic, ...(await compareNames(services))];
+  console.log(`resolver after the queries: ${resolverMemory(cluster.first)}`);
   console.log(formatTable(["path", "median", "range", "ratio", "target", "met"], rows));
 } finally {
   await cleanUp();
@@ -117,7 +123,7 @@ async function compareNames({ client }: Services): Promise<string[][]> {
     measure: () => queries(client, "server", seconds),
     figureMin: 28_000,
   };
-  await onOneCore(cluster.first.pid);
+  await onOneCore(resolverProcesses(cluster.first).resolvers[0]);
   const missing = await installPeer();
   if (missing !== undefined) {
     console.log(`Docker is skipped: ${missing}`);

@@ -11,7 +11,7 @@ const tickMs = 10;
 
 export interface CpuTime {
   readonly skepdMs: number;
-  /** All that skepd has started, except the containers: nft, runc, HAProxy, wireguard-go and so on. */
+  /** All that skepd has started, except the containers: nft, runc, HAProxy, the DNS resolver, wireguard-go and so on. */
   readonly programsMs: number;
 }
 

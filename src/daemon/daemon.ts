@@ -33,6 +33,7 @@ import { KeyVault } from "./keys/key-vault.ts";
 import { DaemonMetrics } from "./metrics/daemon-metrics.ts";
 import { serveMetrics } from "./metrics/metrics-server.ts";
 import { serveInTasks } from "./metrics/task-endpoints.ts";
+import { openResolverFolder } from "./networks/open-resolver.ts";
 import { versionData } from "./node-info.ts";
 import { settleIpReach } from "./older-versions/ip-reach.ts";
 import { StateDir } from "./state/state-dir.ts";
@@ -68,6 +69,7 @@ export async function startDaemon(
   const [clock, random] = [daemonClock(), systemRandom];
   const stateDir = new StateDir(config.dataRoot);
   await stateDir.prepare();
+  const resolverFolder = openResolverFolder(config.execRoot);
   await claimFolders([config.dataRoot, config.execRoot]);
   await spendStartReserve(stateDir.reserve);
   if (config.pidFile !== "") await claimPidFile(config.pidFile);
@@ -82,6 +84,7 @@ export async function startDaemon(
       config,
       state: stateDir,
       instance: await instanceOf(config.execRoot, engineId),
+      resolverFolder,
       swarm: view,
       events,
       otherPorts,
@@ -152,7 +155,7 @@ export async function startDaemon(
   void serveInTasks({ runtime: host.runtime, events, metrics: openMetrics, log }, stopping.signal);
   await swarm.resume();
   collector.start();
-  host.dns.resume();
+  await host.dns.flush();
   // A proxy should be able to see each change that the API accepts.
   await awaitRenewal(remounted, clock, log);
   users.start();

@@ -1,22 +1,18 @@
 import { chmod, mkdir } from "node:fs/promises";
-import { isIPv4, isIPv6 } from "node:net";
 import { join } from "node:path";
 import { makeFolderDurably } from "../base/atomic-file.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
-import { readText } from "../base/read-text.ts";
-import { DnsServer } from "../dns/server.ts";
+import type { ResolverClient } from "../dns/resolver-client.ts";
 import { ImageStore } from "../image/image-store.ts";
 import { splitBip } from "../local-networks/bridge-defaults.ts";
 import { LocalNetworks } from "../local-networks/local-networks.ts";
-import { readResolvConf } from "../local-networks/resolver-files.ts";
 import { HostFirewall } from "../network/firewall/host-firewall.ts";
 import { Overlay } from "../overlay/overlay.ts";
 import type { ProxyHost } from "../platform/worker/proxy/proxy-deps.ts";
 import { forgetOrders } from "../platform/worker/volumes/orders/order-follower.ts";
 import { SystemReserve } from "../runtime/cgroups/system-reserve.ts";
-import { copyKeptSocket } from "../runtime/container/kept-socket.ts";
 import { ContainerRuntime } from "../runtime/container-runtime.ts";
 import { DiskHealth } from "../worker/pressure/disk-health.ts";
 import { PressureWatch } from "../worker/pressure/pressure-watch.ts";
@@ -29,6 +25,7 @@ import { type DaemonConfig, socketPathsOf } from "./config/config.ts";
 import type { LocalEvents } from "./events/local-events.ts";
 import { clusterTraffic, dataPathOf } from "./networks/cluster-traffic.ts";
 import { NodeNetworks } from "./networks/node-networks.ts";
+import { openResolver } from "./networks/open-resolver.ts";
 import { RouterNamespaces } from "./networks/router-namespaces.ts";
 import { swarmAddresses, swarmSubnets } from "./networks/swarm-networks.ts";
 import type { OtherPortsDefault } from "./older-versions/ip-reach.ts";
@@ -42,7 +39,7 @@ export interface HostParts {
   readonly firewall: HostFirewall;
   readonly overlay: Overlay;
   readonly localNetworks: NodeNetworks;
-  readonly dns: DnsServer;
+  readonly dns: ResolverClient;
   readonly volumes: Volumes;
   readonly disk: DiskHealth;
   readonly pressure: PressureWatch;
@@ -57,6 +54,8 @@ export interface HostPartsOptions {
   readonly state: StateDir;
   /** Unique among the daemons of this host; part of the names of network links and nftables tables. */
   readonly instance: string;
+  /** The result of `openResolverFolder`. */
+  readonly resolverFolder: string;
   readonly swarm: SwarmView;
   readonly events: LocalEvents;
   readonly otherPorts: OtherPortsDefault;
@@ -64,7 +63,7 @@ export interface HostPartsOptions {
 
 /** Opens all parts. Containers that an earlier daemon left running are adopted with their networks. */
 export async function openHostParts(
-  { config, state, instance, swarm, events, otherPorts }: HostPartsOptions,
+  { config, state, instance, swarm, events, otherPorts, resolverFolder }: HostPartsOptions,
   { clock, random, log }: { clock: Clock; random: Random; log: Logger },
 ): Promise<HostParts> {
   await mkdir(config.execRoot, { recursive: true, mode: 0o700 });
@@ -80,7 +79,6 @@ export async function openHostParts(
     cgroupParent: config.cgroupParent,
     usernsRemap: config.usernsRemap,
     cdiFolders: config.cdiFolders,
-    socketToKeep: (id) => dns.socketOf(id),
     async beforeRun(spec) {
       if (await routers.add(spec, runtime)) {
         await Promise.all([overlay.guardSources(), local?.guardSources()]);
@@ -135,12 +133,11 @@ export async function openHostParts(
     log: log.child({ module: "overlay" }),
   });
   await overlay.start();
-  const dns: DnsServer = new DnsServer({
-    keptSocket: (id) => copyKeptSocket(runtime.conmonOf(id)),
-    startsPaused: true,
-    upstreams: () => (config.dns.length > 0 ? config.dns : hostNameServers()),
+  const dns = openResolver({
+    folder: resolverFolder,
+    upstreams: config.dns,
+    conmonOf: (id) => runtime.conmonOf(id),
     clock,
-    random,
     log: log.child({ module: "dns" }),
   });
   const networkLog = log.child({ module: "local-network" });
@@ -268,9 +265,4 @@ function volumeUsers(runtime: ContainerRuntime): VolumeUser[] {
       isRunning: state === "running",
     };
   });
-}
-
-function hostNameServers(): string[] {
-  const { servers } = readResolvConf(readText("/etc/resolv.conf"));
-  return [...servers.filter(isIPv4), ...servers.filter(isIPv6)];
 }

@@ -1,7 +1,8 @@
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import { closeSync } from "node:fs";
 import { createServer, type Server, type Socket as TcpSocket } from "node:net";
-import type { Clock } from "../base/clock.ts";
+import { type Clock, sleep } from "../base/clock.ts";
+import { duplicateSocket, sendDatagram } from "../base/kernel/namespace-socket.ts";
 import type { Logger } from "../base/log.ts";
 import type { Forwarder } from "./handlers/forward.ts";
 import { resolveLocally, resolveOutside } from "./handlers/resolve.ts";
@@ -30,6 +31,9 @@ const tcpAnswerBytesMax = 65_535;
 const forwardedMax = 256;
 const cachedAnswersMax = 256;
 const cachedQueryBytesMax = 300;
+/** A TCP connection that is still open after this time of draining is closed. */
+const drainMsMax = 15_000;
+const drainPollMs = 100;
 
 /** The DNS resolver of one sandbox. */
 export class SandboxResolver {
@@ -49,6 +53,8 @@ export class SandboxResolver {
   #cachedZone: Zone | undefined;
   #udp: Socket | undefined;
   #tcp: Server | undefined;
+  /** The UDP socket while it only sends answers. Node cannot stop reading a socket without closing it. */
+  #drainingUdp: number | undefined;
   #rotation = 0;
   #forwardedCount = 0;
 
@@ -61,7 +67,9 @@ export class SandboxResolver {
     this.#deps = deps;
   }
 
+  /** Idempotent. */
   listen(): void {
+    if (this.#udp !== undefined) return;
     const onError = (err: Error) => this.#deps.log.warn({ err }, "a sandbox's resolver failed");
     // Node's own lookup would parse each client's address and put the answer off to the next tick.
     const udp = createSocket({ type: "udp4", lookup: (ip, _options, done) => done(null, ip, 4) });
@@ -72,30 +80,47 @@ export class SandboxResolver {
     this.#tcp = tcp.on("error", onError).listen({ fd: this.sockets.tcp });
   }
 
-  /** Must be called once. */
-  async close(): Promise<void> {
+  /** Either this or `drain` must be called once. */
+  close(): void {
+    this.#stopListening();
     for (const socket of this.#connections) socket.destroy();
-    const [udp, tcp] = [this.#udp, this.#tcp];
-    this.#udp = undefined;
-    this.#tcp = undefined;
-    if (udp === undefined) closeSync(this.sockets.udp);
-    if (tcp === undefined) closeSync(this.sockets.tcp);
-    await Promise.all([
-      udp === undefined ? undefined : new Promise<void>((resolve) => udp.close(() => resolve())),
-      tcp?.listening === true
-        ? new Promise<void>((resolve) => tcp.close(() => resolve()))
-        : undefined,
-    ]);
   }
 
-  // A malformed packet may leave one query unanswered, but must never stop the daemon.
+  /** Leaves new queries and connections to another process with the same sockets, and finishes the present ones. */
+  async drain(): Promise<void> {
+    const udp = duplicateSocket(this.sockets.udp);
+    this.#drainingUdp = udp;
+    this.#stopListening();
+    const isBusy = () => this.#forwardedCount + this.#connections.size > 0;
+    for (let waitedMs = 0; isBusy() && waitedMs < drainMsMax; waitedMs += drainPollMs)
+      await sleep(this.#deps.clock, drainPollMs);
+    for (const socket of this.#connections) socket.destroy();
+    this.#drainingUdp = undefined;
+    closeSync(udp);
+  }
+
+  #stopListening(): void {
+    if (this.#udp === undefined) closeSync(this.sockets.udp);
+    if (this.#tcp === undefined) closeSync(this.sockets.tcp);
+    this.#udp?.close();
+    this.#tcp?.close();
+    this.#udp = undefined;
+    this.#tcp = undefined;
+  }
+
+  // Both ways ignore errors, which only mean that the client has closed its socket.
+  #send(answer: Buffer, { address, port }: RemoteInfo): void {
+    if (this.#drainingUdp === undefined) this.#udp?.send(answer, port, address);
+    else sendDatagram(this.#drainingUdp, answer, address, port);
+  }
+
+  // A malformed packet may leave one query unanswered, but must never stop the process.
   #onDatagram(packet: Buffer, peer: RemoteInfo): void {
     // Only a forged packet has the source port 0, to which no answer can be sent.
     if (peer.port === 0) return;
     const zone = this.#zone();
     if (zone === undefined) return;
-    // Without a callback Node ignores errors, which only mean that the client has closed its socket.
-    const reply = (answer: Buffer) => this.#udp?.send(answer, peer.port, peer.address);
+    const reply = (answer: Buffer) => this.#send(answer, peer);
     const cached = this.#cachedAnswer(packet, zone);
     if (cached !== undefined) reply(cached);
     else

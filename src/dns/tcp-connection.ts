@@ -6,7 +6,7 @@ const queryBytesMax = 4_096;
 
 /**
  * Answers the queries of a TCP connection in order, also after the client has closed its half. Each answer must have
- * left before the next query is read, so a client that does not read cannot fill the daemon's memory. The connection
+ * left before the next query is read, so a client that does not read cannot fill the resolver's memory. The connection
  * ends when `answer` has none. Never rejects.
  */
 export async function serveConnection(

@@ -1,11 +1,11 @@
 import dns2 from "dns2";
-import { ipToBigInt } from "../base/cidr.ts";
-import { bareOptBytes, type Edns, plainUdpBytes, readOpt, writeOpt } from "./edns.ts";
+import { BitReader, BitWriter } from "./bit-buffers.ts";
+import { bareOptBytes, checkQuery, headerBytes, isQuery } from "./check-query.ts";
 
-// The parts of DNS messages (RFC 1035 §4) that the resolver needs. docs/decisions/0010-dns-resolver.md explains why
-// only the constants come from the package dns2.
+// DNS messages (RFC 1035 §4). dns2 decodes and encodes them. Cached and forwarded ones are handled as bytes.
 
-const { TYPE, CLASS } = dns2.Packet;
+const { Packet } = dns2;
+const { TYPE, CLASS } = Packet;
 
 /** Record types that are answered from a zone. */
 export const recordTypes = {
@@ -25,20 +25,26 @@ export const responseCodes = {
   badVersion: 16,
 } as const;
 
-const headerBytes = 12;
-const nameBytesMax = 255;
-const internetClass = CLASS.IN;
-/** "Recursion desired" and "checking disabled", which a response repeats (RFC 4035 §3.2.2). */
-const repeatedFlags = 0x0110;
-/** With "authentic data", by which a client asks whether the server has validated the answer (RFC 6840 §5.7). */
-const forwardedFlags = repeatedFlags | 0x0020;
+/** The largest answer by UDP for a client without EDNS. */
+const plainUdpBytes = 512;
+/** Longer answers are truncated, whatever size the client accepts. */
+const udpBytesMax = 4_096;
+
+// The type declarations of dns2 lack these fields and parameters.
+type Header = dns2.Packet.Header & { readonly ad: number; readonly cd: number };
+type OptRecord = dns2.Packet.Resource & { readonly version: number; readonly doFlag: boolean };
+const makeOpt: (
+  options: [],
+  fields: { doFlag: boolean; udpPayloadSize: number },
+) => dns2.Packet.Resource = Packet.Resource.EDNS;
+const encodePacket: (this: dns2.Packet, writer: BitWriter) => Buffer = Packet.prototype.toBuffer;
 
 /** The parts of a query that the resolver needs. */
 export interface Query {
   readonly id: number;
   readonly opcode: number;
-  /** The second word of the header. */
-  readonly flags: number;
+  /** "Recursion desired", "authentic data" and "checking disabled". */
+  readonly flags: Pick<Header, "rd" | "ad" | "cd">;
   /** In the query's letter case, without the final dot. */
   readonly name: string;
   readonly type: number;
@@ -47,7 +53,9 @@ export interface Query {
   readonly question: Buffer;
   /** The largest answer that the client accepts by UDP. */
   readonly udpBytes: number;
-  readonly edns: Edns | undefined;
+  readonly edns: OptRecord | undefined;
+  /** The packet's bytes for the OPT record, with its options. */
+  readonly opt: Buffer | undefined;
 }
 
 /** One answer record. */
@@ -63,26 +71,25 @@ export interface Answer {
 
 /** Reads a query with one question. The result is undefined for a response or a malformed packet. */
 export function readQuery(packet: Buffer): Query | undefined {
-  if (packet.length < headerBytes) return undefined;
-  const flags = packet.readUInt16BE(2);
-  const isResponse = (flags & 0x8000) !== 0;
-  if (isResponse || packet.readUInt16BE(4) !== 1) return undefined;
-  const name = readName(packet, headerBytes);
-  if (name === undefined || name.end + 4 > packet.length) return undefined;
-  const end = name.end + 4;
-  const plain = packet.readUInt16BE(6) === 0 && packet.readUInt16BE(8) === 0;
-  const edns = plain && packet.readUInt16BE(10) > 0 ? readOpt(packet, end) : undefined;
-  if (edns === "malformed") return undefined;
+  const sections = checkQuery(packet);
+  if (sections === undefined) return undefined;
+  const { question, opt } = sections;
+  const reader = new BitReader(packet);
+  const { id, opcode, rd, ad, cd } = Packet.Header.parse(reader) as Header;
+  const { name, type, class: queryClass } = Packet.Question.parse(reader);
+  const edns = opt && decodeOpt(opt);
+  const udpBytes = Math.min(Math.max(edns?.class ?? 0, plainUdpBytes), udpBytesMax);
   return {
-    id: packet.readUInt16BE(0),
-    opcode: (flags >> 11) & 15,
-    flags,
-    name: name.text,
-    type: packet.readUInt16BE(name.end),
-    class: packet.readUInt16BE(name.end + 2),
-    question: packet.subarray(headerBytes, end),
-    udpBytes: edns?.udpBytes ?? plainUdpBytes,
+    id,
+    opcode,
+    flags: { rd, ad, cd },
+    name,
+    type,
+    class: queryClass,
+    question,
+    udpBytes,
     edns,
+    opt,
   };
 }
 
@@ -145,94 +152,64 @@ export function writeError(query: Query, code: number): Buffer {
 
 /** The response to a malformed query; undefined for a packet that is no query. */
 export function writeFormatError(packet: Buffer): Buffer | undefined {
-  if (packet.length < headerBytes || (packet.readUInt16BE(2) & 0x8000) !== 0) return undefined;
-  const header = Buffer.alloc(headerBytes);
-  packet.copy(header, 0, 0, 2);
-  header.writeUInt16BE(0x8080 | (packet.readUInt16BE(2) & 0x7900) | responseCodes.formatError, 2);
-  return header;
+  if (!isQuery(packet)) return undefined;
+  const { id, opcode, rd } = Packet.Header.parse(new BitReader(packet));
+  return encodeHeader({ id, opcode, rd, qr: 1, ra: 1, rcode: responseCodes.formatError });
 }
 
 /** The query for an outside server, with the client's flags, question and OPT record. Its id is 0. */
-export function writeForwardQuery({ flags, question, edns }: Query): Buffer {
-  return writeMessage(0, flags & forwardedFlags, question, [], edns?.record);
+export function writeForwardQuery({ flags, question, opt }: Query): Buffer {
+  const additionals = opt === undefined ? [] : [opt];
+  const header = encodeHeader({ ...flags, qdcount: 1, arcount: additionals.length });
+  return Buffer.concat([header, question, ...additionals]);
+}
+
+// dns2 loses its position after an option that it does not know, such as a cookie. So it gets the record without options.
+function decodeOpt(opt: Buffer): OptRecord {
+  const bare = Buffer.concat([opt.subarray(0, bareOptBytes - 2)], bareOptBytes);
+  return Packet.Resource.parse(new BitReader(bare)) as OptRecord;
+}
+
+function encodeHeader(fields: Partial<Header>): Buffer {
+  return new Packet.Header(fields).toBuffer(new BitWriter() as BitWriter & dns2.Packet.Writer);
 }
 
 function encode(query: Query, { code, records, ttlSeconds }: Answer, truncated: boolean): Buffer {
-  const flags = 0x8080 | (query.opcode << 11) | (query.flags & repeatedFlags) | (code & 15);
-  return writeMessage(
-    query.id,
-    truncated ? flags | 0x0200 : flags,
-    query.question,
-    records.map((record) => writeRecord(record, ttlSeconds)),
-    query.edns && writeOpt(query.edns, code),
+  const { id, opcode, name, edns } = query;
+  // A response repeats these two flags (RFC 4035 §3.2.2).
+  const { rd, cd } = query.flags;
+  const header: Partial<Header> = {
+    id,
+    opcode,
+    rd,
+    cd,
+    qr: 1,
+    ra: 1,
+    tc: truncated ? 1 : 0,
+    rcode: code,
+  };
+  const packet = new Packet(new Packet.Header(header));
+  // The constructor would replace a type or class of 0.
+  packet.questions = [
+    Object.assign(new Packet.Question(name), { type: query.type, class: query.class }),
+  ];
+  packet.answers = records.map(
+    (record) =>
+      new Packet.Resource({
+        name,
+        type: TYPE[record.type],
+        class: CLASS.IN,
+        ttl: ttlSeconds,
+        ...contentOf(record),
+      }),
   );
+  if (edns !== undefined)
+    packet.additionals = [makeOpt([], { doFlag: edns.doFlag, udpPayloadSize: udpBytesMax })];
+  return encodePacket.call(packet, new BitWriter());
 }
 
-function writeMessage(
-  id: number,
-  flags: number,
-  question: Buffer,
-  answers: readonly Buffer[],
-  opt: Buffer | undefined,
-): Buffer {
-  const additional = opt === undefined ? [] : [opt];
-  const header = Buffer.alloc(headerBytes);
-  header.writeUInt16BE(id, 0);
-  header.writeUInt16BE(flags, 2);
-  header.writeUInt16BE(1, 4);
-  header.writeUInt16BE(answers.length, 6);
-  header.writeUInt16BE(additional.length, 10);
-  return Buffer.concat([header, question, ...answers, ...additional]);
-}
-
-function writeRecord(record: AnswerRecord, ttlSeconds: number): Buffer {
-  const { type, data } = contentOf(record);
-  const head = Buffer.alloc(12);
-  // The record's name is a pointer to the question's name.
-  head.writeUInt16BE(0xc000 | headerBytes, 0);
-  head.writeUInt16BE(type, 2);
-  head.writeUInt16BE(internetClass, 4);
-  head.writeUInt32BE(ttlSeconds, 6);
-  head.writeUInt16BE(data.length, 10);
-  return Buffer.concat([head, data]);
-}
-
-function contentOf(record: AnswerRecord): { type: number; data: Buffer } {
-  if (record.type === "PTR") return { type: recordTypes.ptr, data: writeName(record.name) };
-  if (record.type === "A")
-    return { type: recordTypes.a, data: Buffer.from(record.address.split(".").map(Number)) };
-  const digits = ipToBigInt(record.address).toString(16).padStart(32, "0");
-  return { type: recordTypes.aaaa, data: Buffer.from(digits, "hex") };
-}
-
-// These are names of services and containers, whose labels were checked to have at most 63 bytes.
-function writeName(name: string): Buffer {
-  const labels = name
-    .split(".")
-    .filter((label) => label !== "")
-    .map((label) => Buffer.from(label, "latin1").subarray(0, 63));
-  return Buffer.concat([
-    ...labels.flatMap((label) => [Buffer.from([label.length]), label]),
-    Buffer.from([0]),
-  ]);
-}
-
-// Reads a name without pointers. The question has the first name of a packet, so a pointer in it would be invalid.
-function readName(packet: Buffer, start: number): { text: string; end: number } | undefined {
-  const labels: string[] = [];
-  let offset = start;
-  for (;;) {
-    const length = packet[offset];
-    if (length === undefined || length > 63 || offset + 1 + length - start > nameBytesMax) {
-      return undefined;
-    }
-    offset += 1;
-    if (length === 0) return { text: labels.join("."), end: offset };
-    if (offset + length > packet.length) return undefined;
-    const label = packet.toString("latin1", offset, offset + length);
-    // A dot within a label could not be distinguished from the separator in the joined name.
-    if (label.includes(".")) return undefined;
-    labels.push(label);
-    offset += length;
-  }
+function contentOf(record: AnswerRecord): Partial<dns2.Packet.Resource> {
+  if (record.type !== "PTR") return { address: record.address };
+  // A container's name may be longer than a label.
+  return { domain: record.name.replace(/([^.]{63})[^.]+/g, "$1") };
 }

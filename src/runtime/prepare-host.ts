@@ -11,8 +11,7 @@ import { type HostFacts, readHostFacts } from "./host-facts.ts";
 import { mountSecrets } from "./rootfs/mount-secrets.ts";
 import { UserRemap } from "./userns/user-remap.ts";
 
-export interface RuntimeHostOptions
-  extends Pick<MakerDeps, "defaults" | "socketToKeep" | "beforeRun"> {
+export interface RuntimeHostOptions extends Pick<MakerDeps, "defaults" | "beforeRun"> {
   /** Holds specs, writable layers and logs. Must survive a restart of the host. */
   readonly dataRoot: string;
   /** Holds runtime state that may be lost when the host restarts. runc refuses a path with symbolic links. */

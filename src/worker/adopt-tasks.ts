@@ -35,7 +35,7 @@ export async function adoptTasks(
       state === "running" || state === "created" || runtime.reusable.canRerun(containerId);
     // A container that is yet to start needs the resolver, too, because its start does not create one.
     if (sandbox !== undefined && mayRun) {
-      await networking.adopt(task, containerId, sandbox);
+      networking.serveNames(task, containerId, sandbox);
     }
     if (stored !== null) executor.assign(task, planResumption(stored, container));
   }

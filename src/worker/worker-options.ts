@@ -1,7 +1,7 @@
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { Random } from "../base/random.ts";
-import type { DnsServer } from "../dns/server.ts";
+import type { ResolverClient } from "../dns/resolver-client.ts";
 import type { NodeDescription } from "../gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../gen/skep/SessionMessage.ts";
 import type { ImageStore } from "../image/image-store.ts";
@@ -33,7 +33,7 @@ export interface WorkerDeps {
   readonly images: ImageStore;
   readonly runtime: ContainerRuntime;
   readonly overlay: Overlay;
-  readonly dns: DnsServer;
+  readonly dns: ResolverClient;
   readonly volumes: Volumes;
   readonly disk: DiskHealth;
   readonly pressure: Pick<PressureWatch, "explain" | "shortages">;

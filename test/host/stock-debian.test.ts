@@ -12,6 +12,7 @@ import { checkFloating } from "./floating.ts";
 import type { Hosts } from "./hosts.ts";
 import { checkIpv6 } from "./ipv6.ts";
 import { checkMeasures } from "./measures.ts";
+import { checkNames } from "./names.ts";
 import { checkNeighbours } from "./neighbours.ts";
 import { checkNodeAdd } from "./node-add.ts";
 import { checkRemoval, checkUnpacking, checkUpgrade } from "./package.ts";
@@ -105,5 +106,9 @@ describe("Skep as it is installed on stock Debian 12 and 13", function () {
     checkRemoval(theHosts);
     checkAccountRemoved(theHosts);
     checkUserRemap(() => theHosts().debian12);
+  });
+
+  describe("after a new installation on Debian 13", () => {
+    checkNames(() => theHosts().debian13);
   });
 });

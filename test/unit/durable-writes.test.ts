@@ -12,6 +12,7 @@ const exceptions: Readonly<Record<string, string>> = {
     network/kernel/neighbour-limits runtime/container-runtime runtime/freezer/freeze-cgroup`,
   "the files end with the boot, or are written again for each run": `
     daemon/api/api-sockets daemon/api/commit-pauses runtime/container/make-container runtime/exec/exec
+    dns/process/snapshot-file
     runtime/freezer/thaw-guard runtime/reusable-containers runtime/step-runner runtime/userns/idmapped-mounts
     platform/worker/project-files/file-mounts platform/worker/proxy/driver platform/worker/proxy/haproxy/folder platform/worker/proxy/haproxy/master
     worker/volumes/subpath builder/context/kept-folder builder/files/known-digests runtime/debug/mount-tools`,

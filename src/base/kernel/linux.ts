@@ -68,11 +68,16 @@ export async function unmountInPool(target: string): Promise<void> {
 
 /** Locks a file or folder until this process exits (flock(2)). Returns false when another process has locked it. */
 export function holdAlone(path: string): boolean {
-  const fd = openSync(path, "r"); // stays open, because closing it would release the lock
-  if (sysFlock(fd, lockExclusiveNow) === 0) return true;
+  return tryLock(path) !== undefined;
+}
+
+/** Like `holdAlone`, but returns a file descriptor. Closing that releases the lock. */
+export function tryLock(path: string): number | undefined {
+  const fd = openSync(path, "r");
+  if (sysFlock(fd, lockExclusiveNow) === 0) return fd;
   const errno = koffi.errno();
   closeSync(fd);
-  if (errno === koffi.os.errno["EAGAIN"]) return false;
+  if (errno === koffi.os.errno["EAGAIN"]) return undefined;
   throw systemError(`lock ${path}`, errno);
 }
 

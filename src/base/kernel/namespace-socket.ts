@@ -23,6 +23,10 @@ const sysSocket = libc.func("int socket(int domain, int type, int protocol)");
 const sysGetsockname = libc.func("int getsockname(int fd, uint8_t *address, uint32_t *length)");
 const sysBind = libc.func("int bind(int fd, const uint8_t *address, uint32_t length)");
 const sysListen = libc.func("int listen(int fd, int backlog)");
+const sysDup = libc.func("int dup(int fd)");
+const sysSendto = libc.func(
+  "long sendto(int fd, const uint8_t *data, size_t size, int flags, const uint8_t *address, uint32_t length)",
+);
 const sysShutdown = libc.func("int shutdown(int fd, int how)");
 
 /**
@@ -73,6 +77,18 @@ export function listenOn(fd: number, ip: string, port: number): void {
 /** Ends a connection for all processes that have its socket. */
 export function shutDown(fd: number): void {
   sysShutdown(fd, shutBoth);
+}
+
+/** A second file descriptor for the socket, which child processes inherit. The caller closes it. */
+export function duplicateSocket(fd: number): number {
+  const copy: number = sysDup(fd);
+  if (copy < 0) throw systemError("duplicate a socket");
+  return copy;
+}
+
+/** Sends a datagram from an IPv4 socket, and ignores errors. */
+export function sendDatagram(fd: number, data: Buffer, ip: string, port: number): void {
+  sysSendto(fd, data, data.length, 0, socketAddress(ip, port), 16);
 }
 
 export function isListening(fd: number): boolean {

@@ -104,6 +104,7 @@ export class NodeNetworks implements ContainerNetworks {
   async open(container: SandboxRequest): Promise<OpenSandbox> {
     const { local } = this.#deps;
     const isNew = local.sandboxes.get(container.id) === undefined;
+    if (isNew) this.#names.warmUp(container);
     // The swarm is asked first, so that nothing has to be undone when it refuses.
     const ofSwarm = container.endpoints.filter(({ network }) => this.#local(network) === undefined);
     const grants = isNew ? await this.swarm.attachAll(container, ofSwarm) : [];
@@ -115,9 +116,8 @@ export class NodeNetworks implements ContainerNetworks {
         gateway: this.#gateway,
         findLocal,
       });
-      this.#names.changed();
       this.#requests.set(container.id, container);
-      await this.#names.serve(container.id, container);
+      await this.#names.serve(container.id, container, isNew);
       if (isNew) checkEndpointsApart(this.#endpointsOf(container.id));
     } catch (error) {
       await this.close(container.id);
@@ -150,13 +150,14 @@ export class NodeNetworks implements ContainerNetworks {
     const { local } = this.#deps;
     const endpoints = this.inspect(containerId);
     this.#requests.delete(containerId);
-    await this.#names.end(containerId);
+    this.#names.end(containerId);
     try {
       await this.swarm.release(containerId);
     } finally {
       await local.sandboxes.close(containerId);
       this.#names.changed();
     }
+    await this.#deps.dns.flush();
     this.#emit("disconnect", containerId, endpoints);
   }
 
@@ -164,7 +165,7 @@ export class NodeNetworks implements ContainerNetworks {
   async keepOnly(containerIds: ReadonlySet<string>): Promise<void> {
     await this.swarm.keepOnly(containerIds);
     await this.#deps.local.sandboxes.keepOnly(containerIds);
-    this.#names.changed();
+    this.#names.adopted();
   }
 
   async connect(containerId: string, endpoint: EndpointRequest): Promise<Endpoint> {
@@ -175,7 +176,6 @@ export class NodeNetworks implements ContainerNetworks {
     try {
       await this.#gateway.update(containerId);
       checkEndpointsApart(this.#endpointsOf(containerId));
-      this.#names.changed();
       const request = this.#requests.get(containerId);
       if (request !== undefined) await this.#names.serve(containerId, request);
     } catch (error) {
@@ -198,7 +198,8 @@ export class NodeNetworks implements ContainerNetworks {
       await this.#deps.local.sandboxes.disconnect(containerId, networkId);
     }
     await this.#gateway.update(containerId);
-    this.#names.changed();
+    this.#names.changed(containerId);
+    await this.#deps.dns.flush();
     this.#emit("disconnect", containerId, endpoints);
   }
 
@@ -211,13 +212,14 @@ export class NodeNetworks implements ContainerNetworks {
     return this.#deps.local.sandboxes.get(containerId)?.ports.flatMap(bindingsOf) ?? [];
   }
 
-  renamed(containerId: string, name: string): void {
+  async renamed(containerId: string, name: string): Promise<void> {
     const saved = this.#deps.local.sandboxes.rename(containerId, name);
     this.#names.changed();
     saved.catch((error: unknown) => {
       const fields = { containerId, err: errorMessage(error) };
       this.#deps.log.error(fields, "could not store a container's new name for its networks");
     });
+    await this.#deps.dns.flush();
   }
 
   async #connectLocal(containerId: string, endpoint: EndpointRequest): Promise<string> {
@@ -237,10 +239,11 @@ export class NodeNetworks implements ContainerNetworks {
   }
 
   async #detached(containerId: string, endpoint: SwarmEndpoint): Promise<void> {
-    this.#names.changed();
+    this.#names.changed(containerId);
     this.#emit("disconnect", containerId, [endpoint]);
     if (this.#deps.local.sandboxes.get(containerId) !== undefined) {
       await this.#gateway.update(containerId);
+      this.#names.changed(containerId);
     }
   }
 

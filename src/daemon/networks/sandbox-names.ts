@@ -1,10 +1,6 @@
-import { ClusterError } from "../../base/errors.ts";
 import { readText } from "../../base/read-text.ts";
-import { withLinks } from "../../dns/linked-zone.ts";
 import { localNames } from "../../dns/local-names.ts";
-import { NameIndex } from "../../dns/name-index.ts";
-import type { DnsServer } from "../../dns/server.ts";
-import { makeZone, type Zone } from "../../dns/zone.ts";
+import type { ResolverClient } from "../../dns/resolver-client.ts";
 import type { LocalNetworks } from "../../local-networks/local-networks.ts";
 import { defaultNetworkName, isGatewayNetwork } from "../../local-networks/local-state.ts";
 import {
@@ -14,14 +10,13 @@ import {
   readResolvConf,
   resolvConfText,
 } from "../../local-networks/resolver-files.ts";
-import type { AssignmentSet } from "../../worker/agent/assignment-set.ts";
 import type { SandboxRequest } from "../../worker/containers/container-networks.ts";
 import type { SwarmEndpoints } from "./swarm-endpoints.ts";
 
 export interface SandboxNamesDeps {
   readonly local: LocalNetworks;
   readonly swarm: SwarmEndpoints;
-  readonly dns: DnsServer;
+  readonly dns: ResolverClient;
   /** The name servers of the --dns option; empty = those of the host. */
   readonly nameServers: readonly string[];
 }
@@ -29,50 +24,64 @@ export interface SandboxNamesDeps {
 /** Resolves names for standalone containers, on the networks of this node and on those of the swarm. */
 export class SandboxNames {
   readonly #deps: SandboxNamesDeps;
-  readonly #zones = new Map<string, { zone: Zone; assigned: AssignmentSet | undefined }>();
-  readonly #swarmNames = new NameIndex();
-  /** Undefined when it must be built again. */
-  #localNames: NameIndex | undefined;
   /** The containers with a resolver in their sandbox, by id. */
   readonly #resolvers = new Map<string, SandboxRequest>();
+  #isAdopting = true;
 
   constructor(deps: SandboxNamesDeps) {
     this.#deps = deps;
   }
 
-  /** Must be called when containers were added, removed or renamed. */
-  changed(): void {
-    this.#zones.clear();
-    this.#localNames = undefined;
+  /** Must be called once all running containers are adopted. Until then, some of their names are unknown. */
+  adopted(): void {
+    this.#isAdopting = false;
+    this.changed();
   }
 
-  /** Starts a resolver in the container's sandbox if the container needs one. */
-  async serve(containerId: string, options: SandboxRequest): Promise<void> {
+  /** Must be called when containers were added, removed, connected or renamed. */
+  changed(containerId?: string): void {
+    const { local, dns } = this.#deps;
+    if (containerId !== undefined) this.#publishSandbox(containerId);
+    if (this.#isAdopting) return;
+    const containers = local.sandboxes.all().map((sandbox) => ({
+      ...sandbox,
+      hostnames: this.#resolvers.get(sandbox.containerId)?.hostnames ?? [],
+    }));
+    dns.setNames("local", { ...localNames(this.#networks(), containers), isComplete: true });
+  }
+
+  /** Lets the resolver start early if the container is going to need it. */
+  warmUp(request: SandboxRequest): void {
+    const unnamed = this.#networks().flatMap(({ id, name, hasNames }) =>
+      hasNames ? [] : [id, name],
+    );
+    const hasNames = request.endpoints.some(({ network }) => !unnamed.includes(network));
+    if (needsResolver(hasNames, request, this.#host())) this.#deps.dns.warmUp();
+  }
+
+  /** Publishes the container's names, and gives its sandbox a resolver if it needs one. */
+  async serve(containerId: string, options: SandboxRequest, isNew = false): Promise<void> {
     const { local, dns, swarm } = this.#deps;
     const endpoints = local.sandboxes.get(containerId)?.endpoints ?? [];
     const named = this.#networks().filter(({ hasNames }) => hasNames);
     const hasNames =
       swarm.of(containerId).length > 0 ||
       endpoints.some(({ networkId }) => named.some(({ id }) => id === networkId));
-    if (this.#resolvers.has(containerId)) {
-      // Its links may have changed.
-      this.#resolvers.set(containerId, options);
-      this.#zones.delete(containerId);
-      return;
-    }
     const host = this.#host();
-    if (!needsResolver(hasNames, options, host)) return;
-    const dnsOptions = options.dnsOptions.length > 0 ? options.dnsOptions : host.options;
-    const zone = () => this.#zoneOf(containerId, dnsOptions);
-    await dns.addSandbox(containerId, local.path(containerId), zone, options.dns);
-    this.#resolvers.set(containerId, options);
-    this.changed();
+    const served = this.#resolvers.get(containerId);
+    if (served === undefined && !needsResolver(hasNames, options, host)) return;
+    const dnsOptions =
+      served?.dnsOptions ?? (options.dnsOptions.length > 0 ? options.dnsOptions : host.options);
+    this.#resolvers.set(containerId, { ...options, dnsOptions });
+    this.changed(containerId);
+    // The daemon's start does not wait for the resolver.
+    if (isNew || !this.#isAdopting) await dns.served(containerId);
   }
 
   /** Stops the resolver of a container. */
-  async end(containerId: string): Promise<void> {
-    if (this.#resolvers.delete(containerId)) await this.#deps.dns.removeSandbox(containerId);
-    this.#zones.delete(containerId);
+  end(containerId: string): void {
+    this.#resolvers.delete(containerId);
+    this.#deps.dns.removeSandbox(containerId);
   }
 
   /** The content of the container's resolv.conf. */
@@ -80,39 +89,24 @@ export class SandboxNames {
     return resolvConfText(this.#resolvers.has(containerId), options, this.#host());
   }
 
-  // Called for each DNS query, so the zone is built only when something has changed.
-  #zoneOf(containerId: string, dnsOptions: readonly string[]): Zone {
-    const { local, swarm } = this.#deps;
-    const assigned = swarm.assigned();
-    const cached = this.#zones.get(containerId);
-    if (cached !== undefined && cached.assigned === assigned) return cached.zone;
-    const attached = swarm.of(containerId);
-    if (attached.length > 0 && assigned === undefined) {
-      // Without an answer the client asks again. An upstream server would answer that the name does not exist.
-      throw new ClusterError("UNAVAILABLE", "the names of the swarm are not known yet");
-    }
-    if (attached.length > 0 && assigned !== undefined) this.#swarmNames.update(assigned);
+  #publishSandbox(containerId: string): void {
+    const { local, swarm, dns } = this.#deps;
+    const request = this.#resolvers.get(containerId);
+    if (request === undefined) return;
     const endpoints = local.sandboxes.get(containerId)?.endpoints ?? [];
-    const ofSwarm = attached.map(({ networkId, ip }) => ({ networkId, address: ip }));
-    const owner = { attachments: [...endpoints, ...ofSwarm], ownNames: [], dnsOptions };
-    const zone = withLinks(
-      makeZone(owner, this.#namesOfNode(), this.#swarmNames),
-      this.#resolvers.get(containerId)?.links,
-    );
-    this.#zones.set(containerId, { zone, assigned });
-    return zone;
-  }
-
-  #namesOfNode(): NameIndex {
-    if (this.#localNames === undefined) {
-      this.#localNames = new NameIndex();
-      const containers = this.#deps.local.sandboxes.all().map((sandbox) => ({
-        ...sandbox,
-        hostnames: this.#resolvers.get(sandbox.containerId)?.hostnames ?? [],
-      }));
-      this.#localNames.update(localNames(this.#networks(), containers));
-    }
-    return this.#localNames;
+    const ofNode = endpoints.map(({ networkId, address, aliases }) => ({
+      networkId,
+      address,
+      aliases,
+    }));
+    const ofSwarm = swarm.of(containerId).map(({ networkId, ip }) => ({ networkId, address: ip }));
+    dns.setSandbox(containerId, {
+      namespacePath: local.path(containerId),
+      owner: { attachments: [...ofNode, ...ofSwarm], ownNames: [], dnsOptions: request.dnsOptions },
+      scopes: ofSwarm.length > 0 ? ["local", "swarm"] : ["local"],
+      upstreams: request.dns,
+      links: request.links ?? [],
+    });
   }
 
   #networks() {

@@ -27,7 +27,7 @@ export type ResolverPorts = Readonly<Record<keyof typeof protocols, number>>;
  */
 export async function redirectPorts(namespacePath: string, ports: ResolverPorts): Promise<void> {
   const rules = [
-    // A closed port refuses with a reset of sequence number 0. Without it, the client tries until the daemon is back.
+    // A closed port refuses with a reset of sequence number 0. Without it, the client tries until the resolver is back.
     [
       ...hasEnd("tcp", "source", ports.tcp),
       ...headerHas("transport", tcpSequenceAt, [0, 0, 0, 0]),

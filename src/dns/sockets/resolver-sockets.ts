@@ -7,7 +7,7 @@ import { dnsPort, type ResolverPorts, redirectPorts, resolverAddress } from "./p
 
 /** IANA assigns these ports to no service, and the kernel gives them to no client. */
 const [portMin, portMax] = [225, 241];
-/** Room for about 2,500 queries that wait for the daemon. The kernel drops further ones. */
+/** Room for about 2,500 queries that wait to be read. The kernel drops further ones. */
 const queueBytes = 1 << 20;
 
 /** The file descriptors of a resolver's bound sockets. */
@@ -16,27 +16,27 @@ export interface ResolverSockets {
   readonly tcp: number;
   /** Absent if the sockets are bound to port 53 itself. */
   readonly ports?: ResolverPorts;
+  /** Whether conmon holds the UDP socket too. */
+  readonly isShared?: boolean;
 }
 
 /**
- * Opens the sockets that a sandbox reaches at 127.0.0.11:53. `kept` may be the UDP socket of the previous daemon, with
- * the queries that have arrived since. It is either used or closed.
+ * Opens the sockets that a sandbox reaches at 127.0.0.11:53. `shared` is a bound UDP socket from conmon, with the queries
+ * that wait in it. It is either used or closed.
  */
 export async function openResolverSockets(
   namespacePath: string,
-  kept: number | undefined,
+  shared: number | undefined,
   log: Logger,
 ): Promise<ResolverSockets> {
   const portOf = (fd: number) => boundPort(fd, resolverAddress);
-  const isUsable = kept !== undefined && portOf(kept) !== 0;
-  if (kept !== undefined && !isUsable) closeSync(kept);
-  const udp = isUsable ? kept : bindFrom(namespacePath, "udp", portMin);
+  const udp = shared ?? bindFrom(namespacePath, "udp", portMin);
   if (portOf(udp) === dnsPort) return withTcp(namespacePath, udp, dnsPort);
   const { tcp } = withTcp(namespacePath, udp, portMin);
   const ports = { udp: portOf(udp), tcp: portOf(tcp) };
   try {
     await redirectPorts(namespacePath, ports);
-    return { udp, tcp, ports };
+    return { udp, tcp, ports, isShared: shared !== undefined };
   } catch (error) {
     log.warn(
       { err: errorMessage(error) },

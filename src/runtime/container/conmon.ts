@@ -18,8 +18,6 @@ export interface ConmonOptions {
   readonly spec: Pick<ContainerSpec, "id" | "name" | "tty" | "openStdin" | "keepStdinOpen">;
   readonly folders: ContainerPaths;
   readonly logMaxBytes: number;
-  /** A socket that conmon keeps open until the container ends. The container does not get it. */
-  readonly keptSocket?: number | undefined;
 }
 
 /** The arguments of conmon for one container. */
@@ -48,12 +46,12 @@ export function conmonArgs(options: ConmonOptions): string[] {
  */
 export async function launchConmon(options: ConmonOptions, clock: Clock): Promise<number> {
   // Otherwise the space of deleted database files would stay in use for as long as the container runs.
-  const [shell, ...closing] = withoutInheritedFiles(options.keptSocket === undefined ? 4 : 5);
+  const [shell, ...closing] = withoutInheritedFiles(4);
   const child = spawn(shell, [...closing, options.conmonPath, ...conmonArgs(options)], {
     // conmon writes an "oom" file to its working directory, so each container needs its own.
     cwd: options.folders.bundle,
     detached: true,
-    stdio: ["ignore", "ignore", "pipe", "pipe", options.keptSocket ?? "ignore"],
+    stdio: ["ignore", "ignore", "pipe", "pipe"],
     env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", _OCI_SYNCPIPE: "3" },
   });
   const stderr: Buffer[] = [];

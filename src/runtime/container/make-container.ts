@@ -40,8 +40,6 @@ export interface MakerDeps {
   readonly apparmor: Apparmor;
   readonly cdi: CdiRegistry;
   readonly clock: Clock;
-  /** The socket that the conmon of a container shall keep open for the next daemon. */
-  readonly socketToKeep?: ((containerId: string) => number | undefined) | undefined;
   /** Called before each run of a container is created. */
   readonly beforeRun?: ((spec: ContainerSpec) => Promise<void>) | undefined;
   /** Undefined without `--userns-remap`. */
@@ -115,9 +113,8 @@ async function launchProcess(
 ): Promise<number> {
   const final = await withReadOnlyBinds(config, spec.mounts);
   await writeConfig(folders, final, spec.secretEnv);
-  const keptSocket = deps.socketToKeep?.(spec.id);
   const logMaxBytes = await prepareLog(spec, folders.log, deps.clock.now());
-  return await launchConmon({ ...deps, spec, folders, keptSocket, logMaxBytes }, deps.clock);
+  return await launchConmon({ ...deps, spec, folders, logMaxBytes }, deps.clock);
 }
 
 // The exec root may be on a disk, so a configuration with secrets lies beside the container's secret files.

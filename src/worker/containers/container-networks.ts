@@ -94,5 +94,5 @@ export interface ContainerNetworks {
   /** The container's published ports; [] when it does not run. */
   ports(containerId: string): readonly BoundPort[];
   /** Updates DNS after a container was renamed. */
-  renamed(containerId: string, name: string): void;
+  renamed(containerId: string, name: string): Promise<void>;
 }

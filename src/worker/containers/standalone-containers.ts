@@ -170,7 +170,7 @@ export class StandaloneContainers {
     }
     await this.#withName(id, name, findOwner, async () => {
       await container.exclusively(() => container.change({ name }));
-      this.#deps.networks.renamed(id, name);
+      await this.#deps.networks.renamed(id, name);
       this.#deps.onEvent("rename", container.record, { oldName: `/${oldName}` });
     });
   }

@@ -5,9 +5,8 @@ import { type Clock, sleep } from "../../base/clock.ts";
 import { failedPrecondition } from "../../base/errors.ts";
 import { addressOf } from "../../base/ip.ts";
 import { localNames } from "../../dns/local-names.ts";
-import { NameIndex } from "../../dns/name-index.ts";
-import type { DnsServer } from "../../dns/server.ts";
-import { makeZone, type Zone } from "../../dns/zone.ts";
+import type { ResolverClient } from "../../dns/resolver-client.ts";
+import type { ZoneOwner } from "../../dns/zone.ts";
 import type { PortStatus } from "../../gen/skep/PortStatus.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskLinks } from "../../local-networks/task-links.ts";
@@ -33,15 +32,13 @@ export interface TaskNetworkingDeps {
   readonly nodeId: string;
   readonly overlay: Overlay;
   readonly taskLinks: TaskLinks;
-  readonly dns: DnsServer;
+  readonly dns: ResolverClient;
   readonly clock: Clock;
 }
 
 /** Sets up the assigned networks on this node, and the sandboxes and names of its tasks. */
 export class TaskNetworking {
   readonly #deps: TaskNetworkingDeps;
-  readonly #zones = new Map<string, { set: AssignmentSet; zone: Zone }>();
-  readonly #names = new NameIndex();
   #set: AssignmentSet = emptyAssignmentSet;
   /** Undefined until the first assignments have arrived since the daemon started. */
   #applied: Promise<void> | undefined;
@@ -63,7 +60,7 @@ export class TaskNetworking {
 
   /** Applies new assignments. Resolves when DNS and load balancers of this node are up to date. */
   apply(set: UsableSet): Promise<void> {
-    this.#set = set;
+    this.#follow(set);
     const { overlay, nodeId } = this.#deps;
     const applied = overlay
       .apply(planNetworkState(set, nodeId))
@@ -77,17 +74,17 @@ export class TaskNetworking {
       },
       () => this.#setUp.clear(),
     );
-    return applied;
+    return Promise.all([applied, this.#deps.dns.flush()]).then(() => {});
   }
 
   /** Sets the assignments that were stored before a restart. The kernel still has their networks. */
   restore(set: AssignmentSet): void {
-    this.#set = set;
+    this.#follow(set);
   }
 
   /** Changes the backends of the stored assignments, while no leader has sent new ones. */
   applyStored(set: UsableSet): Promise<void> {
-    this.#set = set;
+    this.#follow(set);
     return this.#deps.overlay.applyStored(planNetworkState(set, this.#deps.nodeId));
   }
 
@@ -98,6 +95,7 @@ export class TaskNetworking {
     hostname: string,
     signal: AbortSignal,
   ): Promise<string> {
+    this.#deps.dns.warmUp();
     const ready = this.networksReady(task, signal);
     const isSetUp = task.networks.every(({ networkId }) => this.#setUp.has(networkId));
     if (!isSetUp) await ready;
@@ -122,8 +120,9 @@ export class TaskNetworking {
       { containerId, name: taskName(task), hostname, taskNamespace: namespacePath },
       links,
     );
-    if (links.length > 0) this.#zones.clear();
-    await this.#serveNames(task, containerId, namespacePath);
+    if (links.length > 0) this.#publishLinkNames();
+    this.serveNames(task, containerId, namespacePath);
+    await this.#deps.dns.served(containerId);
     return namespacePath;
   }
 
@@ -136,9 +135,14 @@ export class TaskNetworking {
     return ports.some(({ publishedPort }) => publishedPort === 0) ? null : { ports };
   }
 
-  /** Restores the resolver of an existing sandbox after a restart of the daemon. */
-  async adopt(task: Task, containerId: string, namespacePath: string): Promise<void> {
-    await this.#serveNames(task, containerId, namespacePath);
+  /** Tells the resolver of a task's sandbox, which may be from an earlier daemon. */
+  serveNames(task: Task, containerId: string, namespacePath: string): void {
+    this.#deps.dns.setSandbox(containerId, {
+      namespacePath,
+      owner: this.#zoneOwner(task, containerId),
+      scopes: ["swarm", "taskLinks"],
+      upstreams: nameServersOf(task.spec),
+    });
   }
 
   /**
@@ -167,9 +171,9 @@ export class TaskNetworking {
   }
 
   async detach(containerId: string): Promise<void> {
-    await this.#deps.dns.removeSandbox(containerId);
+    this.#deps.dns.removeSandbox(containerId);
     await this.#deps.taskLinks.disconnect(containerId);
-    this.#zones.clear();
+    this.#publishLinkNames();
     if (this.#forwards(containerId)) await this.#deps.overlay.vacateSandbox(containerId);
     // The forwarding may have ended meanwhile.
     if (!this.#forwards(containerId)) await this.#deps.overlay.removeSandbox(containerId);
@@ -179,11 +183,6 @@ export class TaskNetworking {
     for (const { forwarding, taskId } of this.#set.endpoint.values())
       if (forwarding && containerIdOf(taskId) === containerId) return true;
     return false;
-  }
-
-  async #serveNames(task: Task, containerId: string, namespacePath: string): Promise<void> {
-    const zone = () => this.#zoneOf(task, containerId);
-    await this.#deps.dns.addSandbox(containerId, namespacePath, zone, nameServersOf(task.spec));
   }
 
   /** Resolves when the task's networks carry traffic. Throws FAILED_PRECONDITION if one is missing for 30 s. */
@@ -217,48 +216,34 @@ export class TaskNetworking {
     return networks.filter(({ networkId }) => this.#set.network.get(networkId)?.ingress !== true);
   }
 
-  #zoneOf(task: Task, containerId: string): Zone {
-    const cached = this.#zones.get(containerId);
-    if (cached !== undefined && cached.set === this.#set) return cached.zone;
-    const set = this.#set;
-    this.#names.update(set);
-    const attachments = this.#ownNetworks(task).map(({ networkId, addresses, aliases }) => ({
-      networkId,
-      address: addresses[0] ?? "",
-      aliases,
-    }));
-    const ownNames = [containerId.slice(0, 12), taskName(task)].concat(task.hostname ?? []);
-    const stack = task.serviceAnnotations?.labels[stackLabel] ?? "";
-    const dnsOptions = task.spec?.container?.dns?.options ?? [];
+  #zoneOwner(task: Task, containerId: string): ZoneOwner {
     const isOfCompose = task.spec?.container?.labels[composeServiceLabel] !== undefined;
-    // Resolvers cache answers as long as they get the same zone object, so a change needs a new one.
-    const zone = makeZone(
-      {
-        attachments,
-        ownNames,
-        stack,
-        dnsOptions,
-        ...(isOfCompose && { directServiceId: task.serviceId }),
-      },
-      this.#names,
-      ...this.#neighbours(task),
-    );
-    this.#zones.set(containerId, { set, zone });
-    return zone;
+    return {
+      attachments: this.#ownNetworks(task).map(({ networkId, addresses, aliases }) => ({
+        networkId,
+        address: addresses[0] ?? "",
+        aliases,
+      })),
+      ownNames: [containerId.slice(0, 12), taskName(task)].concat(task.hostname ?? []),
+      stack: task.serviceAnnotations?.labels[stackLabel] ?? "",
+      dnsOptions: task.spec?.container?.dns?.options ?? [],
+      ...(isOfCompose && { directServiceId: task.serviceId }),
+    };
+  }
+
+  #follow(set: AssignmentSet): void {
+    this.#set = set;
+    this.#deps.dns.setNames("swarm", set);
+    this.#publishLinkNames();
   }
 
   // Only this node knows the addresses that it has given out on macvlan, ipvlan and bridge networks.
-  #neighbours(task: Task): NameIndex[] {
-    const networks = task.networks.flatMap(({ networkId }) => {
-      const network = this.#set.network.get(networkId);
-      return network?.localSpec ? { ...network, hasNames: true } : [];
-    });
-    if (networks.length === 0) return [];
-    const tasks = this.#deps.taskLinks
-      .tasks()
-      .map((one) => ({ ...one, hostnames: [one.hostname] }));
-    const index = new NameIndex();
-    index.update(localNames(networks, tasks));
-    return [index];
+  #publishLinkNames(): void {
+    const { dns, taskLinks } = this.#deps;
+    const networks = [...this.#set.network.values()]
+      .filter(({ localSpec }) => localSpec)
+      .map((network) => ({ ...network, hasNames: true }));
+    const tasks = taskLinks.tasks().map((task) => ({ ...task, hostnames: [task.hostname] }));
+    dns.setNames("taskLinks", { ...localNames(networks, tasks), isComplete: this.#set.isComplete });
   }
 }

@@ -104,7 +104,7 @@ describe("DNS in sandboxes", function () {
         networkId,
         taskId: `t${index}`,
         taskName: `web.${index}.x`,
-        serviceId: "web",
+        serviceId: `web-${networkId}`,
         serviceName: "web",
         address: `${vip.slice(0, -1)}${index + 10}/24`,
         aliases: [],
@@ -112,7 +112,7 @@ describe("DNS in sandboxes", function () {
       })),
       services: [
         {
-          id: "web",
+          id: `web-${networkId}`,
           name: "web",
           mode: "VIP",
           virtualIps: [{ networkId, address: `${vip}/24` }],

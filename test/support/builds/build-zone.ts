@@ -3,6 +3,7 @@ import {
   type NamedNetwork,
   type NamedService,
   NameIndex,
+  type NameSources,
 } from "../../../src/dns/name-index.ts";
 import { makeZone, type Zone, type ZoneOwner } from "../../../src/dns/zone.ts";
 
@@ -15,10 +16,16 @@ export interface ZoneInput extends ZoneOwner {
 
 export function buildZone(input: ZoneInput): Zone {
   const names = new NameIndex();
-  names.update({
-    network: new Map(input.networks.map((network) => [network.id, network])),
-    endpoint: new Map(input.endpoints.map((endpoint, index) => [String(index), endpoint])),
-    service: new Map(input.services.map((service) => [service.id, service])),
-  });
+  names.update(nameSources(input));
   return makeZone(input, names);
+}
+
+export function nameSources(input: ZoneInput): NameSources {
+  return {
+    network: new Map(input.networks.map((network) => [network.id, network])),
+    endpoint: new Map(
+      input.endpoints.map((endpoint, index) => [`${endpoint.networkId}/${index}`, endpoint]),
+    ),
+    service: new Map(input.services.map((service) => [service.id, service])),
+  };
 }

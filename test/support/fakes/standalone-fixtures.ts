@@ -236,7 +236,7 @@ export function aStandalone(record: StandaloneRecord, clock: FakeClock) {
       disconnect: unused,
       inspect: () => [],
       ports: () => [],
-      renamed: () => {},
+      renamed: async () => {},
     },
     records: {
       save: async ({ run }) => void saved.push(run.phase),

@@ -2,14 +2,14 @@ import { must } from "../../../src/base/assert.ts";
 import { systemClock } from "../../../src/base/clock.ts";
 import { systemRandom } from "../../../src/base/random.ts";
 import { NodeNetworks } from "../../../src/daemon/networks/node-networks.ts";
-import { DnsServer } from "../../../src/dns/server.ts";
+import { openResolver, openResolverFolder } from "../../../src/daemon/networks/open-resolver.ts";
 import { LocalNetworks } from "../../../src/local-networks/local-networks.ts";
 import { defaultAddressPools, parseAddressPool } from "../../../src/local-networks/subnet-pool.ts";
 import { HostFirewall } from "../../../src/network/firewall/host-firewall.ts";
 import { answerCalls, log } from "./host-program.ts";
 import type { LocalNetworkHostOptions } from "./local-network-host.ts";
 
-// The program of LocalNetworkHost. It runs local networks and a DnsServer in this process's network namespace.
+// The program of LocalNetworkHost. It runs local networks and DNS in this process's network namespace.
 
 let running: { local: LocalNetworks; networks: NodeNetworks } | undefined;
 
@@ -33,7 +33,12 @@ async function start(options: LocalNetworkHostOptions): Promise<void> {
     isPublished: (protocol, port) => published.includes(`${protocol}/${port}`),
   });
   await local.start();
-  const dns = new DnsServer({ upstreams: () => nameServers, clock, random, log });
+  const dns = openResolver({
+    folder: openResolverFolder(execRoot),
+    upstreams: nameServers,
+    clock,
+    log,
+  });
   const emit = () => {};
   const swarmNetworks = () => [{ id: "swarmnet", name: "front" }];
   const noOverlay = {
@@ -48,6 +53,7 @@ async function start(options: LocalNetworkHostOptions): Promise<void> {
     worker: () => undefined,
     clock,
   });
+  await networks.keepOnly(new Set(local.sandboxes.all().map(({ containerId }) => containerId)));
   running = { local, networks };
 }
 

@@ -3,14 +3,14 @@ import { until } from "../until.ts";
 
 // The server ends with its standard input, so it does not outlive a test that is killed.
 const program = `
-  const [, listen, address] = process.argv;
+  const [, listen, address, delayMs] = process.argv;
   const answer = (query, isCut) => Buffer.from([
     query[0], query[1], isCut ? 0x83 : 0x81, 0x80, 0, 1, 0, isCut ? 0 : 1, 0, 0, 0, 0,
     ...query.subarray(12, query.indexOf(0, 12) + 5),
     ...(isCut ? [] : [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4, ...address.split(".")]),
   ]);
   const udp = require("dgram").createSocket(listen.includes(":") ? "udp6" : "udp4", (query, peer) =>
-    udp.send(answer(query, query.includes("tcp", 12)), peer.port, peer.address));
+    setTimeout(() => udp.send(answer(query, query.includes("tcp", 12)), peer.port, peer.address), delayMs));
   require("net").createServer((socket) => socket.on("error", () => {}).on("data", (data) => {
     const packet = answer(data.subarray(2), false);
     socket.write(Buffer.from([0, packet.length, ...packet]));
@@ -22,10 +22,23 @@ const program = `
  * Names that contain "tcp" get it only by TCP.
  */
 export async function withNameServer(
-  { pid, listen, answer }: { pid: number; listen: string; answer: string },
+  {
+    pid,
+    listen,
+    answer,
+    delayMs = 0,
+  }: { pid: number; listen: string; answer: string; delayMs?: number },
   use: () => Promise<void>,
 ): Promise<void> {
-  const args = [`--net=/proc/${pid}/ns/net`, process.execPath, "-e", program, listen, answer];
+  const args = [
+    `--net=/proc/${pid}/ns/net`,
+    process.execPath,
+    "-e",
+    program,
+    listen,
+    answer,
+    String(delayMs),
+  ];
   const server = spawn("nsenter", args, { stdio: ["pipe", "pipe", "inherit"] });
   try {
     await until(`a name server at ${listen}`, 30_000, async () => server.stdout.read() !== null);

@@ -1,10 +1,12 @@
 import { must } from "../../../src/base/assert.ts";
 import { systemClock } from "../../../src/base/clock.ts";
 import { systemRandom } from "../../../src/base/random.ts";
-import { DnsServer } from "../../../src/dns/server.ts";
+import { namespaceInode } from "../../../src/dns/control/namespace-inode.ts";
+import { emptyState, planUpdate, type Sandbox } from "../../../src/dns/control/resolver-state.ts";
+import { DnsServer } from "../../../src/dns/process/server.ts";
 import { HostFirewall } from "../../../src/network/firewall/host-firewall.ts";
 import { Overlay } from "../../../src/overlay/overlay.ts";
-import { buildZone } from "../builds/build-zone.ts";
+import { nameSources } from "../builds/build-zone.ts";
 import { answerCalls, log } from "./host-program.ts";
 import type { OverlayHostCalls } from "./overlay-host.ts";
 
@@ -37,7 +39,8 @@ const calls: Calls = {
       log,
     });
     const dns = new DnsServer({
-      upstreams: () => upstreams,
+      hostUpstreams: () => upstreams,
+      copyFileOf: async () => undefined,
       clock: systemClock,
       random: systemRandom,
       log,
@@ -55,15 +58,23 @@ const calls: Calls = {
     await must(running, "dns").dns.repair();
   },
   async addNames({ id, path, zone }) {
-    const built = buildZone(zone);
-    await must(running, "dns").dns.addSandbox(id, path, () => built);
+    const sandbox: Sandbox = {
+      namespacePath: path,
+      namespaceInode: namespaceInode(path),
+      owner: zone,
+      scopes: ["swarm"],
+      upstreams: [],
+    };
+    const names = new Map([["swarm", { ...nameSources(zone), isComplete: false }] as const]);
+    const state = { upstreams: [], names, sandboxes: new Map([[id, sandbox]]) };
+    await must(running, "dns").dns.apply(planUpdate(emptyState, state));
   },
   portHolders: () =>
     overlay()
       .portHolders()
       .map(({ port, program }) => `${port} ${program}`),
   async removeAll() {
-    await must(running, "dns").dns.stop();
+    await must(running, "dns").dns.drain(0);
     await overlay().removeAll();
     await must(running, "firewall").firewall.stop();
   },

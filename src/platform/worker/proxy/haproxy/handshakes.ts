@@ -1,7 +1,7 @@
 import { closeSync, fstatSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { shutDown } from "../../../../base/kernel/namespace-socket.ts";
-import { copyFileOf } from "../../../../runtime/container/kept-socket.ts";
+import { copyFileOf } from "../../../../runtime/container/copy-file-of.ts";
 import { identifyProcess } from "../../../../runtime/container/process-identity.ts";
 import { ask } from "./ask.ts";
 import { proxyUid } from "./folder.ts";

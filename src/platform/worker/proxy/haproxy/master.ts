@@ -7,7 +7,7 @@ import { tryCommand } from "../../../../base/command.ts";
 import { ClusterError } from "../../../../base/errors.ts";
 import { readJsonRecord } from "../../../../base/json-record.ts";
 import { withoutInheritedFiles } from "../../../../base/without-inherited-files.ts";
-import { copyFileOf } from "../../../../runtime/container/kept-socket.ts";
+import { copyFileOf } from "../../../../runtime/container/copy-file-of.ts";
 import {
   identifyProcess,
   isAlive,

@@ -1,0 +1,37 @@
+import { isIPv4, isIPv6, Socket } from "node:net";
+import { must } from "../../base/assert.ts";
+import { systemClock } from "../../base/clock.ts";
+import { systemRandom } from "../../base/random.ts";
+import { readText } from "../../base/read-text.ts";
+import { ResolverProcess } from "../../dns/process/resolver-process.ts";
+import { readResolvConf } from "../../local-networks/resolver-files.ts";
+import { copyFileOf } from "../../runtime/container/copy-file-of.ts";
+import { identifyHelper } from "../../runtime/container/process-identity.ts";
+
+// The program of the DNS resolver process. It loads nothing after its start, because an upgrade replaces its files.
+
+const [build = "", predecessorPid] = process.argv.slice(2);
+process.title = "skep-dns";
+
+// Unlike process.stdout, this never blocks.
+const supervisor = new Socket({ fd: 1, readable: false });
+const resolver = new ResolverProcess({
+  folder: process.cwd(),
+  build,
+  self: must(identifyHelper(process.pid), "this process"),
+  predecessorPid: Number(predecessorPid),
+  heartbeat() {
+    if (supervisor.writable && supervisor.writableLength === 0) supervisor.write("\n");
+  },
+  hostUpstreams() {
+    const { servers } = readResolvConf(readText("/etc/resolv.conf"));
+    return [...servers.filter(isIPv4), ...servers.filter(isIPv6)];
+  },
+  copyFileOf,
+  clock: systemClock,
+  random: systemRandom,
+});
+supervisor.on("error", () => resolver.requestReplacement());
+// The clock's timers do not keep a process alive.
+setInterval(() => {}, 2 ** 30);
+void resolver.run().then(() => process.exit(0));

@@ -1,0 +1,53 @@
+// The reader and writer that dns2 works with. Its own use an array element for each bit, and its writer converts the
+// whole array after each record, which takes quadratic time.
+
+/** Reads big-endian fields of up to 32 bits. Throws a RangeError at the end of the packet. */
+export class BitReader {
+  /** In bits. */
+  offset = 0;
+  readonly #packet: Buffer;
+
+  constructor(packet: Buffer) {
+    this.#packet = packet;
+  }
+
+  read(bits: number): number {
+    let value = 0;
+    for (const end = this.offset + bits; this.offset < end; this.offset += 1)
+      value =
+        value * 2 + ((this.#packet.readUInt8(this.offset >> 3) >> (7 - (this.offset & 7))) & 1);
+    return value;
+  }
+}
+
+/** Writes big-endian fields of up to 32 bits. */
+export class BitWriter {
+  #bytes = Buffer.allocUnsafe(128).fill(0);
+  #bits = 0;
+
+  write(value: number, bits: number): void {
+    if (this.#bits + bits > this.#bytes.length * 8)
+      this.#bytes = Buffer.concat([this.#bytes], this.#bytes.length * 2);
+    this.patch(this.#bits, value, bits);
+    this.#bits += bits;
+  }
+
+  /** Fills in a field that was written as 0. */
+  patch(offset: number, value: number, bits: number): void {
+    for (let at = offset, shift = bits - 1; shift >= 0; at += 1, shift -= 1)
+      if ((value >>> shift) & 1)
+        this.#bytes[at >> 3] = (this.#bytes[at >> 3] ?? 0) | (0x80 >> (at & 7));
+  }
+
+  bitLength(): number {
+    return this.#bits;
+  }
+
+  byteLength(): number {
+    return this.#bits / 8;
+  }
+
+  toBuffer(): Buffer {
+    return this.#bytes.subarray(0, this.byteLength());
+  }
+}

@@ -1,0 +1,17 @@
+import { closeSync } from "node:fs";
+import { boundPort } from "../../base/kernel/namespace-socket.ts";
+import type { ProcessRef } from "../control/resolver-state.ts";
+import { resolverAddress } from "../sockets/port-redirect.ts";
+
+const socketFd = 4;
+
+/** Duplicates the UDP socket that Skep 0.2.0 to 0.6.0 gave to conmon. Queries wait in it during the upgrade. */
+export async function copyConmonSocket(
+  conmon: ProcessRef | undefined,
+  copyFileOf: (owner: ProcessRef, fd: number) => Promise<number | undefined>,
+): Promise<number | undefined> {
+  const fd = conmon && (await copyFileOf(conmon, socketFd));
+  if (fd === undefined || boundPort(fd, resolverAddress) !== 0) return fd;
+  closeSync(fd);
+  return undefined;
+}
