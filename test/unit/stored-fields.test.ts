@@ -27,6 +27,7 @@ const rules: Record<string, Rule> = {
   "Kept.superseded": { ifLost: "it is inferred again from the tasks that run" },
   "KeptVolume.isRetry": { ifLost: "an earlier copy stays in the new mount, as with 0.5.0" },
   "KeptVolume.isSource": { ifLost: "only the path's own service makes the copy, as with 0.5.0" },
+  "NodeDescription.ejections": { ifLost: "the node reports them to the next leader" },
   "NodeDescription.dataPaths": { ifLost: "the node reports it to the next leader" },
   "NodeDescription.detours": { ifLost: "the node reports it to the next leader" },
   "NodeStatus.hostAnswers": { ifLost: "the host counts as dead, and its volumes wait for it" },

@@ -59,7 +59,11 @@ export interface PercentilesJson {
 }
 
 /** Tasks have no percentiles, nor has what got no request in the last minute. */
-export type CurrentTrafficJson = TrafficJson & Partial<PercentilesJson>;
+export type CurrentTrafficJson = TrafficJson &
+  Partial<PercentilesJson> & {
+    /** Only for a task: the mean number of requests that wait for the head of their answer. */
+    readonly Waiting?: number;
+  };
 
 export interface MetricsRowJson {
   readonly ID: string;
@@ -107,6 +111,8 @@ export interface TaskMetricsJson extends MetricsRowJson {
   /** 0 without a limit. */
   readonly LimitCPUs: number;
   readonly LimitMemoryBytes: number;
+  /** "ejected" while routes have taken it out of rotation. */
+  readonly State?: string;
 }
 
 /**

@@ -29,7 +29,7 @@ const nameWidthMin = 16;
 const cellWidthMax = 28;
 /** The order in which a narrow screen loses columns. It keeps the one by which it is sorted. */
 const dispensable =
-  "P99 P50 Cores MemPerc Sent Received Connections Pressure Steal Throttled Restarts Latency P95 NearestLimit Tasks State Node ErrorPerc Requests MemUsage CPUPerc HostMemPerc MemoryKills Strains Load DiskPerc HostCPUPerc".split(
+  "P99 P50 Cores MemPerc Sent Received Connections Pressure Steal Throttled Restarts Waiting Latency P95 NearestLimit Tasks State Node ErrorPerc Requests MemUsage CPUPerc HostMemPerc MemoryKills Strains Load DiskPerc HostCPUPerc".split(
     " ",
   );
 const leftAligned = ["Name", "Node", "State", "Strains", "NearestLimit"];

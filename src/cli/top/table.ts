@@ -82,6 +82,8 @@ const percentiles = (["p50", "p95", "p99"] as const).map((key) =>
   numeric(key.toUpperCase(), key.toUpperCase(), key, (ms) => `${ms}ms`),
 );
 
+const taskState = optional("STATE", "State", (row) => row.State, String);
+const waiting = optional("WAITING", "Waiting", ({ Traffic }) => Traffic?.Waiting, String);
 const kills = optional("OOM KILLS", "MemoryKills", (row) => row.MemoryKills, String);
 const throttled = optional("THROTTLED", "Throttled", (row) => row.Throttled, percent);
 const nearestLimit = optional(
@@ -144,7 +146,18 @@ export function columnsOf(view: View, withTraffic: boolean, rows?: readonly Row[
       ...rest,
       ...(withTraffic ? percentiles : []),
     ],
-    tasks: [name, node, cpu, memory, memoryShare, throttled, kills, ...rest],
+    tasks: [
+      name,
+      node,
+      taskState,
+      cpu,
+      memory,
+      memoryShare,
+      throttled,
+      kills,
+      ...rest,
+      ...(withTraffic ? [waiting] : []),
+    ],
     nodes: [name, state, strains, tasks, cores, ...host, ...ofNodesTasks, kills, ...activity],
   };
   return columns[view].filter(

@@ -108,6 +108,10 @@ function trafficPart(traffic: NodeTraffic): WorkerPart {
   return {
     connected: (leader) => traffic.meter.useLeader(leader),
     assigned: (set) => traffic.follow(set),
+    describe() {
+      const tasks = traffic.ejector.ejected;
+      return tasks.length > 0 ? { ejections: { tasks } } : {};
+    },
     statusChanged: () => traffic.prober.look(),
     disconnected: () => traffic.meter.useLeader(undefined),
     stop: () => traffic.stop(),

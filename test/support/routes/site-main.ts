@@ -7,6 +7,7 @@ import { hostname } from "node:os";
 
 const { VERSION: version = "1", PORT: port = "8000", DELAY_MS: delayMs = "0" } = process.env;
 const pauseMs = 10_000;
+let isFailing = false;
 
 const server = createServer(
   { keepAliveTimeout: 600_000, maxHeaderSize: 65_536 },
@@ -19,6 +20,7 @@ const server = createServer(
     if (method === "POST") appendFileSync("/shared/posts", `${url}\n`);
     if (url.startsWith("/crash")) return void request.socket.destroy();
     const seen = url.includes("headers") ? { headers } : {};
+    if (isFailing) answer.statusCode = 500;
     answer.end(JSON.stringify({ version, task: hostname(), ...seen }));
   },
 );
@@ -44,6 +46,15 @@ setTimeout(() => {
   server.listen(Number(port));
   grpc.listen(9000);
 }, Number(delayMs));
+
+// Each of these signals begins or ends a fault.
+process.on("SIGUSR2", () => {
+  isFailing = !isFailing;
+});
+process.on("SIGHUP", () => {
+  if (server.listening) server.close().closeAllConnections();
+  else server.listen(Number(port));
+});
 
 // Many programs end at once, whatever they are doing.
 process.on("SIGTERM", () => process.exit(0));

@@ -10,6 +10,7 @@ import { recentMeans } from "../monitoring/history/curves/recent-means.ts";
 import type { ClusterMetrics } from "../monitoring/metrics/cluster-metrics.ts";
 import { currentRows } from "../monitoring/metrics/current-rows.ts";
 import { judgeService } from "../standing/judge-service.ts";
+import { currentEjections } from "../traffic/ejections.ts";
 import type { PlatformControlDeps } from "./deps.ts";
 
 /** The control methods that read the leader's metrics. */
@@ -32,7 +33,8 @@ export function metricsMethods(
       const nodeId = nodeRef && resolve(view, "node", nodeRef).id;
       const stateOf = (service: Service) =>
         judgeService(deps.store.view(), service, deps.clock.now()).state;
-      return await currentRows(metrics, { serviceId, nodeId }, withTasks, stateOf);
+      const ejected = new Set(currentEjections(view).keys());
+      return await currentRows(metrics, { serviceId, nodeId }, withTasks, stateOf, ejected);
     },
     async getMetricsHistory({ kind, ref, seconds }) {
       if (kind !== "node" && kind !== "service" && kind !== "task") {

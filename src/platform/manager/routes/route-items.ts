@@ -11,6 +11,7 @@ import { isProxyNode, proxySettingsOf } from "../../../model/routes/proxy-nodes.
 import { formerPortsOf, routesOf } from "../../../model/routes/service-routes.ts";
 import { timestampMs } from "../../../model/time.ts";
 import type { StoreView } from "../../../store/store-view.ts";
+import { ejectionPolicy } from "../traffic/ejections.ts";
 import { routeWeights } from "../traffic/weights.ts";
 
 /** The routes of a service, to which `routeAssignment` adds for the proxies; undefined if it has none. */
@@ -26,6 +27,7 @@ export function routeItem(view: StoreView, service: Service): RouteAssignment | 
     routes: [...routes],
     formerPorts: formerPortsOf(routes, service.previousSpec),
     weights: routeWeights(service, view.tasksOfService(id), nodesOf(view)),
+    ejection: ejectionPolicy(service, view.tasksOfService(id), nodesOf(view)),
     ...(hasAccessLog(spec?.annotations?.labels) && { hasAccessLog: true }),
   };
 }

@@ -2,6 +2,7 @@ import type { Clock } from "../../../base/clock.ts";
 import type { Logger } from "../../../base/log.ts";
 import type { Random } from "../../../base/random.ts";
 import type { HostProblem } from "../../../network/firewall/describe-refusal.ts";
+import type { LoadedBackend } from "./plans/content.ts";
 
 /** What the proxy needs of its host. */
 export interface ProxyHost {
@@ -37,6 +38,6 @@ export interface RunningProxy {
   readonly socketPath: string;
   /** Sends a line to its command socket, and resolves with the answer. */
   ask(command: string): Promise<string>;
-  /** The id of the service behind a backend. The names of its servers are "task id:port". */
-  serviceOfBackend(name: string): string | undefined;
+  /** Undefined unless it belongs to a service. The names of its servers are "task id:port". */
+  backendOf(name: string): Pick<LoadedBackend, "key" | "serviceId" | "isSticky"> | undefined;
 }

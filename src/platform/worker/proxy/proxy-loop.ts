@@ -87,7 +87,7 @@ export class ProxyLoop {
         ask: (command) => ask(join(this.#deps.folder, loaded.socket), command),
         tcpCounters: () =>
           /^Tcp: \d.*/m.exec(readText(`/proc/${Number(loaded.pid)}/net/snmp`))?.[0],
-        serviceOfBackend: (name) => loaded.content.backends.get(name)?.serviceId,
+        backendOf: (name) => loaded.content.backends.get(name),
       }
     );
   }

@@ -8,6 +8,7 @@ import { droppedText } from "../proxy/plans/access-log.ts";
 import type { RunningProxy } from "../proxy/proxy-deps.ts";
 import { AccessLogFiles } from "./access-log-files.ts";
 import { AccessLogTap } from "./access-log-tap.ts";
+import { Ejector } from "./ejection/ejector.ts";
 import type { RouteWatch } from "./requests/route-watch.ts";
 import { RouteProber, type RouteProberDeps } from "./route-prober.ts";
 import { TrafficMeter, type TrafficMeterDeps } from "./traffic-meter.ts";
@@ -17,12 +18,14 @@ const logFileBytes = 10 * 2 ** 20;
 
 export interface NodeTrafficDeps extends TrafficMeterDeps, RouteProberDeps {
   readonly stateDir: string;
+  readonly describeAgain: () => void;
   readonly proxy: () => RunningProxy | undefined;
 }
 
 /** Reads the counters and the logs of this node's proxy. It has a timer only while the node should run one. */
 export class NodeTraffic {
   readonly meter: TrafficMeter;
+  readonly ejector: Ejector;
   readonly prober: RouteProber;
   readonly accessLogs: AccessLogFiles;
   readonly #deps: NodeTrafficDeps;
@@ -38,7 +41,8 @@ export class NodeTraffic {
     const { stateDir, clock, log } = deps;
     this.#deps = deps;
     this.#startedAtMs = clock.monotonic();
-    this.meter = new TrafficMeter(deps);
+    this.ejector = new Ejector({ ...deps, policyOf: (id) => this.#routes?.get(id)?.ejection });
+    this.meter = new TrafficMeter(deps, this.ejector);
     this.prober = new RouteProber(deps, (probe) => this.meter.send({ probes: [probe] }));
     const folder = join(stateDir, "access-logs");
     this.accessLogs = new AccessLogFiles({ folder, fileBytes: logFileBytes, clock, log });
@@ -57,8 +61,10 @@ export class NodeTraffic {
       const hasLost = before === undefined || [...before.keys()].some((id) => !route.has(id));
       if (hasLost) void this.accessLogs.keepOnly((serviceId) => route.has(serviceId));
     }
-    if (proxy.size === 0) this.#stopLooking();
-    else if (this.#timer === undefined) this.#startLooking();
+    if (proxy.size === 0) {
+      this.#stopLooking();
+      this.ejector.clear();
+    } else if (this.#timer === undefined) this.#startLooking();
   }
 
   /** This node's part of `skep route top`. */

@@ -18,6 +18,11 @@ const columns = {
   broken: 14,
   retried: 15,
   redispatched: 16,
+  status: 17,
+  weight: 18,
+  balanced: 30,
+  checkStatus: 36,
+  checkCode: 37,
   firstClass: 39,
   class5xx: 43,
   otherClass: 44,
@@ -29,11 +34,17 @@ const columns = {
 /** What a backend or one of its servers has counted. */
 export interface StatisticsRow {
   readonly name: string;
+  readonly backend: string;
+  readonly server: string;
   readonly serviceId: string;
   /** Undefined for a backend. */
   readonly taskId: string | undefined;
   /** The requests that have reached the task. */
   readonly sent: number;
+  /** The connections that could not be opened. */
+  readonly refused: number;
+  /** How often the balancer has chosen it, and not a sticky cookie. */
+  readonly balanced: number;
   /** A server counts an answer at its head, and a backend at its end. */
   readonly answers: number;
   readonly errors: number;
@@ -44,6 +55,12 @@ export interface StatisticsRow {
   readonly open: number;
   readonly left: number;
   readonly latencyMs: number;
+  readonly weight: number;
+  /** Such as "no check", "UP 1/2" or "DOWN". */
+  readonly status: string;
+  /** Such as "L7OK", after "* " while the next check runs, and the HTTP status. */
+  readonly checkStatus: string;
+  readonly checkCode: number;
 }
 
 /** Pure: the answer to `countsCommand`, without the backends of no service. */
@@ -62,15 +79,16 @@ export function readRows(
       answers += at(column);
     }
     const [errors, broken] = [at(columns.class5xx), at(columns.broken)];
+    const refused = at(columns.retried) + at(columns.redispatched) + at(columns.unreached);
     return {
       name: `${backend}/${server}`,
+      backend,
+      server,
       serviceId,
       taskId: server === "BACKEND" ? undefined : server.split(":")[0],
-      sent:
-        at(columns.attempts) -
-        at(columns.retried) -
-        at(columns.redispatched) -
-        at(columns.unreached),
+      sent: at(columns.attempts) - refused,
+      refused,
+      balanced: at(columns.balanced),
       answers,
       errors,
       broken,
@@ -79,6 +97,10 @@ export function readRows(
       open: at(columns.open),
       left: at(columns.left),
       latencyMs: at(columns.latency),
+      weight: at(columns.weight),
+      status: cells[columns.status] ?? "",
+      checkStatus: cells[columns.checkStatus] ?? "",
+      checkCode: at(columns.checkCode),
     };
   });
 }

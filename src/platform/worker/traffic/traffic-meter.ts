@@ -6,6 +6,7 @@ import type { ChannelPool } from "../../../rpc/channel-pool.ts";
 import { sendReport } from "../../../worker/agent/send-report.ts";
 import { parseSamples, samplesCommand } from "../proxy/plans/samples.ts";
 import type { RunningProxy } from "../proxy/proxy-deps.ts";
+import type { Ejector } from "./ejection/ejector.ts";
 import { countsCommand, readCounts, readRows } from "./read-counts.ts";
 import { readVisits } from "./read-visits.ts";
 import { readWaits, type Waiting } from "./read-waits.ts";
@@ -27,6 +28,7 @@ export interface TrafficMeterDeps {
 /** Tells the leader what this node's proxy has counted. Counts that cannot be sent at once are dropped. */
 export class TrafficMeter {
   readonly #deps: TrafficMeterDeps;
+  readonly #ejector: Pick<Ejector, "follow" | "isIdle">;
   #hasRequest = false;
   #leader: string | undefined;
   #readAtMs = Number.NEGATIVE_INFINITY;
@@ -34,7 +36,8 @@ export class TrafficMeter {
   #quiet: { readonly tcpCounters: string; readonly untilMs: number } | undefined;
   #before: { readonly socketPath: string; readonly waiting: Waiting } | undefined;
 
-  constructor(deps: TrafficMeterDeps) {
+  constructor(deps: TrafficMeterDeps, ejector: Pick<Ejector, "follow" | "isIdle">) {
+    this.#ejector = ejector;
     this.#deps = deps;
   }
 
@@ -56,7 +59,7 @@ export class TrafficMeter {
     const { clock } = this.#deps;
     const tcpCounters = proxy.tcpCounters();
     // The statistics have a line for each routed task of the swarm, so they are not read while they cannot have changed.
-    if (this.#isStillQuiet(proxy.socketPath, tcpCounters)) {
+    if (this.#ejector.isIdle && this.#isStillQuiet(proxy.socketPath, tcpCounters)) {
       this.#readAtMs = clock.monotonic();
       return;
     }
@@ -65,7 +68,7 @@ export class TrafficMeter {
     const csv = await proxy.ask(`${countsCommand};${samplesCommand}`);
     const durationMs = Math.round(clock.monotonic() - this.#readAtMs);
     this.#readAtMs = clock.monotonic();
-    const rows = readRows(csv, proxy.serviceOfBackend);
+    const rows = readRows(csv, (name) => proxy.backendOf(name)?.serviceId);
     if (tcpCounters !== undefined && rows.every(({ open, answers }) => open + answers === 0)) {
       this.#quiet = { tcpCounters, untilMs: clock.monotonic() + quietMs };
     }
@@ -87,6 +90,7 @@ export class TrafficMeter {
         visits: visits.splice(0),
       });
     }
+    await this.#ejector.follow(proxy, rows, { before: before ?? waiting, after: waiting });
   }
 
   send(request: ReportTrafficRequestInput): void {

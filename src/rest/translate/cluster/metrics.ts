@@ -47,6 +47,7 @@ export function clusterMetricsJson(metrics: GetMetricsResponse): ClusterMetricsJ
         NodeID: task.nodeId,
         LimitCPUs: task.limitNanoCpus / 1e9,
         LimitMemoryBytes: task.limitMemoryBytes,
+        ...(task.row?.state ? { State: task.row.state } : undefined),
       }),
     ),
     OmittedTasks: metrics.omittedTasks,
@@ -126,6 +127,7 @@ export function trafficJson(traffic: Traffic): CurrentTrafficJson {
     RequestsPerSecond: rounded(traffic.requestsPerSecond, 2) ?? 0,
     ErrorsPerSecond: rounded(traffic.errorsPerSecond, 2) ?? 0,
     LatencyMs: rounded(traffic.latencyMs, 1),
+    ...(traffic.waiting ? { Waiting: traffic.waiting } : undefined),
     ...(at && { P50Ms: at.p50Ms, P95Ms: at.p95Ms, P99Ms: at.p99Ms }),
   };
 }

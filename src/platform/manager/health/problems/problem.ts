@@ -46,6 +46,7 @@ export const problemKinds = [
   "node-load",
   "disk-use",
   "disk-filling",
+  "ejected-replica",
 ] as const;
 
 export type ProblemKind = (typeof problemKinds)[number];

@@ -16,6 +16,7 @@ export async function currentRows(
   scope: Scope,
   withTasks: boolean,
   stateOf: (service: Service) => string = () => "",
+  ejectedTaskIds: ReadonlySet<string> = new Set(),
 ): Promise<GetMetricsResponse> {
   const rows: GetMetricsResponse = {
     nodes: [],
@@ -30,7 +31,7 @@ export async function currentRows(
   };
   await metrics.visit(scope, {
     task(task, totals) {
-      if (withTasks) rows.tasks.push(taskRow(task, totals));
+      if (withTasks) rows.tasks.push(taskRow(task, totals, ejectedTaskIds.has(task.id)));
       if (rows.tasks.length >= 2 * tasksMax) keepBusiest();
     },
     service(service, totals) {
@@ -52,11 +53,11 @@ export async function currentRows(
   return rows;
 }
 
-function taskRow(task: Task, totals: Totals): TaskMetrics {
+function taskRow(task: Task, totals: Totals, isEjected: boolean): TaskMetrics {
   const { id, serviceId, nodeId } = task;
   const limits = task.spec?.resources?.limits;
   return {
-    row: { id, name: slotNameOf(task), ...totals },
+    row: { id, name: slotNameOf(task), ...totals, ...(isEjected && { state: "ejected" }) },
     serviceId,
     nodeId,
     limitNanoCpus: limits?.nanoCpus ?? 0,

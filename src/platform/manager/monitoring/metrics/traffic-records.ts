@@ -13,6 +13,7 @@ import type { Second } from "../../traffic/verdict.ts";
 import { lagSeconds, noTraffic, RateWindow } from "./rate-window.ts";
 import { RouteRecords, type RouteRecordsDeps } from "./routes/route-records.ts";
 import { TaskVisitors } from "./task-visitors.ts";
+import { UnansweredRates } from "./unanswered-rates.ts";
 
 /** What a service or task has answered since this manager became the leader. */
 export interface TrafficTotals {
@@ -34,6 +35,7 @@ export class TrafficRecords implements TaskAnswers {
   readonly routes: RouteRecords;
   readonly #deps: RouteRecordsDeps;
   readonly #rates = new Map<string, RateWindow>();
+  readonly #unanswered = new Map<string, UnansweredRates>();
   readonly #totals = new Map<string, TrafficTotals>();
   readonly #seconds = new Map<string, Second[]>();
   readonly #waits = new Map<string, WaitSecond[]>();
@@ -65,7 +67,7 @@ export class TrafficRecords implements TaskAnswers {
       this.#addOutcomes(count.id, { errors: count.errors });
     }
     for (const visit of request.visits ?? []) this.#addVisit(visit);
-    for (const ofTask of waits) this.#addWaits(ofTask);
+    for (const ofTask of waits) this.#addWaits(ofTask, durationMs);
     for (const count of tasks.filter(isPossible)) {
       const serviceId = this.#serviceOf(count.id);
       if (serviceId === undefined) continue;
@@ -78,7 +80,9 @@ export class TrafficRecords implements TaskAnswers {
 
   /** The recent means of a service or task, and a service's percentiles. */
   trafficOf(id: string, seconds: number): Traffic {
-    const means = this.#rates.get(id)?.traffic(this.#deps.clock.monotonic(), seconds) ?? noTraffic;
+    const nowMs = this.#deps.clock.monotonic();
+    const answered = this.#rates.get(id)?.traffic(nowMs, seconds) ?? noTraffic;
+    const means = this.#unanswered.get(id)?.addTo(answered, nowMs, seconds) ?? answered;
     const percentiles = this.routes.percentilesOf(id);
     return percentiles ? { ...means, percentiles } : means;
   }
@@ -126,6 +130,7 @@ export class TrafficRecords implements TaskAnswers {
   /** Must be called when a task no longer runs. */
   end(taskId: string): void {
     this.#rates.delete(taskId);
+    this.#unanswered.delete(taskId);
     if (!this.#seconds.has(taskId) && !this.#waits.has(taskId)) return;
     this.#ended.add(taskId);
     const [oldest = ""] = this.#ended;
@@ -136,7 +141,13 @@ export class TrafficRecords implements TaskAnswers {
   remove(id: string): void {
     this.routes.remove(id);
     for (const table of [this.#rates, this.#totals, this.#seconds, this.#ended]) table.delete(id);
-    for (const table of [this.#waits, this.#probes, this.#streaks, this.#visitors])
+    for (const table of [
+      this.#waits,
+      this.#probes,
+      this.#streaks,
+      this.#visitors,
+      this.#unanswered,
+    ])
       table.delete(id);
   }
 
@@ -159,9 +170,13 @@ export class TrafficRecords implements TaskAnswers {
     this.#streaks.set(serviceId, streak);
   }
 
-  #addWaits({ id, waiting, abandoned, dropped }: TaskWaits): void {
+  #addWaits(waits: TaskWaits, durationMs: number): void {
+    const { id, waiting, abandoned, dropped } = waits;
     const serviceId = this.#serviceOf(id);
     if (serviceId === undefined) return;
+    const rates = this.#unanswered.get(id) ?? new UnansweredRates();
+    rates.add(this.#deps.clock.monotonic(), durationMs, waits);
+    this.#unanswered.set(id, rates);
     this.#addOutcomes(serviceId, { errors: dropped, abandoned });
     if (dropped > 0) this.#addSecond({ id, requests: dropped, errors: dropped, latencyMs: 0 });
     if (waiting + abandoned === 0) return;

@@ -1,11 +1,10 @@
+import { joinCommands } from "./command-lines.ts";
 import { certificateFile, certificateLine, idleOption, pemOf, serverText } from "./config.ts";
 import { type Content, type LoadedBackend, mapNames, type SiteCertificate } from "./content.ts";
+import { checkCommands, checkServerOptions } from "./health-checks.ts";
 
 /** The defaults of a server in the configuration. One that is added lacks them, and would open a connection per request. */
 const keepsConnections = `pool-max-conn -1 ${idleOption}`;
-
-/** A line of commands must fit HAProxy's buffer of 16 KiB. */
-const lineMax = 8000;
 
 /** A line for HAProxy's command socket, and the answer that means success. */
 export interface Command {
@@ -19,7 +18,7 @@ export function planCommands(
   after: Content,
   serverOptions: readonly string[] = [],
 ): Command[] {
-  const options = [keepsConnections, ...serverOptions].join(" ");
+  const options = [keepsConnections, checkServerOptions, ...serverOptions].join(" ");
   const backends = [...after.backends].map(([name, backend]) =>
     serverChanges(name, before.backends.get(name), backend, options),
   );
@@ -40,7 +39,10 @@ export function planCommands(
       ),
     ...backends.flatMap(({ departures }) => departures),
   ];
-  return joined(lines).map((text) => ({ text, success: /^\s*(New server registered\.\s*)*$/ }));
+  return joinCommands(lines).map((text) => ({
+    text,
+    success: /^\s*(New server registered\.\s*)*$/,
+  }));
 }
 
 /** Pure: the commands that change the certificates. Open connections keep the one that they began with. */
@@ -78,6 +80,12 @@ function serverChanges(
   const departures = [...(before?.servers.keys() ?? [])]
     .filter((server) => !after.servers.has(server))
     .map((server) => `disable server ${name}/${server}`);
+  // The last server must be in rotation before the others leave, even if it was ejected.
+  if (departures.length > 0 && after.servers.size === 1) {
+    for (const server of after.servers.keys()) {
+      if (before?.servers.has(server)) arrivals.push(...checkCommands.restore(`${name}/${server}`));
+    }
+  }
   return { arrivals, departures };
 }
 
@@ -97,14 +105,4 @@ function certificateChange(before: SiteCertificate | undefined, after: SiteCerti
       success: /Success!/,
     },
   ];
-}
-
-function joined(commands: readonly string[]): string[] {
-  const lines: string[] = [];
-  for (const command of commands) {
-    const last = lines.at(-1);
-    if (last === undefined || last.length + command.length >= lineMax) lines.push(command);
-    else lines[lines.length - 1] = `${last};${command}`;
-  }
-  return lines;
 }

@@ -2,6 +2,14 @@ import type { CertificateAssignment } from "../../../../gen/skep/CertificateAssi
 import { compressionLines } from "./compression.ts";
 import { type Content, type LoadedBackend, mapNames, type SiteCertificate } from "./content.ts";
 import { type FrontendSettings, frontendLines } from "./frontends.ts";
+import {
+  checkDefaults,
+  checkGlobal,
+  checkServerOptions,
+  serverStateFile,
+  serverStateLines,
+  stickyCheckLine,
+} from "./health-checks.ts";
 import { keyOfText, pageAnswer } from "./pages.ts";
 import { openRequestLine, requestLogGlobal } from "./request-log.ts";
 import { sampleBackendLine } from "./samples.ts";
@@ -32,6 +40,7 @@ const globalLines = [
   "ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20",
   "ssl-load-extra-files none",
   requestLogGlobal,
+  checkGlobal,
   ...singleRunGlobals,
   ".if version_atleast(2.8)",
   `tune.h2.fe.initial-window-size ${uploadWindowBytes}`,
@@ -50,6 +59,7 @@ const defaultLines = [
   "retries 5",
   "option redispatch 1",
   `default-server ${idleOption}`,
+  ...checkDefaults,
   // The connection to the task is closed when the client leaves.
   "option abortonclose",
   "timeout connect 1s",
@@ -98,6 +108,7 @@ export function planFiles(head: string, content: Content, socket: string): Map<s
   const text = (lines: readonly string[]) => lines.map((line) => `${line}\n`).join("");
   return new Map([
     [configFile, text(config)],
+    [serverStateFile, text(serverStateLines(content.backends))],
     ["certificates", text([`${placeholderFile} !*`, ...certificates.map(certificateLine)])],
     ...certificates.map((one) => [certificateFile(one.id), pemOf(one)] as const),
     ...mapNames.map(
@@ -138,9 +149,11 @@ function backendLines(name: string, backend: LoadedBackend): string[] {
   const sticky = [
     `cookie skep_${digest.slice(0, 8)} insert indirect nocache httponly dynamic attr SameSite=Lax`,
     `dynamic-cookie-key ${digest}`,
+    stickyCheckLine,
   ];
   const servers = [...backend.servers].map(
-    ([server, state]) => `server ${server} ${serverText(backend, state)} ${singleRunServerWords}`,
+    ([server, state]) =>
+      `server ${server} ${serverText(backend, state)} ${checkServerOptions} ${singleRunServerWords}`,
   );
   const page = backend.errorPage ? [`http-error ${pageAnswer(backend.errorPage)}`] : [];
   return [

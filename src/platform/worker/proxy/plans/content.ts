@@ -21,6 +21,7 @@ export const mapNames = [
   "denied",
   "limits",
   "keys",
+  "checks",
   "unreached",
   "routes",
   "hosts",
@@ -110,6 +111,7 @@ export function nextContent(
  * - users, salts, and the options of a route: see `route-options.ts`.
  * - keys: the `keyOfRoute`, by "HOST/PATH/".
  * - unreached: the backends whose requests go to another proxy.
+ * - checks: the header Host of health checks, by backend.
  * - guards: GUARD, by "HOST/PATH/" in lower case.
  * - allowed: the `subnetKeys` of each GUARD.
  * - denied, limits: see `client-limits.ts`.
@@ -123,6 +125,7 @@ function mapsOf({ routes, unreached }: Sites, backends: Content["backends"]): Co
     allowed: empty().set(`${openRoute}|`, "1"),
     guards: empty(),
     keys: empty(),
+    checks: empty(),
     unreached: new Map(
       [...backends].filter(([, one]) => unreached?.has(one.serviceId)).map(([name]) => [name, "1"]),
     ),
@@ -143,6 +146,7 @@ function mapsOf({ routes, unreached }: Sites, backends: Content["backends"]): Co
     const fields = [names.get(backendKey), servesHttp ? "serve" : "redirect"];
     fields.push(guarded.has(host) ? guard : "-", logsAs, ...optionFields(site));
     maps.keys.set(`${name}/`, keyOfRoute(name));
+    maps.checks.set(must(names.get(backendKey), "the route's backend"), host.replace("*", "www"));
     maps.routes.set(`${name}/`, fields.join(":").replace(/:$/, ""));
     if (!guarded.has(host)) continue;
     const lowered = `${name.toLowerCase()}/`;

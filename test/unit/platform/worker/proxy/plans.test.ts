@@ -59,10 +59,15 @@ describe("the commands for HAProxy", () => {
   const cases = [
     { name: "are none without a change", given: [one], want: [] },
     {
+      name: "end the ejection of the last task before the others leave",
+      given: [sitesOf("a.test:80", [1, 2]), one],
+      want: ["disable health b0/t1:80", "set server b0/t1:80 health up", "disable server b0/t2:80"],
+    },
+    {
       name: "enable a new task before they disable the old one, and delete none",
       given: [sitesOf("a.test:80", [2])],
       want: [
-        "add server b0/t2:80 10.0.0.2:80 weight 100 pool-max-conn -1 pool-purge-delay 250ms",
+        "add server b0/t2:80 10.0.0.2:80 weight 100 pool-max-conn -1 pool-purge-delay 250ms check inter 2000 fall 2 rise 2",
         "enable server b0/t2:80",
         "disable server b0/t1:80",
       ],
@@ -76,11 +81,13 @@ describe("the commands for HAProxy", () => {
       name: "give a new protocol a spare backend",
       given: [sitesOf("a.test:80,protocol=grpc", [1])],
       want: [
-        "add server b1/t1:80 10.0.0.1:80 weight 100 proto h2 pool-max-conn -1 pool-purge-delay 250ms",
+        "add server b1/t1:80 10.0.0.1:80 weight 100 proto h2 pool-max-conn -1 pool-purge-delay 250ms check inter 2000 fall 2 rise 2",
         "enable server b1/t1:80",
+        "add map checks.map b1 a.test",
         "set map routes.map a.test/ b1:redirect:-",
         "set map https.map a.test b1",
         "set map https.map a.test:443 b1",
+        "del map checks.map b0",
         "disable server b0/t1:80",
       ],
     },
@@ -92,6 +99,7 @@ describe("the commands for HAProxy", () => {
         "add map allowed.map *.b.test/X|8|0B 1",
         "add map guards.map *.b.test/x/ *.b.test/X",
         "add map keys.map *.b.test/X/ *.b.test/X",
+        "set map checks.map b0 www.b.test",
         "add map routes.map *.b.test/X/ b0:redirect:*.b.test/X",
         "add map wildcards.map b.test *.b.test",
         "del map https.map a.test",
@@ -132,7 +140,7 @@ describe("the commands for HAProxy", () => {
     const many = range(1000).map((number) => `h${number}.test:80`);
     assert.equal(
       commandsFor(sitesOf("h1.test:80", []), sitesOf(many.join(";"), [])).length,
-      5 * 999,
+      5 * 999 + 1,
     );
   });
 

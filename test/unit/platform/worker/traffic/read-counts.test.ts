@@ -75,7 +75,12 @@ describe("the requests without an answer", () => {
     ["no stream", 0, { scur: 1, stot: 1, ok: 1 }, undefined],
     ["no stream whose client leaves", 0, { left: 1 }, undefined],
     ["no websocket", 0, { scur: 9, stot: 1, upgraded: 1 }, undefined],
-    ["no refused connection", 0, { stot: 6, econ: 1, wretr: 5 }, undefined],
+    [
+      "refused connections, apart from the others",
+      0,
+      { stot: 6, econ: 1, wretr: 5 },
+      { refused: 6 },
+    ],
   ];
   for (const [name, before, given, want] of cases) {
     it(`include ${name}`, () => {

@@ -19,10 +19,13 @@ describe("TrafficMeter", () => {
       const { counters = ["1", "1"], open = 0, socketPath = "a", afterMs = 1000 } = given;
       const clock = new FakeClock();
       const channels = { unary: () => assert.fail("there is no leader") };
-      const meter = new TrafficMeter({ channels, clock, log: silentLogger });
+      const meter = new TrafficMeter(
+        { channels, clock, log: silentLogger },
+        { isIdle: true, follow: async () => {} },
+      );
       let readings = 0;
       const proxy = {
-        serviceOfBackend: () => "web",
+        backendOf: () => ({ key: "web:80", serviceId: "web", isSticky: false }),
         ask: async () => {
           readings += 1;
           return `web,task:80,0,0,${open}\n`;

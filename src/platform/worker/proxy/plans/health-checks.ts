@@ -1,0 +1,49 @@
+// Every server has an HTTP health check, which is off until `traffic/ejection` suspects the server. HAProxy never marks
+// a server down whose check is off, and brings one back whose check passes, also without a daemon (decision 0212).
+import type { Content } from "./content.ts";
+
+export const checkIntervalMs = 2_000;
+
+export const serverStateFile = "server-state";
+
+export const checkGlobal = `server-state-file ${serverStateFile}`;
+
+/** Any status passes. Applications do not know the path, so it is neither slow nor a long poll. */
+export const checkDefaults = [
+  "load-server-state-from-file global",
+  "option httpchk",
+  "http-check send meth GET uri /.well-known/skep/check ver HTTP/1.1 hdr Host %[be_name,map_str(checks.map,localhost)] hdr User-Agent skep-route-check",
+  "http-check expect status 100-599",
+  "timeout check 2s",
+];
+
+/** An ejection moves sticky sessions, so a task that is only busy gets more time. */
+export const stickyCheckLine = "timeout check 6s";
+
+export const checkServerOptions = `check inter ${checkIntervalMs} fall 2 rise 2`;
+
+/** The commands for a server, which is given as "backend/server". */
+export const checkCommands = {
+  check: (path: string) => [`set server ${path} health up`, `enable health ${path}`],
+  // This resets the count of passed checks, so the server stays down for as long as it is repeated.
+  hold: (path: string) => [`enable health ${path}`, `set server ${path} health down`],
+  restore: (path: string) => [`disable health ${path}`, `set server ${path} health up`],
+};
+
+export type CheckAction = keyof typeof checkCommands;
+
+/**
+ * Pure: a state file in the format of `show servers state`, in which all servers are up and their checks off. The
+ * configuration has no keyword for that. The check of a server that a command adds is off anyway.
+ */
+export function serverStateLines(backends: Content["backends"]): string[] {
+  const [formatVersion, upAndReady] = ["1", "2 0"];
+  const checkOff = "1 0 3 2"; // The status, result, health and flags.
+  const lines = [...backends].flatMap(([backend, { servers }]) =>
+    [...servers].map(([server, { target, weight }]) => {
+      const [address, port] = target.split(":");
+      return `0 ${backend} 0 ${server} ${address} ${upAndReady} ${weight} ${weight} 0 ${checkOff} 0 0 0 - ${port} -`;
+    }),
+  );
+  return [formatVersion, ...lines];
+}

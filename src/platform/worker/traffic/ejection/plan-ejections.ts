@@ -1,0 +1,160 @@
+import type { CheckAction } from "../../proxy/plans/health-checks.ts";
+import type { Observation } from "./observations.ts";
+import {
+  comparableOutcomes,
+  failureRate,
+  failuresMin,
+  isOutlier,
+  noOutcomes,
+  sumOutcomes,
+} from "./outliers.ts";
+import {
+  advance,
+  countRequests,
+  failuresAreShared,
+  initialState,
+  restoredState,
+  type ServerState,
+} from "./server-state.ts";
+
+export interface BackendState {
+  readonly servers: ReadonlyMap<string, ServerState>;
+  /** No outlier is held before this time. */
+  readonly pausedUntilMs: number;
+}
+
+export interface EjectionPlan {
+  readonly state: BackendState;
+  /** By server. Those that restore one come first, so the backend is never empty in between. */
+  readonly actions: readonly (readonly [server: string, action: CheckAction])[];
+}
+
+/** A server is checked when it has answered nothing for this long, but not again within `recheckMs`. */
+const silenceMs = 1_500;
+const recheckMs = 10_000;
+/** How long a server must be an outlier. One that lets requests wait may only be busy. */
+const outlierMs = { errors: 2_000, waits: 5_000, sticky: 15_000 };
+/** The pause after a hold that has only moved the failures to other servers. */
+const pauseMs = 60_000;
+
+interface Entry {
+  readonly observed: Observation;
+  state: ServerState;
+}
+
+/**
+ * Pure: decides which servers of one backend are checked or held down. At least one server with a weight always stays
+ * unchecked, so HAProxy cannot lose the last one, whatever happens after this decision.
+ */
+export function planEjections(
+  before: BackendState | undefined,
+  observations: readonly Observation[],
+  { isSticky, nowMs }: { readonly isSticky: boolean; readonly nowMs: number },
+): EjectionPlan {
+  const entries = advanceAll(before, observations, nowMs);
+  const isShared = entries.some(({ state }) => failuresAreShared(state));
+  const pausedUntilMs = isShared ? nowMs + pauseMs : (before?.pausedUntilMs ?? 0);
+  const hasWorking = entries.some(isWorking);
+  for (const entry of entries) {
+    if (entry.state.phase.kind === "serving") continue;
+    if (!hasWorking || !entry.observed.isEjectable || failuresAreShared(entry.state))
+      entry.state = restoredState(nowMs);
+  }
+  if (nowMs >= pausedUntilMs) holdOutliers(entries, isSticky, nowMs);
+  checkSilent(entries, nowMs);
+  const actions = entries.flatMap((entry) => {
+    const action = actionFor(entry);
+    return action ? [[entry.observed.server, action] as const] : [];
+  });
+  const servers = new Map(entries.map(({ observed, state }) => [observed.server, state]));
+  return {
+    state: { servers, pausedUntilMs },
+    actions: actions.sort(([, a], [, b]) => Number(b === "restore") - Number(a === "restore")),
+  };
+}
+
+function advanceAll(
+  before: BackendState | undefined,
+  observations: readonly Observation[],
+  nowMs: number,
+): Entry[] {
+  const inRotation = observations.filter(({ health, hasWeight }) => hasWeight && health !== "down");
+  const leastWaiting = Math.min(...inRotation.map(({ waiting }) => waiting));
+  const outcomesOf = (observed: Observation) => comparableOutcomes(observed, leastWaiting);
+  // After a reload, a held server is in rotation until this plan is carried out.
+  const notHeld = inRotation.filter(
+    ({ server }) => before?.servers.get(server)?.phase.kind !== "held",
+  );
+  const others = sumOutcomes(notHeld.map(outcomesOf));
+  return observations.map((observed) => {
+    const known = before?.servers.get(observed.server) ?? initialState;
+    const counted = countRequests(known, observed, outcomesOf(observed), nowMs);
+    return { observed, state: advance(counted, observed, others, nowMs) };
+  });
+}
+
+function holdOutliers(entries: readonly Entry[], isSticky: boolean, nowMs: number): void {
+  const compared = entries.filter(
+    ({ observed, state }) => state.phase.kind !== "held" && observed.health !== "down",
+  );
+  const total = sumOutcomes(compared.map(({ state }) => state.window));
+  for (const entry of compared) {
+    const { observed, state } = entry;
+    const others = {
+      requests: total.requests - state.window.requests,
+      failures: total.failures - state.window.failures,
+    };
+    const isSuspect = observed.isEjectable && isOutlier(state.window, others);
+    const outlierSinceMs = isSuspect ? (state.outlierSinceMs ?? nowMs) : undefined;
+    entry.state = { ...state, outlierSinceMs };
+    if (outlierSinceMs === undefined || observed.failed + observed.newlyWaiting === 0) continue;
+    const hangs = observed.waiting > 0 && observed.answers === observed.good;
+    const waitsMs = isSticky ? outlierMs.sticky : outlierMs.waits;
+    const isDue = state.holds > 0 || nowMs - outlierSinceMs >= (hangs ? waitsMs : outlierMs.errors);
+    if (!isDue || !entries.some((other) => other !== entry && isWorking(other))) continue;
+    const usualRate = failureRate(others);
+    entry.state = {
+      ...state,
+      holds: state.holds + 1,
+      phase: {
+        kind: "held",
+        sinceMs: nowMs,
+        reason: hangs ? "EJECTED_HANGING" : "EJECTED_FAILING",
+        others: noOutcomes,
+        // Halfway to the rate that the others would have with this server's failures spread over them.
+        sharedRate: usualRate + (failureRate(state.window) - usualRate) / compared.length / 2,
+        hadCheckError: false,
+      },
+    };
+  }
+}
+
+function checkSilent(entries: readonly Entry[], nowMs: number): void {
+  // A server that is silent for less time does not count: it may be about to hang for the same reason.
+  const isResponsive = (entry: Entry) =>
+    isWorking(entry) && (entry.observed.answers > 0 || entry.state.silentSinceMs === undefined);
+  if (!entries.some(isResponsive)) return;
+  for (const entry of entries) {
+    const { observed, state } = entry;
+    const { phase, silentSinceMs } = state;
+    if (!observed.isEjectable || observed.answers > 0 || silentSinceMs === undefined) continue;
+    if (phase.kind !== "serving" || nowMs - phase.sinceMs < recheckMs) continue;
+    if (observed.failed > 0 || nowMs - silentSinceMs >= silenceMs)
+      entry.state = { ...state, phase: { kind: "checked", sinceMs: nowMs } };
+  }
+}
+
+function isWorking({ observed, state }: Entry): boolean {
+  return (
+    state.phase.kind === "serving" && observed.hasWeight && state.consecutiveFailures < failuresMin
+  );
+}
+
+function actionFor({ observed, state }: Entry): CheckAction | undefined {
+  const isChecked = observed.health !== "unchecked";
+  if (state.phase.kind === "held") return "hold";
+  if (state.phase.kind === "serving") return isChecked ? "restore" : undefined;
+  if (isChecked) return undefined;
+  // A reload has put an ejected server back.
+  return state.reported ? "hold" : "check";
+}
