@@ -4,6 +4,8 @@ import type { SimHost } from "./host.ts";
 import type { Witness } from "./witness.ts";
 
 const avoidMs = 5_000;
+/** Includes the time until a path that was broken is trusted again. */
+const preferMs = 10_000;
 const avoidLowMtuMs = 30_000;
 
 /** Checks the balancing rules of every host, as if it sent a request to each backend of each service. */
@@ -29,6 +31,7 @@ function checkClient(
   const backends = client.backends
     .filter(({ serviceId }) => serviceId === id)
     .flatMap(({ taskId }) => ground.runs.findLast(({ task }) => task.id === taskId) ?? []);
+  checkUnwatched(witness, client, backends, wanted.filter(reaches));
   const isForwarded = (run: Run) => forwards(witness, run, client);
   const failing = backends.filter((run) => (run.end && !isForwarded(run)) || !reaches(run));
   if (backends.length > 0 && failing.length === 0) return;
@@ -60,6 +63,21 @@ function checkClient(
     // Only the leader can tell that a container has ended on another host that answers.
     else if (!reaches(run) || run.host === client.name || hearsOf(run))
       witness.tolerate(avoidMs, describe(run));
+  }
+}
+
+function checkUnwatched(
+  witness: Witness,
+  { name }: SimHost,
+  backends: readonly Run[],
+  reached: readonly Run[],
+): void {
+  const isWatched = ({ host, task }: Run) =>
+    witness.isInTouch(host) && witness.view.get("task", task.id)?.desiredState === "RUNNING";
+  if (!witness.isInTouch(name) || !reached.some(isWatched)) return;
+  for (const run of backends) {
+    if (witness.view.get("node", run.host)?.status?.state === "DOWN")
+      witness.tolerate(preferMs, `${name} uses ${runName(run)}, which nobody watches`);
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Service } from "../../../src/gen/skep/Service.ts";
+import { fitsNowhere } from "../../../src/manager/orchestrator/handover/handover.ts";
 import {
   hasEnded,
   observedState,
@@ -8,7 +9,7 @@ import { findDuplicateAllocation } from "../../support/fakes/duplicate-allocatio
 import { problemsOf } from "./check-problems.ts";
 import { type Run, runName, slotName } from "./ground.ts";
 import type { Witness } from "./witness.ts";
-import { allowedHosts, roomFor, volumeName } from "./workloads.ts";
+import { hasHealthCheck, reservedBytesOf, roomFor, volumeName } from "./workloads.ts";
 
 /** Describes what is not as the user has asked for; undefined if all is. */
 export function whyNotAtRest(witness: Witness): string | undefined {
@@ -45,8 +46,11 @@ function expectedOf(witness: Witness, { id, spec }: Service): { least: number; m
     spec?.replicated?.replicas ?? spec?.replicatedJob?.totalCompletions ?? activeHosts.length;
   const home = spec?.task?.container?.mounts.length && view.get("volume", volumeName)?.home?.nodeId;
   if (home && !witness.isMember(home)) return { least: 0, most };
+  const lacksMemory =
+    reservedBytesOf(spec?.task) > 0 && !witness.hasRoom(id, home ? [home] : activeHosts);
+  if (lacksMemory && !witness.initialHosts.has(id)) return { least: 0, most };
   const spent = ground.runs.filter(
-    ({ task, end }) => task.serviceId === id && end && !witness.mayRestart(task),
+    ({ task, end }) => task.serviceId === id && end && !witness.mustRecover(task),
   );
   const empty = new Set(spent.map(({ task }) => slotName(task))).size;
   return { least: Math.min(most - empty, roomFor(spec?.task?.placement, activeHosts)), most };
@@ -59,12 +63,15 @@ function whyUnsettled(
 ): string | undefined {
   const { view, hosts, activeHosts } = witness;
   // An update waits while its next task fits nowhere.
-  const mayWait = roomFor(spec?.task?.placement, activeHosts) < (spec?.replicated?.replicas ?? 0);
+  const mayWait =
+    (reservedBytesOf(spec?.task) > 0 && !witness.hasRoom(id, activeHosts)) ||
+    roomFor(spec?.task?.placement, activeHosts) < (spec?.replicated?.replicas ?? 0);
   for (const run of runs) {
     const { task } = run;
     const stored = view.get("task", task.id);
     if (!stored || !shouldRun(stored) || observedState(stored) !== "RUNNING")
       return `${runName(run)} runs, but the leader does not count it`;
+    if (run.hungAtMs && hasHealthCheck(task.spec)) return `${runName(run)} hangs`;
     if (witness.isUnwanted(run) && !mayWait) return `${runName(run)} should have ended`;
     if (witness.ground.runsOfSlot(task).some((other) => other !== run && !other.end))
       return `${slotName(task)} runs twice`;
@@ -83,6 +90,7 @@ function whyUnsettled(
       (task) =>
         witness.isMember(task.nodeId) &&
         !hasEnded(task) &&
+        !fitsNowhere(task) &&
         !runs.some((run) => run.task.id === task.id),
     );
   if (ghost)
@@ -91,21 +99,27 @@ function whyUnsettled(
   return isUpdating ? `the update of ${spec?.annotations?.name} goes on` : undefined;
 }
 
-// As in Swarm, tasks that were placed while a host was missing stay where they are.
 function whyNotSpread(
   witness: Witness,
   { id, spec }: Service,
   runs: readonly Run[],
 ): string | undefined {
-  const hasLost = witness.ground.runs.some(
-    ({ task, end }) => task.serviceId === id && end === "lost power",
-  );
-  if (hasLost || witness.changed.has(id) || !spec?.replicated) return undefined;
-  const counts = allowedHosts(spec.task?.placement, witness.activeHosts).map(
-    (name) => runs.filter(({ host }) => host === name).length,
-  );
-  const isSpread = Math.max(...counts) - Math.min(...counts) <= 1;
-  return isSpread
+  const { ground, isColdStart } = witness;
+  const before = witness.initialHosts.get(id);
+  if (!spec?.replicated || before?.length !== runs.length) return undefined;
+  const hasLostPower = ground.runs.some(({ end }) => end === "lost power");
+  const hasCrashed =
+    reservedBytesOf(spec.task) > 0 ? witness.changed.size > 0 : witness.changed.has(id);
+  // As in Swarm, the replacements for a single host that has rebooted stay where they are.
+  if (!isColdStart && (hasLostPower || hasCrashed)) return undefined;
+  const countsOf = (hosts: readonly string[]) =>
+    ground.names.map((name) => hosts.filter((host) => host === name).length);
+  const [expected, counts] = [countsOf(before), countsOf(runs.map(({ host }) => host))];
+  // The successor of a task that crashes may go to any host that is as good.
+  const isSpread = Math.max(...counts) <= Math.max(...expected);
+  const isAsBefore =
+    isColdStart && !hasCrashed && runs.length === 1 ? `${counts}` === `${expected}` : isSpread;
+  return isAsBefore
     ? undefined
-    : `the replicas of ${spec.annotations?.name} are not spread: ${counts}`;
+    : `the replicas of ${spec.annotations?.name} are spread ${counts}, not ${expected}`;
 }

@@ -1,6 +1,6 @@
 import { type Run, runName, slotName } from "./ground.ts";
 import type { Witness } from "./witness.ts";
-import { allowedHosts } from "./workloads.ts";
+import { allowedHosts, hasHealthCheck, reservedBytesOf } from "./workloads.ts";
 
 /** The restart delay, and the time in which a node finds that no leader answers. */
 const restartMs = 20_000;
@@ -59,6 +59,8 @@ export class RunCheck {
     if (!this.#isWanted(run) || !witness.mayRestart(task)) return;
     const placement = task.spec?.placement;
     const others = witness.activeHosts.filter((other) => other !== host);
+    const usable = witness.activeHosts.filter((name) => witness.isInTouch(name));
+    if (reservedBytesOf(task.spec) > 0 && !witness.hasRoom(task.serviceId, usable)) return;
     if (run.end === "crashed") {
       // Once the leader knows of the crash, the successor depends on the leader and on the node that it chooses.
       const isReported = witness.view.get("task", task.id)?.status?.state !== "RUNNING";
@@ -93,13 +95,28 @@ export class RunCheck {
 
   #stopped(run: Run): void {
     const { ground, world } = this.#witness;
-    if (!this.#isWanted(run)) return;
+    if (!this.#isWanted(run) || run.hungAtMs) return;
     const runs = ground.runsOfSlot(run.task);
-    const twin = runs.find(({ end }) => !end || end === "completed");
-    if (twin === undefined)
+    const other = runs.findLast(({ end }) => !end || end === "completed");
+    const canProveHealth = hasHealthCheck(run.task.spec) || run.task.jobIteration;
+    if (other === undefined && this.#makesRoom(run)) world.count("replacement preempted");
+    else if (other === undefined)
       world.report(`${runName(run)} is stopped, though it was healthy, and alone in its slot`);
-    else if (runs[0] === run && !twin.end)
+    else if (other.hungAtMs && !ground.away.has(other.host))
+      world.report(`${runName(run)} is stopped in favour of ${runName(other)}, which hangs`);
+    else if (runs[0] === run && !other.end && canProveHealth)
       world.report(`${runName(run)} is stopped, though it was the healthy original`);
     else world.count("one of a pair stopped");
+  }
+
+  /** Whether the run has taken the memory of a slot that was on its host before, and runs nowhere now. */
+  #makesRoom({ task, host, startMs }: Run): boolean {
+    const { ground } = this.#witness;
+    const isLockedOut = (earlier: Run) =>
+      earlier.host === host &&
+      earlier.startMs < startMs &&
+      slotName(earlier.task) !== slotName(task) &&
+      ground.runsOfSlot(earlier.task).every(({ end }) => end);
+    return reservedBytesOf(task.spec) > 0 && ground.runs.some(isLockedOut);
   }
 }

@@ -39,6 +39,7 @@ export interface HostState {
   readonly manager: SimManager | undefined;
   readonly volumes: SimVolumeNode | undefined;
   readonly tasks: HostTasks;
+  readonly boots: number;
   assignments: AssignmentSet;
   /** The endpoints to which the kernel's rules send requests. */
   backends: readonly EndpointAssignment[];
@@ -59,7 +60,7 @@ export class SimDaemon implements SessionListener {
   readonly #news = new LeaderNews();
   #leader: string | undefined;
   #leaderWatch = new AbortController();
-  #inventory = "";
+  #hostState = "";
 
   constructor(host: HostState, world: DaemonSurroundings) {
     const { name, manager, volumes } = host;
@@ -106,9 +107,9 @@ export class SimDaemon implements SessionListener {
     const { tasks, volumes } = this.#host;
     tasks.step(this);
     this.#paths.setDownTasks(tasks.downTasks());
-    const inventory = JSON.stringify(volumes?.inventory() ?? "");
-    if (inventory !== this.#inventory) this.#client.describeAgain();
-    this.#inventory = inventory;
+    const hostState = JSON.stringify([volumes?.inventory(), this.#isShuttingDown]);
+    if (hostState !== this.#hostState) this.#client.describeAgain();
+    this.#hostState = hostState;
     const leader = this.#leaderAddress();
     if (leader !== undefined && leader !== this.#leader) {
       this.#news.announce(leader);
@@ -146,6 +147,10 @@ export class SimDaemon implements SessionListener {
     this.#take(applyAssignments(this.#host.assignments, message).set);
   }
 
+  get #isShuttingDown(): boolean {
+    return this.#world.ground.shuttingDown.has(this.#host.name);
+  }
+
   #take(set: AssignmentSet): void {
     const host = this.#host;
     host.assignments = set;
@@ -167,7 +172,12 @@ export class SimDaemon implements SessionListener {
   #describe(): NodeDescription {
     const volumes = this.#host.volumes?.inventory();
     const dataPaths = { ...this.#paths.report(), mtu: 1_500, unprobed: [] };
-    return { ...this.#description, dataPaths, ...(volumes && { volumes }) };
+    return {
+      ...this.#description,
+      dataPaths,
+      shuttingDown: this.#isShuttingDown,
+      ...(volumes && { volumes }),
+    };
   }
 
   #leaderAddress(): string | undefined {

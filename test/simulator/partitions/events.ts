@@ -4,10 +4,11 @@ import { type Random, randomInteger } from "../../../src/base/random.ts";
 import type { ServiceSpec } from "../../../src/gen/skep/ServiceSpec.ts";
 import { type Request, setAvailability } from "../cluster/volume-client.ts";
 import type { SimWorld } from "../cluster/world.ts";
-import type { Ground, Traffic } from "./ground.ts";
+import type { Ground, Run, Traffic } from "./ground.ts";
+import { runName } from "./ground.ts";
 import type { SimHost } from "./host.ts";
 import type { Witness } from "./witness.ts";
-import { pick, roomFor } from "./workloads.ts";
+import { hasHealthCheck, pick, roomFor } from "./workloads.ts";
 
 export const controlFaults = [
   "daemon stopped",
@@ -29,6 +30,8 @@ export const otherFaults = [
 ] as const;
 
 export const changes = ["crash", "update", "scaling", "drain", "node removal", "restore"] as const;
+
+export const shutdownMs = 3_000;
 
 export type Fault = (typeof controlFaults)[number] | (typeof otherFaults)[number];
 export type Change = (typeof changes)[number];
@@ -143,13 +146,45 @@ export class Events {
     this.#crash((host) => !this.#ground.away.has(host) && !this.#witness.isInTouch(host, 0));
   }
 
+  /** Makes a task hang that no daemon watches. Without a health check, only its replacement can end that. */
+  hang(): void {
+    const ground = this.#ground;
+    const isReplaced = (run: Run) =>
+      ground.runsOfSlot(run.task).findLast(({ end }) => !end) !== run;
+    const runs = ground.runs
+      .filter(({ end, host, task }) => !end && ground.away.has(host) && !task.jobIteration)
+      .filter((run) => hasHealthCheck(run.task.spec) || isReplaced(run));
+    if (runs.length === 0) return;
+    const run = pick(this.#random, runs);
+    run.hungAtMs ??= this.#world.timeline.nowMs;
+    this.#witness.target(run.task.serviceId);
+    this.#world.count("hang");
+    ground.tell(`hang: ${runName(run)}`);
+  }
+
+  /** Switches a host off, at once or after an orderly shutdown, and on again. */
+  restart(host: SimHost, isOrderly: boolean, offMs: number): void {
+    const { timeline } = this.#world;
+    const ground = this.#ground;
+    const kind = isOrderly ? "restart after a shutdown" : "restart after a power cut";
+    this.#witness.hasOnlyControlFaults = false;
+    this.#world.count(kind);
+    ground.tell(`${kind}: ${host.name}`);
+    if (isOrderly) host.shutDown();
+    timeline.plan(isOrderly ? shutdownMs : 0, undefined, "power off", () => host.stop(true));
+    timeline.plan(shutdownMs + offMs, undefined, "boot", () => {
+      ground.tell(`boot: ${host.name}`);
+      host.start();
+    });
+  }
+
   #crash(isVictim: (host: string) => boolean): void {
     const witness = this.#witness;
     const runs = this.#ground.runs.filter(({ end, host }) => !end && isVictim(host));
     if (runs.length === 0) return;
     const run = pick(this.#random, runs);
     const host = witness.hosts.find(({ name }) => name === run.host);
-    this.#witness.changed.add(run.task.serviceId);
+    this.#witness.target(run.task.serviceId);
     this.#world.count("crash");
     host?.tasks.end(run, "crashed");
   }
@@ -174,7 +209,7 @@ export class Events {
     const image = `ok:${++this.#version}`;
     if (change === "scaling") spec.replicated = { replicas };
     else must(spec.task?.container, "a container").image = image;
-    this.#witness.changed.add(id);
+    this.#witness.target(id);
     const rest = { version: meta?.version ?? null, registryAuthFrom: "spec", rollback: false };
     this.#ask(
       change,
@@ -189,7 +224,7 @@ export class Events {
     if (this.#retired.size + 1 === this.#ground.names.length) return;
     if (change === "node removal" && manager) return;
     this.#retired.add(name);
-    for (const { id } of this.#witness.services) this.#witness.changed.add(id);
+    for (const { id } of this.#witness.services) this.#witness.target(id);
     if (change === "drain") this.#ask(change, name, setAvailability(name, "DRAIN"));
     else this.#ask(change, name, (control) => control.removeNode({ ref: name, force: true }));
   }
@@ -202,7 +237,7 @@ export class Events {
       this.#random,
       this.#ground.names.filter((name) => name !== run.host),
     );
-    this.#witness.changed.add(run.task.serviceId);
+    this.#witness.target(run.task.serviceId);
     this.#ask("restore", `on ${node}`, (control) =>
       control.restoreVolume({ ...saved, companions: [], node, alone: false }),
     );
@@ -211,6 +246,7 @@ export class Events {
   #ask(change: Change, what: string, request: Request): void {
     const { control, store } = this.#witness.leader ?? {};
     if (control === undefined || store === undefined) return;
+    this.#witness.initialHosts.clear();
     this.#ground.tell(`${change}: ${what}`);
     request(control, store).then(
       () => this.#world.count(change),

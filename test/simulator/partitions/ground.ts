@@ -1,6 +1,9 @@
 import type { Task } from "../../../src/gen/skep/Task.ts";
 import type { Timeline } from "../world/sim-timeline.ts";
 
+/** How often the hosts act, and the promise is checked. */
+export const tickMs = 250;
+
 /** What a fault drops on the way from one host to another. */
 export type Traffic = "control" | "data" | "large data";
 
@@ -16,6 +19,10 @@ export interface Run {
   readonly host: string;
   readonly startMs: number;
   end?: "stopped" | "crashed" | "lost power" | "completed";
+  /** Since when it accepts requests and answers none. */
+  hungAtMs?: number;
+  /** Whether it has crashed only because a service that it needs did not answer. */
+  lackedDependency?: boolean;
 }
 
 /** What is true of the hosts and the network, whatever the daemons believe. */
@@ -23,6 +30,8 @@ export class Ground {
   readonly names: string[] = [];
   /** The hosts whose daemon does not run, and why. */
   readonly away = new Map<string, "stopped" | "frozen" | "off">();
+  /** The hosts that have begun an orderly shutdown. */
+  readonly shuttingDown = new Set<string>();
   cuts: readonly Cut[] = [];
   readonly runs: Run[] = [];
   /** The tasks that have a network namespace, which outlasts a crash until the daemon removes it. */

@@ -13,15 +13,21 @@ import { nextRestartStep } from "../../../src/worker/executor/next-restart-step.
 import type { SimVolumeNode } from "../cluster/volume-node.ts";
 import type { Timeline } from "../world/sim-timeline.ts";
 import type { Ground, Run } from "./ground.ts";
+import { tickMs } from "./ground.ts";
+import { hasHealthCheck } from "./workloads.ts";
 
 /** How long the program of a job works. */
 const jobMs = 60_000;
+/** How long a daemon's health checks take to give up a task that hangs. */
+const unhealthyMs = 45_000;
 
 interface LocalTask {
   task: Task;
   status: TaskStatus;
   isAssigned: boolean;
   run?: Run;
+  /** For how long daemons have seen its health check fail. */
+  failingMs?: number;
   /** What a daemon knows since it has seen the run crash. */
   crash?: { readonly seenBy: TaskDaemon; readonly atMs: number; hasLeader: boolean } | undefined;
 }
@@ -80,6 +86,14 @@ export class HostTasks {
     this.#world.ground.end(run, how);
   }
 
+  /** Stops what the leader has not stopped before the host's shutdown. */
+  stopAll(): void {
+    for (const local of this.#tasks.values()) {
+      local.task = { ...local.task, desiredState: "SHUTDOWN" };
+      if (local.run) this.end(local.run, "stopped");
+    }
+  }
+
   step(daemon: TaskDaemon): void {
     for (const [id, local] of this.#tasks) {
       if (isTerminal(local.status.state)) {
@@ -114,9 +128,15 @@ export class HostTasks {
       if (run) this.end(run, "stopped");
       return "SHUTDOWN";
     }
+    if (run?.hungAtMs && hasHealthCheck(task.spec)) this.#failHealthCheck(local, run);
     if (run?.end === "crashed") return this.#afterCrash(local, daemon);
     if (run) return run.end && "FAILED";
     return atLeast(status.state, "STARTING") ? "FAILED" : this.#prepareOrStart(local);
+  }
+
+  #failHealthCheck(local: LocalTask, run: Run): void {
+    local.failingMs = (local.failingMs ?? 0) + tickMs;
+    if (local.failingMs >= unhealthyMs) this.end(run, "crashed");
   }
 
   #prepareOrStart(local: LocalTask): TaskState | undefined {

@@ -14,6 +14,7 @@ export class SimHost implements HostState {
   readonly tasks: HostTasks;
   assignments = emptyAssignmentSet;
   backends: readonly EndpointAssignment[] = [];
+  boots = 0;
   daemon: SimDaemon | undefined;
   readonly #world: DaemonSurroundings;
 
@@ -39,6 +40,10 @@ export class SimHost implements HostState {
     must(this.daemon, "a daemon").process.pausedUntilMs = timeline.nowMs + forMs;
   }
 
+  shutDown(): void {
+    this.#world.ground.shuttingDown.add(this.name);
+  }
+
   /** Ends the daemon, and with `power` all else too. */
   stop(power: boolean): void {
     const { ground } = this.#world;
@@ -49,7 +54,10 @@ export class SimHost implements HostState {
     this.volumes?.daemonEnded(power);
     this.assignments = { ...this.assignments, isComplete: false };
     if (!power) return;
+    this.boots += 1;
     this.backends = [];
+    if (ground.shuttingDown.has(this.name)) this.tasks.stopAll();
+    ground.shuttingDown.delete(this.name);
     for (const run of ground.runs) if (run.host === this.name) this.tasks.end(run, "lost power");
   }
 }

@@ -1,6 +1,7 @@
 import { must } from "../../../src/base/assert.ts";
 import { errorMessage } from "../../../src/base/errors.ts";
 import { type Random, randomInteger } from "../../../src/base/random.ts";
+import { isUnassigned } from "../../../src/manager/orchestrator/task-facts.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 import { workerNode } from "../cluster/agent.ts";
 import { profileOf } from "../cluster/profile.ts";
@@ -12,16 +13,14 @@ import { checkRequests } from "./check-requests.ts";
 import { whyNotAtRest } from "./check-rest.ts";
 import { RunCheck } from "./check-runs.ts";
 import { Connections } from "./connections.ts";
-import { changes, controlFaults, Events, otherFaults } from "./events.ts";
-import { Ground } from "./ground.ts";
+import { Dependencies } from "./dependencies.ts";
+import { changes, controlFaults, Events, otherFaults, shutdownMs } from "./events.ts";
+import { Ground, tickMs } from "./ground.ts";
 import { SimHost } from "./host.ts";
 import { Witness } from "./witness.ts";
 import { describeService, pick, randomServices, volumeName } from "./workloads.ts";
 
-/** How often the hosts act, and the promise is checked. */
-const tickMs = 250;
-
-/** Up to five hosts with a few services, up to four faults, a few changes, and then time to heal. */
+/** Up to five hosts with a few services, and time to heal after faults and changes, or after a restart of all hosts. */
 export class PartitionSim {
   readonly world: SimWorld;
   operations = 0;
@@ -50,11 +49,15 @@ export class PartitionSim {
     try {
       const witness = await this.#setUp();
       const checks = [new RunCheck(witness), new ProblemCheck(witness)];
+      const dependencies = new Dependencies(witness);
       this.#check = () => {
+        dependencies.step();
         checkRequests(witness);
         for (const one of checks) one.check();
       };
-      await this.world.pass(this.#plan(new Events(witness, this.#random)));
+      const events = new Events(witness, this.#random);
+      witness.isColdStart = this.#random.float() < 0.25;
+      await this.world.pass(witness.isColdStart ? this.#planColdStart(events) : this.#plan(events));
       await this.#untilAtRest(witness);
     } catch (error) {
       throw new Error([errorMessage(error), ...this.#ground.story].join("\n"), { cause: error });
@@ -91,12 +94,42 @@ export class PartitionSim {
     const witness = new Witness(world, ground, this.#hosts);
     this.#tick(witness);
     await this.#untilAtRest(witness);
-    await this.#request(async (control) => {
-      for (const spec of specs) await control.createService({ spec });
-    });
+    for (const spec of specs) {
+      await this.#request((control) => control.createService({ spec }));
+      await world.pass(1_000);
+    }
     await this.#untilAtRest(witness);
+    if (![...witness.view.all("task")].some(isUnassigned)) {
+      for (const { id } of witness.services)
+        witness.initialHosts.set(
+          id,
+          ground.running(id).map(({ host }) => host),
+        );
+    }
     if (world.volumes) await this.#request(backUp(volumeName));
     return witness;
+  }
+
+  /** Restarts all hosts, together or one after the other. Returns the time until the last one has booted. */
+  #planColdStart(events: Events): number {
+    const random = this.#random;
+    const isOrderly = random.float() < 0.5;
+    const [withinMs, offMaxMs] = [
+      pick(random, [1, 10_000, 90_000]),
+      pick(random, [20_000, 120_000]),
+    ];
+    const bootsMs = this.#hosts.map((host) => {
+      const [atMs, offMs] = [
+        randomInteger(random, 0, withinMs),
+        randomInteger(random, 2_000, offMaxMs),
+      ];
+      this.operations += 1;
+      this.world.timeline.plan(atMs, undefined, "event", () =>
+        events.restart(host, isOrderly, offMs),
+      );
+      return atMs + shutdownMs + offMs;
+    });
+    return Math.max(...bootsMs);
   }
 
   /** Returns the time until the last fault has ended. */
@@ -125,6 +158,7 @@ export class PartitionSim {
       const forMs = randomInteger(random, minMs, maxMs);
       plan(atMs, () => events.inject(pick(random, faults), forMs));
       if (forMs % 4 === 0) plan(atMs + forMs / 4, () => events.crashAlone());
+      if (forMs % 2 === 1) plan(atMs + forMs * 0.8, () => events.hang());
       endMs = Math.max(endMs, atMs + forMs);
     }
     const likely = ["crash", this.world.volumes ? "restore" : "update"] as const;

@@ -7,7 +7,7 @@ import type { SimManager } from "../cluster/manager.ts";
 import type { SimWorld } from "../cluster/world.ts";
 import type { Ground, Run } from "./ground.ts";
 import type { SimHost } from "./host.ts";
-import { volumeName } from "./workloads.ts";
+import { hostMemoryBytes, reservedBytesOf, roomFor, volumeName } from "./workloads.ts";
 
 /** The time in which a node must have found a way to the leader that exists. */
 const reconnectMs = 15_000;
@@ -19,6 +19,11 @@ export class Witness {
   readonly hosts: readonly SimHost[];
   /** The services that have had a crash, or a change by the user. */
   readonly changed = new Set<string>();
+  /** Those among them that an event has hit directly, and not through a dependency. */
+  readonly targeted = new Set<string>();
+  /** The hosts of each service's tasks before the first fault, if all had room. A change by the user clears it. */
+  readonly initialHosts = new Map<string, string[]>();
+  isColdStart = false;
   hasOnlyControlFaults = true;
   /** The newest state that a leader has had. */
   view: StoreView;
@@ -88,8 +93,9 @@ export class Witness {
     return this.world.timeline.nowMs - sinceMs >= ms && this.isMember(host);
   }
 
-  /** Whether the user has asked for something that ends the run: an update, fewer replicas, a drain, a removal or a restore. */
+  /** Whether the user has asked for something that ends the run: an update, fewer replicas, a drain, a removal, a restore or a shutdown. */
   isUnwanted({ task, host }: Run): boolean {
+    if (this.ground.shuttingDown.has(host)) return true;
     if (!this.changed.has(task.serviceId)) return false;
     const { view } = this;
     const spec = view.get("service", task.serviceId)?.spec;
@@ -109,12 +115,38 @@ export class Witness {
     );
   }
 
-  /** Whether the slot's own failures leave it a restart. */
+  /** Whether the slot's crashes leave it a restart. */
   mayRestart(task: Task): boolean {
     const { condition, maxAttempts = 0 } = task.spec?.restart ?? {};
     if (condition === "RESTART_NONE") return false;
     const crashes = this.ground.runsOfSlot(task).filter(({ end }) => end === "crashed");
     return maxAttempts === 0 || crashes.length <= maxAttempts;
+  }
+
+  /** Whether the slot must run again once all faults have ended. */
+  mustRecover(task: Task): boolean {
+    if (task.spec?.restart?.condition === "RESTART_NONE") return false;
+    const isBlameless = (run: Run) => run.end !== "crashed" || run.lackedDependency;
+    return this.mayRestart(task) || this.ground.runsOfSlot(task).every(isBlameless);
+  }
+
+  /** Whether one of the hosts has the memory for another task of the service, and its placement allows one. */
+  hasRoom(serviceId: string, hosts: readonly string[]): boolean {
+    const spec = this.view.get("service", serviceId)?.spec;
+    return hosts.some((name) => {
+      const runs = this.ground.runs.filter(({ host, end }) => host === name && !end);
+      const usedBytes = runs.reduce((sum, { task }) => sum + reservedBytesOf(task.spec), 0);
+      const replicasMax = spec?.global ? 1 : roomFor(spec?.task?.placement, [name]);
+      return (
+        usedBytes + reservedBytesOf(spec?.task) <= hostMemoryBytes &&
+        runs.filter(({ task }) => task.serviceId === serviceId).length < replicasMax
+      );
+    });
+  }
+
+  target(serviceId: string): void {
+    this.changed.add(serviceId);
+    this.targeted.add(serviceId);
   }
 
   #wayBetween(host: string, leader: string): string | undefined {

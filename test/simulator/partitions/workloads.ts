@@ -1,11 +1,15 @@
 import { must } from "../../../src/base/assert.ts";
 import { type Random, randomInteger } from "../../../src/base/random.ts";
 import type { ServiceSpec, ServiceSpecInput } from "../../../src/gen/skep/ServiceSpec.ts";
-import type { TaskSpecInput } from "../../../src/gen/skep/TaskSpec.ts";
+import type { TaskSpec, TaskSpecInput } from "../../../src/gen/skep/TaskSpec.ts";
 import { toDuration } from "../../../src/model/time.ts";
 import { aServiceSpec, aTaskSpec } from "../../support/fakes/builders.ts";
 
 export const volumeName = "data";
+
+const gib = 2 ** 30;
+/** That of `workerNode`. */
+export const hostMemoryBytes = 16 * gib;
 
 export function pick<T>(random: Random, items: readonly T[]): T {
   return must(items[Math.floor(random.float() * items.length)], "an item");
@@ -14,14 +18,32 @@ export function pick<T>(random: Random, items: readonly T[]): T {
 /** One to five services. All but the job publish a port, so that every host sends them requests. */
 export function randomServices(random: Random, hosts: readonly string[]): ServiceSpec[] {
   const chance = (share: number) => random.float() < share;
+  const reserves = chance(0.35);
+  const [hasDb, hasApi] = [chance(0.5), chance(0.4)];
+  const dependencies: Record<string, string | false> = {
+    api: hasDb && "db",
+    agent: hasDb && "db",
+    web: hasApi ? "api" : hasDb && "db",
+  };
+  const reservedGib: Record<string, number> = { db: 10, api: 7, web: 5, agent: 1 };
   const service = (name: string, mode: ServiceSpecInput, task: TaskSpecInput = {}) =>
     aServiceSpec({
       annotations: { name },
       task: aTaskSpec({
-        container: { image: "ok:1" },
+        container: {
+          image: "ok:1",
+          args: dependencies[name] && chance(0.5) ? [dependencies[name]] : [],
+          ...(name !== "job" && chance(0.6) && { healthcheck: { test: ["CMD", "check"] } }),
+          ...(name === "db" && {
+            mounts: [{ type: "VOLUME", source: volumeName, target: "/data" }],
+          }),
+        },
+        ...(reserves && {
+          resources: { reservations: { memoryBytes: (reservedGib[name] ?? 0) * gib } },
+        }),
         restart: {
           condition: chance(0.15) ? "RESTART_NONE" : "RESTART_ANY",
-          maxAttempts: chance(0.25) ? randomInteger(random, 1, 2) : 0,
+          maxAttempts: chance(0.35) ? randomInteger(random, 1, 3) : 0,
         },
         ...task,
       }),
@@ -45,14 +67,26 @@ export function randomServices(random: Random, hosts: readonly string[]): Servic
     const replicas = Math.min(randomInteger(random, 1, 4), roomFor(placement, hosts));
     return service(name, { replicated: { replicas } }, { placement });
   };
-  const mounts = [{ type: "VOLUME" as const, source: volumeName, target: "/data" }];
   return [
-    replicated("web"),
-    chance(0.3) && replicated("api"),
+    hasDb && service("db", {}),
     chance(0.3) && service("agent", { global: {} }),
-    chance(0.4) && service("db", {}, { container: { image: "ok:1", mounts } }),
+    hasApi && replicated("api"),
+    replicated("web"),
     chance(0.35) && service("job", { replicatedJob: { totalCompletions: 2, maxConcurrent: 2 } }),
   ].filter((spec) => spec !== false);
+}
+
+/** The name of the service without which the program exits. */
+export function dependencyOf(spec: TaskSpec | null): string | undefined {
+  return spec?.container?.args[0];
+}
+
+export function hasHealthCheck(spec: TaskSpec | null): boolean {
+  return Boolean(spec?.container?.healthcheck);
+}
+
+export function reservedBytesOf(spec: TaskSpec | null | undefined): number {
+  return spec?.resources?.reservations?.memoryBytes ?? 0;
 }
 
 type Placement = { readonly constraints: readonly string[]; readonly maxReplicasPerNode: number };
@@ -82,6 +116,9 @@ export function describeService({ annotations, replicated, task, update }: Servi
     placement?.maxReplicasPerNode && `${placement.maxReplicasPerNode} per node`,
     restart?.condition,
     restart?.maxAttempts && `${restart.maxAttempts} attempts`,
+    hasHealthCheck(task) && "health check",
+    dependencyOf(task) && `needs ${dependencyOf(task)}`,
+    reservedBytesOf(task) && `${reservedBytesOf(task) / gib} GiB`,
   ];
   return `service ${annotations?.name}: ${facts.filter(Boolean).join(", ")}`;
 }
