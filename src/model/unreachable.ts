@@ -18,10 +18,11 @@ export function isUnreachable(task: Task): boolean {
   );
 }
 
-/** Whether an unreachable task gets the traffic of those nodes that still reach it. */
+/** Whether an unreachable task gets the traffic of those nodes that reach it, and no other replica. */
 export function servesIfReachable(task: Task): boolean {
   if (!isUnreachable(task) || task.status?.state !== "RUNNING") return false;
-  return task.unreachable?.isReported === true || task.unreachable?.isReplaced === false;
+  const { isReplaced, isReported, isHealthy } = task.unreachable ?? {};
+  return !isReplaced || (isReported === true && isHealthy !== false);
 }
 
 /** Whether the task runs, as far as the managers can tell. On a node that is down, only one that is in use counts. */

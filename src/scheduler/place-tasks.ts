@@ -1,7 +1,9 @@
 import type { Task } from "../gen/skep/Task.ts";
+import { hasClaim } from "../model/claim.ts";
 import { hasBinds } from "../model/host-paths/binds.ts";
 import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
 import { holdForHandovers } from "./handover-wait.ts";
+import { placeAtOrigins } from "./place-at-origin.ts";
 import type { PlacementStore } from "./placement-store.ts";
 import { placeBatch } from "./schedule.ts";
 import type { Placements, SchedulingPass } from "./scheduling-pass.ts";
@@ -18,11 +20,13 @@ export function* placeTasks(
   successors: Successors,
   tasks: readonly Task[],
 ): Generator<Placements | undefined> {
-  const { batch, held } = holdForHandovers(view(), tasks);
+  const { batch: released, held } = holdForHandovers(view(), tasks);
   yield held;
-  const place: PlaceSteps = mayHavePredecessors(view(), batch)
-    ? (some) => successors.place(some)
-    : (some) => placeSteps(pass, some);
+  const batch = yield* placeAtOrigins(view, pass, released);
+  const place: PlaceSteps =
+    batch.some(hasClaim) || mayHavePredecessors(view(), batch)
+      ? (some) => successors.place(some)
+      : (some) => placeSteps(pass, some);
   yield* batch.some(({ spec }) => hasNamedVolumes(spec) || hasBinds(spec))
     ? placeWithVolumes(view, pass, batch, place)
     : place(batch);

@@ -4,6 +4,7 @@ import { atLeast } from "../model/task-state.ts";
 import { hasNode } from "./filters/pin.ts";
 import { groupKeyOf, type NodeInfo } from "./node-info.ts";
 import { type Placements, SchedulingPass } from "./scheduling-pass.ts";
+import { priorityOf } from "./task-queue.ts";
 
 /** Whether the task waits for a node: it is allocated, not assigned, and should run. */
 export function needsScheduling(task: Pick<Task, "status" | "desiredState">): boolean {
@@ -27,7 +28,7 @@ export function schedule(input: {
 
 /** Groups the tasks that are placed together, in the order of `TaskQueue`. */
 function batchesOf(tasks: readonly Task[]): Task[][] {
-  const free = tasks.filter((task) => !hasNode(task));
+  const free = tasks.filter((task) => !hasNode(task)).sort((a, b) => priorityOf(b) - priorityOf(a));
   return [tasks.filter(hasNode), ...groupBy(free, groupKeyOf).values()];
 }
 

@@ -182,6 +182,11 @@ export class SchedulingPass {
   /** Changes how many tasks of the service a node counts. The nodes are sorted again for the next batch. */
   recount(nodeId: string, serviceId: string, change: 1 | -1): void {
     this.loadOf(nodeId)?.count(serviceId, change);
+    this.sortAgain();
+  }
+
+  /** Drops the cached orders of nodes, which do not notice what `placePreassigned` adds. */
+  sortAgain(): void {
     this.#spread = undefined;
     this.#candidateSets.clear();
   }

@@ -17,13 +17,26 @@ interface Group {
 }
 
 /**
- * Tasks that wait to be placed, by group (`groupKeyOf`). Preassigned tasks come first, because they fit on no other
- * node. Then come the groups in the order in which they were added. A task that was added twice is returned twice,
- * because checking for duplicates would cost as much as placing it.
+ * Pure: the fewer nodes a task is likely to fit on, the earlier it is placed. Preassigned tasks come first, then those
+ * with data on a node, then those with constraints.
+ */
+export function priorityOf({ nodeId, spec, kept }: Task): number {
+  if (nodeId !== "") return 3;
+  const mounts = spec?.container?.mounts ?? [];
+  if (kept?.volumes.length || mounts.some(({ source, readOnly }) => source !== "" && !readOnly))
+    return 2;
+  return spec?.placement?.constraints.length ? 1 : 0;
+}
+
+/**
+ * Tasks that wait to be placed, by group (`groupKeyOf`). Groups come by `priorityOf`, and then in the order in which
+ * they were added. A task that was added twice is returned twice, because checking for duplicates would cost as much as
+ * placing it.
  */
 export class TaskQueue {
   #preassigned: Group = newGroup("", 0);
-  readonly #groups = new Set<Group>();
+  /** The other groups, by priority. */
+  readonly #groups = [new Set<Group>(), new Set<Group>(), new Set<Group>()];
   /** The groups by service and spec version. A combined key would have to be built for each task. */
   readonly #groupsOfServices = new Map<string, Map<number, Group>>();
   #size = 0;
@@ -42,7 +55,7 @@ export class TaskQueue {
 
   /** Removes and returns up to `most` ids of one group, but at most 100; none when the queue is empty. */
   take(most: number): readonly string[] {
-    const [first] = this.#groups;
+    const [first] = this.#groups.findLast(({ size }) => size > 0) ?? [];
     const group = this.#preassigned.chunks.length > 0 ? this.#preassigned : first;
     const chunk = group?.chunks[group.chunk];
     if (group === undefined || chunk === undefined) return [];
@@ -55,7 +68,7 @@ export class TaskQueue {
 
   clear(): void {
     this.#preassigned = newGroup("", 0);
-    this.#groups.clear();
+    for (const groups of this.#groups) groups.clear();
     this.#groupsOfServices.clear();
     this.#size = 0;
   }
@@ -67,7 +80,7 @@ export class TaskQueue {
     const existing = this.#groupsOfServices.get(serviceId)?.get(version);
     if (existing !== undefined) return existing;
     const group = newGroup(serviceId, version);
-    this.#groups.add(group);
+    this.#groups[priorityOf(task)]?.add(group);
     // A task without a service is a group of its own.
     if (serviceId === "") return group;
     const versions = this.#groupsOfServices.get(serviceId) ?? new Map<number, Group>();
@@ -84,7 +97,7 @@ export class TaskQueue {
       this.#preassigned = newGroup("", 0);
       return;
     }
-    this.#groups.delete(group);
+    for (const groups of this.#groups) groups.delete(group);
     const versions = this.#groupsOfServices.get(group.serviceId);
     versions?.delete(group.version);
     if (versions?.size === 0) this.#groupsOfServices.delete(group.serviceId);

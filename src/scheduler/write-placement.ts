@@ -103,6 +103,7 @@ function assigned(
   };
   if (task.kept) placed.kept = task.kept;
   if (task.earlierRestarts) placed.earlierRestarts = task.earlierRestarts;
+  if (task.origin) placed.origin = task.origin;
   if (task.startPeriodMs) placed.startPeriodMs = task.startPeriodMs;
   return task.appliedVolumes ? { ...placed, appliedVolumes: task.appliedVolumes } : placed;
 }

@@ -1,5 +1,6 @@
 import type { Annotations, AnnotationsInput } from "../gen/skep/Annotations.ts";
 import type { AppliedVolumes, AppliedVolumesInput } from "../gen/skep/AppliedVolumes.ts";
+import type { ConcurrentOutages, ConcurrentOutagesInput } from "../gen/skep/ConcurrentOutages.ts";
 import type { ContainerStatus } from "../gen/skep/ContainerStatus.ts";
 import type { Driver, DriverInput } from "../gen/skep/Driver.ts";
 import type { Endpoint, EndpointInput } from "../gen/skep/Endpoint.ts";
@@ -9,6 +10,7 @@ import type { Kept, KeptInput } from "../gen/skep/Kept.ts";
 import type { LocalRestarts, LocalRestartsInput } from "../gen/skep/LocalRestarts.ts";
 import type { Meta } from "../gen/skep/Meta.ts";
 import type { NetworkAttachment, NetworkAttachmentInput } from "../gen/skep/NetworkAttachment.ts";
+import type { Origin, OriginInput } from "../gen/skep/Origin.ts";
 import type { PortStatus, PortStatusInput } from "../gen/skep/PortStatus.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { TaskReason, TaskReasonInput } from "../gen/skep/TaskReason.ts";
@@ -41,6 +43,8 @@ const keptCodec = messageCodec<KeptInput, Kept>("Kept");
 const failureCodec = messageCodec<TrafficFailureInput, TrafficFailure>("TrafficFailure");
 const unreachableCodec = messageCodec<UnreachableInput, Unreachable>("Unreachable");
 const forwardingCodec = messageCodec<ForwardingInput, Forwarding>("Forwarding");
+const originCodec = messageCodec<OriginInput, Origin>("Origin");
+const outagesCodec = messageCodec<ConcurrentOutagesInput, ConcurrentOutages>("ConcurrentOutages");
 const reasonCodec = messageCodec<TaskReasonInput, TaskReason>("TaskReason");
 const portsCodec = messageCodec<PortStatusInput, PortStatus>("PortStatus");
 
@@ -76,6 +80,8 @@ export function writeTask(writer: FieldWriter, task: Task, spec: Uint8Array | un
   if (task.unreachable) writer.bytes(190, unreachableCodec.encode(task.unreachable));
   if (task.earlierRestarts) writer.bytes(198, restartsCodec.encode(task.earlierRestarts));
   if (task.forwarding) writer.bytes(199, forwardingCodec.encode(task.forwarding));
+  if (task.origin) writer.bytes(220, originCodec.encode(task.origin));
+  if (task.outages) writer.bytes(221, outagesCodec.encode(task.outages));
 }
 
 function writeMeta(writer: FieldWriter, field: number, meta: Meta): void {
@@ -156,6 +162,8 @@ export function readTask(
   let earlierRestarts: LocalRestarts | undefined;
   let unreachable: Unreachable | undefined;
   let forwarding: Forwarding | undefined;
+  let origin: Origin | undefined;
+  let outages: ConcurrentOutages | undefined;
   let trafficFailure: TrafficFailure | undefined;
   const networks: NetworkAttachment[] = [];
   const assignedGenericResources: GenericResource[] = [];
@@ -187,6 +195,8 @@ export function readTask(
     else if (field === 190) unreachable = unreachableCodec.decode(reader.content());
     else if (field === 198) earlierRestarts = restartsCodec.decode(reader.content());
     else if (field === 199) forwarding = forwardingCodec.decode(reader.content());
+    else if (field === 220) origin = originCodec.decode(reader.content());
+    else if (field === 221) outages = outagesCodec.decode(reader.content());
   }
   // This must be one object literal. An object that grows field by field takes twice the memory, and four times when it
   // is frozen.
@@ -219,6 +229,8 @@ export function readTask(
   if (unreachable) whole = { ...whole, unreachable, _unreachable: "unreachable" };
   if (earlierRestarts) whole = { ...whole, earlierRestarts, _earlierRestarts: "earlierRestarts" };
   if (forwarding) whole = { ...whole, forwarding, _forwarding: "forwarding" };
+  if (origin) whole = { ...whole, origin, _origin: "origin" };
+  if (outages) whole = { ...whole, outages, _outages: "outages" };
   return whole;
 }
 

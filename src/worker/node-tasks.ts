@@ -3,6 +3,7 @@ import type { AssignmentsMessage } from "../gen/skep/AssignmentsMessage.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import { containerIdOf } from "../model/task-name.ts";
 import { adoptTasks } from "./adopt-tasks.ts";
+import { AdoptionChecks } from "./agent/adoption-checks.ts";
 import {
   type AssignmentSet,
   applyAssignments,
@@ -29,6 +30,7 @@ export class NodeTasks {
   readonly health: TaskHealth;
   readonly executor: Executor;
   readonly reporter: Reporter;
+  readonly adoptionChecks: AdoptionChecks;
   readonly #core: WorkerCore;
   readonly #store: AssignmentStore;
   readonly #edge: Edge | undefined;
@@ -59,7 +61,16 @@ export class NodeTasks {
       ...core,
       networksReady: (task, signal) => networking.networksReady(task, signal),
     });
-    this.reporter = new Reporter({ clock, log: core.log.child({ module: "reporter" }) });
+    this.adoptionChecks = new AdoptionChecks({
+      clock,
+      probe: (task) => this.health.checkForAdoption(task),
+      onHealthy: (id) => this.#reportAgain(id),
+    });
+    this.reporter = new Reporter({
+      clock,
+      checks: this.adoptionChecks,
+      log: core.log.child({ module: "reporter" }),
+    });
     this.executor = new Executor({
       controller: new Controllers(containers, this.attachments, core.disk),
       supervisor: new Restarter({ ...core, containers, leader: this.reporter }),
@@ -107,9 +118,15 @@ export class NodeTasks {
       if (task === undefined) this.executor.withdraw(id);
       else this.executor.assign(task);
     }
+    if (session?.aborted === false) this.adoptionChecks.follow(set.task);
     this.#logFailure(this.#store.save(deltas, set));
     await Promise.all([applied, this.#edge?.follow(usable, applied, session)]);
     if (overlay.portHolders() !== holders) describeAgain();
+  }
+
+  #reportAgain(taskId: string): void {
+    const status = new Map(this.executor.confirmedStatuses()).get(taskId);
+    if (status !== undefined) this.reporter.report(taskId, status);
   }
 
   #statusChanged(taskId: string, status: TaskStatus): void {

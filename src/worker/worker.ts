@@ -212,6 +212,7 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
     for (const part of this.#parts) part.disconnected?.();
     this.attachments.connected(undefined);
     this.#tasks.reporter.disconnected();
+    this.#tasks.adoptionChecks.disconnected();
   }
 
   refused(refusal: Refusal): void {

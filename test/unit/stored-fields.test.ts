@@ -50,6 +50,11 @@ const rules: Record<string, Rule> = {
   "Service.failingRoutes": { ifLost: "the problem is shown again after further errors" },
   "Task.earlierRestarts": { ifLost: "a node without a leader may restart the task more often" },
   "Task.forwarding": { ifLost: "absent nodes lose their requests to the task, as with 0.5.0" },
+  "Node.restartedAtMs": { ifLost: "tasks stay where a cold start has put them, as with 0.6.0" },
+  "NodeDescription.bootId": { ifLost: "the node reports it to the next leader" },
+  "Task.origin": { ifLost: "the task stays where a failover has put it, as with 0.6.0" },
+  "Task.outages": { ifLost: "the failure counts as an attempt, as with 0.6.0" },
+  "Unreachable.isHealthy": { ifLost: "the node reports it to the next leader" },
   "Task.unreachable": { ifLost: "the task is stopped when its node returns, as with 0.5.0" },
   "TaskStatus.localRestarts": { ifLost: "these restarts do not count as attempts" },
 };

@@ -1,4 +1,5 @@
 import { hostname } from "node:os";
+import { defined } from "../../base/defined.ts";
 import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import type { NodeWorker } from "../../platform/worker/node-platform.ts";
 import { describeNode } from "../../worker/node-description.ts";
@@ -6,6 +7,7 @@ import { volumeDriverNames } from "../../worker/volumes/plugins/plugin-files.ts"
 import { Worker } from "../../worker/worker.ts";
 import type { WorkerDeps } from "../../worker/worker-options.ts";
 import type { CurrentIdentity } from "../keys/current-identity.ts";
+import { loadBootId } from "./boot-id.ts";
 import type { MemberRecord } from "./member-record.ts";
 import { nodeOffers } from "./node-offers.ts";
 import type { NodeRunnerDeps } from "./node-runner-deps.ts";
@@ -19,15 +21,16 @@ export interface WorkingNode
 }
 
 /** Starts a node's worker on the parts of its host. */
-export function startWorker(node: WorkingNode, deps: NodeRunnerDeps): Promise<NodeWorker> {
+export async function startWorker(node: WorkingNode, deps: NodeRunnerDeps): Promise<NodeWorker> {
   const { host, events, workerPlatform } = deps;
-  return Worker.start(
+  const bootId = await loadBootId(deps.config.execRoot, deps.random);
+  return await Worker.start(
     {
       ...node,
       ...host,
       nodeId: node.record.state.nodeId,
       stateDir: deps.stateDir.worker,
-      describe: () => describeThisNode(node, deps),
+      describe: () => ({ ...describeThisNode(node, deps), ...defined({ bootId }) }),
       swarmAttachments: host.localNetworks.swarm,
       taskLinks: host.localNetworks.taskLinks,
       onContainer: (action, id, attributes) => events.emit("container", action, id, attributes),

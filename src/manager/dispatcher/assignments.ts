@@ -49,7 +49,8 @@ export function interestsOf(
 
 /** The task as it is sent to its node. While its stop is held back or may be undone, it is told to go on. */
 export function taskItem(task: Task, isHeld: boolean): Assignment {
-  if (isUnreachable(task)) return { task: adopted(task), item: "task" };
+  // The mark stays, because it asks the node for a health check.
+  if (isUnreachable(task)) return { task: { ...task, ...adopted(task) }, item: "task" };
   return { task: isHeld ? { ...task, desiredState: "RUNNING" } : task, item: "task" };
 }
 

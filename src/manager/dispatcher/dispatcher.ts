@@ -29,7 +29,7 @@ import { type Contact, MissingHosts } from "./hosts/missing-hosts.ts";
 import { NetworkAttacher } from "./network-attacher.ts";
 import { NodeLiveness } from "./node-liveness.ts";
 import { NodeRpc } from "./node-rpc.ts";
-import { afterLeaderChange, leaveMessage, registered } from "./node-states.ts";
+import { afterLeaderChange, leaveMessage, registered, withRestartTime } from "./node-states.ts";
 import { orderFields } from "./older-versions/orders.ts";
 import { withRecordedPaths } from "./path-reports.ts";
 import type { AttachmentRequest } from "./plan-attachment.ts";
@@ -265,7 +265,11 @@ export class Dispatcher {
     const isKnown = await store.update((tx) => {
       const node = tx.get("node", nodeId);
       if (node === undefined) return false;
-      const ready = registered(this.#described(node, description), address, clock.now());
+      const described = this.#described(
+        withRestartTime(node, description, clock.now()),
+        description,
+      );
+      const ready = registered(described, address, clock.now());
       tx.update("node", demotedIfTooOld(tx.cluster(), ready));
       return true;
     });

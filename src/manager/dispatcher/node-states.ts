@@ -1,5 +1,6 @@
 import { isLoopback, splitHostPort } from "../../base/ip.ts";
 import type { Node } from "../../gen/skep/Node.ts";
+import type { NodeDescription } from "../../gen/skep/NodeDescription.ts";
 import { withState } from "../common/change-node.ts";
 
 /** The node after it has opened a session. */
@@ -9,6 +10,20 @@ export function registered(node: Node, addr: string, nowMs: number): Node {
     ...node,
     status: { state: "READY_NODE", message: "", addr: reachableAddress(node, addr), ...returned },
   };
+}
+
+/** The node with the time of its host's restart, if the description in its new session shows one. */
+export function withRestartTime(
+  node: Node,
+  description: NodeDescription | null,
+  nowMs: number,
+): Node {
+  const before = node.description;
+  const hasRestarted =
+    before?.bootId && description?.bootId
+      ? before.bootId !== description.bootId
+      : before?.shuttingDown && description?.shuttingDown === false;
+  return hasRestarted ? { ...node, restartedAtMs: nowMs } : node;
 }
 
 // The leader's own node connects by loopback. Its status shows the address that it advertises instead.

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock, Timer } from "../../base/clock.ts";
+import { defined } from "../../base/defined.ts";
 import { ClusterError } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -25,6 +26,7 @@ const pendingMax = 50_000;
 interface Pending {
   readonly nodeId: string;
   readonly status: TaskStatus;
+  readonly isHealthy: boolean | undefined;
 }
 
 interface Waiter {
@@ -67,11 +69,15 @@ export class StatusIntake {
       const text = `${pendingMax} task statuses wait to be written; send them again later`;
       return Promise.reject(new ClusterError("RESOURCE_EXHAUSTED", text));
     }
-    for (const { taskId, status } of updates) {
+    for (const { taskId, status, isHealthy } of updates) {
       if (status === null) continue;
       // The key contains the node, so that a node cannot replace the reports of another. Reports about tasks of other
       // nodes are dropped later.
-      this.#pending.set(`${nodeId}/${taskId}`, { nodeId, status: boundedStatus(status) });
+      this.#pending.set(`${nodeId}/${taskId}`, {
+        nodeId,
+        status: boundedStatus(status),
+        isHealthy,
+      });
     }
     return new Promise((resolve, reject) => {
       this.#waiters.push({ resolve, reject });
@@ -109,7 +115,7 @@ export class StatusIntake {
     const parts = this.#deps.parts?.() ?? [];
     try {
       await store.batch(
-        [...pending].map(([key, { nodeId, status: reported }]) => (tx) => {
+        [...pending].map(([key, { nodeId, status: reported, isHealthy }]) => (tx) => {
           const id = key.slice(key.indexOf("/") + 1);
           const task = tx.get("task", triedTaskId(id));
           if (task === undefined) return;
@@ -118,7 +124,11 @@ export class StatusIntake {
           const writer = { managerId, nowMs: clock.now() };
           if (task.id === id) {
             const after = nextStatus(task, nodeId, status, writer);
-            const next = withReport(after ? { ...task, status: after } : task, nodeId, status);
+            const next = withReport(after ? { ...task, status: after } : task, {
+              nodeId,
+              status,
+              isHealthy,
+            });
             if (next !== task) tx.update("task", next);
             return;
           }
@@ -183,11 +193,12 @@ export function nextStatus(
 }
 
 /** Notes that the node of an unreachable task has it in the state that the store knows. */
-function withReport(task: Task, nodeId: string, { state }: TaskStatus): Task {
+function withReport(task: Task, { nodeId, status, isHealthy }: Pending): Task {
   const { unreachable } = task;
-  if (!unreachable || unreachable.isReported) return task;
-  if (task.nodeId !== nodeId || task.status?.state !== state) return task;
-  return { ...task, unreachable: { ...unreachable, isReported: true } };
+  if (!unreachable || (unreachable.isReported && unreachable.isHealthy === isHealthy)) return task;
+  if (task.nodeId !== nodeId || task.status?.state !== status.state) return task;
+  const { isReplaced } = unreachable;
+  return { ...task, unreachable: { isReplaced, isReported: true, ...defined({ isHealthy }) } };
 }
 
 function isSameReport(a: TaskStatus, b: TaskStatus): boolean {

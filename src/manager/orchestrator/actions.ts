@@ -1,3 +1,4 @@
+import type { Origin } from "../../gen/skep/Origin.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { SpecOutcome } from "../../gen/skep/SpecOutcome.ts";
 import type { Task } from "../../gen/skep/Task.ts";
@@ -30,6 +31,8 @@ export type Action =
   | { readonly kind: "adopt"; readonly taskId: string; readonly replacementIds: readonly string[] }
   /** Makes the stop of an unreachable task final. */
   | { readonly kind: "giveUp"; readonly taskId: string }
+  /** Records or forgets where the task's slot ran before. The phase FAILBACK also moves the task there. */
+  | { readonly kind: "setOrigin"; readonly taskId: string; readonly origin: Origin | undefined }
   /** Asks a node whether it can prepare a task that has no place yet. */
   | { readonly kind: "setTrial"; readonly taskId: string; readonly trial: Trial }
   /** Sets an observed state that an agent cannot report (its node is lost) or must not decide (constraints). */

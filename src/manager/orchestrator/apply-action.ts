@@ -66,6 +66,9 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
     case "giveUp":
       giveUp(tx, action.taskId);
       return;
+    case "setOrigin":
+      setOrigin(tx, action);
+      return;
     case "setTrial": {
       const task = tx.get("task", action.taskId);
       if (task && isUnassigned(task)) tx.update("task", { ...task, trial: action.trial });
@@ -130,8 +133,21 @@ function setUnreachable(tx: ActionStore, taskId: string, isReplaced: boolean): v
   if (task === undefined) return;
   const isDown = tx.get("node", task.nodeId)?.status?.state === "DOWN";
   if (!isUnreachable(task) && !(isDown && shouldRun(task))) return;
-  const isReported = !isDown && task.unreachable?.isReported === true;
-  tx.update("task", { ...task, desiredState: "SHUTDOWN", unreachable: { isReplaced, isReported } });
+  const unreachable = { isReported: false, ...(!isDown && task.unreachable), isReplaced };
+  tx.update("task", { ...task, desiredState: "SHUTDOWN", unreachable });
+}
+
+function setOrigin(
+  tx: ActionStore,
+  { taskId, origin }: Extract<Action, { kind: "setOrigin" }>,
+): void {
+  const task = tx.get("task", taskId);
+  if (task === undefined || !shouldRun(task) || task.moving) return;
+  const { origin: _former, _origin, ...rest } = task;
+  tx.update(
+    "task",
+    origin ? { ...rest, origin, moving: origin.phase === "ORIGIN_FAILBACK" } : rest,
+  );
 }
 
 function adopt(tx: ActionStore, taskId: string, replacementIds: readonly string[]): void {

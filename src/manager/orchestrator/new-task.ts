@@ -1,3 +1,4 @@
+import { defined } from "../../base/defined.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { isJob } from "../../model/service-mode.ts";
@@ -5,8 +6,10 @@ import { toTimestamp } from "../../model/time.ts";
 import { keptOfSlot } from "../../model/volumes/task-volumes.ts";
 import type { Action, DesiredState } from "./actions.ts";
 import { earlierRestarts } from "./earlier-restarts.ts";
+import { originAfter } from "./origin.ts";
 import type { SlotKey } from "./slots.ts";
 import { startPeriodMs } from "./start-period.ts";
+import type { NodeLookup } from "./task-facts.ts";
 import type { UpdateGate } from "./update-gate.ts";
 
 /** The input of a decision besides the objects: time, new ids and the cluster's default log driver. */
@@ -14,6 +17,8 @@ export interface DecisionContext {
   readonly nowMs: number;
   newId(): string;
   readonly logDriver?: Task["logDriver"];
+  /** Without it, no task counts as lost with its host. */
+  readonly nodes?: NodeLookup;
   readonly gates?: readonly UpdateGate[];
 }
 
@@ -60,6 +65,7 @@ export function createTask(
       ...(service.appliedVolumes && { appliedVolumes: service.appliedVolumes }),
       ...(periodMs > 0 && { startPeriodMs: periodMs }),
       ...earlierRestarts(service, before),
+      ...defined({ origin: originAfter(service, before, context) }),
     },
   };
 }

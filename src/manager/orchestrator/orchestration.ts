@@ -5,6 +5,8 @@ import { jobTimeoutReconciler } from "./job-timeout-reconciler.ts";
 import { nodeReconciler } from "./node-reconciler.ts";
 import { reaperReconciler } from "./reaper-reconciler.ts";
 import { rebalanceReconciler } from "./rebalance-reconciler.ts";
+import { attemptsReconciler } from "./recovery/attempts-reconciler.ts";
+import { placementReconciler } from "./recovery/placement-reconciler.ts";
 import { serviceReconciler } from "./service-reconciler.ts";
 import type { UpdateGates } from "./update-gate.ts";
 
@@ -23,6 +25,8 @@ export function startOrchestration(deps: OrchestrationDeps): { stop(): Promise<v
     new ReconcileLoop(jobScheduleReconciler, deps),
     new ReconcileLoop(jobTimeoutReconciler, deps),
     new ReconcileLoop(rebalanceReconciler, deps),
+    new ReconcileLoop(placementReconciler, deps),
+    new ReconcileLoop(attemptsReconciler, deps),
     new ReconcileLoop(reaperReconciler, { ...deps, debounceMs: reapDebounceMs }),
   ]);
 }

@@ -64,9 +64,14 @@ export function mayRestart(ended: Task, tasksOfSlot: readonly Task[]): boolean {
   return attemptsOf(restarts, observedAtMs(ended), policy) < policy.maxAttempts;
 }
 
-/** Whether the task counts against its slot's restart attempts. One that was stopped, or lost with its node, does not. */
+/**
+ * Whether the task counts against its slot's restart attempts. One that was stopped, or lost with its node, does not.
+ * Nor does a service's task that may have failed because of an outage which is over, or began to fail without a leader.
+ */
 export function isAttempt(task: Task): boolean {
-  return endedByItself(task) && !isExcused(task) && task.status?.reason?.kind !== "host-restarted";
+  if (!endedByItself(task) || isExcused(task)) return false;
+  if (task.status?.reason?.kind === "host-restarted" || task.outages?.hasEnded) return false;
+  return task.jobIteration !== null || localRestartsOf(task).count === 0;
 }
 
 // The end of such a task says nothing about its program.
@@ -79,7 +84,7 @@ interface Run {
   readonly lastedMs: number;
 }
 
-// A task has several runs if its node restarted it without a leader.
+// A job's task has several runs if its node restarted it without a leader.
 function runsOf(task: Task): Run[] {
   const starts = [runningAtMs(task) ?? observedAtMs(task), ...localRestartsOf(task).atMs];
   const { delayMs } = restartPolicyOfTask(task);

@@ -26,10 +26,10 @@ export function serviceReconciler(gatesOf?: UpdateGates): Reconciler {
     },
     reconcile(view, key, { nowMs, newId }) {
       const logDriver = view.cluster()?.spec?.taskDefaults?.logDriver ?? null;
-      const context = { nowMs, newId, logDriver, gates: gatesOf?.(view) ?? [] };
+      const nodes = nodesOf(view);
+      const context = { nowMs, newId, logDriver, nodes, gates: gatesOf?.(view) ?? [] };
       const [serviceId = "", slot] = key.split("/");
       const service = view.get("service", serviceId);
-      const nodes = nodesOf(view);
       if (slot !== undefined) {
         const tasks = view.tasksOfSlot(serviceId, Number(slot));
         const actions = service && reconcileSlot(service, tasks, nodes, context);

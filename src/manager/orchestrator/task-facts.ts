@@ -88,7 +88,7 @@ export function isOnDrainedNode(task: Task, nodes: NodeLookup): boolean {
   );
 }
 
-function isShuttingDown(node: Node | undefined): boolean {
+export function isShuttingDown(node: Node | undefined): boolean {
   return node?.description?.shuttingDown === true;
 }
 

@@ -51,7 +51,11 @@ export function dataAnchorOf(view: VolumeView, task: Task): DataAnchor {
   if (nodes?.length === 1 && nodes[0]) return { kind: "path", pin: pinTo(nodes[0]), note };
   const all = [...view.all("node")];
   const usable = nodes ?? all.filter((node) => allows(task.spec, node));
-  const last = usable.find(({ id }) => id === lastTask?.nodeId);
+  // A failback returns to the files that the slot had before.
+  const last =
+    task.origin?.phase === "ORIGIN_FAILBACK"
+      ? undefined
+      : usable.find(({ id }) => id === lastTask?.nodeId);
   const written = last && lastTask ? writtenOn(last, lastTask, task) : undefined;
   const mayStay = !isDown(last) && last?.spec?.availability !== "DRAIN";
   if (last && written && mayStay && !isKeptApart(service)) {

@@ -1,11 +1,13 @@
 import { anySignal } from "../../base/async/any-signal.ts";
 import { type Clock, sleep, type Timer } from "../../base/clock.ts";
+import { defined } from "../../base/defined.ts";
 import { errorMessage } from "../../base/errors.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskState } from "../../gen/skep/TaskState.ts";
 import type { TaskStatus } from "../../gen/skep/TaskStatus.ts";
 import type { TaskStatusUpdateInput } from "../../gen/skep/TaskStatusUpdate.ts";
+import type { AdoptionChecks } from "./adoption-checks.ts";
 
 const batchDelayMs = 5;
 const passingDelayMs = 500;
@@ -22,6 +24,7 @@ export type SendStatuses = (updates: TaskStatusUpdateInput[]) => Promise<void>;
 export class Reporter {
   readonly #clock: Clock;
   readonly #log: Logger;
+  readonly #checks: Pick<AdoptionChecks, "isHealthy"> | undefined;
   readonly #pending = new Map<string, { readonly status: TaskStatus; readonly mayWait: boolean }>();
   #send: SendStatuses | undefined;
   #timer: Timer | undefined;
@@ -34,7 +37,8 @@ export class Reporter {
   /** Undefined while there is a session, and no question is open. */
   #silentSinceMs: number | undefined;
 
-  constructor(deps: { clock: Clock; log: Logger }) {
+  constructor(deps: { clock: Clock; log: Logger; checks?: Pick<AdoptionChecks, "isHealthy"> }) {
+    this.#checks = deps.checks;
     this.#clock = deps.clock;
     this.#log = deps.log;
     this.#silentSinceMs = deps.clock.monotonic();
@@ -108,6 +112,11 @@ export class Reporter {
     return this.#asked > this.#answered;
   }
 
+  #updateOf(taskId: string, status: TaskStatus): TaskStatusUpdateInput {
+    const isHealthy = status.state === "RUNNING" ? this.#checks?.isHealthy(taskId) : undefined;
+    return { taskId, status, ...defined({ isHealthy }) };
+  }
+
   #heard(): void {
     const isWaiting = this.#isAsking || this.#send === undefined;
     this.#silentSinceMs = isWaiting ? this.#clock.monotonic() : undefined;
@@ -142,7 +151,8 @@ export class Reporter {
     try {
       if (this.#isAsking) await this.#ask(send);
       const batch = [...this.#pending].slice(0, updatesPerCallMax);
-      if (batch.length > 0) await send(batch.map(([taskId, { status }]) => ({ taskId, status })));
+      if (batch.length > 0)
+        await send(batch.map(([taskId, { status }]) => this.#updateOf(taskId, status)));
       for (const [taskId, sent] of batch) {
         if (this.#pending.get(taskId) === sent) this.#pending.delete(taskId);
       }

@@ -6,6 +6,7 @@ const pollMs = 100;
 /** Most programs listen sooner, and need no remark. */
 const remarkMs = 3_000;
 const limitMs = 300_000;
+const anyPortLimitMs = 10_000;
 /** The state LISTEN, and the loopback addresses, as /proc/net/tcp and tcp6 write them. */
 const listeningSocket = /^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ 0A /gm;
 const loopback = /^((0{16}FFFF0000)?[0-9A-F]{6}7F|0{24}01000000)$/;
@@ -46,12 +47,32 @@ export async function awaitListening(
   }
 }
 
+/** Resolves when a task listens on some port beyond localhost, or has had time for that: it may be no server at all. */
+export async function awaitAnyListener(
+  pid: number,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
+  const untilMs = clock.monotonic() + anyPortLimitMs;
+  while (clock.monotonic() < untilMs) {
+    if (listeningPorts(await readSocketTables(pid)).length > 0) return;
+    await sleep(clock, pollMs, signal);
+  }
+}
+
 /** The TCP sockets in the network namespace of a process; none if it has ended. */
 export async function readSocketTables(pid: number): Promise<string> {
   const tables = ["tcp", "tcp6"].map((name) =>
     readFile(`/proc/${pid}/net/${name}`, "utf8").catch(() => ""),
   );
   return (await Promise.all(tables)).join("");
+}
+
+/** Pure: the ports that are open beyond localhost. */
+export function listeningPorts(tables: string): number[] {
+  return [...tables.matchAll(listeningSocket)].flatMap(([, address = "", port = ""]) =>
+    loopback.test(address) ? [] : Number.parseInt(port, 16),
+  );
 }
 
 /** Pure: the addresses at which a port may be reached from inside its namespace. */

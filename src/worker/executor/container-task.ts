@@ -9,7 +9,7 @@ import { stopGracePeriodMs } from "../../model/defaults.ts";
 import { type LogOwner, logOwnerOf } from "../../model/log-selector.ts";
 import { routedPorts } from "../../model/routes/service-routes.ts";
 import { containerIdOf } from "../../model/task-name.ts";
-import { awaitListening } from "./await-listening.ts";
+import { awaitAnyListener, awaitListening } from "./await-listening.ts";
 import { ContainerEvents, type OnContainer } from "./container-events.ts";
 import { type CreationDeps, createTaskContainer } from "./create-task-container.ts";
 import { withTimeForSetup } from "./first-setup.ts";
@@ -68,7 +68,10 @@ export class ContainerTasks implements TaskController, RestartableContainers {
     this.#events.watchOom(id);
     await runHooks(task, "post_start", this.#deps, signal);
     const ports = routedPorts(task.serviceAnnotations?.labels);
-    if (check === undefined && ports.length === 0) return;
+    // Nobody has asked for a failback, so it must lose no request even without a health check.
+    const mustListen =
+      ports.length > 0 || (check === undefined && task.origin?.phase === "ORIGIN_FAILBACK");
+    if (check === undefined && !mustListen) return;
     const endStart = own && check && watchStart({ task, own, check }, this.#deps);
     const decided = new AbortController();
     const health = check
@@ -76,7 +79,7 @@ export class ContainerTasks implements TaskController, RestartableContainers {
       : Promise.resolve("healthy" as const);
     const ready = health.then((status) => {
       endStart?.(status);
-      return status === "healthy" && ports.length > 0
+      return status === "healthy" && mustListen
         ? this.#untilListening(task, ports, AbortSignal.any([signal, decided.signal]))
         : status;
     });
@@ -209,7 +212,9 @@ export class ContainerTasks implements TaskController, RestartableContainers {
   async #untilListening(task: Task, ports: number[], signal: AbortSignal): Promise<"healthy"> {
     const { runtime, clock, onWait } = this.#deps;
     const pid = runtime.find(containerIdOf(task.id))?.pid ?? 0;
-    await awaitListening({ pid, ports, onWait: (why) => onWait?.(task.id, why) }, clock, signal);
+    if (ports.length === 0) await awaitAnyListener(pid, clock, signal);
+    else
+      await awaitListening({ pid, ports, onWait: (why) => onWait?.(task.id, why) }, clock, signal);
     return "healthy";
   }
 

@@ -44,10 +44,13 @@ export class HealthWatch {
   readonly settled: Promise<HealthStatus>;
   /** Resolves when the container is unhealthy. */
   readonly unhealthy: Promise<void>;
+  /** Runs the check outside its schedule, and resolves with whether it has passed. That leaves the status alone. */
+  readonly probeNow: () => Promise<boolean>;
 
   /** `firstProbeMs` is the time of the first extra probe. */
   constructor(id: string, check: HealthCheck, firstProbeMs: number, deps: HealthWatchDeps) {
     this.#deps = deps;
+    this.probeNow = async () => (await this.#probe(id, check.args, check.timeoutMs)) === 0;
     let settle: (status: HealthStatus) => void = () => {};
     let reportUnhealthy: () => void = () => {};
     this.settled = new Promise((resolve) => {

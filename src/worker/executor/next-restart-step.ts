@@ -35,7 +35,7 @@ export type RestartStep =
 export function nextRestartStep(run: EndedRun): RestartStep {
   const { task, hasFailed, endedAtMs, nowMs, noLeaderMs } = run;
   const policy = restartPolicyOfTask(task);
-  const own = localRestartsOf(run);
+  const own = countedRestarts(run);
   const restarts = task.earlierRestarts ? joinRestarts(task.earlierRestarts, own) : own;
   const hasAttempts =
     policy.maxAttempts === 0 || attemptsOf(restarts, endedAtMs, policy) < policy.maxAttempts;
@@ -47,6 +47,14 @@ export function nextRestartStep(run: EndedRun): RestartStep {
   );
   const forMs = Math.max(endedAtMs + delayMs - nowMs, leaderPatienceMs - noLeaderMs);
   return forMs > 0 ? { kind: "wait", forMs } : { kind: "restart" };
+}
+
+// The restarts during an earlier loss of the leader count only for jobs.
+function countedRestarts(run: EndedRun): LocalRestarts {
+  const all = localRestartsOf(run);
+  const atMs = all.atMs.filter((restartMs) => restartMs >= run.nowMs - run.noLeaderMs);
+  const countsAll = run.task.desiredState === "COMPLETE" || atMs.length === all.atMs.length;
+  return countsAll ? all : { ...all, count: atMs.length, atMs };
 }
 
 function isWanted(task: Task, hasFailed: boolean, { condition }: RestartPolicyValues): boolean {

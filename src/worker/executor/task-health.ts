@@ -3,6 +3,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { containerIdOf } from "../../model/task-name.ts";
 import type { ContainerEvents, ContainerEventsDeps } from "./container-events.ts";
 import { imageOfContainer } from "./container-image.ts";
+import { runDefaultProbe } from "./default-probe.ts";
 import { type HealthCheck, type HealthStatus, planHealthCheck } from "./health-check.ts";
 import { type HealthProbe, type HealthView, HealthWatch } from "./health-watch.ts";
 
@@ -49,6 +50,19 @@ export class TaskHealth {
     if (failed) this.#failedChecks.set(id, failed);
     this.#watches.get(id)?.stop();
     this.#watches.delete(id);
+  }
+
+  /**
+   * Checks a task that the leader may adopt. Without a health check of its own, it is probed only if it would displace a
+   * replacement, because nothing would ever end it for failing.
+   */
+  async checkForAdoption(task: Task): Promise<boolean> {
+    if (this.checkOf(task))
+      return (await this.#watches.get(containerIdOf(task.id))?.probeNow()) === true;
+    return (
+      !task.unreachable?.isReplaced ||
+      (await runDefaultProbe(task, this.#deps.runtime, this.#deps.clock))
+    );
   }
 
   /** The health of a running task's container. Undefined without a health check. */

@@ -1,6 +1,6 @@
 import { type Run, runName, slotName } from "./ground.ts";
 import type { Witness } from "./witness.ts";
-import { allowedHosts, hasHealthCheck, reservedBytesOf } from "./workloads.ts";
+import { allowedHosts, reservedBytesOf } from "./workloads.ts";
 
 /** The restart delay, and the time in which a node finds that no leader answers. */
 const restartMs = 20_000;
@@ -98,13 +98,12 @@ export class RunCheck {
     if (!this.#isWanted(run) || run.hungAtMs) return;
     const runs = ground.runsOfSlot(run.task);
     const other = runs.findLast(({ end }) => !end || end === "completed");
-    const canProveHealth = hasHealthCheck(run.task.spec) || run.task.jobIteration;
     if (other === undefined && this.#makesRoom(run)) world.count("replacement preempted");
     else if (other === undefined)
       world.report(`${runName(run)} is stopped, though it was healthy, and alone in its slot`);
     else if (other.hungAtMs && !ground.away.has(other.host))
       world.report(`${runName(run)} is stopped in favour of ${runName(other)}, which hangs`);
-    else if (runs[0] === run && !other.end && canProveHealth)
+    else if (runs[0] === run && !other.end)
       world.report(`${runName(run)} is stopped, though it was the healthy original`);
     else world.count("one of a pair stopped");
   }

@@ -1,5 +1,6 @@
 import { must } from "../../../src/base/assert.ts";
 import type { Clock } from "../../../src/base/clock.ts";
+import { sleep } from "../../../src/base/clock.ts";
 import { ClusterError } from "../../../src/base/errors.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { AssignmentsMessage } from "../../../src/gen/skep/AssignmentsMessage.ts";
@@ -8,6 +9,7 @@ import type { NodeDescription } from "../../../src/gen/skep/NodeDescription.ts";
 import type { SessionMessage } from "../../../src/gen/skep/SessionMessage.ts";
 import { dispatcherHandlers } from "../../../src/manager/dispatcher/dispatcher-server.ts";
 import { LeaderNews } from "../../../src/manager/dispatcher/leader-news.ts";
+import { AdoptionChecks } from "../../../src/worker/agent/adoption-checks.ts";
 import {
   type AssignmentSet,
   applyAssignments,
@@ -27,6 +29,8 @@ import type { SimProcess } from "../world/sim-timeline.ts";
 import { type ChannelSurroundings, SimChannels } from "./channels.ts";
 import type { HostTasks, TaskSurroundings } from "./host-tasks.ts";
 import { simProbes } from "./probes.ts";
+
+const probeMs = 300;
 
 export interface DaemonSurroundings extends ChannelSurroundings, TaskSurroundings {
   readonly managers: ReadonlyMap<number, SimManager>;
@@ -51,6 +55,7 @@ export class SimDaemon implements SessionListener {
   readonly clock: Clock;
   readonly reporter: Reporter;
   readonly channels: SimChannels;
+  readonly #checks: AdoptionChecks;
   readonly #paths: PathWatch;
   readonly #host: HostState;
   readonly #world: DaemonSurroundings;
@@ -70,6 +75,7 @@ export class SimDaemon implements SessionListener {
     this.clock = new HostClock(world.timeline).of(this.process);
     this.#description = {
       ...must(workerNode(name).description, "a description"),
+      bootId: `boot ${host.boots}`,
       dataPathAddress: `10.77.0.${world.ground.names.indexOf(name) + 1}`,
     };
     const basics = { clock: this.clock, random: world.random, log: silentLogger };
@@ -90,7 +96,15 @@ export class SimDaemon implements SessionListener {
       onGone() {},
       onReport: () => this.#client.describeAgain(),
     });
-    this.reporter = new Reporter(deps);
+    this.#checks = new AdoptionChecks({
+      clock: this.clock,
+      probe: (task) => sleep(this.clock, probeMs).then(() => host.tasks.checkForAdoption(task)),
+      onHealthy: (id) => {
+        const status = new Map(host.tasks.statuses()).get(id);
+        if (status) this.reporter.report(id, status);
+      },
+    });
+    this.reporter = new Reporter({ ...deps, checks: this.#checks });
     this.#client = new DispatcherClient({
       ...deps,
       describe: () => this.#describe(),
@@ -130,6 +144,7 @@ export class SimDaemon implements SessionListener {
   disconnected(): void {
     this.#paths.setLeader(false);
     this.reporter.disconnected();
+    this.#checks.disconnected();
     this.#leaderWatch.abort();
   }
 
@@ -155,6 +170,7 @@ export class SimDaemon implements SessionListener {
     const host = this.#host;
     host.assignments = set;
     host.tasks.assign(set.task);
+    this.#checks.follow(set.task);
     host.volumes?.takeOrders(true, set.volume);
     this.#balance(this.#paths.follow(set));
   }

@@ -64,6 +64,12 @@ export class HostTasks {
       .map(([id, { status }]) => [id, status]);
   }
 
+  checkForAdoption({ id, spec, unreachable }: Task): boolean {
+    if (!hasHealthCheck(spec) && !unreachable?.isReplaced) return true;
+    const run = this.#tasks.get(id)?.run;
+    return run !== undefined && !run.end && !run.hungAtMs;
+  }
+
   downTasks(): Set<string> {
     return new Set([...this.#tasks].filter(([, { run }]) => run?.end).map(([id]) => id));
   }

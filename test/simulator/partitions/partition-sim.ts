@@ -56,7 +56,6 @@ export class PartitionSim {
         for (const one of checks) one.check();
       };
       const events = new Events(witness, this.#random);
-      witness.isColdStart = this.#random.float() < 0.25;
       await this.world.pass(witness.isColdStart ? this.#planColdStart(events) : this.#plan(events));
       await this.#untilAtRest(witness);
     } catch (error) {
@@ -72,7 +71,8 @@ export class PartitionSim {
     const size = randomInteger(this.#random, Math.max(2, managers.length), 5);
     const workers = Array.from({ length: size - managers.length }, (_, at) => `w${at + 1}`);
     const names = [...managers, ...workers];
-    const specs = randomServices(this.#random, names);
+    const isColdStart = this.#random.float() < 0.3;
+    const specs = randomServices(this.#random, names, isColdStart);
     if (specs.some(({ task }) => task?.container?.mounts.length))
       world.addVolumes(new VolumeOracle(world.report, world.count));
     world.count(managers.length === 1 ? "one manager" : "three managers");
@@ -92,6 +92,7 @@ export class PartitionSim {
       this.#hosts.push(new SimHost(name, surroundings, world.volumes?.addNode(name)));
     for (const host of this.#hosts) host.start();
     const witness = new Witness(world, ground, this.#hosts);
+    witness.isColdStart = isColdStart;
     this.#tick(witness);
     await this.#untilAtRest(witness);
     for (const spec of specs) {

@@ -16,10 +16,14 @@ export function pick<T>(random: Random, items: readonly T[]): T {
 }
 
 /** One to five services. All but the job publish a port, so that every host sends them requests. */
-export function randomServices(random: Random, hosts: readonly string[]): ServiceSpec[] {
+export function randomServices(
+  random: Random,
+  hosts: readonly string[],
+  isColdStart: boolean,
+): ServiceSpec[] {
   const chance = (share: number) => random.float() < share;
-  const reserves = chance(0.35);
-  const [hasDb, hasApi] = [chance(0.5), chance(0.4)];
+  const reserves = chance(isColdStart ? 0.7 : 0.3);
+  const [hasDb, hasApi] = [chance(0.55), chance(reserves ? 0.8 : 0.3)];
   const dependencies: Record<string, string | false> = {
     api: hasDb && "db",
     agent: hasDb && "db",

@@ -17,6 +17,12 @@ describe("the endpoints that a node uses", () => {
       given: [{ ...lost, isCut: true }],
       want: [false],
     },
+    { name: "prefer a watched replica", given: [lost, up], want: [false, true] },
+    {
+      name: "are all if none is watched",
+      given: [lost, lost, starting],
+      want: [true, true, false],
+    },
     { name: "are chosen by service", given: [cut, { ...up, serviceId: "db" }], want: [true, true] },
     { name: "are chosen by network", given: [cut, { ...up, networkId: "m" }], want: [true, true] },
   ]) {

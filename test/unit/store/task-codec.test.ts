@@ -73,6 +73,12 @@ const taskFields = {
   hostname: text,
   earlierRestarts: statusFields.localRestarts,
   unreachable: fc.record({ isReplaced: fc.boolean(), isReported: fc.boolean() }),
+  origin: fc.record({
+    nodeId: text,
+    phase: fc.constantFrom("ORIGIN_FAILOVER" as const, "ORIGIN_FAILBACK" as const),
+    sinceMs: fc.nat(),
+  }),
+  outages: fc.record({ ids: fc.array(text), hasEnded: fc.boolean() }),
   forwarding: fc.record({ nodeIds: fc.array(text) }),
   trafficFailure: fc.record({ reason: text }),
   startPeriodMs: fc.integer({ min: 1, max: 86_400_000 }),

@@ -49,6 +49,16 @@ describe("nextRestartStep", () => {
       { policy: twice(0), at: [9], task: { earlierRestarts: { count: 1 } } },
       "report",
     ],
+    [
+      "attempts in an earlier loss of the leader",
+      { policy: twice(0), at: [1, 9], noLeaderMs: 50_000 },
+      "restart",
+    ],
+    [
+      "such attempts of a job",
+      { task: job, policy: twice(0), at: [1, 9], noLeaderMs: 50_000 },
+      "report",
+    ],
     ["an attempt before the window", { policy: twice(60), at: [30, 90] }, "restart"],
     ["all attempts in the window", { policy: twice(60), at: [50, 90] }, "report"],
     ["a window that the delays fill", { policy: twice(3), at: [93, 99] }, "report"],
@@ -63,7 +73,7 @@ describe("nextRestartStep", () => {
         ...more,
       });
       const status = must(task.status, "a status");
-      const times = { endedAtMs: 100_000, nowMs: 105_000, noLeaderMs: 5_000 };
+      const times = { endedAtMs: 100_000, nowMs: 105_000, noLeaderMs: 105_000 };
       assert.deepEqual(
         nextRestartStep({ task, status, hasFailed: true, canRunAgain: true, ...times, ...rest }),
         typeof want === "number" ? { kind: "wait", forMs: want } : { kind: want },

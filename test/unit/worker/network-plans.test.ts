@@ -191,9 +191,9 @@ table(
       { used: ["b"], silent: [] },
     ],
     "it is better than a silent one": [["low-mtu", "silent"], { used: ["a"], silent: ["b"] }],
-    "one that only the leader has lost is used": [
+    "one that only the leader has lost is held in reserve": [
       ["open", "open", { serving: false, servesIfReachable: true }],
-      { used: ["a", "b"], silent: [] },
+      { used: ["a"], silent: [] },
     ],
   },
 );

@@ -208,10 +208,10 @@ describe("a node that watches its data paths", () => {
     assert.ok(node.watch.report().broken[0]?.passesSmallPackets);
   });
 
-  it("uses the tasks of a node that the leader has lost while they answer themselves", () => {
+  it("uses the tasks of a node that the leader has lost if they have no other replica, and answer", () => {
     const node = new WatchingNode().run(5).assign(lost);
-    assert.deepEqual([node.used, node.run(30).changes], [all, 0]);
-    assert.deepEqual(node.run(3, ({ target }) => target !== "db-b").used, ["web-a", "web-b"]);
+    assert.deepEqual([node.used, node.run(30).changes], [["web-a", "db-b"], 0]);
+    assert.deepEqual(node.run(3, ({ target }) => target !== "db-b").used, ["web-a"]);
   });
 
   it("judges each task while there is no leader", () => {

@@ -2,26 +2,29 @@ import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { isBarred } from "../../../model/handover/bars.ts";
-import { isGlobal, isJob } from "../../../model/service-mode.ts";
+import { desiredReplicas, isGlobal, isJob } from "../../../model/service-mode.ts";
 import { timestampMs } from "../../../model/time.ts";
+import { isUnreachable, isUpOn } from "../../../model/unreachable.ts";
 import { allows } from "../../../model/volumes/allowed-nodes.ts";
 import type { Action } from "../actions.ts";
 import { haveSameSpec, isTaskDirty } from "../dirty.ts";
+import { wasLostInRestart } from "../origin.ts";
 import { slotKeysOf } from "../slots.ts";
+import { hasAnonymousVolumes, isSoleWriter } from "../task-data.ts";
 import {
   brokenPathsOf,
   byAge,
   hasEnded,
   isOnDownNode,
+  isUnassigned,
   type NodeLookup,
   observedState,
   shouldRun,
 } from "../task-facts.ts";
-import { isSoleWriter } from "./replacement-wait.ts";
 
 /**
- * A node reports all its tasks when it connects. It may be restarting this one, or have reported it just before it was
- * marked. After this time the slot goes on with its replacement, if one runs.
+ * A node reports all its tasks when it connects. It may be restarting this one, or its health check may keep
+ * failing. After this time the slot goes on with its replacement, if one runs.
  */
 const reportWaitMs = 30_000;
 const pathPollMs = 5_000;
@@ -58,7 +61,8 @@ function planTask(
   const isDone = (one: Task) => isJob(service) && observedState(one) === "COMPLETE";
   if (node === undefined || mustStop(service, task, nodes) || later.some(isDone)) return giveUp;
   if (isDone(task)) return [adoption(task, later)];
-  if (hasEnded(task)) return giveUp;
+  if (hasEnded(task)) return [...giveUp, ...allowFailback(task, node, later, nowMs)];
+  if (later.some((other) => hasNewerData(other, nodes))) return giveUp;
 
   const runs = (one: Task) =>
     shouldRun(one) && observedState(one) === "RUNNING" && !isOnDownNode(one, nodes);
@@ -69,7 +73,7 @@ function planTask(
       ? tasks.find((one) => runs(one) && !isTaskDirty(service, one, nodes))
       : later.find(runs);
   const isReplaced = replacement !== undefined;
-  if (isReplaced && (isOutdated || isWorse(service, task, node, replacement, nodes))) return giveUp;
+  if (isReplaced && (isOutdated || isWorse(service, task, node))) return giveUp;
 
   const isBack = node.status?.state !== "DOWN";
   const isReported = task.unreachable?.isReported === true && isBack;
@@ -77,12 +81,48 @@ function planTask(
   if (isReplaced !== task.unreachable?.isReplaced || isReported !== task.unreachable.isReported)
     actions.push({ kind: "setUnreachable", taskId: task.id, isReplaced });
   if (!isBack) return actions;
-  const trustedMs = isReported ? 0 : timestampMs(node.meta?.updatedAt) + reportWaitMs;
-  const atMs = isReplaced && brokenPathsOf(task, nodes) > 0 ? nowMs + pathPollMs : trustedMs;
-  if (atMs > nowMs) return [...actions, { kind: "wakeAt", atMs }];
-  if (isReplaced && !isReported) return giveUp;
+  // Clients on its node may reach no other replica.
+  if (isReplaced && brokenPathsOf(task, nodes) > 0)
+    return [...actions, { kind: "wakeAt", atMs: nowMs + pathPollMs }];
+  // A node that cannot run this check leaves its result out.
+  const isConfirmed = isReported && task.unreachable?.isHealthy !== false;
+  if (!isConfirmed) {
+    const atMs = (node.status?.returnedAtMs ?? timestampMs(node.meta?.updatedAt)) + reportWaitMs;
+    if ((isReplaced || !isReported) && atMs > nowMs) return [...actions, { kind: "wakeAt", atMs }];
+    if (isReplaced) return [...giveUp, ...allowFailback(task, node, later, nowMs)];
+    // This lasts until it passes its check, fails for good, or is replaced.
+    if (isReported && hasAlternative(service, later)) return actions;
+  }
   // The successors of an update stay, and take over in the update's order.
   return [adoption(task, isOutdated ? later.filter((one) => haveSameSpec(one, task)) : later)];
+}
+
+/** Whether other tasks may serve instead of the original, now or soon. */
+function hasAlternative(service: Service, later: readonly Task[]): boolean {
+  return (
+    desiredReplicas(service) !== 1 || later.some((task) => shouldRun(task) && !isUnassigned(task))
+  );
+}
+
+/** Lets the slot return to its node with a new task, unless it was a restart of the host that ended the original. */
+function allowFailback(task: Task, node: Node, later: readonly Task[], nowMs: number): Action[] {
+  if (task.jobIteration || wasLostInRestart(task, node, nowMs)) return [];
+  const origin = { nodeId: node.id, phase: "ORIGIN_RECONNECTED", sinceMs: nowMs } as const;
+  return later
+    .filter((other) => shouldRun(other) && !isUnassigned(other))
+    .map(({ id }) => ({ kind: "setOrigin", taskId: id, origin }));
+}
+
+/** Whether the replacement is in service, and its removal would take away what it has written. */
+function hasNewerData(replacement: Task, nodes: NodeLookup): boolean {
+  const node = nodes.get(replacement.nodeId);
+  const isLive =
+    (shouldRun(replacement) || isUnreachable(replacement)) && isUpOn(node, replacement);
+  if (!isLive || replacement.jobIteration) return false;
+  return (
+    hasAnonymousVolumes(replacement, node) ||
+    Boolean(replacement.kept?.volumes.length && nodes.hasVolumeOf?.(replacement))
+  );
 }
 
 /** Whether the task would have been stopped by now, had it been reachable, and could do harm if it served on. */
@@ -97,14 +137,8 @@ function mustStop(service: Service, task: Task, nodes: NodeLookup): boolean {
   );
 }
 
-/** Whether the replacement is the one of the pair to keep. Otherwise it is the original, which restores the spread. */
-function isWorse(
-  service: Service,
-  task: Task,
-  node: Node,
-  replacement: Task,
-  nodes: NodeLookup,
-): boolean {
+/** Whether a running replacement is the one of the pair to keep, however healthy the original is. */
+function isWorse(service: Service, task: Task, node: Node): boolean {
   return Boolean(
     observedState(task) !== "RUNNING" ||
       task.moving ||
@@ -112,8 +146,7 @@ function isWorse(
       node.spec?.availability === "DRAIN" ||
       !allows(task.spec, node) ||
       // The replacement has written data that the original does not know of.
-      isSoleWriter(service, task, node) ||
-      (replacement.kept?.volumes.length && nodes.hasVolumeOf?.(replacement)),
+      isSoleWriter(service, task, node),
   );
 }
 

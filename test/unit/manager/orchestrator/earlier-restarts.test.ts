@@ -12,7 +12,16 @@ describe("the restarts that a new task inherits", () => {
   };
   const cases: [name: string, before: TaskInput[], count: number | undefined][] = [
     ["one for each failed task", [{}, {}], 2],
-    ["those in place too", [{ status: { state: "FAILED", localRestarts: { count: 3 } } }], 4],
+    [
+      "no restarts of a service in place",
+      [{ status: { state: "FAILED", localRestarts: { count: 3 } } }],
+      undefined,
+    ],
+    [
+      "those of a job",
+      [{ jobIteration: {}, status: { state: "FAILED", localRestarts: { count: 3 } } }],
+      4,
+    ],
     ["none of a stopped task", [{ status: { state: "SHUTDOWN" } }], undefined],
     ["none of an older spec", [{ specVersion: { index: 4 } }], undefined],
     ["none without a limit", [{ spec: {} }], undefined],

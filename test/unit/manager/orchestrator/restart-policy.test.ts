@@ -139,13 +139,18 @@ describe("mayRestart", () => {
     });
   }
 
-  it("counts the restarts of a node without a leader", () => {
+  it("counts the restarts of a node without a leader only for jobs", () => {
     const status = { state: "FAILED" as const, localRestarts: { count: 2, atMs: [t0, t0 + 1] } };
-    const results = [2, 3].map((maxAttempts) => {
-      const task = aTask({ spec: aTaskSpec({ restart: { maxAttempts } }), status });
-      return mayRestart(task, [task]);
-    });
-    assert.deepEqual(results, [false, true]);
+    const results = [{}, null].map((jobIteration) =>
+      [2, 3].map((maxAttempts) => {
+        const task = aTask({ spec: aTaskSpec({ restart: { maxAttempts } }), status, jobIteration });
+        return mayRestart(task, [task]);
+      }),
+    );
+    assert.deepEqual(results, [
+      [false, true],
+      [true, true],
+    ]);
   });
 
   it("does not count tasks of other versions", () => {

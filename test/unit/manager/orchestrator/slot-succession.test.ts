@@ -174,6 +174,15 @@ table(
 const lost = { ...stopping, unreachable: {} };
 const back = { ...stopping, unreachable: { isReported: true } };
 const replaced = { ...stopping, unreachable: { isReported: true, isReplaced: true } };
+const failing = (isReplaced: boolean) => ({
+  ...stopping,
+  unreachable: { isReported: true, isReplaced, isHealthy: false },
+});
+const returnedAt = (returnedAtMs: number) => [
+  aNode({ status: { state: "READY_NODE", returnedAtMs } }),
+  aHost(2),
+];
+const anonymous = aTaskSpecMounting("");
 const elsewhere = { nodeId: "node2" };
 const partitioned = [aNode(down), aHost(2)];
 const otherPlans = "wake at 0";
@@ -191,6 +200,33 @@ table(
     "is adopted before all else": [
       { tasks: attempts(replaced, elsewhere) },
       "adopt try1 over try2",
+    ],
+    "waits for its health check beside a replacement": [
+      { tasks: attempts(failing(true), elsewhere), nodes: returnedAt(90_000) },
+      `wake at 120, ${otherPlans}`,
+    ],
+    "is given up if that keeps failing": [
+      { tasks: attempts(failing(true), elsewhere), nodes: returnedAt(60_000) },
+      `giveUp try1, setOrigin try2, ${otherPlans}`,
+    ],
+    "displaces no starting replacement meanwhile": [
+      {
+        tasks: attempts(failing(false), { ...elsewhere, ...seen("STARTING") }),
+        nodes: returnedAt(1),
+      },
+      otherPlans,
+    ],
+    "does not join other replicas meanwhile": [
+      { tasks: attempts(failing(false)), spec: { replicated: { replicas: 2 } } },
+      otherPlans,
+    ],
+    "needs no check as the only one": [
+      { tasks: attempts(failing(false), unplaced) },
+      "adopt try1 over try2",
+    ],
+    "is given up for a replacement with an anonymous volume": [
+      { tasks: attempts(replaced, { ...elsewhere, spec: anonymous }) },
+      givenUp,
     ],
     "is not adopted before its node reports it": [
       { tasks: attempts(lost) },

@@ -22,8 +22,8 @@ import { deadlineOf, endRun } from "../../../../src/manager/orchestrator/modes/j
 import { nodesOf } from "../../../../src/manager/orchestrator/node-list.ts";
 import { nodeSlot, numberedSlot, slotsOf } from "../../../../src/manager/orchestrator/slots.ts";
 import { superviseSlot } from "../../../../src/manager/orchestrator/supervise-slot.ts";
+import { isSoleWriter } from "../../../../src/manager/orchestrator/task-data.ts";
 import { withUnreachable } from "../../../../src/manager/orchestrator/unreachable/plan-unreachable.ts";
-import { isSoleWriter } from "../../../../src/manager/orchestrator/unreachable/replacement-wait.ts";
 import { fallbackOf } from "../../../../src/manager/orchestrator/updates/stand-in.ts";
 import {
   aNode,

@@ -180,7 +180,10 @@ describe("a task whose node the leader has lost", () => {
   }
 
   it("is never told to stop while it may be adopted", () => {
-    assert.deepEqual(taskItem(aTask(marked), false).task, aTask());
+    assert.deepEqual(
+      taskItem(aTask(marked), false).task,
+      aTask({ ...marked, desiredState: "RUNNING" }),
+    );
     assert.equal(
       taskItem(aTask({ ...marked, desiredState: "REMOVE" }), false).task?.desiredState,
       "REMOVE",

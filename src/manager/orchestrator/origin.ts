@@ -1,0 +1,63 @@
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Origin } from "../../gen/skep/Origin.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { isJob } from "../../model/service-mode.ts";
+import type { NodeLookup } from "./task-facts.ts";
+import {
+  createdAtMs,
+  endedByItself,
+  hasEnded,
+  isOnDownNode,
+  isShuttingDown,
+  observedAtMs,
+  runningAtMs,
+  shouldRun,
+} from "./task-facts.ts";
+
+/** Hosts that restart within this time make a cold start, and a slot remembers its former node for as long. */
+export const failbackWindowMs = 10 * 60_000;
+
+export function hasJustRestarted(node: Node | undefined, nowMs: number): boolean {
+  return node?.restartedAtMs !== undefined && nowMs - node.restartedAtMs < failbackWindowMs;
+}
+
+/** Whether a restart of its host has ended the task, abruptly or in an orderly shutdown. */
+export function wasLostInRestart(task: Task, node: Node | undefined, nowMs: number): boolean {
+  if (isShuttingDown(node) || task.status?.reason?.kind === "host-restarted") return true;
+  return (
+    hasJustRestarted(node, nowMs) &&
+    (runningAtMs(task) ?? createdAtMs(task)) < (node?.restartedAtMs ?? 0)
+  );
+}
+
+/** When the origin of a task that has run expires. The wait for a place, or for hosts that are off, does not count. */
+export function originExpiryMs(task: Task, { phase, sinceMs }: Origin): number {
+  const startMs = phase === "ORIGIN_FAILOVER" ? (runningAtMs(task) ?? observedAtMs(task)) : sinceMs;
+  return startMs + failbackWindowMs;
+}
+
+/** Pure: the origin of a slot's next task. `before` are its earlier ones, oldest first. */
+export function originAfter(
+  service: Service,
+  before: readonly Task[],
+  { nodes, nowMs }: { readonly nodes?: NodeLookup; readonly nowMs: number },
+): Origin | undefined {
+  const last = before.at(-1);
+  if (last === undefined || nodes === undefined || isJob(service)) return undefined;
+  const { origin } = last;
+  const isLost = (task: Task) =>
+    isOnDownNode(task, nodes) || wasLostInRestart(task, nodes.get(task.nodeId), nowMs);
+  // Another kind of move, an update and a failed failback leave the choice to the scheduler.
+  if (before.some((task) => shouldRun(task) && !hasEnded(task) && !isLost(task)))
+    return last.moving && origin?.phase === "ORIGIN_FAILBACK" ? origin : undefined;
+  const wasPreempted = origin && last.moving && !endedByItself(last);
+  if (isLost(last) || wasPreempted)
+    return { nodeId: origin?.nodeId ?? last.nodeId, phase: "ORIGIN_FAILOVER", sinceMs: nowMs };
+  if (!origin || originExpiryMs(last, origin) <= nowMs) return undefined;
+  return {
+    ...origin,
+    phase: "ORIGIN_INHERITED",
+    sinceMs: originExpiryMs(last, origin) - failbackWindowMs,
+  };
+}

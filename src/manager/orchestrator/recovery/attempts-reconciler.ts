@@ -1,0 +1,32 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Reconciler } from "../../../store/reconcile-loop.ts";
+import { restAfter } from "../../../store/reconcile-loop.ts";
+import type { Transaction } from "../../../store/store-view.ts";
+import { observedAtMs } from "../task-facts.ts";
+import { currentOutages, isOpenFailure, nextOutages } from "./outages.ts";
+
+const key = "cluster";
+const pollMs = 2_000;
+
+/** Gives slots back the restart attempts that they have used during an outage, once that is over. */
+export const attemptsReconciler: Reconciler = {
+  name: "restart attempts",
+  keysOf(event) {
+    if (event.table !== "task" || event.kind === "remove" || event.object.outages) return [];
+    return isOpenFailure(event.object, observedAtMs(event.object)) ? [key] : [];
+  },
+  allKeys: () => [key],
+  reconcile(view, _key, { nowMs }) {
+    const failures = [...view.all("task")].filter((task) => isOpenFailure(task, nowMs));
+    if (failures.length === 0) return { changes: [] };
+    const current = currentOutages(view, nowMs);
+    const hasUnknownNodes = [...view.all("node")].some(({ status }) => status?.state === "UNKNOWN");
+    const changes = failures.flatMap((task) => {
+      const outages = nextOutages(task, current, { nowMs, hasUnknownNodes });
+      return isDeepStrictEqual(outages, task.outages)
+        ? []
+        : (tx: Transaction) => tx.update("task", { ...task, outages });
+    });
+    return { changes, wakeAtMs: nowMs + pollMs, restMs: restAfter(view.count("task")) };
+  },
+};

@@ -1,0 +1,55 @@
+import type { Task } from "../../../gen/skep/Task.ts";
+import { toTimestamp } from "../../../model/time.ts";
+import { priorityOf } from "../../../scheduler/task-queue.ts";
+import { writeClaim } from "../../../scheduler/write-placement.ts";
+import type { Decision, Reconciler } from "../../../store/reconcile-loop.ts";
+import { restAfter } from "../../../store/reconcile-loop.ts";
+import type { StoreView, Transaction } from "../../../store/store-view.ts";
+import { applyAction, decisionOf } from "../apply-action.ts";
+import { hasEnded, shouldRun } from "../task-facts.ts";
+import { planFailbacks } from "./failback.ts";
+import { lacksCapacity, planPreemption } from "./preemption.ts";
+
+/** Tasks of all services compete for the same capacity, so one decision covers them. */
+const key = "cluster";
+
+/** Restores the placement from before a fault, by preemption and failback. */
+export const placementReconciler: Reconciler = {
+  name: "placement",
+  keysOf(event) {
+    if (event.table !== "task") return event.table === "node" ? [key] : [];
+    const task = event.object;
+    const mayFreeCapacity = hasEnded(task) && Boolean(task.spec?.resources?.reservations);
+    return task.origin || mayFreeCapacity || lacksCapacity(task) ? [key] : [];
+  },
+  allKeys: () => [key],
+  reconcile(view, _key, { nowMs }) {
+    const [waiting, withOrigin]: [Task[], Task[]] = [[], []];
+    for (const task of view.all("task")) {
+      if (lacksCapacity(task)) waiting.push(task);
+      else if (task.origin && shouldRun(task) && !hasEnded(task)) withOrigin.push(task);
+    }
+    const decision =
+      firstPreemption(view, waiting, nowMs) ??
+      decisionOf(planFailbacks(view, withOrigin, nowMs), nowMs);
+    return { ...decision, restMs: restAfter(view.count("task")) };
+  },
+};
+
+// Each preemption changes what the next one needs.
+function firstPreemption(
+  view: StoreView,
+  waiting: readonly Task[],
+  nowMs: number,
+): Decision | undefined {
+  for (const task of waiting.toSorted((a, b) => priorityOf(b) - priorityOf(a))) {
+    const { actions, claim } = planPreemption(view, task, nowMs) ?? {};
+    if (actions === undefined) continue;
+    const apply = (tx: Transaction) => {
+      for (const action of actions) applyAction(tx, action, nowMs);
+      if (claim) writeClaim(tx, claim, toTimestamp(nowMs));
+    };
+    return { changes: [apply], alsoDecide: [key] };
+  }
+  return undefined;
+}

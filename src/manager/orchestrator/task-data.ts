@@ -1,0 +1,23 @@
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Service } from "../../gen/skep/Service.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { keptPathsOn } from "../../model/kept/kept-volumes.ts";
+import { keeperOf } from "../../model/mounts/kept-paths.ts";
+import { desiredReplicas } from "../../model/service-mode.ts";
+import { isExternalMount } from "../../model/volumes/external-mount.ts";
+
+/** Whether the task is its service's only writer of a volume that a replacement would mount from another node. */
+export function isSoleWriter(service: Service, task: Task, node: Node): boolean {
+  return (task.spec?.container?.mounts ?? []).some(
+    (mount) =>
+      mount.type === "VOLUME" &&
+      !mount.readOnly &&
+      (desiredReplicas(service) === 1 || mount.source.includes(".Task.Slot")) &&
+      isExternalMount(node, mount),
+  );
+}
+
+/** Whether the task has volumes that its successor would not get. Nodes do not report whether these are empty. */
+export function hasAnonymousVolumes(task: Task, node: Node | undefined): boolean {
+  return keeperOf(task) === undefined && keptPathsOn(node, task).length > 0;
+}

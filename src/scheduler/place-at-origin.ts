@@ -1,0 +1,55 @@
+import type { Task } from "../gen/skep/Task.ts";
+import { hasBinds } from "../model/host-paths/binds.ts";
+import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
+import type { VolumeView } from "../model/volumes/volume-view.ts";
+import { takesTasks } from "./filters/ready.ts";
+import { groupKeyOf } from "./node-info.ts";
+import type { Assignment, Placements, SchedulingPass } from "./scheduling-pass.ts";
+import { keepsFailing } from "./spread.ts";
+import { dataAnchorOf } from "./volumes/path-anchor.ts";
+
+/** Places tasks on the nodes that their slots had before a failover, where that is possible. Returns the other tasks. */
+export function* placeAtOrigins(
+  view: () => VolumeView,
+  pass: SchedulingPass,
+  batch: readonly Task[],
+): Generator<Placements, readonly Task[]> {
+  if (!batch.some(({ origin }) => origin)) return batch;
+  const assignments: Assignment[] = [];
+  const others: Task[] = [];
+  for (const task of batch) {
+    const nodeId = usableOriginOf(view(), pass, task);
+    const [assignment] = nodeId ? pass.placePreassigned({ ...task, nodeId }).assignments : [];
+    if (assignment) assignments.push(assignment);
+    else others.push(task);
+  }
+  if (assignments.length > 0) pass.sortAgain();
+  yield { assignments, unplaced: [] };
+  return others;
+}
+
+/** Pure: whether the task's volumes and bind mounts leave it free to run on its origin. */
+export function dataAllowsOrigin(view: VolumeView, task: Task): boolean {
+  const { origin, spec } = task;
+  if (!origin) return false;
+  if (!hasNamedVolumes(spec) && !hasBinds(spec)) return true;
+  const anchor = dataAnchorOf(view, task);
+  if (anchor.kind !== "free" && (anchor.kind !== "some" || anchor.excluded.includes(origin.nodeId)))
+    return false;
+  const preferred = view.get("node", anchor.preferred);
+  return (
+    origin.phase === "ORIGIN_FAILBACK" ||
+    !preferred ||
+    preferred.id === origin.nodeId ||
+    !takesTasks(preferred)
+  );
+}
+
+function usableOriginOf(view: VolumeView, pass: SchedulingPass, task: Task): string | undefined {
+  const load = task.origin && task.nodeId === "" ? pass.loadOf(task.origin.nodeId) : undefined;
+  if (load === undefined || !dataAllowsOrigin(view, task)) return undefined;
+  if (task.origin?.phase === "ORIGIN_FAILBACK") return load.id;
+  const isAvoided =
+    pass.avoidanceFor(task)(load) > 0 || keepsFailing(load, groupKeyOf(task), pass.nowMs);
+  return isAvoided ? undefined : load.id;
+}

@@ -1,0 +1,80 @@
+import { isIPv6, Socket } from "node:net";
+import type { Clock } from "../../base/clock.ts";
+import { errnoCode } from "../../base/errors.ts";
+import { socketInNamespace } from "../../base/kernel/namespace-socket.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import { usesHostNetwork } from "../../model/networks/host-network.ts";
+import { routedPorts } from "../../model/routes/service-routes.ts";
+import { containerIdOf } from "../../model/task-name.ts";
+import type { ContainerRuntime } from "../../runtime/container-runtime.ts";
+import { listeningAddresses, listeningPorts, readSocketTables } from "./await-listening.ts";
+
+const timeoutMs = 5_000;
+const portsMax = 16;
+/** Without a Host header, which Redis would log as an attack. */
+const httpRequest = "GET / HTTP/1.0\r\nUser-Agent: skep-probe\r\n\r\n";
+
+export interface PortProbe {
+  readonly port: number;
+  /** Undefined if nothing listens there. */
+  readonly host: string | undefined;
+  /** Otherwise the probe only connects and ends its side, because the protocol is unknown. */
+  readonly sendsRequest: boolean;
+}
+
+/** Pure: the TCP ports that must react. Routed and published ones get a request, as they do from any stranger. */
+export function planPortProbes(task: Task, socketTables: string): PortProbe[] {
+  const routed = routedPorts(task.serviceAnnotations?.labels);
+  const exposed = [...routed, ...(task.endpoint?.ports ?? []).map(({ targetPort }) => targetPort)];
+  // In the host's namespace, the other ports may belong to any program.
+  const listening = listeningPorts(socketTables).filter(
+    (port) => exposed.includes(port) || !usesHostNetwork(task.spec),
+  );
+  return [...new Set([...routed, ...listening])].slice(0, portsMax).map((port) => ({
+    port,
+    host: listeningAddresses(socketTables, port)[0],
+    sendsRequest: exposed.includes(port),
+  }));
+}
+
+/** Stands in for a health check: passes if no process of the task is suspended, and all its ports react. */
+export async function runDefaultProbe(
+  task: Task,
+  runtime: ContainerRuntime,
+  clock: Clock,
+): Promise<boolean> {
+  const id = containerIdOf(task.id);
+  if ((await runtime.usage.top(id)).some(({ state }) => state === "T")) return false;
+  const { pid } = runtime.info(id);
+  const probes = planPortProbes(task, await readSocketTables(pid));
+  return (await Promise.all(probes.map((probe) => reacts(pid, probe, clock)))).every(Boolean);
+}
+
+// The kernel accepts connections for a program that hangs, but only the program answers or closes them.
+async function reacts(
+  pid: number,
+  { host, port, sendsRequest }: PortProbe,
+  clock: Clock,
+): Promise<boolean> {
+  if (host === undefined) return false;
+  // Without `manualStart`, which Node's types lack, it would read from the socket before that is connected.
+  const options = {
+    fd: socketInNamespace(`/proc/${pid}/ns/net`, "tcp", isIPv6(host) ? 6 : 4),
+    manualStart: true,
+  };
+  const socket = new Socket(options);
+  return await new Promise((resolve) => {
+    const end = (hasReacted: boolean): void => {
+      timer.cancel();
+      socket.destroy();
+      resolve(hasReacted);
+    };
+    const timer = clock.setTimer(timeoutMs, () => end(false));
+    socket.on("error", (error) => end(errnoCode(error) === "ECONNRESET"));
+    socket.connect(port, host, () => {
+      socket.once("readable", () => end(true));
+      if (sendsRequest) socket.write(httpRequest);
+      else socket.end();
+    });
+  });
+}
