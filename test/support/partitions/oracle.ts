@@ -29,9 +29,9 @@ export function isOwed(
     !has(faults, task.node, hostFaults) &&
     !(isKilled(task, faults) && has(faults, task.node, daemonFaults)) &&
     !brokenPaths(faults).some((path) => joins(path, entry, task.node));
-  // Without its daemon, a host answers no names, and cannot avoid a backend.
+  // Without its daemon, a host cannot avoid a backend.
   if (has(faults, entry, daemonFaults))
-    return way !== "name" && backends.every((task) => answers(task) && !isKilled(task, faults));
+    return backends.every((task) => answers(task) && !isKilled(task, faults));
   return backends.some(answers);
 }
 
