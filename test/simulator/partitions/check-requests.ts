@@ -12,9 +12,9 @@ const avoidLowMtuMs = 30_000;
 export function checkRequests(witness: Witness): void {
   for (const service of witness.services) {
     if (service.spec?.replicatedJob) continue;
-    // It has never had room.
-    if (!witness.ground.runs.some(({ task }) => task.serviceId === service.id)) continue;
-    const wanted = witness.ground.running(service.id).filter((run) => !witness.isUnwanted(run));
+    const wanted = witness.ground
+      .running(service.id)
+      .filter((run) => !run.hungAtMs && !witness.isUnwanted(run));
     for (const client of witness.hosts) {
       if (witness.ground.isOn(client.name) && witness.isMember(client.name))
         checkClient(witness, client, service, wanted);

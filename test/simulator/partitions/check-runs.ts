@@ -27,13 +27,23 @@ export class RunCheck {
     const witness = this.#witness;
     const { ground, leader } = witness;
     for (const run of ground.runs) {
-      if (witness.isUnwanted(run)) this.#unwanted.add(run.task.id);
+      if (witness.isUnwanted(run) || this.#hasLostToOriginal(run)) this.#unwanted.add(run.task.id);
       if (run.task.jobIteration && leader && !this.#isSeen(run.host)) this.#unseen.add(run);
       if (run.end === "crashed" || run.end === "lost power") this.#awaitSuccessor(run);
       if (run.end || witness.isMember(run.host) || ground.away.has(run.host)) continue;
       if (leader && ground.passes("control", run.host, leader.name))
         witness.tolerate(removalMs, `${runName(run)} runs on, though its node was removed`);
     }
+  }
+
+  // A node that is out of touch learns of that much later, when the original may be gone.
+  #hasLostToOriginal({ task, host, startMs }: Run): boolean {
+    const { view, ground } = this.#witness;
+    if (view.get("task", task.id)?.desiredState !== "REMOVE" || this.#witness.isInTouch(host, 0))
+      return false;
+    return ground
+      .runsOfSlot(task)
+      .some((other) => other.startMs < startMs && !other.end && !other.hungAtMs);
   }
 
   #isSeen(host: string): boolean {

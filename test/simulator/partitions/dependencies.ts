@@ -42,10 +42,7 @@ export class Dependencies {
   // Only faults of hosts and links are simulated here. Others may rightly exhaust the callers' restart attempts.
   #mayFailByItself(name: string): boolean {
     const { id, spec } = must(this.#witness.view.byName("service", name), name);
-    const hasRun = this.#witness.ground.runs.some(({ task }) => task.serviceId === id);
-    return (
-      !hasRun || this.#witness.targeted.has(id) || spec?.task?.restart?.condition === "RESTART_NONE"
-    );
+    return this.#witness.targeted.has(id) || spec?.task?.restart?.condition === "RESTART_NONE";
   }
 
   #answers(name: string, client: SimHost): boolean {

@@ -1,6 +1,7 @@
 import { must } from "../../../src/base/assert.ts";
 import { errorMessage } from "../../../src/base/errors.ts";
 import { type Random, randomInteger } from "../../../src/base/random.ts";
+import type { ServiceSpec } from "../../../src/gen/skep/ServiceSpec.ts";
 import { isUnassigned } from "../../../src/manager/orchestrator/task-facts.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 import { workerNode } from "../cluster/agent.ts";
@@ -18,7 +19,14 @@ import { changes, controlFaults, Events, otherFaults, shutdownMs } from "./event
 import { Ground, tickMs } from "./ground.ts";
 import { SimHost } from "./host.ts";
 import { Witness } from "./witness.ts";
-import { describeService, pick, randomServices, volumeName } from "./workloads.ts";
+import {
+  describeService,
+  fillingService,
+  pick,
+  randomServices,
+  reservedBytesOf,
+  volumeName,
+} from "./workloads.ts";
 
 /** Up to five hosts with a few services, and time to heal after faults and changes, or after a restart of all hosts. */
 export class PartitionSim {
@@ -76,7 +84,7 @@ export class PartitionSim {
     if (specs.some(({ task }) => task?.container?.mounts.length))
       world.addVolumes(new VolumeOracle(world.report, world.count));
     world.count(managers.length === 1 ? "one manager" : "three managers");
-    ground.story.push(`hosts: ${names.join(", ")}`, ...specs.map(describeService));
+    ground.story.push(`hosts: ${names.join(", ")}`);
     await world.pass(1_000);
     await this.#request(async (control, store) => {
       for (const name of workers) await store.update((tx) => tx.create("node", workerNode(name)));
@@ -95,20 +103,28 @@ export class PartitionSim {
     witness.isColdStart = isColdStart;
     this.#tick(witness);
     await this.#untilAtRest(witness);
-    for (const spec of specs) {
-      await this.#request((control) => control.createService({ spec }));
-      await world.pass(1_000);
-    }
-    await this.#untilAtRest(witness);
-    if (![...witness.view.all("task")].some(isUnassigned)) {
-      for (const { id } of witness.services)
-        witness.initialHosts.set(
-          id,
-          ground.running(id).map(({ host }) => host),
-        );
+    await this.#createServices(witness, specs);
+    if (reservedBytesOf(specs[0]?.task) > 0 && this.#random.float() < 0.6)
+      await this.#createServices(witness, [
+        fillingService(names.map((name) => witness.freeBytesOn(name))),
+      ]);
+    const waiting = [...witness.view.all("task")].filter(isUnassigned);
+    for (const { id } of witness.services) {
+      const hosts = ground.running(id).map(({ host }) => host);
+      if (waiting.length === 0) witness.initialHosts.set(id, hosts);
+      if (hosts.length === 0) witness.target(id);
     }
     if (world.volumes) await this.#request(backUp(volumeName));
     return witness;
+  }
+
+  async #createServices(witness: Witness, specs: readonly ServiceSpec[]): Promise<void> {
+    for (const spec of specs) {
+      this.#ground.story.push(describeService(spec));
+      await this.#request((control) => control.createService({ spec }));
+      await this.world.pass(1_000);
+    }
+    await this.#untilAtRest(witness);
   }
 
   /** Restarts all hosts, together or one after the other. Returns the time until the last one has booted. */

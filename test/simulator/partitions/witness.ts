@@ -135,13 +135,18 @@ export class Witness {
     const spec = this.view.get("service", serviceId)?.spec;
     return hosts.some((name) => {
       const runs = this.ground.runs.filter(({ host, end }) => host === name && !end);
-      const usedBytes = runs.reduce((sum, { task }) => sum + reservedBytesOf(task.spec), 0);
       const replicasMax = spec?.global ? 1 : roomFor(spec?.task?.placement, [name]);
       return (
-        usedBytes + reservedBytesOf(spec?.task) <= hostMemoryBytes &&
+        reservedBytesOf(spec?.task) <= this.freeBytesOn(name) &&
         runs.filter(({ task }) => task.serviceId === serviceId).length < replicasMax
       );
     });
+  }
+
+  freeBytesOn(name: string): number {
+    return this.ground.runs
+      .filter(({ host, end }) => host === name && !end)
+      .reduce((free, { task }) => free - reservedBytesOf(task.spec), hostMemoryBytes);
   }
 
   target(serviceId: string): void {

@@ -80,6 +80,20 @@ export function randomServices(
   ].filter((spec) => spec !== false);
 }
 
+/** A service whose replicas take nearly all of the hosts' free memory. */
+export function fillingService(freeBytes: readonly number[]): ServiceSpec {
+  const memoryBytes = 4 * gib;
+  return aServiceSpec({
+    annotations: { name: "filler" },
+    replicated: {
+      replicas: freeBytes.reduce((sum, free) => sum + Math.floor(free / memoryBytes), 0),
+    },
+    task: aTaskSpec({ container: { image: "ok:1" }, resources: { reservations: { memoryBytes } } }),
+    endpoint: { ports: [{ targetPort: 80 }] },
+    update: { parallelism: 1, failureAction: "CONTINUE_UPDATE", monitor: toDuration(1_000) },
+  });
+}
+
 /** The name of the service without which the program exits. */
 export function dependencyOf(spec: TaskSpec | null): string | undefined {
   return spec?.container?.args[0];

@@ -15,7 +15,7 @@ describe("the oracle of partial failures", () => {
   const rows: [faults: Fault[], way: Way, want: string][] = [
     [between("control", 1, [2, 3]), "name", "web,db"],
     [[frozen(3)], "name", "web,db"],
-    [[frozen(1)], "name", ""],
+    [[frozen(1)], "name", "web,db"],
     [[frozen(1)], "VIP", "web,db"],
     [[frozen(1), path], "VIP", ""],
     [[path], "VIP", "web"],
