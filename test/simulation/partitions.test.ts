@@ -7,6 +7,10 @@ const required = [
   ...controlFaults,
   ...otherFaults,
   ...changes,
+  "hang",
+  "crash for lack of a dependency",
+  "restart after a shutdown",
+  "restart after a power cut",
   "one manager",
   "three managers",
   "one of a pair stopped",
@@ -38,13 +42,8 @@ describe("partial failures in a simulated cluster", function () {
     );
   });
 
-  for (const [from, name] of [
-    [509, "keep the place of a task that may be adopted"],
-    [773, "forward the requests of an absent node to a replacement that has stopped"],
-  ] as const) {
-    it(name, async () => {
-      const options = { from, seeds: 1, steps: 1, heaviest: false, partitions: true, jobs: 1 };
-      assert.deepEqual((await runSeeds(options)).failures, []);
-    });
-  }
+  it("give a task the memory back that replacements have taken", async () => {
+    const options = { from: 99, seeds: 1, steps: 1, heaviest: false, partitions: true, jobs: 1 };
+    assert.deepEqual((await runSeeds(options)).failures, []);
+  });
 });

@@ -33,9 +33,13 @@ export function whyNotAtRest(witness: Witness): string | undefined {
     const why = whyUnsettled(witness, service, runs) ?? whyNotSpread(witness, service, runs);
     if (why) return why;
   }
-  // Frequent elections stay a problem for ten minutes.
+  // Frequent elections and crashes stay a problem for some minutes.
+  const crashed = witness.ground.runs.flatMap((run) =>
+    run.lackedDependency ? run.task.serviceId : [],
+  );
   const problem = problemsOf(witness).find(
-    ({ objectId, kind }) => !short.has(objectId) && kind !== "elections",
+    ({ objectId, kind }) =>
+      !short.has(objectId) && !crashed.includes(objectId) && kind !== "elections",
   );
   return problem ? `a problem is left: ${problem.text}` : findDuplicateAllocation(view);
 }
