@@ -21,11 +21,13 @@ import { Restarter } from "./executor/restarter.ts";
 import type { TaskHealth } from "./executor/task-health.ts";
 import { nodeStorage } from "./executor/task-storage.ts";
 import { NodeNetwork } from "./node-network.ts";
+import { UnwrittenVolumes } from "./unwritten-volumes.ts";
 import type { Edge, WorkerCore, WorkerPart, WorkerPlatform } from "./worker-platform.ts";
 
 /** Turns this node's assignments into running tasks, and stores both. */
 export class NodeTasks {
   readonly network: NodeNetwork;
+  readonly unwrittenVolumes: UnwrittenVolumes;
   readonly attachments: AttachmentTasks;
   readonly health: TaskHealth;
   readonly executor: Executor;
@@ -44,7 +46,8 @@ export class NodeTasks {
     this.#store = store;
     this.#edge = platform?.edge;
     this.network = new NodeNetwork(core, this.#edge);
-    this.#parts = [...(platform?.parts ?? []), this.network];
+    this.unwrittenVolumes = new UnwrittenVolumes(core);
+    this.#parts = [...(platform?.parts ?? []), this.network, this.unwrittenVolumes];
     const { networking } = this.network;
     const containers = new ContainerTasks({
       ...core,

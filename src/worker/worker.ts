@@ -67,6 +67,7 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
     this.#parts = [
       ...(platform?.parts ?? []),
       this.#tasks.network,
+      this.#tasks.unwrittenVolumes,
       { connected: (leader) => orders.connected(leader), message: (one) => orders.follow(one) },
       new LogPublisher({
         ...core,

@@ -31,7 +31,7 @@ export type Action =
   | { readonly kind: "adopt"; readonly taskId: string; readonly replacementIds: readonly string[] }
   /** Makes the stop of an unreachable task final. */
   | { readonly kind: "giveUp"; readonly taskId: string }
-  /** Records or forgets where the task's slot ran before. The phase FAILBACK also moves the task there. */
+  /** Records or forgets where the task's slot ran before. The phase LEAVING starts a move there, and its end cancels that. */
   | { readonly kind: "setOrigin"; readonly taskId: string; readonly origin: Origin | undefined }
   /** Asks a node whether it can prepare a task that has no place yet. */
   | { readonly kind: "setTrial"; readonly taskId: string; readonly trial: Trial }

@@ -142,12 +142,14 @@ function setOrigin(
   { taskId, origin }: Extract<Action, { kind: "setOrigin" }>,
 ): void {
   const task = tx.get("task", taskId);
-  if (task === undefined || !shouldRun(task) || task.moving) return;
-  const { origin: _former, _origin, ...rest } = task;
-  tx.update(
-    "task",
-    origin ? { ...rest, origin, moving: origin.phase === "ORIGIN_FAILBACK" } : rest,
-  );
+  if (task === undefined || !shouldRun(task)) return;
+  const { origin: former, _origin, ...rest } = task;
+  if (task.moving && (origin || former?.phase !== "ORIGIN_LEAVING")) return;
+  tx.update("task", {
+    ...rest,
+    ...(origin && { origin }),
+    moving: origin?.phase === "ORIGIN_LEAVING",
+  });
 }
 
 function adopt(tx: ActionStore, taskId: string, replacementIds: readonly string[]): void {

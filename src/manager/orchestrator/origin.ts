@@ -2,7 +2,7 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { Origin } from "../../gen/skep/Origin.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { isJob } from "../../model/service-mode.ts";
+import { desiredReplicas, isJob } from "../../model/service-mode.ts";
 import type { NodeLookup } from "./task-facts.ts";
 import {
   createdAtMs,
@@ -48,12 +48,14 @@ export function originAfter(
   const { origin } = last;
   const isLost = (task: Task) =>
     isOnDownNode(task, nodes) || wasLostInRestart(task, nodes.get(task.nodeId), nowMs);
-  // Another kind of move, an update and a failed failback leave the choice to the scheduler.
-  if (before.some((task) => shouldRun(task) && !hasEnded(task) && !isLost(task)))
-    return last.moving && origin?.phase === "ORIGIN_FAILBACK" ? origin : undefined;
+  if (origin?.phase === "ORIGIN_LEAVING") return { ...origin, phase: "ORIGIN_FAILBACK" };
+  // Another kind of move, and an update, leave the choice to the scheduler.
+  if (before.some((task) => shouldRun(task) && !hasEnded(task) && !isLost(task))) return undefined;
   const wasPreempted = origin && last.moving && !endedByItself(last);
   if (isLost(last) || wasPreempted)
     return { nodeId: origin?.nodeId ?? last.nodeId, phase: "ORIGIN_FAILOVER", sinceMs: nowMs };
+  // Each further failback of a single replica could be another outage.
+  if (origin?.phase === "ORIGIN_FAILBACK" && desiredReplicas(service) === 1) return undefined;
   if (!origin || originExpiryMs(last, origin) <= nowMs) return undefined;
   return {
     ...origin,

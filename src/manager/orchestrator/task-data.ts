@@ -17,7 +17,14 @@ export function isSoleWriter(service: Service, task: Task, node: Node): boolean 
   );
 }
 
-/** Whether the task has volumes that its successor would not get. Nodes do not report whether these are empty. */
+/** Whether the task has volumes that its successor would not get. */
 export function hasAnonymousVolumes(task: Task, node: Node | undefined): boolean {
   return keeperOf(task) === undefined && keptPathsOn(node, task).length > 0;
+}
+
+/** Whether the task may have written to such volumes. */
+export function hasAnonymousData(task: Task, node: Node | undefined): boolean {
+  const unwritten =
+    node?.status?.state === "READY_NODE" ? node.description?.unwrittenVolumes : undefined;
+  return hasAnonymousVolumes(task, node) && !unwritten?.taskIds.includes(task.id);
 }

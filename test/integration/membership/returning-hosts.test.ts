@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { totalmem } from "node:os";
+import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import {
   httpGet,
@@ -77,7 +78,12 @@ describe("hosts that return", function () {
   it("displace a replacement only by a task that is healthy, and never its data", async () => {
     const check = ["--health-cmd", "test ! -e /hang", "--health-interval=10m"];
     const anonymous = "--mount=type=volume,target=/data";
-    const adopted = { checked: check, published: ["-p", "8081:80"], internal: [] };
+    const adopted = {
+      checked: check,
+      published: ["-p", "8081:80"],
+      internal: [],
+      reader: [anonymous],
+    };
     const replaced = { unhealthy: check, hung: ["-p", "8082:80"], frozen: [], writer: [anonymous] };
     await createAvoiding("h1", {
       ...adopted,
@@ -106,6 +112,7 @@ describe("hosts that return", function () {
       );
     }
     const replacements = await pidsOn(manager, Object.keys(replaced));
+    writeFileSync(`/proc/${(await containerOn(manager, "writer")).pid}/root/data/rows`, "1");
     const loads = [8082, 8083, 8084].map((port) =>
       startRequestLoad(`/run/netns/${manager.host.name}`, `http://${manager.host.ip}:${port}/`, 2),
     );
@@ -150,9 +157,9 @@ describe("hosts that return", function () {
     it(`run everything as before after all ${isOrderly ? "were shut down" : "have lost power"}`, async () => {
       const reserve = (share: number) => `--reserve-memory=${Math.round(totalmem() * share)}`;
       await createAvoiding("h2", { db: [reserve(0.5), "--mount=source=data,target=/data"] });
-      await createAvoiding("h1", { single: ["-p", "8080:80"] });
+      await createAvoiding("h1", { single: ["-p", "8080:80"], internal: [] });
       await create(`web --replicas 4 ${reserve(0.2)} server:1`);
-      await create("api --replicas 2 server:1");
+      await create("api --replicas 2 --mount=type=volume,target=/cache server:1");
       await Promise.all([converged("web", 4), converged("api", 2)]);
       writeFileSync(`/proc/${(await containerOn(manager, "db")).pid}/root/data/rows`, "1");
 
@@ -171,6 +178,7 @@ describe("hosts that return", function () {
       for (const [name, counts] of Object.entries({
         db: "1,0",
         single: "0,1",
+        internal: "0,1",
         web: "2,2",
         api: "1,1",
       }))
@@ -182,6 +190,28 @@ describe("hosts that return", function () {
       );
     });
   }
+
+  it("leave a task where it is if its successor fails on the former host", async () => {
+    const lock = join(manager.host.stateDir, "lock");
+    mkdirSync(lock);
+    const script = "test ! -e /lock/held && exec httpd -f";
+    const flags = ["-p", "8080:80", `--mount=type=bind,ro,source=${lock},target=/lock`];
+    await createAvoiding("h1", { app: [...flags, "--entrypoint", `sh -c '${script}'`] });
+    for (const daemon of [worker, manager]) await daemon.host.die();
+    await boot(manager);
+    await eventually("a replacement", async () => Boolean(await containerOn(manager, "app")));
+    await eventually("a listener", async () =>
+      Boolean(await manager.host.exec(["curl", "-s", `${manager.host.ip}:8080`])),
+    );
+    const { taskId } = await containerOn(manager, "app");
+    writeFileSync(join(lock, "held"), "");
+    await boot(worker);
+    const failures = () =>
+      readFileSync(worker.logFile, "utf8").split("non-zero exit (1)").length - 1;
+    await until("a failed successor", waitMs, () => failures() > 0);
+    await eventually("its removal", async () => (await tasksOf(manager, "app")).length === 2);
+    assert.deepEqual([(await converged("app", 1))[0]?.ID, failures()], [taskId, 1]);
+  });
 
   it("give a database its memory back from replicas that were waiting for some", async () => {
     const reserve = `--reserve-memory=${Math.round(totalmem() * 0.6)}`;

@@ -75,6 +75,7 @@ function whyUnsettled(
     const stored = view.get("task", task.id);
     if (!stored || !shouldRun(stored) || observedState(stored) !== "RUNNING")
       return `${runName(run)} runs, but the leader does not count it`;
+    if (stored.moving) return `${runName(run)} is being moved`;
     if (run.hungAtMs && hasHealthCheck(task.spec)) return `${runName(run)} hangs`;
     if (witness.isUnwanted(run) && !mayWait) return `${runName(run)} should have ended`;
     if (witness.ground.runsOfSlot(task).some((other) => other !== run && !other.end))

@@ -66,6 +66,7 @@ export class PartitionSim {
       const events = new Events(witness, this.#random);
       await this.world.pass(witness.isColdStart ? this.#planColdStart(events) : this.#plan(events));
       await this.#untilAtRest(witness);
+      if (witness.isColdStart) await this.#rebalanceAfterDrain(witness);
     } catch (error) {
       throw new Error([errorMessage(error), ...this.#ground.story].join("\n"), { cause: error });
     }
@@ -124,6 +125,22 @@ export class PartitionSim {
       await this.#request((control) => control.createService({ spec }));
       await this.world.pass(1_000);
     }
+    await this.#untilAtRest(witness);
+  }
+
+  /** Moves tasks that still remember their origins, which must not draw them back. */
+  async #rebalanceAfterDrain(witness: Witness): Promise<void> {
+    const name = pick(this.#random, this.#ground.names);
+    witness.initialHosts.clear();
+    for (const { id } of witness.services) witness.target(id);
+    this.#ground.tell(`drain, return and rebalance: ${name}`);
+    // A rebalance stops healthy tasks on purpose.
+    this.#ground.onRun = () => {};
+    for (const availability of ["DRAIN", "ACTIVE"] as const) {
+      await this.#request(setAvailability(name, availability));
+      await this.world.pass(5_000);
+    }
+    await this.#request((control) => control.rebalanceService({ ref: "web" }));
     await this.#untilAtRest(witness);
   }
 

@@ -2,10 +2,13 @@ import { must } from "../../../base/assert.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { Origin } from "../../../gen/skep/Origin.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { isDatabase } from "../../../model/database.ts";
-import { writesToMounts } from "../../../model/defaults.ts";
+import { updateConfigOf, writesToMounts } from "../../../model/defaults.ts";
 import { localDataOf } from "../../../model/host-paths/path-limit.ts";
+import { isRouted } from "../../../model/routes/service-routes.ts";
+import { desiredReplicas } from "../../../model/service-mode.ts";
 import { isExternalMount } from "../../../model/volumes/external-mount.ts";
 import { avoidanceOf } from "../../../scheduler/avoidance.ts";
 import { isUp, takesTasks } from "../../../scheduler/filters/ready.ts";
@@ -14,12 +17,21 @@ import { Pipeline } from "../../../scheduler/pipeline.ts";
 import { dataAllowsOrigin } from "../../../scheduler/place-at-origin.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import type { Action } from "../actions.ts";
-import { isTaskDirty } from "../dirty.ts";
+import { haveSameSpec, isTaskDirty } from "../dirty.ts";
+import { fitsNowhere } from "../handover/handover.ts";
 import { nodesOf } from "../node-list.ts";
 import { hasJustRestarted, originExpiryMs, wasLostInRestart } from "../origin.ts";
+import { removeTasks } from "../removal.ts";
 import { hasFailed } from "../restart-policy.ts";
-import { hasAnonymousVolumes, isSoleWriter } from "../task-data.ts";
-import { brokenPathsOf, hasEnded, observedAtMs, observedState, shouldRun } from "../task-facts.ts";
+import { hasAnonymousData, isSoleWriter } from "../task-data.ts";
+import {
+  brokenPathsOf,
+  byAge,
+  hasEnded,
+  observedAtMs,
+  observedState,
+  shouldRun,
+} from "../task-facts.ts";
 import { isPaused, isUpdating } from "../update-status.ts";
 
 /** A slot does not return to a node on which it has failed within this time. */
@@ -32,8 +44,8 @@ const pollMs = 2_000;
  */
 export function planFailbacks(view: StoreView, tasks: readonly Task[], nowMs: number): Action[] {
   // These will need room on their origins, and hold none yet.
-  const returning = tasks.filter((task) => task.moving);
-  const actions: Action[] = [];
+  const returning = tasks.filter(({ origin }) => origin?.phase === "ORIGIN_LEAVING");
+  const actions = returning.flatMap((task) => cancelIfFailed(view, task));
   for (const task of tasks) {
     const { origin, id: taskId, serviceId } = task;
     const node = view.get("node", task.nodeId);
@@ -48,23 +60,25 @@ export function planFailbacks(view: StoreView, tasks: readonly Task[], nowMs: nu
     )
       actions.push({ kind: "wakeAt", atMs });
     else if (canFailBack(view, task, returning, nowMs)) {
-      actions.push(failBack(task, nowMs));
+      actions.push(...failBack(view, task, nowMs));
       returning.push(task);
     } else actions.push({ kind: "wakeAt", atMs: nowMs + pollMs });
   }
   return actions;
 }
 
-export function failBack({ id, origin }: Task, nowMs: number): Action {
-  const { nodeId } = must(origin, "an origin");
-  return {
-    kind: "setOrigin",
-    taskId: id,
-    origin: { nodeId, phase: "ORIGIN_FAILBACK", sinceMs: nowMs },
-  };
+export function failBack(view: StoreView, task: Task, nowMs: number): Action[] {
+  const origin = {
+    ...must(task.origin, "an origin"),
+    phase: "ORIGIN_LEAVING",
+    sinceMs: nowMs,
+  } as const;
+  const move: Action = { kind: "setOrigin", taskId: task.id, origin };
+  const service = must(view.get("service", task.serviceId), "the task's service");
+  return mayRunTwice(service) ? [move] : [move, { kind: "interrupt", taskId: task.id }];
 }
 
-/** Whether a successor can start on the task's origin now, while the task still runs. */
+/** Whether a successor can take over on the task's origin now. */
 export function canFailBack(
   view: StoreView,
   task: Task,
@@ -77,8 +91,9 @@ export function canFailBack(
     return false;
   if (isUpdating(service) || isPaused(service) || isTaskDirty(service, task, nodesOf(view)))
     return false;
-  if (hasAnonymousVolumes(task, node) || isSoleWriter(service, task, node)) return false;
-  if (isDatabase(service.spec) && writesToMounts(service.spec) && !hasLocalData(task, target))
+  if (hasAnonymousData(task, node) || isSoleWriter(service, task, node)) return false;
+  // A writer is stopped only to return to its own files.
+  if (!mayRunTwice(service) && writesToMounts(service.spec) && !hasLocalData(task, target))
     return false;
   const origin = { nodeId: target.id, phase: "ORIGIN_FAILBACK", sinceMs: nowMs } as const;
   if (!dataAllowsOrigin(view, { ...task, origin })) return false;
@@ -95,6 +110,30 @@ export function canFailBack(
     avoidanceOf(info, groupKeyOf(task), nowMs) === 0 &&
     brokenPathsOf({ ...task, nodeId: target.id }, nodesOf(view)) === 0
   );
+}
+
+/** A single stop-first replica may be a scheduler or hold a lock. Only a stateless one with outside clients overlaps. */
+function mayRunTwice(service: Service): boolean {
+  const { spec } = service;
+  if (writesToMounts(spec) && isDatabase(spec)) return false;
+  if (desiredReplicas(service) > 1 || updateConfigOf(service).order === "START_FIRST") return true;
+  return !writesToMounts(spec) && (isRouted(spec) || Boolean(spec?.endpoint?.ports.length));
+}
+
+/** Lets the task stay if its successor has failed or missed the origin. That uses none of the slot's restart attempts. */
+function cancelIfFailed(view: StoreView, task: Task): Action[] {
+  const successors = view
+    .tasksOfSlot(task.serviceId, task.slot)
+    .filter(
+      (other) =>
+        byAge(task, other) < 0 && other.desiredState !== "REMOVE" && haveSameSpec(task, other),
+    );
+  const hasMissed = (successor: Task) =>
+    hasEnded(successor) ||
+    fitsNowhere(successor) ||
+    !["", task.origin?.nodeId].includes(successor.nodeId);
+  if (!successors.some(hasMissed)) return [];
+  return [{ kind: "setOrigin", taskId: task.id, origin: undefined }, ...removeTasks(successors)];
 }
 
 // The replacements for a single host that has restarted stay, because that host may well fail again.

@@ -88,7 +88,8 @@ function outageOfTask(task: Task, node: Node | undefined, nowMs: number): string
   const isMissed = isLive || task.slot === 0 || task.unreachable?.isReplaced === false;
   if (isMissed && (node?.status?.state === "DOWN" || isShuttingDown(node)))
     return `lost/${serviceId}/${task.nodeId}`;
-  if (!isLive || origin?.phase !== "ORIGIN_FAILOVER") return undefined;
+  if (!isLive || (origin?.phase !== "ORIGIN_FAILOVER" && origin?.phase !== "ORIGIN_FAILBACK"))
+    return undefined;
   const runningMs = runningAtMs(task);
   if (runningMs === undefined) return `lost/${serviceId}/${origin.nodeId}`;
   return nowMs - runningMs < warmUpMs ? `warm-up/${serviceId}` : undefined;

@@ -16,7 +16,7 @@ import { dataAnchorOf } from "../../../scheduler/volumes/path-anchor.ts";
 import type { StoreView } from "../../../store/store-view.ts";
 import type { Action } from "../actions.ts";
 import { fitsNowhere } from "../handover/handover.ts";
-import { hasAnonymousVolumes } from "../task-data.ts";
+import { hasAnonymousData } from "../task-data.ts";
 import {
   byAge,
   endedByItself,
@@ -78,7 +78,7 @@ export function planPreemption(view: StoreView, task: Task, nowMs: number): Pree
   const victims = fewest(candidates, (some) => pipeline.fits(without(some)));
   if (victims.some((victim) => isMovingAway(view, victim))) return undefined;
   const movable = victims.find((victim) => !victim.moving && canFailBack(view, victim, [], nowMs));
-  if (movable) return { actions: [failBack(movable, nowMs)] };
+  if (movable) return { actions: failBack(view, movable, nowMs) };
   return {
     actions: victims.map(({ id }) => ({ kind: "interrupt", taskId: id })),
     claim: { taskId: task.id, nodeId: node.id, generic: chooseGeneric(without(victims), task) },
@@ -97,7 +97,7 @@ function onlyNodeOf(view: StoreView, task: Task): string | undefined {
 function isPreemptible(view: StoreView, task: Task, node: Node): boolean {
   if (!shouldRun(task) || isUnassigned(task) || task.jobIteration || task.spec?.oneOff)
     return false;
-  if (hasStarted(task) && hasAnonymousVolumes(task, node)) return false;
+  if (hasStarted(task) && hasAnonymousData(task, node)) return false;
   return !isWithItsVolume(view, task) && onlyNodeOf(view, task) === undefined;
 }
 

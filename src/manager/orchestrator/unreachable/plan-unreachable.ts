@@ -10,7 +10,7 @@ import type { Action } from "../actions.ts";
 import { haveSameSpec, isTaskDirty } from "../dirty.ts";
 import { wasLostInRestart } from "../origin.ts";
 import { slotKeysOf } from "../slots.ts";
-import { hasAnonymousVolumes, isSoleWriter } from "../task-data.ts";
+import { hasAnonymousData, isSoleWriter } from "../task-data.ts";
 import {
   brokenPathsOf,
   byAge,
@@ -27,7 +27,7 @@ import {
  * failing. After this time the slot goes on with its replacement, if one runs.
  */
 const reportWaitMs = 30_000;
-const pathPollMs = 5_000;
+const pollMs = 5_000;
 /** One entry removes so many replacements, the newest ones. Older ones have ended, and stay in the history. */
 const replacementsMax = 50;
 
@@ -62,7 +62,6 @@ function planTask(
   if (node === undefined || mustStop(service, task, nodes) || later.some(isDone)) return giveUp;
   if (isDone(task)) return [adoption(task, later)];
   if (hasEnded(task)) return [...giveUp, ...allowFailback(task, node, later, nowMs)];
-  if (later.some((other) => hasNewerData(other, nodes))) return giveUp;
 
   const runs = (one: Task) =>
     shouldRun(one) && observedState(one) === "RUNNING" && !isOnDownNode(one, nodes);
@@ -73,7 +72,7 @@ function planTask(
       ? tasks.find((one) => runs(one) && !isTaskDirty(service, one, nodes))
       : later.find(runs);
   const isReplaced = replacement !== undefined;
-  if (isReplaced && (isOutdated || isWorse(service, task, node))) return giveUp;
+  if (isReplaced && (isOutdated || isWorse(service, task, node, replacement, nodes))) return giveUp;
 
   const isBack = node.status?.state !== "DOWN";
   const isReported = task.unreachable?.isReported === true && isBack;
@@ -81,9 +80,11 @@ function planTask(
   if (isReplaced !== task.unreachable?.isReplaced || isReported !== task.unreachable.isReported)
     actions.push({ kind: "setUnreachable", taskId: task.id, isReplaced });
   if (!isBack) return actions;
-  // Clients on its node may reach no other replica.
-  if (isReplaced && brokenPathsOf(task, nodes) > 0)
-    return [...actions, { kind: "wakeAt", atMs: nowMs + pathPollMs }];
+  const writer = later.find((other) => hasNewerData(other, nodes));
+  if (writer && nodes.get(writer.nodeId)?.status?.state !== "UNKNOWN") return giveUp;
+  // A new leader has yet to hear from the replacement's node, or clients beside the original reach no other replica.
+  if (writer || (isReplaced && brokenPathsOf(task, nodes) > 0))
+    return [...actions, { kind: "wakeAt", atMs: nowMs + pollMs }];
   // A node that cannot run this check leaves its result out.
   const isConfirmed = isReported && task.unreachable?.isHealthy !== false;
   if (!isConfirmed) {
@@ -118,11 +119,7 @@ function hasNewerData(replacement: Task, nodes: NodeLookup): boolean {
   const node = nodes.get(replacement.nodeId);
   const isLive =
     (shouldRun(replacement) || isUnreachable(replacement)) && isUpOn(node, replacement);
-  if (!isLive || replacement.jobIteration) return false;
-  return (
-    hasAnonymousVolumes(replacement, node) ||
-    Boolean(replacement.kept?.volumes.length && nodes.hasVolumeOf?.(replacement))
-  );
+  return isLive && !replacement.jobIteration && hasAnonymousData(replacement, node);
 }
 
 /** Whether the task would have been stopped by now, had it been reachable, and could do harm if it served on. */
@@ -138,7 +135,13 @@ function mustStop(service: Service, task: Task, nodes: NodeLookup): boolean {
 }
 
 /** Whether a running replacement is the one of the pair to keep, however healthy the original is. */
-function isWorse(service: Service, task: Task, node: Node): boolean {
+function isWorse(
+  service: Service,
+  task: Task,
+  node: Node,
+  replacement: Task,
+  nodes: NodeLookup,
+): boolean {
   return Boolean(
     observedState(task) !== "RUNNING" ||
       task.moving ||
@@ -146,7 +149,8 @@ function isWorse(service: Service, task: Task, node: Node): boolean {
       node.spec?.availability === "DRAIN" ||
       !allows(task.spec, node) ||
       // The replacement has written data that the original does not know of.
-      isSoleWriter(service, task, node),
+      isSoleWriter(service, task, node) ||
+      (replacement.kept?.volumes.length && nodes.hasVolumeOf?.(replacement)),
   );
 }
 

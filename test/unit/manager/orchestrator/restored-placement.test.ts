@@ -5,7 +5,7 @@ import { originAfter } from "../../../../src/manager/orchestrator/origin.ts";
 import { planFailbacks } from "../../../../src/manager/orchestrator/recovery/failback.ts";
 import { planPreemption } from "../../../../src/manager/orchestrator/recovery/preemption.ts";
 import { shouldRun } from "../../../../src/manager/orchestrator/task-facts.ts";
-import { aNode, aService, aTaskSpec } from "../../../support/fakes/builders.ts";
+import { aNode, aService, aServiceSpec, aTaskSpec } from "../../../support/fakes/builders.ts";
 import {
   aNamedService,
   aTaskSpecMounting,
@@ -34,6 +34,7 @@ const displaced: TaskInput = { ...seen("RUNNING", 60), origin: { nodeId: "node2"
 const reconnected = {
   origin: { nodeId: "node2", phase: "ORIGIN_RECONNECTED", sinceMs: 60_000 },
 } as const;
+const leaving = { origin: { nodeId: "node2", phase: "ORIGIN_LEAVING" }, moving: true } as const;
 const failingBack = { origin: { nodeId: "node2", phase: "ORIGIN_FAILBACK" } } as const;
 
 table(
@@ -64,25 +65,23 @@ table(
       [{}, { ...seen("FAILED"), origin: { phase: "ORIGIN_INHERITED", sinceMs: -600_000 } }],
       undefined,
     ],
-    "is the target of a failback": [
-      [{}, { ...failingBack, moving: true }],
-      "node2 ORIGIN_FAILBACK",
-    ],
-    "ends if that fails": [
-      [{}, { ...failingBack, moving: true }, { ...failingBack, ...ended("FAILED") }],
-      undefined,
-    ],
+    "is the target of a failback": [[{}, leaving], "node2 ORIGIN_FAILBACK"],
+    "ends if that fails": [[{}, leaving, { ...failingBack, ...ended("FAILED") }], undefined],
+    "ends with a rebalance after a failback": [[{}, { ...failingBack, moving: true }], undefined],
     "ends with a rebalance": [[{}, { ...displaced, moving: true }], undefined],
   },
 );
 
+const startsFirst = aServiceSpec({ update: { order: "START_FIRST" } });
+const successor = (given: TaskInput) =>
+  old(1, failingBack, { id: "successor", nodeId: "node2" }, given);
 const [moves, stays, waits] = ["setOrigin old1", "wake at 660", "wake at 102"];
 
 table(
   "a displaced task",
   (given: State) => {
     const view = stateWith({
-      service: [aService()],
+      service: [aService({ spec: startsFirst })],
       node: nodes(restarted, restarted),
       task: [old(1, displaced)],
       ...given,
@@ -119,12 +118,25 @@ table(
       { node: nodes({}, {}), task: [old(1, reconnected)] },
       stays,
     ],
+    "stops first as a single stop-first replica": [
+      { service: [aService()] },
+      `${moves}, interrupt old1`,
+    ],
+    "waits for its successor": [{ task: [old(1, leaving), successor(seen("STARTING"))] }, ""],
+    "stays if that fails": [
+      { task: [old(1, leaving), successor(ended("FAILED"))] },
+      "setOrigin old1, REMOVE successor",
+    ],
+    "stays if that misses the origin": [
+      { task: [old(1, leaving), successor({ ...seen("ASSIGNED"), nodeId: "node1" })] },
+      "setOrigin old1, REMOVE successor",
+    ],
     "waits for an update": [
       { service: [aService({ updateStatus: { state: "UPDATING" } })] },
       waits,
     ],
     "returns after a change that has replaced no task": [
-      { service: [aService({ specVersion: { index: 2 } })] },
+      { service: [aService({ spec: startsFirst, specVersion: { index: 2 } })] },
       moves,
     ],
     "keeps its anonymous volume": [
@@ -163,7 +175,7 @@ table(
     const own = { serviceId: "db", ...bound, ...given.task };
     const task = old(1, own, unplaced, { id: "waiting" });
     const view = stateWith({
-      service: [aService(), aNamedService("db")],
+      service: [aService({ spec: startsFirst }), aNamedService("db")],
       node: nodes({}, given.origin ?? down),
       task: [
         old(1, own, ended("FAILED", 50, 1), { id: "last", ...given.last }),

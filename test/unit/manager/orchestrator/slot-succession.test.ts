@@ -228,6 +228,13 @@ table(
       { tasks: attempts(replaced, { ...elsewhere, spec: anonymous }) },
       givenUp,
     ],
+    "is adopted if the replacement has not written there": [
+      {
+        tasks: attempts(replaced, { ...elsewhere, spec: anonymous }),
+        nodes: [aNode(), aHost(2, { unwrittenVolumes: { taskIds: ["try2"] } })],
+      },
+      "adopt try1 over try2",
+    ],
     "is not adopted before its node reports it": [
       { tasks: attempts(lost) },
       `wake at 1700000030, ${otherPlans}`,

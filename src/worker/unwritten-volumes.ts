@@ -1,0 +1,112 @@
+import { lstat, opendir } from "node:fs/promises";
+import { join } from "node:path";
+import type { Timer } from "../base/clock.ts";
+import type { NodeDescription } from "../gen/skep/NodeDescription.ts";
+import type { Task } from "../gen/skep/Task.ts";
+import { containerIdOf } from "../model/task-name.ts";
+import { isTerminal } from "../model/task-state.ts";
+import { anonymousVolumeName } from "./volumes/volume.ts";
+import type { WorkerCore, WorkerPart } from "./worker-platform.ts";
+
+const pollMs = 500;
+/** Further tasks, and volumes with more entries, count as written. */
+const limits = { tasks: 100, entries: 255 };
+
+/** Tells the leader which replacement tasks it can remove without losing what they wrote to anonymous volumes. */
+export class UnwrittenVolumes implements WorkerPart {
+  readonly #core: WorkerCore;
+  /** By task id. A task stays here after its origin has expired, because a partition may last longer. */
+  #isUnwritten = new Map<string, boolean>();
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(core: WorkerCore) {
+    this.#core = core;
+  }
+
+  describe(): Partial<NodeDescription> {
+    const taskIds = this.#taskIds();
+    return taskIds.length > 0 ? { unwrittenVolumes: { taskIds } } : {};
+  }
+
+  start(): void {
+    this.#schedule(0);
+  }
+
+  statusChanged(): void {
+    this.#schedule(0);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  #taskIds(): string[] {
+    return [...this.#isUnwritten].flatMap(([id, isUnwritten]) => (isUnwritten ? id : []));
+  }
+
+  /** The tasks that have yet to be found written, or without such volumes. */
+  #candidates(): Task[] {
+    return this.#core
+      .tasks()
+      .filter(
+        ({ task, status }) =>
+          status.container &&
+          !isTerminal(status.state) &&
+          (this.#isUnwritten.get(task.id) ?? task.origin),
+      )
+      .map(({ task }) => task)
+      .slice(0, limits.tasks);
+  }
+
+  #schedule(delayMs: number): void {
+    if (!this.#isStopped)
+      this.#timer ??= this.#core.clock.setTimer(delayMs, () => void this.#check());
+  }
+
+  async #check(): Promise<void> {
+    const before = this.#taskIds().join();
+    const assigned = this.#core.assignments().task;
+    const next = new Map(
+      [...this.#isUnwritten].filter(([id, isUnwritten]) => !isUnwritten && assigned.has(id)),
+    );
+    for (const task of this.#candidates())
+      next.set(task.id, await this.#examine(task).catch(() => false));
+    this.#isUnwritten = next;
+    this.#timer = undefined;
+    if (this.#taskIds().join() !== before) this.#core.describeAgain();
+    if (this.#candidates().length > 0) this.#schedule(pollMs);
+  }
+
+  async #examine(task: Task): Promise<boolean> {
+    const { runtime } = this.#core;
+    const id = containerIdOf(task.id);
+    const mounts = runtime
+      .spec(id)
+      .mounts.filter(({ volume, target }) => volume === anonymousVolumeName(id, target));
+    // A plugin or a share may never answer.
+    const hasDriver = task.spec?.container?.mounts.some(
+      ({ source, volume }) =>
+        source === "" && Boolean(volume?.driver || volume?.driverOptions["device"]),
+    );
+    if (mounts.length === 0 || hasDriver) return false;
+    return await areUnchanged(
+      mounts.map(({ source }) => source),
+      runtime.info(id).createdAtMs,
+    );
+  }
+}
+
+async function areUnchanged(folders: readonly string[], sinceMs: number): Promise<boolean> {
+  const paths = [...folders];
+  for (const path of paths) {
+    const stats = await lstat(path);
+    if (Math.floor(stats.ctimeMs) > sinceMs) return false;
+    if (!stats.isDirectory()) continue;
+    for await (const { name } of await opendir(path)) {
+      if (paths.push(join(path, name)) > limits.entries) return false;
+    }
+  }
+  return true;
+}
