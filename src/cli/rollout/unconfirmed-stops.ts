@@ -2,12 +2,15 @@ import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { NodeJson } from "../../api/wire/node.ts";
 import type { TaskJson } from "../../api/wire/task.ts";
 import { byText, groupBy } from "../../base/lists.ts";
+import { pause } from "../pause.ts";
 import { filterQuery, type Session } from "../session.ts";
 import { escapeControl } from "../text/escape-control.ts";
 import { hasEnded } from "./judge.ts";
 import { listUpToDate, type TaskFilters } from "./observe.ts";
 
 // The reads in this file only lead to warnings, so their failure must not fail a command that has done its work.
+
+const pollMs = 250;
 
 /** A node that has not reported the end of some tasks. */
 export interface NodeTasks {
@@ -55,10 +58,7 @@ export function warnOfUnreachable(
 }
 
 /** The tasks that were scaled away or outdated, and have not ended. Those that only a failover replaced do not count. */
-export async function readObsoleteTasks(
-  session: Session,
-  filters: TaskFilters,
-): Promise<TaskJson[]> {
+async function readObsoleteTasks(session: Session, filters: TaskFilters): Promise<TaskJson[]> {
   const stopping = (await readTasks(session, filters)).filter(
     (task) => mayRun(task) && ["shutdown", "remove"].includes(task.DesiredState ?? ""),
   );
@@ -66,6 +66,25 @@ export async function readObsoleteTasks(
   const upToDate = await listUpToDate(session, filters).catch(() => []);
   const ids = new Set(upToDate.map(({ ID }) => ID));
   return stopping.filter(({ ID, DesiredState }) => DesiredState === "remove" || !ids.has(ID));
+}
+
+/**
+ * The nodes that still have obsolete tasks of the service. It waits until `untilMs` for those that count as ready,
+ * because a node that was just cut off looks like one whose tasks use their grace period.
+ */
+export async function awaitStops(
+  session: Session,
+  serviceId: string,
+  untilMs: number,
+): Promise<NodeTasks[]> {
+  for (;;) {
+    const tasks = await readObsoleteTasks(session, { service: [serviceId] });
+    const stops =
+      tasks.length > 0 ? tasksByNode(tasks, await session.client.nodes.list().catch(() => [])) : [];
+    const isKnown = stops.every(({ state }) => state !== "ready");
+    if (isKnown || session.now() >= untilMs || !(await pause(session.interrupted, pollMs)))
+      return stops;
+  }
 }
 
 /** `warnOfUnreachable` for the obsolete tasks of a service or stack. */

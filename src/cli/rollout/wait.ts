@@ -1,4 +1,3 @@
-import type { NodeJson } from "../../api/wire/node.ts";
 import { updateReason } from "../../api/wire/reasons.ts";
 import type { ServiceJson } from "../../api/wire/service.ts";
 import { isScheduled } from "../../project/values/skep-labels.ts";
@@ -10,15 +9,12 @@ import { type Convergence, convergenceOf } from "./convergence.ts";
 import { isJob } from "./judge.ts";
 import { observe } from "./observe.ts";
 import { taskFailure } from "./task-failure.ts";
-import {
-  hostnamesOf,
-  readObsoleteTasks,
-  tasksByNode,
-  warnOfUnreachable,
-} from "./unconfirmed-stops.ts";
+import { awaitStops, hostnamesOf, type NodeTasks, warnOfUnreachable } from "./unconfirmed-stops.ts";
 
 const pollMs = 200;
 const defaultMonitorMs = 5_000;
+/** With the default heartbeat, a node that was cut off before the command is down after this time. */
+const nodeTimeoutMs = 17_000;
 
 export interface WaitOptions {
   readonly quiet: boolean;
@@ -41,6 +37,10 @@ export async function waitForService(
   options: WaitOptions,
 ): Promise<void> {
   const progress = new Progress(session);
+  const stopsDueMs = Math.min(
+    session.now() + nodeTimeoutMs,
+    options.untilMs ?? Number.POSITIVE_INFINITY,
+  );
   let stableSince: number | undefined;
   let rolledBackFor: string | undefined;
   const pause = pacedPause(session.interrupted, pollMs);
@@ -64,7 +64,8 @@ export async function waitForService(
       if (state.rollback && options.rollback !== true) {
         throw new Error(`service rolled back: ${rolledBackFor ?? UpdateStatus?.Message ?? ""}`);
       }
-      return await reportEnd(session, service, state, nodes, options);
+      const stops = await awaitStops(session, service.ID, options.quiet ? 0 : stopsDueMs);
+      return reportEnd(session, service, state, stops, options);
     }
     const isLate = session.now() > (options.untilMs ?? Number.POSITIVE_INFINITY);
     if (isLate || !(await pause())) {
@@ -76,14 +77,13 @@ export async function waitForService(
   }
 }
 
-async function reportEnd(
+function reportEnd(
   session: Session,
   { ID, Spec }: ServiceJson,
   state: Convergence,
-  nodes: readonly NodeJson[],
+  stops: readonly NodeTasks[],
   { quiet }: WaitOptions,
-): Promise<void> {
-  const stops = tasksByNode(await readObsoleteTasks(session, { service: [ID] }), nodes);
+): void {
   const caveat = warnOfUnreachable(session, `service ${Spec.Name}`, stops);
   if (!state.converged)
     session.warn(
@@ -95,7 +95,6 @@ async function reportEnd(
     session.print(`${result}, but ${caveat}`);
     return;
   }
-  // Until its heartbeat times out, a node that was just cut off looks like one whose tasks use their grace period.
   if (stops.length > 0) session.print(`Old tasks have yet to stop on ${hostnamesOf(stops)}`);
   session.print(isJob(Spec) ? "job complete" : `Service ${ID} converged`);
 }

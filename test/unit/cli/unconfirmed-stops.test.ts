@@ -63,6 +63,21 @@ describe("a command whose service has a task on another node", () => {
     });
   }
 
+  it("waits for a node that has just been cut off", async () => {
+    const { session, lines } = prepare("READY_NODE", removed);
+    const ready = await session.client.nodes.list();
+    const lost = ready.map((node) => ({
+      ...node,
+      Status: { ...node.Status, State: "down" as const },
+    }));
+    let calls = 0;
+    session.client.nodes.list = async () => (++calls < 3 ? ready : lost);
+    await waitForService({ ...session, interrupted: new AbortController().signal }, "service1", {
+      quiet: false,
+    });
+    assert.deepEqual(lines.slice(1), named);
+  });
+
   it("warns even if it is quiet", async () => {
     const { session, lines } = prepare("DOWN", removed);
     await waitForService(session, "service1", { quiet: true });
