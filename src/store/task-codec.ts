@@ -82,6 +82,7 @@ export function writeTask(writer: FieldWriter, task: Task, spec: Uint8Array | un
   if (task.forwarding) writer.bytes(199, forwardingCodec.encode(task.forwarding));
   if (task.origin) writer.bytes(220, originCodec.encode(task.origin));
   if (task.outages) writer.bytes(221, outagesCodec.encode(task.outages));
+  writer.number(222, task.hasDiverged ? 1 : 0);
 }
 
 function writeMeta(writer: FieldWriter, field: number, meta: Meta): void {
@@ -145,6 +146,7 @@ export function readTask(
   let slot = 0;
   let desiredState: TaskState = "NEW";
   let moving = false;
+  let hasDiverged = false;
   let meta: Meta | null = null;
   let spec: TaskSpec | null = null;
   let specVersion: Version | null = null;
@@ -197,6 +199,7 @@ export function readTask(
     else if (field === 199) forwarding = forwardingCodec.decode(reader.content());
     else if (field === 220) origin = originCodec.decode(reader.content());
     else if (field === 221) outages = outagesCodec.decode(reader.content());
+    else if (field === 222) hasDiverged = reader.value !== 0;
   }
   // This must be one object literal. An object that grows field by field takes twice the memory, and four times when it
   // is frozen.
@@ -231,6 +234,7 @@ export function readTask(
   if (forwarding) whole = { ...whole, forwarding, _forwarding: "forwarding" };
   if (origin) whole = { ...whole, origin, _origin: "origin" };
   if (outages) whole = { ...whole, outages, _outages: "outages" };
+  if (hasDiverged) whole = { ...whole, hasDiverged, _hasDiverged: "hasDiverged" };
   return whole;
 }
 

@@ -53,6 +53,7 @@ const rules: Record<string, Rule> = {
   "Node.restartedAtMs": { ifLost: "tasks stay where a cold start has put them, as with 0.6.0" },
   "NodeDescription.bootId": { ifLost: "the node reports it to the next leader" },
   "NodeDescription.unwrittenVolumes": { ifLost: "the node reports it to the next leader" },
+  "Task.hasDiverged": { ifLost: "its volumes end with its place in the history, as with 0.5.0" },
   "Task.origin": { ifLost: "the task stays where a failover has put it, as with 0.6.0" },
   "Task.outages": { ifLost: "the failure counts as an attempt, as with 0.6.0" },
   "Unreachable.isHealthy": { ifLost: "the node reports it to the next leader" },

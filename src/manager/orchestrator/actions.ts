@@ -30,7 +30,7 @@ export type Action =
   /** Undoes the stop of an unreachable task, and removes the tasks that were made in its place. */
   | { readonly kind: "adopt"; readonly taskId: string; readonly replacementIds: readonly string[] }
   /** Makes the stop of an unreachable task final. */
-  | { readonly kind: "giveUp"; readonly taskId: string }
+  | { readonly kind: "giveUp"; readonly taskId: string; readonly hasDiverged?: true }
   /** Records or forgets where the task's slot ran before. The phase LEAVING starts a move there, and its end cancels that. */
   | { readonly kind: "setOrigin"; readonly taskId: string; readonly origin: Origin | undefined }
   /** Asks a node whether it can prepare a task that has no place yet. */

@@ -64,7 +64,7 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
       adopt(tx, action.taskId, action.replacementIds);
       return;
     case "giveUp":
-      giveUp(tx, action.taskId);
+      giveUp(tx, action);
       return;
     case "setOrigin":
       setOrigin(tx, action);
@@ -161,9 +161,13 @@ function adopt(tx: ActionStore, taskId: string, replacementIds: readonly string[
     tx.update("task", { ...other, desiredState: "REMOVE" });
 }
 
-function giveUp(tx: ActionStore, taskId: string): void {
+function giveUp(
+  tx: ActionStore,
+  { taskId, hasDiverged }: Extract<Action, { kind: "giveUp" }>,
+): void {
   const task = tx.get("task", taskId);
-  if (task?.unreachable) tx.update("task", givenUp(task));
+  if (task?.unreachable)
+    tx.update("task", { ...givenUp(task), ...(hasDiverged && { hasDiverged }) });
 }
 
 function currentService(

@@ -3,6 +3,7 @@ import type { Origin } from "../../gen/skep/Origin.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { desiredReplicas, isJob } from "../../model/service-mode.ts";
+import { isExternalMount } from "../../model/volumes/external-mount.ts";
 import type { NodeLookup } from "./task-facts.ts";
 import {
   createdAtMs,
@@ -49,10 +50,10 @@ export function originAfter(
   const isLost = (task: Task) =>
     isOnDownNode(task, nodes) || wasLostInRestart(task, nodes.get(task.nodeId), nowMs);
   if (origin?.phase === "ORIGIN_LEAVING") return { ...origin, phase: "ORIGIN_FAILBACK" };
-  // Another kind of move, and an update, leave the choice to the scheduler.
-  if (before.some((task) => shouldRun(task) && !hasEnded(task) && !isLost(task))) return undefined;
+  const live = before.find((task) => shouldRun(task) && !hasEnded(task) && !isLost(task));
+  if (live && !passesOriginOn(live, nodes)) return undefined;
   const wasPreempted = origin && last.moving && !endedByItself(last);
-  if (isLost(last) || wasPreempted)
+  if (!live && (isLost(last) || wasPreempted))
     return { nodeId: origin?.nodeId ?? last.nodeId, phase: "ORIGIN_FAILOVER", sinceMs: nowMs };
   // Each further failback of a single replica could be another outage.
   if (origin?.phase === "ORIGIN_FAILBACK" && desiredReplicas(service) === 1) return undefined;
@@ -62,4 +63,13 @@ export function originAfter(
     phase: "ORIGIN_INHERITED",
     sinceMs: originExpiryMs(last, origin) - failbackWindowMs,
   };
+}
+
+/** An update keeps the origin of a displaced task, unless its disk is attached where it runs. A move ends it. */
+function passesOriginOn({ origin, nodeId, moving, spec }: Task, nodes: NodeLookup): boolean {
+  const node = nodes.get(nodeId);
+  if (moving || !node || origin?.nodeId === nodeId) return false;
+  return !spec?.container?.mounts.some(
+    (mount) => mount.type === "VOLUME" && isExternalMount(node, mount),
+  );
 }

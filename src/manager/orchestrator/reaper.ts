@@ -8,6 +8,7 @@ import type { Action } from "./actions.ts";
 import { lastNodeFaults } from "./node-faults.ts";
 import { isAttempt } from "./restart-policy.ts";
 import { type Slot, slotKeysOf, slotsOf } from "./slots.ts";
+import { holdsDivergedData } from "./task-data.ts";
 import {
   hasEnded,
   isStopped,
@@ -69,7 +70,7 @@ function surplusHistory(service: Service, slot: Slot, nodes: NodeLookup, limit: 
     firstOfUpdate(service, slot),
     ...(nodeIsGone ? [] : [...ofFallback(service, slot), ...ofNodeFaults(service, slot, keep)]),
   ];
-  return surplus.filter((task) => !needed.includes(task));
+  return surplus.filter((task) => !needed.includes(task) && !holdsDivergedData(service, task));
 }
 
 /** The failures that a limit of restarts counts, however many tasks were lost or stopped between them. */

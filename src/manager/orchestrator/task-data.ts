@@ -4,6 +4,7 @@ import type { Task } from "../../gen/skep/Task.ts";
 import { keptPathsOn } from "../../model/kept/kept-volumes.ts";
 import { keeperOf } from "../../model/mounts/kept-paths.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
+import { runsAlike } from "../../model/specs/same-specs.ts";
 import { isExternalMount } from "../../model/volumes/external-mount.ts";
 
 /** Whether the task is its service's only writer of a volume that a replacement would mount from another node. */
@@ -27,4 +28,13 @@ export function hasAnonymousData(task: Task, node: Node | undefined): boolean {
   const unwritten =
     node?.status?.state === "READY_NODE" ? node.description?.unwrittenVolumes : undefined;
   return hasAnonymousVolumes(task, node) && !unwritten?.taskIds.includes(task.id);
+}
+
+/** Whether the task must stay for the sake of its anonymous volumes. The next update would have discarded them anyway. */
+export function holdsDivergedData(service: Service, task: Task): boolean {
+  return (
+    task.hasDiverged === true &&
+    task.desiredState !== "REMOVE" &&
+    runsAlike(task.spec, service.spec?.task)
+  );
 }

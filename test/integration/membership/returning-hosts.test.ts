@@ -126,6 +126,32 @@ describe("hosts that return", function () {
     assert.deepEqual(await pidsOn(manager, Object.keys(replaced)), replacements);
   });
 
+  it("keep and name a database's anonymous volume if its replacement has written to another", async () => {
+    await run("swarm update --task-history-limit 0");
+    await createAvoiding("h1", {
+      db: ["--mount=type=volume,target=/data", "--label=skep.database=true"],
+    });
+    const write = async (daemon: TestDaemon, text: string) =>
+      skep(
+        daemon,
+        "exec",
+        (await containerOn(daemon, "db")).id,
+        "sh",
+        "-c",
+        `echo ${text} >/data/rows`,
+      );
+    await write(worker, "earlier");
+    await worker.host.partition();
+    await untilSpread("db", "1,1");
+    await write(manager, "later");
+    await worker.host.heal();
+    await untilSpread("db", "1,0");
+    const { stdout } = await manager.skep("status");
+    const id = must(/"skep inspect (\w+)"/.exec(stdout)?.[1], stdout);
+    const folder = await skep(worker, "inspect", "-f", "{{range .Mounts}}{{.Source}}{{end}}", id);
+    assert.equal(readFileSync(join(folder.trim(), "rows"), "utf8"), "earlier\n");
+  });
+
   for (const [role, dbHost, appHost] of [
     ["only manager", "h1", "h2"],
     ["worker", "h2", "h1"],

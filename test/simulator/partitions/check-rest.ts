@@ -9,7 +9,7 @@ import { findDuplicateAllocation } from "../../support/fakes/duplicate-allocatio
 import { problemsOf } from "./check-problems.ts";
 import { type Run, runName, slotName } from "./ground.ts";
 import type { Witness } from "./witness.ts";
-import { hasHealthCheck, reservedBytesOf, roomFor, volumeName } from "./workloads.ts";
+import { hasHealthCheck, rejectedName, reservedBytesOf, roomFor, volumeName } from "./workloads.ts";
 
 /** Describes what is not as the user has asked for; undefined if all is. */
 export function whyNotAtRest(witness: Witness): string | undefined {
@@ -19,7 +19,7 @@ export function whyNotAtRest(witness: Witness): string | undefined {
   if (node) return `${node.id} is ${node.status?.state}`;
   const forwarder = [...view.all("task")].find(({ forwarding }) => forwarding);
   if (forwarder) return `${slotName(forwarder)} still forwards requests`;
-  const short = new Set<string>();
+  const short = new Set([view.byName("service", rejectedName)?.id]);
   for (const service of witness.services) {
     const runs = witness.ground.running(service.id);
     const done = witness.ground.runs.filter(

@@ -14,7 +14,7 @@ import type { SimVolumeNode } from "../cluster/volume-node.ts";
 import type { Timeline } from "../world/sim-timeline.ts";
 import type { Ground, Run } from "./ground.ts";
 import { tickMs } from "./ground.ts";
-import { hasHealthCheck } from "./workloads.ts";
+import { hasHealthCheck, rejectedName } from "./workloads.ts";
 
 /** How long the program of a job works. */
 const jobMs = 60_000;
@@ -150,6 +150,7 @@ export class HostTasks {
     const next = status.state === "READY" ? "RUNNING" : "READY";
     // Chance makes some starts slow, so that faults fall into them.
     if (!atLeast(task.desiredState, next) || this.#world.random.float() < 0.5) return undefined;
+    if (task.serviceAnnotations?.name === rejectedName) return "REJECTED";
     const outcome = this.#volumes?.advance(task, next) ?? "done";
     if (outcome !== "done") return outcome === "refuse" ? "REJECTED" : undefined;
     if (next === "RUNNING") this.#start(local);

@@ -24,6 +24,7 @@ import {
   fillingService,
   pick,
   randomServices,
+  rejectedService,
   reservedBytesOf,
   volumeName,
 } from "./workloads.ts";
@@ -115,6 +116,8 @@ export class PartitionSim {
       if (waiting.length === 0) witness.initialHosts.set(id, hosts);
       if (hosts.length === 0) witness.target(id);
     }
+    if (!isColdStart && reservedBytesOf(specs[0]?.task) > 0)
+      await this.#createServices(witness, [rejectedService(pick(this.#random, names))]);
     if (world.volumes) await this.#request(backUp(volumeName));
     return witness;
   }

@@ -7,7 +7,13 @@ import type { SimManager } from "../cluster/manager.ts";
 import type { SimWorld } from "../cluster/world.ts";
 import type { Ground, Run } from "./ground.ts";
 import type { SimHost } from "./host.ts";
-import { hostMemoryBytes, reservedBytesOf, roomFor, volumeName } from "./workloads.ts";
+import {
+  hostMemoryBytes,
+  rejectedName,
+  reservedBytesOf,
+  roomFor,
+  volumeName,
+} from "./workloads.ts";
 
 /** The time in which a node must have found a way to the leader that exists. */
 const reconnectMs = 15_000;
@@ -45,8 +51,11 @@ export class Witness {
     )?.manager;
   }
 
+  /** Those that can run. */
   get services(): Service[] {
-    return [...this.view.all("service")];
+    return [...this.view.all("service")].filter(
+      ({ spec }) => spec?.annotations?.name !== rejectedName,
+    );
   }
 
   /** The hosts that are neither drained nor removed. */

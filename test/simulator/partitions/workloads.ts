@@ -6,6 +6,7 @@ import { toDuration } from "../../../src/model/time.ts";
 import { aServiceSpec, aTaskSpec } from "../../support/fakes/builders.ts";
 
 export const volumeName = "data";
+export const rejectedName = "rejected";
 
 const gib = 2 ** 30;
 /** That of `workerNode`. */
@@ -91,6 +92,17 @@ export function fillingService(freeBytes: readonly number[]): ServiceSpec {
     task: aTaskSpec({ container: { image: "ok:1" }, resources: { reservations: { memoryBytes } } }),
     endpoint: { ports: [{ targetPort: 80 }] },
     update: { parallelism: 1, failureAction: "CONTINUE_UPDATE", monitor: toDuration(1_000) },
+  });
+}
+
+/** A service that is bound to a host, reserves memory there, and is always rejected. */
+export function rejectedService(host: string): ServiceSpec {
+  return aServiceSpec({
+    annotations: { name: rejectedName },
+    task: aTaskSpec({
+      resources: { reservations: { memoryBytes: 4 * gib } },
+      placement: { constraints: [`node.hostname==${host}`] },
+    }),
   });
 }
 

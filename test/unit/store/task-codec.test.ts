@@ -79,6 +79,7 @@ const taskFields = {
     sinceMs: fc.nat(),
   }),
   outages: fc.record({ ids: fc.array(text), hasEnded: fc.boolean() }),
+  hasDiverged: fc.constant(true),
   forwarding: fc.record({ nodeIds: fc.array(text) }),
   trafficFailure: fc.record({ reason: text }),
   startPeriodMs: fc.integer({ min: 1, max: 86_400_000 }),

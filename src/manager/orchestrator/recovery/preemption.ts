@@ -23,6 +23,7 @@ import {
   hasEnded,
   isUnassigned,
   observedAtMs,
+  observedState,
   runningAtMs,
   shouldRun,
 } from "../task-facts.ts";
@@ -49,14 +50,13 @@ export function lacksCapacity(task: Task): boolean {
  * A new service, or one that asks for more than before, preempts nothing. Undefined if the task must wait.
  */
 export function planPreemption(view: StoreView, task: Task, nowMs: number): Preemption | undefined {
-  const slot = view.tasksOfSlot(task.serviceId, task.slot);
-  const earlier = slot.filter(
-    (other) => !isUnassigned(other) && (task.slot > 0 || other.nodeId === task.nodeId),
-  );
-  const last = earlier.sort(byAge).at(-1);
-  const anchor = dataAnchorOf(view, task);
-  if (last === undefined || earlier.some(shouldRun) || !asksTheSame(last.spec, task.spec))
+  const earlier = placedBefore(view, task);
+  const last = earlier.at(-1);
+  // A slot that is rejected again and again frees its place each time, and would stop each task that takes it.
+  if (last === undefined || (observedState(last) === "REJECTED" && !hasStarted(last)))
     return undefined;
+  const anchor = dataAnchorOf(view, task);
+  if (earlier.some(shouldRun) || !asksTheSame(last.spec, task.spec)) return undefined;
   if (anchor.kind === "wait" || handoverWaitOf(view, task) !== undefined) return undefined;
   const onlyNodeId = onlyNodeOf(view, task);
   const node = view.get("node", onlyNodeId ?? task.origin?.nodeId ?? "");
@@ -69,11 +69,19 @@ export function planPreemption(view: StoreView, task: Task, nowMs: number): Pree
   const pipeline = new Pipeline(pinned);
   const without = (victims: readonly Task[]) =>
     nodeWithout(info, (holder) => !keepsPlace(holder) || victims.includes(holder));
-  const candidates = info.holders
-    .filter((holder) =>
-      onlyNodeId ? isDisplaced(holder) || startedAfter(holder, last) : losesNothing(view, holder),
-    )
-    .filter((holder) => isPreemptible(view, holder, node));
+  const mustYield = (holder: Task): boolean => {
+    const isBound = isWithItsVolume(view, holder) || onlyNodeOf(view, holder) !== undefined;
+    if (onlyNodeId === undefined) return !isBound && losesNothing(view, holder);
+    if (!isBound) return isDisplaced(holder) || tookPlaceOf(holder, last, task);
+    return (
+      tookPlaceOf(holder, last, task) &&
+      heldPlace(last, node) &&
+      !heldPlace(placedBefore(view, holder).at(-1), node)
+    );
+  };
+  const candidates = info.holders.filter(
+    (holder) => isPreemptible(holder, node) && mustYield(holder),
+  );
   if (pipeline.fits(info) || !pipeline.fits(without(candidates))) return undefined;
   const victims = fewest(candidates, (some) => pipeline.fits(without(some)));
   if (victims.some((victim) => isMovingAway(view, victim))) return undefined;
@@ -94,11 +102,25 @@ function onlyNodeOf(view: StoreView, task: Task): string | undefined {
   return allowed.length === 1 ? allowed[0]?.id : undefined;
 }
 
-function isPreemptible(view: StoreView, task: Task, node: Node): boolean {
+/** The other tasks of the slot that have had a node, oldest first. */
+function placedBefore(view: StoreView, { id, serviceId, slot, nodeId }: Task): Task[] {
+  return view
+    .tasksOfSlot(serviceId, slot)
+    .filter(
+      (other) => other.id !== id && !isUnassigned(other) && (slot > 0 || other.nodeId === nodeId),
+    )
+    .sort(byAge);
+}
+
+/** Decides between two bound slots. A task that was preempted holds no place, so they do not take turns. */
+function heldPlace(task: Task | undefined, node: Node): boolean {
+  return task?.nodeId === node.id && hasStarted(task) && !task.moving;
+}
+
+function isPreemptible(task: Task, node: Node): boolean {
   if (!shouldRun(task) || isUnassigned(task) || task.jobIteration || task.spec?.oneOff)
     return false;
-  if (hasStarted(task) && hasAnonymousData(task, node)) return false;
-  return !isWithItsVolume(view, task) && onlyNodeOf(view, task) === undefined;
+  return !hasStarted(task) || !hasAnonymousData(task, node);
 }
 
 function isDisplaced({ origin, nodeId }: Task): boolean {
@@ -110,9 +132,11 @@ function hasStarted(task: Task): boolean {
 }
 
 // A service that was stopped on request has given up its place.
-function startedAfter(task: Task, ended: Task): boolean {
-  const wasLost = endedByItself(ended) || !hasStarted(task);
-  return wasLost && (runningAtMs(task) ?? Number.POSITIVE_INFINITY) >= observedAtMs(ended);
+function tookPlaceOf(holder: Task, ended: Task, successor: Task): boolean {
+  const runningMs = runningAtMs(holder);
+  if (runningMs === undefined) return true;
+  const wasLost = endedByItself(ended) || successor.origin?.phase === "ORIGIN_FAILOVER";
+  return wasLost && runningMs >= observedAtMs(ended);
 }
 
 /** Whether the task is displaced, and either serves nobody yet or has its own node to return to. */

@@ -1,6 +1,7 @@
 import type { Node } from "../../../gen/skep/Node.ts";
 import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
+import { isDatabase } from "../../../model/database.ts";
 import { isBarred } from "../../../model/handover/bars.ts";
 import { desiredReplicas, isGlobal, isJob } from "../../../model/service-mode.ts";
 import { timestampMs } from "../../../model/time.ts";
@@ -81,7 +82,10 @@ function planTask(
     actions.push({ kind: "setUnreachable", taskId: task.id, isReplaced });
   if (!isBack) return actions;
   const writer = later.find((other) => hasNewerData(other, nodes));
-  if (writer && nodes.get(writer.nodeId)?.status?.state !== "UNKNOWN") return giveUp;
+  if (writer && nodes.get(writer.nodeId)?.status?.state !== "UNKNOWN")
+    return isDatabase(service.spec)
+      ? [{ kind: "giveUp", taskId: task.id, hasDiverged: true }]
+      : giveUp;
   // A new leader has yet to hear from the replacement's node, or clients beside the original reach no other replica.
   if (writer || (isReplaced && brokenPathsOf(task, nodes) > 0))
     return [...actions, { kind: "wakeAt", atMs: nowMs + pollMs }];

@@ -60,6 +60,7 @@ table(
     ],
     "is not set by a crash": [[restarted, seen("FAILED", 70, 60)], undefined],
     "outlasts a second failover": [[down, displaced], "node2 ORIGIN_FAILOVER"],
+    "outlasts an update": [[{}, displaced], "node2 ORIGIN_INHERITED"],
     "outlasts a crash": [[{}, { ...displaced, ...seen("FAILED") }], "node2 ORIGIN_INHERITED"],
     "expires in a crash loop": [
       [{}, { ...seen("FAILED"), origin: { phase: "ORIGIN_INHERITED", sinceMs: -600_000 } }],
@@ -165,6 +166,7 @@ table(
 );
 
 const bound = reserving(4, ["node.id==node1"]);
+const alsoBound = reserving(5, ["node.id==node1"]);
 const intruder = (slot: number, gib: number, given: TaskInput = {}) =>
   old(slot, displaced, reserving(gib), given);
 const returning = { ...reserving(4), origin: { nodeId: "node1" } };
@@ -200,8 +202,20 @@ table(
       ["interrupt old1", "node1"],
     ],
     "spares one that was there before": [{ others: [old(1, reserving(5))] }, undefined],
-    "spares one that is bound too": [
-      { others: [intruder(1, 5, reserving(5, ["node.id==node1"]))] },
+    "preempts a bound one that is new there": [
+      { others: [intruder(1, 5, alsoBound)] },
+      ["interrupt old1", "node1"],
+    ],
+    "spares a bound one that ran there too": [
+      { others: [intruder(1, 5, alsoBound), old(1, ended("FAILED", 50, 1), { id: "former" })] },
+      undefined,
+    ],
+    "does not take turns with a bound one": [
+      { others: [intruder(1, 5, alsoBound)], last: { moving: true } },
+      undefined,
+    ],
+    "has no claim after a rejection": [
+      { others: [intruder(1, 5)], last: ended("REJECTED", 50) },
       undefined,
     ],
     "spares a job": [{ others: [intruder(1, 5, { jobIteration: {} })] }, undefined],

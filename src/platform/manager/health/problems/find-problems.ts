@@ -11,6 +11,7 @@ import {
 } from "./backup-problems.ts";
 import { collectorProblems } from "./collector-problems.ts";
 import { controlPathProblems } from "./control-path-problems.ts";
+import { divergedDataProblems } from "./diverged-data.ts";
 import { ejectionProblems } from "./ejection-problems.ts";
 import { electionProblems } from "./election-problems.ts";
 import { expiryProblems } from "./expiries.ts";
@@ -56,6 +57,7 @@ export function* findProblems(view: StoreView, nowMs: number): Generator<readonl
   yield spareVolumeProblems(view);
   for (const service of [...view.all("service")]) yield killProblems(view, service, nowMs);
   for (const service of [...view.all("service")]) yield serviceProblems(view, service, nowMs);
+  for (const service of [...view.all("service")]) yield divergedDataProblems(view, service);
   yield ejectionProblems(view);
   yield releaseProblems(view, nowMs);
   yield addressProblems(view);
