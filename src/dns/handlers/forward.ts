@@ -1,5 +1,6 @@
 import { createSocket } from "node:dgram";
 import { isIPv6, Socket } from "node:net";
+import { setPatientTimer } from "../../base/async/patient-timer.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ClusterError } from "../../base/errors.ts";
 import { canonicalIp, splitHostPort } from "../../base/ip.ts";
@@ -22,6 +23,8 @@ const waitingMax = 1_024;
 const upstreamsMax = 3;
 const totalMs = 4_000;
 const attemptMs = 2_000;
+/** After a stall of this process, answers that have arrived are read before their queries time out. */
+const timerSteps = 2;
 const tcpBytesMax = 65_537;
 /** The address of Skep's resolver in every sandbox. Forwarding to it would create a loop. */
 const ownAddress = "127.0.0.11";
@@ -156,7 +159,7 @@ function queryByUdp(attempt: Attempt, timeoutMs: number): Promise<Buffer> {
       socket.close();
       settle();
     };
-    const timer = clock.setTimer(timeoutMs, () =>
+    const timer = setPatientTimer(clock, timeoutMs, timerSteps, () =>
       finish(() => reject(new ClusterError("DEADLINE_EXCEEDED", `${host} did not answer`))),
     );
     socket.on("error", (error) => finish(() => reject(error)));
@@ -182,7 +185,7 @@ function queryByTcp(attempt: Attempt, timeoutMs: number): Promise<Buffer> {
     };
     const fail = (why: string) =>
       finish(() => reject(new ClusterError("UNAVAILABLE", `${host}: ${why}`)));
-    const timer = clock.setTimer(timeoutMs, () => fail("did not answer"));
+    const timer = setPatientTimer(clock, timeoutMs, timerSteps, () => fail("did not answer"));
     socket.on("error", (error) => fail(error.message));
     socket.on("close", () => fail("closed the connection"));
     socket.on("connect", () => socket.write(withLength(attempt.request)));

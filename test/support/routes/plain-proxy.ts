@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { closeSync } from "node:fs";
 import { join } from "node:path";
 import { parseRoutes } from "../../../src/api/syntax/routes/route-text.ts";
+import { routesLabel } from "../../../src/api/syntax/service-labels.ts";
 import { must } from "../../../src/base/assert.ts";
 import {
   boundPort,
@@ -16,6 +17,7 @@ import { createPlaceholder } from "../../../src/ca/issuing/placeholder.ts";
 import type { Assignment, AssignmentInput } from "../../../src/gen/skep/Assignment.ts";
 import type { ProxyAssignmentInput } from "../../../src/gen/skep/ProxyAssignment.ts";
 import type { RouteExtrasInput } from "../../../src/gen/skep/RouteExtras.ts";
+import { routedPorts } from "../../../src/model/routes/service-routes.ts";
 import { Driver } from "../../../src/platform/worker/proxy/driver.ts";
 import { ask } from "../../../src/platform/worker/proxy/haproxy/ask.ts";
 import { makeFolder, proxyUid } from "../../../src/platform/worker/proxy/haproxy/folder.ts";
@@ -132,7 +134,7 @@ function assignedFor({ routes, extras = {}, hasAccessLog = false }: PlainProxyOp
 function wantedFor(options: PlainProxyOptions) {
   const { routes: label, settings = {} } = options;
   const routes = parseRoutes(label);
-  const routed = { ports: routes.map(({ port }) => port) };
+  const routed = { ports: routedPorts({ [routesLabel]: label }) };
   const endpoint = { taskId: "t", serviceId: "s", serving: true, address: `${loopback}/8`, routed };
   const ca = new OutsideCa();
   const certificates = routes.map(({ host: id }) => {
