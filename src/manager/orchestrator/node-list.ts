@@ -1,6 +1,7 @@
 import { stopsBlocked } from "../../api/syntax/drain-label.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { clusterSettingsOf } from "../../model/defaults.ts";
 import { isHeldByPaths } from "../../model/host-paths/path-limit.ts";
 import { isWithItsVolume, volumesOfTask } from "../../model/volumes/tracking.ts";
 import type { StoreView } from "../../store/store-view.ts";
@@ -29,7 +30,19 @@ export function nodesOf(view: StoreView): NodeList {
       const all = [...view.all("node")];
       return all.length > 2 && all.filter(({ status }) => status?.state !== "DOWN").length === 1;
     },
+    isolationRuledOutAtMs: (lostAtMs) => isolationRuledOutAtMs(view, lostAtMs),
   };
+}
+
+// Only a sole manager stays the leader without its link. Its nodes time out, and reconnect, one after the other.
+function isolationRuledOutAtMs(view: StoreView, lostAtMs: number): number {
+  const all = [...view.all("node")];
+  if (all.length <= 2 || all.filter(({ role }) => role === "MANAGER").length !== 1) return 0;
+  const lastChangeMs = all.reduce(
+    (latestMs, { status }) => Math.max(latestMs, status?.returnedAtMs ?? 0),
+    lostAtMs,
+  );
+  return lastChangeMs + 2 * clusterSettingsOf(view.cluster()).heartbeatPeriodMs;
 }
 
 function staysWithItsData(view: StoreView, task: Task): boolean {

@@ -16,6 +16,8 @@ export interface NodeLookup {
   hasLostVolume?(task: Task): boolean;
   /** Whether the leader's node is the only one of at least three that is not down. */
   isLeaderIsolated?(): boolean;
+  /** When it is clear that a node lost at this time was not the first of all to go down, or is not the last to return. */
+  isolationRuledOutAtMs?(lostAtMs: number): number;
 }
 
 /** Whether the task has ended and will never run again. */

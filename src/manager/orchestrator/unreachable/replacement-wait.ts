@@ -23,7 +23,9 @@ export function besideUnreachableMs(
     const node = nodes.get(original.nodeId);
     if (node === undefined || !mustRunOnce(service, original, node)) return 0;
     if (runsUnattended(node)) return Number.POSITIVE_INFINITY;
-    return nodes.isLeaderIsolated?.() ? createdAtMs(task) + isolationPatienceMs : 0;
+    const latestMs = createdAtMs(task) + isolationPatienceMs;
+    if (nodes.isLeaderIsolated?.()) return latestMs;
+    return Math.min(latestMs, nodes.isolationRuledOutAtMs?.(createdAtMs(task)) ?? 0);
   };
   return Math.max(0, ...tasksOfSlot.filter(isUnreachable).map(timeOf));
 }

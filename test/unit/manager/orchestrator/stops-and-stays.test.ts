@@ -259,6 +259,25 @@ table(
 );
 
 table(
+  "a leader that has lost a node at 100 s rules out its own link",
+  (others: NodeInput[]) =>
+    nodeList(
+      aHost(1, {}, { role: "MANAGER" }),
+      aHost(2, {}, down),
+      ...others.map((node) => aHost(3, {}, node)),
+    ).isolationRuledOutAtMs?.(100_000),
+  {
+    "once the others would have timed out too": [[{}], 110_000],
+    "once that node would have followed one that returned": [
+      [{ status: { returnedAtMs: 130_000 } }],
+      140_000,
+    ],
+    "at once beside another manager": [[{ role: "MANAGER" }], 0],
+    "at once if there is no third node": [[], 0],
+  },
+);
+
+table(
   "the slot of an unreachable task",
   (node: Node) => {
     const nodes = nodeList(node);
