@@ -154,8 +154,8 @@ describe("names without a daemon, in a cluster that began with 0.6.0", function 
 
   // The outside servers answer slowly, so forwarded queries and TCP connections are always in flight.
   async function underLoad(action: () => Promise<void>): Promise<void> {
-    const serverOf = ({ pid }: TestDaemon) => ({
-      pid: must(pid, "the daemon"),
+    const serverOf = ({ host }: TestDaemon) => ({
+      namespace: `/run/netns/${host.name}`,
       listen: "127.0.0.1",
       answer: "192.0.2.1",
       delayMs: 500,

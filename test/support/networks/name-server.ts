@@ -17,21 +17,24 @@ const program = `
   })).listen(53, listen, () => udp.bind(53, listen, () => console.log("ready")));
   process.stdin.on("end", () => process.exit()).resume();`;
 
+/** A daemon's process does not identify its host's namespace, because it enters others for moments. */
+type Place = { readonly pid: number } | { readonly namespace: string };
+
 /**
- * Runs a name server in the network namespace of a process during `use`. It gives every name the IPv4 address `answer`.
+ * Runs a name server in a network namespace during `use`. It gives every name the IPv4 address `answer`.
  * Names that contain "tcp" get it only by TCP.
  */
 export async function withNameServer(
   {
-    pid,
     listen,
     answer,
     delayMs = 0,
-  }: { pid: number; listen: string; answer: string; delayMs?: number },
+    ...place
+  }: Place & { listen: string; answer: string; delayMs?: number },
   use: () => Promise<void>,
 ): Promise<void> {
   const args = [
-    `--net=/proc/${pid}/ns/net`,
+    `--net=${"pid" in place ? `/proc/${place.pid}/ns/net` : place.namespace}`,
     process.execPath,
     "-e",
     program,
