@@ -26,6 +26,8 @@ export class Successors {
   readonly #placed = new Set<string>();
   /** The predecessors that their nodes no longer count. A task that prefers a node is tried twice in one pass. */
   readonly #discounted = new Set<string>();
+  /** The claims that this pass has turned into assignments. */
+  readonly #redeemed = new Set<string>();
 
   constructor(pass: SchedulingPass) {
     this.#pass = pass;
@@ -103,8 +105,18 @@ export class Successors {
     const load = this.#pass.loadOf(task.nodeId);
     if (load === undefined) return undefined;
     const pipeline = new Pipeline(task);
-    const now = nodeWithout(load, ({ id }) => id === task.id);
+    // Another claim needs no room beside its running predecessor, which the update may hold until this task works.
+    const running = new Set(
+      load.holders.filter((holder) => !isPending(holder) && !isStopping(holder)).map(slotOf),
+    );
+    const isDeferred = (holder: Task) =>
+      hasClaim(holder) && running.has(slotOf(holder)) && !this.#redeemed.has(holder.id);
+    const now = nodeWithout(
+      load,
+      (holder) => holder.id === task.id || (!running.has(slotOf(task)) && isDeferred(holder)),
+    );
     if (pipeline.fits(now)) {
+      this.#redeemed.add(task.id);
       const assignment = assignmentOn(now, task);
       // The claim has reserved all amounts, but the task may get resources of other names.
       load.takenGeneric = [

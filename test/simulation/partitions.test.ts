@@ -42,8 +42,13 @@ describe("partial failures in a simulated cluster", function () {
     );
   });
 
-  it("give a task the memory back that replacements have taken", async () => {
-    const options = { from: 99, seeds: 1, steps: 1, heaviest: false, partitions: true, jobs: 1 };
-    assert.deepEqual((await runSeeds(options)).failures, []);
-  });
+  for (const [from, name] of [
+    [99, "give a task the memory back that replacements have taken"],
+    [476, "let an update go on whose successors have all claimed places on one node"],
+  ] as const) {
+    it(name, async () => {
+      const options = { from, seeds: 1, steps: 1, heaviest: false, partitions: true, jobs: 1 };
+      assert.deepEqual((await runSeeds(options)).failures, []);
+    });
+  }
 });
