@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { Random } from "../../src/base/random.ts";
 import { skep } from "../support/cluster/test-cluster.ts";
-import type { RealGround } from "../support/data-lives/real-ground.ts";
-import { untilAtRest } from "../support/data-lives/rest.ts";
+import type { RealDriver } from "../support/data-scenarios/real-driver.ts";
+import { untilAtRest } from "../support/data-scenarios/rest.ts";
 import { layerWithProgram } from "../support/images/host-program.ts";
 import { buildTestImage } from "../support/images/test-image.ts";
 import { until } from "../support/until.ts";
@@ -47,19 +47,19 @@ services:
   sqlite: { <<: *base, image: sqlite, command: sleep 99999, stop_signal: SIGKILL, volumes: [./db.sqlite3:/db.sqlite3] }
 `;
 
-/** A second stack with PostgreSQL, Redis and SQLite. It shares the faults, drains and moves of a life, and has its own edits. */
+/** A second stack with PostgreSQL, Redis and SQLite. It shares the faults, drains and moves of a scenario, and has its own edits. */
 export class Databases {
-  readonly #ground: RealGround;
+  readonly #driver: RealDriver;
   readonly #random: Random;
   #rows = 0;
 
-  constructor(ground: RealGround, random: Random) {
-    this.#ground = ground;
+  constructor(driver: RealDriver, random: Random) {
+    this.#driver = driver;
     this.#random = random;
   }
 
   async start(): Promise<void> {
-    const { workers } = this.#ground;
+    const { workers } = this.#driver;
     await loadShopImages(workers);
     const archive = await buildTestImage({
       tag: "sqlite:latest",
@@ -74,7 +74,7 @@ export class Databases {
     const chance = (share: number) => this.#random.float() < share;
     if (chance(0.3)) {
       const fails = chance(0.3);
-      if (!fails && chance(0.3)) await skep(this.#ground.manager, "stack", "rm", "db");
+      if (!fails && chance(0.3)) await skep(this.#driver.manager, "stack", "rm", "db");
       await this.#deploy(chance(0.7), Number(fails));
     }
     await this.#commit();
@@ -86,14 +86,14 @@ export class Databases {
       password: "secret",
       "db.sqlite3": "",
     };
-    const file = this.#ground.writeProject(files, "db");
-    const { isOk, output } = await this.#ground.skep(`deploy --resolve-image never -f ${file}`);
+    const file = this.#driver.writeProject(files, "db");
+    const { isOk, output } = await this.#driver.skep(`deploy --resolve-image never -f ${file}`);
     assert.equal(isOk, exitCode === 0, output);
-    await untilAtRest(this.#ground, "all run");
+    await untilAtRest(this.#driver, "all run");
   }
 
   async #commit(): Promise<void> {
-    const { cluster, workers } = this.#ground;
+    const { cluster, workers } = this.#driver;
     this.#rows += 1;
     for (const [name, client] of Object.entries(clients)) {
       const ask = async () => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { projectRoot } from "../../support/cluster/test-daemon.ts";
-import { Life } from "../../support/data-lives/life.ts";
-import { RealGround } from "../../support/data-lives/real-ground.ts";
-import type { Step } from "../../support/data-lives/steps.ts";
+import { RealDriver } from "../../support/data-scenarios/real-driver.ts";
+import { ScenarioRunner } from "../../support/data-scenarios/runner.ts";
+import type { Step } from "../../support/data-scenarios/steps.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 
 const files = { "/app/app.conf": "./app.conf" };
@@ -41,30 +41,30 @@ const withNewVersion: Step[] = [
 for (const version of ["0.5.0", "0.6.0"] as const) {
   describe(`a cluster of ${version} with each kind of data`, function () {
     this.timeout(1_200_000);
-    let ground: RealGround;
+    let driver: RealDriver;
     before(async () => {
-      ground = await RealGround.create({ build: await releasedBuild(version) });
-      await ground.skep("swarm update --dispatcher-heartbeat 60s");
+      driver = await RealDriver.create({ build: await releasedBuild(version) });
+      await driver.skep("swarm update --dispatcher-heartbeat 60s");
     });
-    after(() => ground?.cluster.destroy());
+    after(() => driver?.cluster.destroy());
 
     it("is upgraded node by node without a restart of a task, and keeps every marker", async () => {
-      const life = new Life(ground);
-      const live = async (steps: readonly Step[]) => {
-        const { failure, story } = await life.run(steps);
-        assert.ok(failure === undefined, [...story, failure].join("\n"));
+      const runner = new ScenarioRunner(driver);
+      const run = async (steps: readonly Step[]) => {
+        const { failure, transcript } = await runner.run(steps);
+        assert.ok(failure === undefined, [...transcript, failure].join("\n"));
       };
-      const running = async () => new Set((await ground.containers()).map(({ id }) => id));
-      life.toleratesFalseAlarms = version === "0.5.0";
-      await live(withOldVersion);
-      life.toleratesFalseAlarms = false;
+      const running = async () => new Set((await driver.containers()).map(({ id }) => id));
+      runner.toleratesFalseAlarms = version === "0.5.0";
+      await run(withOldVersion);
+      runner.toleratesFalseAlarms = false;
       const before = await running();
-      for (const daemon of ground.workers.toSpliced(1, 0, ground.manager)) {
+      for (const daemon of driver.workers.toSpliced(1, 0, driver.manager)) {
         await daemon.restartAs(projectRoot);
-        await live([{ edits: [], keepsAll: true }]);
+        await run([{ edits: [], keepsAll: true }]);
       }
       assert.deepEqual([before.size, await running()], [5, before]);
-      await live(withNewVersion);
+      await run(withNewVersion);
     });
   });
 }

@@ -24,7 +24,7 @@ import {
 import { Executor } from "../../../src/worker/executor/executor.ts";
 import { planResumption } from "../../../src/worker/executor/resume-task.ts";
 import { Volumes } from "../../../src/worker/volumes/volumes.ts";
-import { hostFolder } from "../../support/data-lives/project.ts";
+import { hostFolder } from "../../support/data-scenarios/project.ts";
 import { CopiedBackups, type FolderRepository } from "./backups.ts";
 import { imageInventory, imageParts } from "./images.ts";
 import { SimMoves } from "./moves.ts";
@@ -43,7 +43,7 @@ export interface SimHost {
   assignments: AssignmentSet;
 }
 
-export interface DaemonSurroundings {
+export interface DaemonDeps {
   /** Its timers end with the daemon. */
   readonly clock: Clock;
   readonly random: Random;
@@ -56,14 +56,14 @@ export interface DaemonSurroundings {
 export class SimDaemon {
   readonly agent: VolumeAgent;
   readonly #host: SimHost;
-  readonly #world: DaemonSurroundings;
+  readonly #world: DaemonDeps;
   readonly #volumes: Volumes;
   readonly #executor: Executor;
   readonly #reporter: Reporter;
   #session = new AbortController();
   #describeAgain = () => {};
 
-  constructor(host: SimHost, world: DaemonSurroundings) {
+  constructor(host: SimHost, world: DaemonDeps) {
     const { folder, runtime, description } = host;
     const common = { clock: world.clock, log: silentLogger };
     this.#host = host;

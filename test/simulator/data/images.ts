@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
-import { images } from "../../support/data-lives/project.ts";
+import { images } from "../../support/data-scenarios/project.ts";
 import { aNode } from "../../support/fakes/builders.ts";
 import { writeFiles } from "../../support/folders.ts";
 

@@ -10,8 +10,8 @@ import type {
   ExitStatus,
 } from "../../../src/runtime/container-spec.ts";
 import type { VolumeUser } from "../../../src/worker/volumes/volume-users.ts";
-import type { LiveContainer } from "../../support/data-lives/ground.ts";
-import { scripts } from "../../support/data-lives/project.ts";
+import type { LiveContainer } from "../../support/data-scenarios/driver.ts";
+import { scripts } from "../../support/data-scenarios/project.ts";
 
 interface SimContainer {
   readonly spec: ContainerSpec;

@@ -66,7 +66,7 @@ export const ciFiles = [
   "integration/services/service-logs",
   "integration/upgrades/features",
   "integration/upgrades/previous-release",
-  "integration/volumes/simulated-lives",
+  "integration/volumes/simulated-scenarios",
   "integration/volumes/volume-move",
 ];
 

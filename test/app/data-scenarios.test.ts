@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { Life } from "../support/data-lives/life.ts";
-import { RealGround } from "../support/data-lives/real-ground.ts";
-import { drawLife } from "../support/data-lives/steps.ts";
+import { RealDriver } from "../support/data-scenarios/real-driver.ts";
+import { ScenarioRunner } from "../support/data-scenarios/runner.ts";
+import { drawScenario } from "../support/data-scenarios/steps.ts";
 import { seededRandom } from "../support/seeded-random.ts";
 import { wholeNumber } from "../support/whole-number.ts";
 import { Databases } from "./databases.ts";
@@ -12,18 +12,20 @@ const length = wholeNumber("SKEP_TEST_STEPS", 6);
 
 describe("PostgreSQL, Redis and SQLite beside a generated project", function () {
   this.timeout(0); // Each wait of a step has its limit.
-  let ground: RealGround;
+  let driver: RealDriver;
   before(async () => {
     await shopArchive();
-    ground = await RealGround.create();
+    driver = await RealDriver.create();
   });
-  after(() => ground?.cluster.destroy());
+  after(() => driver?.cluster.destroy());
 
   it(`keep every committed row through the ${length} steps of seed ${seed}`, async () => {
-    const databases = new Databases(ground, seededRandom(seed));
+    const databases = new Databases(driver, seededRandom(seed));
     await databases.start();
-    ground.afterStep = () => databases.afterStep();
-    const { failure, story } = await new Life(ground).run(drawLife(seed, length));
-    assert.ok(failure === undefined, [...story, failure].join("\n"));
+    driver.afterStep = () => databases.afterStep();
+    const { failure, transcript } = await new ScenarioRunner(driver).run(
+      drawScenario(seed, length),
+    );
+    assert.ok(failure === undefined, [...transcript, failure].join("\n"));
   });
 });

@@ -21,7 +21,7 @@ export interface Fault {
   readonly afterMs: number;
 }
 
-/** One event in the life of a project. Each makes sense after any others, so that a life can be shortened. */
+/** One event of a scenario. Each makes sense after any others, so that a scenario can be shortened. */
 export interface Step {
   /** Deploys the project with these edits. They are dropped if that fails. */
   readonly edits?: readonly Edit[];
@@ -39,7 +39,7 @@ export interface Step {
   readonly keepsAll?: boolean;
 }
 
-// Two lives in three mostly repeat a few edits, because these would seldom meet by chance.
+// Two scenarios in three mostly repeat a few edits, because these would seldom meet by chance.
 const editsOfData = (source: string): Edit[] => [
   ...["", "anonymous", source, source].map(
     (one): Edit => ({ service: "app", mounts: { "/data": one } }),
@@ -58,7 +58,7 @@ const editsOfFiles: readonly Edit[] = [
 ];
 
 /** The first deploy of a project, and further steps up to `length`. */
-export function drawLife(seed: number, length: number): Step[] {
+export function drawScenario(seed: number, length: number): Step[] {
   const random = seededRandom(seed);
   const favourites = pick(random, [
     [],
@@ -75,17 +75,17 @@ export function drawLife(seed: number, length: number): Step[] {
   ];
 }
 
-/** Leaves out steps and parts of them for as long as the life still fails. */
+/** Leaves out steps and parts of them for as long as the scenario still fails. */
 export async function shrink(
-  life: readonly Step[],
-  fails: (life: readonly Step[]) => Promise<boolean>,
+  scenario: readonly Step[],
+  fails: (scenario: readonly Step[]) => Promise<boolean>,
 ): Promise<readonly Step[]> {
-  for (const shorter of life
-    .flatMap((step, at) => simpler(step).map((steps) => life.toSpliced(at, 1, ...steps)))
+  for (const shorter of scenario
+    .flatMap((step, at) => simpler(step).map((steps) => scenario.toSpliced(at, 1, ...steps)))
     .toSorted((a, b) => a.length - b.length)) {
     if (await fails(shorter)) return await shrink(shorter, fails);
   }
-  return life;
+  return scenario;
 }
 
 function simpler(step: Step): Step[][] {

@@ -13,18 +13,18 @@ export interface LiveContainer {
   isRunning(): boolean;
 }
 
-export interface Answer {
+export interface CommandResult {
   readonly isOk: boolean;
   readonly output: string;
 }
 
-/** The cluster on which a project lives: the simulator, or real daemons. */
-export interface Ground {
+/** The cluster on which a scenario runs: the simulator, or real daemons. */
+export interface Driver {
   /** The folders with all that the nodes have on their disks. */
   readonly disks: readonly string[];
   /** Returns the path of the compose file. */
   writeProject(files: Readonly<Record<string, string>>): string;
-  skep(line: string): Promise<Answer>;
+  skep(line: string): Promise<CommandResult>;
   get<T>(path: string): Promise<T>;
   containers(): Promise<readonly LiveContainer[]>;
   /** Does nothing if the swarm has one. */

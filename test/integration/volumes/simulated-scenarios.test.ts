@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { tryCommand } from "../../../src/base/command.ts";
-import { faultKinds } from "../../support/data-lives/steps.ts";
+import { faultKinds } from "../../support/data-scenarios/steps.ts";
 
 const main = fileURLToPath(new URL("../../simulator/data/main.js", import.meta.url));
 
@@ -19,9 +19,9 @@ describe("the data of projects in the simulator", function () {
     assert.match(await simulate("--examples"), /^[1-9]\d* passed, 0 failed/m);
   });
 
-  it("outlasts generated lives, or is left behind as the user was told", async () => {
+  it("outlasts generated scenarios, or is left behind as the user was told", async () => {
     const counts = await simulate("--seeds", "12");
-    const required = [...faultKinds, "life with data", "deploy fails", "data brought back"];
+    const required = [...faultKinds, "scenario with data", "deploy fails", "data brought back"];
     assert.deepEqual(
       required.filter((event) => !counts.includes(`"${event}"`)),
       [],

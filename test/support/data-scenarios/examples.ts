@@ -10,7 +10,7 @@ const files: Edit = {
   mounts: { "/app/app.conf": "./app.conf", "/more": "./conf" },
 };
 
-/** Lives in which the data must come along. In a generated one, a warning that it is left behind would do. */
+/** Scenarios in which the data must come along. In a generated one, a warning that it is left behind would do. */
 export const examples: Readonly<Record<string, readonly Step[]>> = {
   "a VOLUME gets a volume that a migration mounts too": [
     deploy(mount(""), job),

@@ -1,6 +1,6 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { LiveContainer } from "./ground.ts";
+import type { LiveContainer } from "./driver.ts";
 import { firstLineOf, hasProjectFile, type Path, paths } from "./project.ts";
 
 /** Beyond so many, programs write only at their start, because each visit reads all markers. */
@@ -93,7 +93,7 @@ export class MarkerOracle {
     for (const [key, account] of accounts) this.#accounts.set(key, account);
   }
 
-  /** Checks what a container finds, and writes as its program would. A changed mount is judged only at rest. */
+  /** Checks what a container finds, and writes as its program would. A changed mount is checked only at rest. */
   visit(container: LiveContainer, isAtRest: boolean): void {
     const { id, program } = container;
     const isBusy = program.writes === "all the time" && this.#count < markersMax;

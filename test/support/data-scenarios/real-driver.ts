@@ -9,11 +9,11 @@ import { getJson, joinSwarm, nodesOf, skep, TestCluster } from "../cluster/test-
 import type { TestDaemon } from "../cluster/test-daemon.ts";
 import { writeFiles } from "../folders.ts";
 import { until } from "../until.ts";
-import type { Answer, Ground, LiveContainer } from "./ground.ts";
+import type { CommandResult, Driver, LiveContainer } from "./driver.ts";
 import { type Hostname, hostFolder, images, stack } from "./project.ts";
 import type { Fault } from "./steps.ts";
 
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 
 interface Inspected {
   readonly Name: string;
@@ -22,7 +22,7 @@ interface Inspected {
 }
 
 /** Three workers with real daemons, and a manager that runs no tasks. */
-export class RealGround implements Ground {
+export class RealDriver implements Driver {
   readonly cluster: TestCluster;
   readonly manager: TestDaemon;
   readonly workers: readonly TestDaemon[];
@@ -43,7 +43,7 @@ export class RealGround implements Ground {
   }
 
   /** Always call `cluster.destroy` at the end. */
-  static async create(options: { readonly build?: string } = {}): Promise<RealGround> {
+  static async create(options: { readonly build?: string } = {}): Promise<RealDriver> {
     let shared = "";
     const cluster = await TestCluster.create({
       ...options,
@@ -60,12 +60,12 @@ export class RealGround implements Ground {
         await giveOwnMounts(daemon, shared);
       },
     });
-    const ground = new RealGround(cluster);
-    await ground.#join().catch(async (error: unknown) => {
+    const driver = new RealDriver(cluster);
+    await driver.#join().catch(async (error: unknown) => {
       await cluster.destroy();
       throw error;
     });
-    return ground;
+    return driver;
   }
 
   writeProject(files: Readonly<Record<string, string>>, name = stack): string {
@@ -76,7 +76,7 @@ export class RealGround implements Ground {
     return join(folder, "compose.yaml");
   }
 
-  async skep(line: string): Promise<Answer> {
+  async skep(line: string): Promise<CommandResult> {
     const { exitCode, stdout, stderr } = await this.manager.skep(...line.split(" "));
     return { isOk: exitCode === 0, output: stdout + stderr };
   }
@@ -157,7 +157,7 @@ export class RealGround implements Ground {
   async #untilNodes(ready: number): Promise<void> {
     const count = async () =>
       (await nodesOf(this.manager)).filter(({ Status }) => Status.State === "ready").length;
-    await until(`${ready} ready nodes`, patienceMs, async () => (await count()) === ready, 500);
+    await until(`${ready} ready nodes`, timeoutMs, async () => (await count()) === ready, 500);
   }
 
   async #runningOn(daemon: TestDaemon): Promise<string[]> {

@@ -7,10 +7,15 @@ import { errorMessage } from "../../../src/base/errors.ts";
 import type { Random } from "../../../src/base/random.ts";
 import { makeProgram } from "../../../src/cli/program.ts";
 import { emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts";
-import type { Answer, Ground, LiveContainer } from "../../support/data-lives/ground.ts";
-import { Life, type Outcome } from "../../support/data-lives/life.ts";
-import { type Hostname, hostFolder, hostnames, stack } from "../../support/data-lives/project.ts";
-import type { Fault, Step } from "../../support/data-lives/steps.ts";
+import type { CommandResult, Driver, LiveContainer } from "../../support/data-scenarios/driver.ts";
+import {
+  type Hostname,
+  hostFolder,
+  hostnames,
+  stack,
+} from "../../support/data-scenarios/project.ts";
+import { type Outcome, ScenarioRunner } from "../../support/data-scenarios/runner.ts";
+import type { Fault, Step } from "../../support/data-scenarios/steps.ts";
 import { aCluster } from "../../support/fakes/builders.ts";
 import { writeFiles } from "../../support/folders.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
@@ -27,7 +32,7 @@ const downtimeMs = { daemon: 800, power: 2_000, outage: 30_000 };
 const stepMaxMs = 200_000;
 
 /** A leader and three workers in this process, in simulated time. Their disks are real folders. */
-export class SimGround implements Ground {
+export class SimDriver implements Driver {
   readonly disks: readonly string[];
   readonly #folder: string;
   readonly #timeline = new Timeline();
@@ -47,11 +52,11 @@ export class SimGround implements Ground {
     for (const disk of this.disks) mkdirSync(join(disk, hostFolder, "all"), { recursive: true });
   }
 
-  async live(steps: readonly Step[]): Promise<Outcome> {
+  async run(steps: readonly Step[]): Promise<Outcome> {
     let outcome: Outcome | undefined;
-    const life = new Life(this);
+    const runner = new ScenarioRunner(this);
     void this.#begin().then(async () => {
-      outcome = await life.run(steps);
+      outcome = await runner.run(steps);
     });
     while (outcome === undefined && this.#timeline.nowMs < stepMaxMs * steps.length + 10_000) {
       await turn();
@@ -61,8 +66,12 @@ export class SimGround implements Ground {
     const state = outcome && !outcome.failure ? [] : this.#leader.describe();
     for (const name of hostnames) this.#kill(name, true);
     void this.#leader.leadership.stop();
-    const { failure, story, events } = outcome ?? life.outcome("a command never ends");
-    return { failure: failure ?? this.#leader.errors[0], story: [...story, ...state], events };
+    const { failure, transcript, events } = outcome ?? runner.outcome("a command never ends");
+    return {
+      failure: failure ?? this.#leader.errors[0],
+      transcript: [...transcript, ...state],
+      events,
+    };
   }
 
   writeProject(files: Readonly<Record<string, string>>): string {
@@ -70,7 +79,7 @@ export class SimGround implements Ground {
     return join(this.#folder, stack, "compose.yaml");
   }
 
-  async skep(line: string): Promise<Answer> {
+  async skep(line: string): Promise<CommandResult> {
     const lines: string[] = [];
     const print = (text: string) => void lines.push(text);
     const session = {

@@ -4,7 +4,7 @@ import type { ReleaseJson } from "../../../src/api/wire/release.ts";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { errorMessage } from "../../../src/base/errors.ts";
-import type { Ground } from "./ground.ts";
+import type { Driver } from "./driver.ts";
 import { stack } from "./project.ts";
 
 const pollMs = 400;
@@ -14,25 +14,25 @@ const endStates = ["complete", "shutdown", "failed", "rejected", "orphaned", "re
 type Rest = "all run" | "some may wait";
 
 /** Waits until nothing is under way. Without "all run", a cluster that keeps all data by starting nothing would pass. */
-export async function untilAtRest(ground: Ground, rest: Rest): Promise<void> {
+export async function untilAtRest(driver: Driver, rest: Rest): Promise<void> {
   let why: string | undefined;
   for (let polls = 0; polls < pollsMax; polls += 1) {
-    if (polls > 0 || rest === "some may wait") await ground.sleep(pollMs);
-    why = await whyBusy(ground, rest).catch(errorMessage);
+    if (polls > 0 || rest === "some may wait") await driver.sleep(pollMs);
+    why = await whyBusy(driver, rest).catch(errorMessage);
     if (why === undefined) return;
   }
   throw new Error(`the cluster does not come to rest: ${why}`);
 }
 
 /** The volumes that the project's services use. */
-export async function usedVolumes(ground: Ground): Promise<string[]> {
-  const volumes = await ground.get<ClusterVolumeJson[]>("/swarm/volumes").catch(() => []);
+export async function usedVolumes(driver: Driver): Promise<string[]> {
+  const volumes = await driver.get<ClusterVolumeJson[]>("/swarm/volumes").catch(() => []);
   return volumes.flatMap(({ ID, Users }) => (Users.length > 0 ? ID : []));
 }
 
-async function whyBusy(ground: Ground, rest: Rest): Promise<string | undefined> {
-  const tasks = await ground.get<TaskJson[]>("/tasks");
-  const containers = (await ground.containers()).map(({ id }) => id);
+async function whyBusy(driver: Driver, rest: Rest): Promise<string | undefined> {
+  const tasks = await driver.get<TaskJson[]>("/tasks");
+  const containers = (await driver.containers()).map(({ id }) => id);
   const busy = tasks.find(({ DesiredState, Status, Spec }) => {
     if (Status.State === "pending" && Status.Err && rest === "some may wait") return false;
     if (Status.State !== "running") return !endStates.includes(Status.State ?? "");
@@ -41,17 +41,17 @@ async function whyBusy(ground: Ground, rest: Rest): Promise<string | undefined> 
     return DesiredState !== "running" || isGone;
   });
   if (busy) return `task ${busy.ID} is ${busy.Status.State}: ${busy.Status.Err ?? ""}`;
-  const services = await ground.get<ServiceJson[]>("/services");
+  const services = await driver.get<ServiceJson[]>("/services");
   const updating = services.find(({ UpdateStatus }) =>
     ["updating", "rollback_started"].includes(UpdateStatus?.State ?? ""),
   );
   if (updating) return `${updating.Spec.Name} is being updated`;
-  const volumes = await ground.get<ClusterVolumeJson[]>("/swarm/volumes");
+  const volumes = await driver.get<ClusterVolumeJson[]>("/swarm/volumes");
   const moving = volumes.find(({ Transfer }) => Transfer);
   if (moving) return moving.Note;
-  const releases = await ground.get<ReleaseJson[]>(`/stacks/${stack}/releases`);
+  const releases = await driver.get<ReleaseJson[]>(`/stacks/${stack}/releases`);
   if (releases.some(({ State }) => State.endsWith("ing"))) return "a release is under way";
-  const nodes = await ground.get<NodeJson[]>("/nodes");
+  const nodes = await driver.get<NodeJson[]>("/nodes");
   const away = nodes.find(
     ({ Status, Description }) => Status.State !== "ready" && Description.Platform?.OS,
   );
