@@ -30,7 +30,7 @@ export function forgettable(snapshots: readonly Snapshot[], rules: ExpiryRules):
   const ofOwner = complete.filter(({ receipt }) => stacks.includes(tagOf(receipt, "stack")));
   const holds = holdsAmong(own);
   const gone = new Set(
-    expired(ofOwner, rules.retention).filter(
+    expired(ofOwner, rules.retention, rules.confirmedMs).filter(
       ({ data }) =>
         data !== latest.data && (holds.get(tagOf(data, "pair")) ?? 0) <= rules.confirmedMs,
     ),

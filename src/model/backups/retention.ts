@@ -1,6 +1,9 @@
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
+/** Retention by calendar periods spares backups this recent, so that one made after a mistake cannot replace the good one. */
+export const recentBackupsMs = 48 * hourMs;
+
 // Backups with the same number lie in one period, in UTC. 1970 began on a Thursday, and weeks begin on Monday.
 const periods = {
   last: (_ms: number, index: number) => index,
@@ -28,22 +31,38 @@ export function parseRetention(text: string): Retention | undefined {
   return rules;
 }
 
-/** Pure: the backups that no rule keeps. They are given in the order in which they were made, and the last stays. */
+/** Pure: whether the retention is only a number of backups, such as "14" or "last=3". */
+export function isFixedCount(retention: Retention): boolean {
+  return retention.size === 1 && Number.isFinite(retention.get("last"));
+}
+
+/**
+ * Pure: the backups that no rule retains. They are given in the order in which they were made, and the last stays.
+ * `confirmedMs` is a time that has certainly passed.
+ */
 export function expired<T extends { readonly timeMs: number }>(
   backups: readonly T[],
   retention: Retention,
+  confirmedMs: number,
 ): T[] {
   const newestFirst = backups.toReversed();
-  const kept = new Set(newestFirst.slice(0, 1));
+  const retained = new Set(newestFirst.slice(0, 1));
   for (const [period, count] of retention) {
+    const recentFromMs = confirmedMs - sparedMs(period, count);
     const seen = new Set<number>();
     for (const [index, backup] of newestFirst.entries()) {
       const number = periods[period](backup.timeMs, index);
-      if (seen.size < count && !seen.has(number)) kept.add(backup);
+      if (seen.size < count && !seen.has(number)) retained.add(backup);
+      if (period !== "last" && backup.timeMs >= recentFromMs) retained.add(backup);
       seen.add(number);
     }
   }
-  return backups.filter((backup) => !kept.has(backup));
+  return backups.filter((backup) => !retained.has(backup));
+}
+
+// "hourly=6" asks for six hours of history, so it spares no more than those.
+function sparedMs(period: Period, count: number): number {
+  return period === "hourly" ? Math.min(count * hourMs, recentBackupsMs) : recentBackupsMs;
 }
 
 function isPeriod(name: string): name is Period {

@@ -109,7 +109,7 @@ async function setRepository(): Promise<void> {
   s3.objects.set(`keys/${nodeKeyId}`, key).delete(name);
   const status = { prunedAt: toTimestamp(time.now()) };
   const repository = { id, spec, status, nodeKeyId, nodePassword: String(password) };
-  const agreedTime = { at: toTimestamp(time.now() + 2 * 1440 * minuteMs) };
+  const agreedTime = { at: toTimestamp(time.now() + 3 * 1440 * minuteMs) };
   seed("cluster", aCluster({ repository, agreedTime, savedImages: { images: [image] } }));
   seed(
     "volume",

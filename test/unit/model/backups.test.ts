@@ -74,13 +74,42 @@ describe("the retention of backups", () => {
   for (const [keep, kept] of cases) {
     it(`keeps ${keep}`, () => {
       const all = times.map((time, at) => ({ at, timeMs: Date.parse(`2026-${time}Z`) }));
-      const gone = expired(all, rules(keep));
+      const gone = expired(all, rules(keep), Date.parse("2026-04-01"));
       assert.deepEqual(
         all.flatMap((one) => (gone.includes(one) ? [] : one.at)),
         kept,
       );
     });
   }
+
+  const nowMs = Date.parse("2026-03-04T12:50Z");
+  const agesInHours = [49, 48, 47, 3, 0.2, 0.1];
+  const recent: [keep: string, expiredAges: number[]][] = [
+    ["daily=7 weekly=4", [49]],
+    ["daily=1", [49]],
+    ["weekly=1", [49]],
+    ["monthly=1", [49]],
+    ["yearly=1", [49]],
+    ["last=1 daily=1", [49]],
+    ["last=6 daily=1", []],
+    ["hourly=1", [49, 48, 47, 3]],
+    ["last=2", [49, 48, 47, 3]],
+    ["1", [49, 48, 47, 3, 0.2]],
+  ];
+  for (const [keep, expiredAges] of recent) {
+    it(`removes the backups aged [${expiredAges}] hours with ${keep}`, () => {
+      const all = agesInHours.map((age) => ({ age, timeMs: nowMs - age * 3_600_000 }));
+      assert.deepEqual(
+        expired(all, rules(keep), nowMs).map(({ age }) => age),
+        expiredAges,
+      );
+    });
+  }
+
+  it("spares recent backups although the newest has a date far ahead", () => {
+    const all = [nowMs - 2, nowMs - 1, 2 * nowMs].map((timeMs) => ({ timeMs }));
+    assert.deepEqual(expired(all, rules("daily=1"), nowMs), []);
+  });
 
   const series: [name: string, others: Snapshot[], want: string[]][] = [
     ["removes an old backup, its receipt first", backup("a", 1), ["a-receipt", "a"]],

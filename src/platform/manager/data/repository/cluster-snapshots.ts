@@ -1,6 +1,7 @@
 import { ClusterError, invalidArgument } from "../../../../base/errors.ts";
 import { lastOfEach } from "../../../../base/lists.ts";
 import type { Snapshot } from "../../../../base/restic/output.ts";
+import { recentBackupsMs } from "../../../../model/backups/retention.ts";
 
 /** The tag of the cluster's snapshots. Each has one file. */
 export const clusterTag = "skep-cluster";
@@ -41,7 +42,7 @@ export function clusterSnapshots(snapshots: readonly Snapshot[]): ClusterSnapsho
 }
 
 /**
- * Pure: the ids of the backups of `host` that have expired. Those of the last 24 hours stay, and the last one of each
+ * Pure: the ids of the backups of `host` that have expired. Those of the last 48 hours stay, and the last one of each
  * of the `keepDays` latest days that have one. So a pause in the backups, or a wrong clock, cannot remove them all.
  */
 export function expiredSnapshots(
@@ -56,7 +57,7 @@ export function expiredSnapshots(
   }
   const kept = new Set(lastOfDay.values());
   return own
-    .filter(({ id, timeMs }) => !kept.has(id) && timeMs < nowMs - dayMs)
+    .filter(({ id, timeMs }) => !kept.has(id) && timeMs < nowMs - recentBackupsMs)
     .map(({ id }) => id);
 }
 

@@ -3,6 +3,7 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeOrder } from "../../../../gen/skep/VolumeOrder.ts";
 import { clockAheadMs, confirmedMs } from "../../../../model/agreed-time.ts";
 import { maxPauseMsOf } from "../../../../model/backups/backup-labels.ts";
+import { isFixedCount, parseRetention } from "../../../../model/backups/retention.ts";
 import { hasFeature } from "../../../../model/features/features.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
@@ -17,8 +18,6 @@ export function backupOrderFor(
   const { backups, transfer, labels } = volume;
   const run = backups?.run?.nodeId === nodeId ? backups.run : null;
   const restore = transfer?.kind === "TRANSFER_RESTORE" ? transfer : null;
-  // An older node would remove backups that are held, so the leader does its part.
-  const knowsHolds = hasFeature(view.get("node", nodeId)?.description ?? null, "agreed-time");
   const verify = backups?.verification?.run?.nodeId === nodeId ? backups.verification.run : null;
   const needsKeys = run !== null || verify !== null || restore?.toNodeId === nodeId;
   const repository = needsKeys ? repositoryAccess(view) : undefined;
@@ -27,7 +26,7 @@ export function backupOrderFor(
       id: run.id,
       copyId: run.copyId,
       maxPauseMs: maxPauseMsOf(labels),
-      keep: (knowsHolds && keepRuleOf(view, volume)) || "",
+      keep: keepRuleForNode(view, volume, nodeId),
       dataId: run.dataId ?? "",
       stack: declaredOwnerOf(volume),
       confirmedMs: confirmedMs(view),
@@ -49,4 +48,13 @@ export function keepRuleOf(view: StoreView, { labels }: Volume): string | undefi
   );
   if (isRead || view.cluster()?.repository?.status?.damage) return undefined;
   return volumeSettingsIn(labels).keep ?? "";
+}
+
+// A node applies only a fixed count, and the leader all other rules. Older nodes would remove recent backups under a
+// rule by calendar periods, and those without "agreed-time" would also remove held backups.
+function keepRuleForNode(view: StoreView, volume: Volume, nodeId: string): string {
+  const rule = keepRuleOf(view, volume) ?? "";
+  const retention = parseRetention(rule);
+  const knowsHolds = hasFeature(view.get("node", nodeId)?.description ?? null, "agreed-time");
+  return knowsHolds && retention !== undefined && isFixedCount(retention) ? rule : "";
 }

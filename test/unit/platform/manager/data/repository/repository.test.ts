@@ -88,8 +88,8 @@ describe("the swarm's snapshots", () => {
 
   // Ages in hours, oldest first. It is noon.
   const cases: [name: string, keepDays: number, ages: number[], expired: number[]][] = [
-    ["all of the last 24 hours", 1, [25, 24, 13, 2, 1], [25]],
-    ["the last one of each day", 3, [70, 50, 40, 30, 26, 1], [70, 50, 30]],
+    ["all of the last 48 hours", 1, [49, 48, 25, 2, 1], [49]],
+    ["the last one of each day", 3, [118, 98, 88, 78, 74, 1], [118, 98, 78]],
     ["as many days after a long pause", 2, [2400, 1200, 960], [2400]],
     ["the only one, however old", 1, [9000], []],
     ["those that lie in the future", 1, [-48, -72], []],
@@ -110,7 +110,7 @@ describe("the swarm's snapshots", () => {
       return { ...saved(id, hours), tags, paths: [] };
     };
     const volume = { ...listed("volume", 0, 0), tags: ["volume=data"] };
-    const all = clusterSnapshots([listed("new", 900, 10), listed("old", 48, 9), volume]);
+    const all = clusterSnapshots([listed("new", 900, 10), listed("old", 72, 9), volume]);
     assert.deepEqual(chooseSnapshot(all, ""), { ...saved("new", 900), manager: "m1", index: 10 });
     assert.deepEqual(expiredSnapshots(all, { host: "own", keepDays: 1, nowMs }), ["old"]);
   });
