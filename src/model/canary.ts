@@ -3,9 +3,9 @@ import type { Service } from "../gen/skep/Service.ts";
 import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
 import { invalid } from "./common-checks.ts";
 import { writesToMounts } from "./defaults.ts";
-import { mustStopFirst } from "./mounts/update-order.ts";
 import { isRouted } from "./routes/service-routes.ts";
 import { desiredReplicas, isReplicated } from "./service-mode.ts";
+import { mustStopFirst } from "./update-order.ts";
 
 /**
  * The percentage of the requests that new tasks get while the service has old ones. It is undefined once the canary of

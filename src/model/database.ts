@@ -31,6 +31,11 @@ export function checkDatabaseLabel({ annotations, task }: ServiceSpec): void {
 }
 
 function traitsOf(spec: ServiceSpec): DatabaseTraits {
+  return { ...databaseTraitsOf(spec), isJob: isJob({ spec }) };
+}
+
+/** The traits of a service or task that is no job. */
+export function databaseTraitsOf(spec: Pick<ServiceSpec, "task" | "annotations">): DatabaseTraits {
   const {
     image = "",
     command = [],
@@ -48,6 +53,6 @@ function traitsOf(spec: ServiceSpec): DatabaseTraits {
     writablePaths: mounts
       .filter(({ type, readOnly }) => type !== "TMPFS" && !readOnly)
       .map(targetOf),
-    isJob: isJob({ spec }),
+    isJob: false,
   };
 }

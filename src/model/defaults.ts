@@ -6,10 +6,10 @@ import type { Service } from "../gen/skep/Service.ts";
 import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
 import type { UpdateConfig } from "../gen/skep/UpdateConfig.ts";
 import type { UpdateOrder } from "../gen/skep/UpdateOrder.ts";
-import { mustStopFirst } from "./mounts/update-order.ts";
 import { isRouted } from "./routes/service-routes.ts";
 import { desiredReplicas, type HasServiceSpec } from "./service-mode.ts";
 import { durationMs } from "./time.ts";
+import { mustStopFirst } from "./update-order.ts";
 
 // The defaults of `docker service create` and `docker swarm init`.
 const restartDelayMs = 5_000;

@@ -1,11 +1,14 @@
-import { describeStorage, overlapsAny } from "../api/syntax/storage-path.ts";
+import { namesOf } from "../model/handover/storages.ts";
+import { describeStorage } from "../api/syntax/storage-path.ts";
+import type { Node } from "../gen/skep/Node.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import { barringPathOf, isBarred } from "../model/handover/bars.ts";
 import { pathsOf, type Storage, storagesOf } from "../model/handover/storages.ts";
+import { isExternalMount } from "../model/host-paths/host-mounts.ts";
+import { overlapsOnNodes } from "../model/host-paths/locations.ts";
 import { mayStillRun } from "../model/may-still-run.ts";
 import { atLeast } from "../model/task-state.ts";
 import { hostnameOf } from "../model/volumes/copies.ts";
-import { isExternalMount } from "../model/volumes/external-mount.ts";
 import type { StoreView } from "../store/store-view.ts";
 import type { Placements, Unplaced } from "./scheduling-pass.ts";
 
@@ -45,8 +48,12 @@ export function handoverWaitOf(view: View, task: Task): string | undefined {
       if (!atLeast(other.status?.state ?? "NEW", "ASSIGNED") || !mayStillRun(other)) continue;
       if (giver !== undefined && !giver.pendingDelete && !isBarred(giver, other)) continue;
       const paths = pathsOf(other);
+      const node = view.get("node", other.nodeId);
+      if (node === undefined) continue;
       const storage = storagesOf(task).find(
-        (one) => overlapsAny(one.path, paths) && mayMeet(view, one, task, other),
+        (own) =>
+          namesOf(own).some((path) => overlapsOnNodes([node], path, paths)) &&
+          mayMeet(node, own, task, other),
       );
       if (storage !== undefined) return waitNote(view, storage, other);
     }
@@ -56,9 +63,7 @@ export function handoverWaitOf(view: View, task: Task): string | undefined {
 
 // Whether both tasks could reach the same files. A task with a local volume waits for the volume's home in any case,
 // unless the user has chosen another copy. A bind mount may be a share.
-function mayMeet(view: View, { mount }: Storage, task: Task, other: Task): boolean {
-  const node = view.get("node", other.nodeId);
-  if (node === undefined) return false;
+function mayMeet(node: Node, { mount }: Storage, task: Task, other: Task): boolean {
   if (node.status?.state !== "DOWN") return true;
   // A service that is created again is like one that restarts, which does not wait for such a node either.
   if (task.serviceAnnotations?.name === other.serviceAnnotations?.name) return false;

@@ -1,12 +1,11 @@
 import type { Task } from "../gen/skep/Task.ts";
-import { hasBinds } from "../model/host-paths/binds.ts";
-import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
+import { mayHaveStorage } from "../model/volumes/task-volumes.ts";
 import type { VolumeView } from "../model/volumes/volume-view.ts";
 import { takesTasks } from "./filters/ready.ts";
 import { groupKeyOf } from "./node-info.ts";
 import type { Assignment, Placements, SchedulingPass } from "./scheduling-pass.ts";
 import { keepsFailing } from "./spread.ts";
-import { dataAnchorOf } from "./volumes/path-anchor.ts";
+import { fencedAnchorOf } from "./volumes/database-fence.ts";
 
 /** Places tasks on the nodes that their slots had before a failover, where that is possible. Returns the other tasks. */
 export function* placeAtOrigins(
@@ -32,8 +31,8 @@ export function* placeAtOrigins(
 export function dataAllowsOrigin(view: VolumeView, task: Task): boolean {
   const { origin, spec } = task;
   if (!origin) return false;
-  if (!hasNamedVolumes(spec) && !hasBinds(spec)) return true;
-  const anchor = dataAnchorOf(view, task);
+  if (!mayHaveStorage(spec)) return true;
+  const anchor = fencedAnchorOf(view, task);
   if (anchor.kind !== "free" && (anchor.kind !== "some" || anchor.excluded.includes(origin.nodeId)))
     return false;
   const preferred = view.get("node", anchor.preferred);

@@ -1,13 +1,13 @@
 import type { Task } from "../gen/skep/Task.ts";
 import { hasClaim } from "../model/claim.ts";
-import { hasBinds } from "../model/host-paths/binds.ts";
-import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
+import { mayHaveStorage } from "../model/volumes/task-volumes.ts";
 import { holdForHandovers } from "./handover-wait.ts";
 import { placeAtOrigins } from "./place-at-origin.ts";
 import type { PlacementStore } from "./placement-store.ts";
 import { placeBatch } from "./schedule.ts";
 import type { Placements, SchedulingPass } from "./scheduling-pass.ts";
 import type { Successors } from "./successors.ts";
+import { fencedAnchorOf } from "./volumes/database-fence.ts";
 import { type PlaceSteps, placeWithVolumes } from "./volumes/place-with-volumes.ts";
 
 /** The most tasks that are placed in one step. */
@@ -27,8 +27,8 @@ export function* placeTasks(
     batch.some(hasClaim) || mayHavePredecessors(view(), batch)
       ? (some) => successors.place(some)
       : (some) => placeSteps(pass, some);
-  yield* batch.some(({ spec }) => hasNamedVolumes(spec) || hasBinds(spec))
-    ? placeWithVolumes(view, pass, batch, place)
+  yield* batch.some(({ spec }) => mayHaveStorage(spec))
+    ? placeWithVolumes(view, pass, batch, place, fencedAnchorOf)
     : place(batch);
 }
 

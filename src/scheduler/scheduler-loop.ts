@@ -6,11 +6,10 @@ import type { Random } from "../base/random.ts";
 import type { Task } from "../gen/skep/Task.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { hasClaim } from "../model/claim.ts";
-import { hasBinds } from "../model/host-paths/binds.ts";
 import { reservesMore } from "../model/resources.ts";
 import { isTerminal } from "../model/task-state.ts";
 import { toTimestamp } from "../model/time.ts";
-import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
+import { mayHaveStorage } from "../model/volumes/task-volumes.ts";
 import type { StoreEvent } from "../store/objects.ts";
 import { IdSet } from "./id-set.ts";
 import { NodeCache } from "./node-cache.ts";
@@ -332,10 +331,7 @@ function makesRoom(event: StoreEvent): boolean {
   if (event.table === "volume") return true;
   if (event.table === "release") return event.object.state !== event.previous?.state;
   if (event.table === "service" && event.previous?.handover) return true;
-  if (event.table === "service") {
-    const spec = event.previous?.spec?.task;
-    return hasNamedVolumes(spec) || hasBinds(spec);
-  }
+  if (event.table === "service") return mayHaveStorage(event.previous?.spec?.task);
   if (event.table !== "task") return false;
   if (event.object.kept !== event.previous?.kept) return true;
   if (event.previous !== undefined && hasClaim(event.previous) && !hasClaim(event.object)) {

@@ -2,16 +2,16 @@ import type { Task } from "../gen/skep/Task.ts";
 import type { TaskStatus } from "../gen/skep/TaskStatus.ts";
 import type { Timestamp } from "../gen/skep/Timestamp.ts";
 import { claimMessage, hasClaim } from "../model/claim.ts";
-import { hasBinds } from "../model/host-paths/binds.ts";
 import { inheritedHostname } from "../model/kept/hostnames.ts";
 import { withReason } from "../model/reasons.ts";
-import { hasNamedVolumes } from "../model/volumes/task-volumes.ts";
+import { mayHaveStorage } from "../model/volumes/task-volumes.ts";
 import { isWithItsVolume } from "../model/volumes/tracking.ts";
 import { isUp, takesTasks } from "./filters/ready.ts";
 import { handoverWaitOf } from "./handover-wait.ts";
 import type { PlacementTransaction } from "./placement-store.ts";
 import { needsScheduling } from "./schedule.ts";
 import type { Assignment, Unplaced } from "./scheduling-pass.ts";
+import { fencedAnchorOf } from "./volumes/database-fence.ts";
 import { writeHomes } from "./volumes/write-homes.ts";
 
 const pendingMessage = "pending task scheduling";
@@ -36,8 +36,8 @@ export function writeAssignment(
     if (node === undefined || !accepts(node)) return task;
   }
   if (handoverWaitOf(tx, task) !== undefined) return task;
-  const hasData = hasNamedVolumes(task.spec) || hasBinds(task.spec);
-  if (hasData && !writeHomes(tx, task, nodeId)) return task;
+  if (mayHaveStorage(task.spec) && !writeHomes(tx, task, nodeId, fencedAnchorOf(tx, task)))
+    return task;
   const placed = assigned(task, nodeId, generic, now);
   const hostname = inheritedHostname(tx, placed);
   tx.update("task", hostname === undefined ? placed : { ...placed, hostname });

@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { programOf } from "./image-program.ts";
 import type { Labels } from "./service-labels.ts";
 
@@ -57,6 +58,14 @@ const serverDirectory = new RegExp(
   `^/(var/lib|var/opt|bitnami)/${server}\\d?(/(pg)?data(/pgdata)?|/\\d+/(docker|main|data))?$|^/(usr/share|opt)/${server}/data$`,
 );
 const genericDirectories = ["/data", "/data/db"];
+const directorySetting =
+  /(?:^PGDATA|data[-_]?dir(?:ectory)?|--dbpath|--dir|--store|path\.data|(?:^| )-D)[= ]["']?(\/(?:\{\{[^{}]*\}\}|[^\s"';&])*)/i;
+const engines = {
+  mongo: /mongo/,
+  postgres: /^(postg|pg|patroni|timescale|paradedb|citus)/,
+  mysql: /^(mysql|mariadb|percona)/,
+  redis: /^(redis|valkey|keydb)/,
+};
 
 /** Pure: whether a service is a stateful server whose data format depends on its version. */
 export function isDatabaseService(traits: DatabaseTraits): boolean {
@@ -91,6 +100,30 @@ export function dataDirectoriesOf({ writablePaths, env, labels }: DatabaseTraits
     (path) => isServerDirectory(path, env) || genericDirectories.includes(path),
   );
   return known.length === 0 && databaseLabelIn(labels) === "true" ? paths : known;
+}
+
+/** Pure: the directory that only one server may open; undefined if it is unknown, or each task chooses its own. */
+export function exclusiveDirectoryOf(traits: DatabaseTraits): string | undefined {
+  const setting = [traits.command.join(" "), ...traits.env]
+    .map((text) => directorySetting.exec(text)?.[1])
+    .find(Boolean);
+  if (setting !== undefined) return /[$`]/.test(setting) ? undefined : posix.resolve(setting);
+  // RabbitMQ has a subfolder for each hostname.
+  if (programOf(traits.image, traits.stack).includes("rabbitmq")) return undefined;
+  return dataDirectoriesOf(traits).sort((a, b) => b.length - a.length)[0];
+}
+
+/** Pure: the family of servers that use the same file names; undefined unless the service plainly runs one. */
+export function engineOf({ image, stack, command }: DatabaseTraits): string | undefined {
+  const programs = programsIn(command).filter((program) => !/entrypoint/.test(program));
+  const imageName = programOf(image, stack);
+  const name =
+    programs.length === 0 && serverImage.test(imageName)
+      ? imageName
+      : programs.find((program) => serverProgram.test(program));
+  const [engine] = Object.entries(engines).find(([, pattern]) => pattern.test(name ?? "")) ?? [];
+  const mayNameOtherFiles = engine === "redis" && /\.conf|sentinel|dbfilename/.test(command.join());
+  return mayNameOtherFiles ? undefined : engine;
 }
 
 function isServerDirectory(path: string, env: readonly string[]): boolean {

@@ -6,6 +6,8 @@ export const serviceLabels = {
   scheduleTimezone: "skep.schedule.timezone",
   scheduleOverlap: "skep.schedule.overlap",
   rebalance: "skep.rebalance",
+  hostPaths: "skep.host-paths",
+  secondWriter: "skep.second-writer",
   stopDelay: "skep.stop-delay",
   stopDrainPeriod: "skep.stop-drain-period",
   updateProbe: "skep.update-probe",

@@ -1,7 +1,10 @@
 import { posix } from "node:path";
 
-// A storage path names the data that a mount writes: "/srv/db" for a bind mount, "db" for a volume, and "db/main" for a
-// subpath of it.
+// A storage path identifies the data behind a mount:
+// - "/srv/db" is a path on a host, "files:/export/db" one on a file server, and "disk:/dev/sdb" a block device;
+// - "db" is a volume, and "db/main" a subpath of it.
+
+const diskPrefix = "disk:";
 
 /** Stands for the number of any slot in the name of a volume. */
 export const anySlot = "{{.Task.Slot}}";
@@ -16,6 +19,47 @@ export function storagePathOf(type: string, source: string, subpath = ""): strin
   return systemPath.test(path) ? undefined : path;
 }
 
+/** The storage path that a volume's driver options name; undefined for a plain volume, a tmpfs or a plugin. */
+export function deviceLocationOf(
+  driver: string | undefined,
+  { type = "", device = "", o = "" }: Readonly<Record<string, string>> = {},
+): string | undefined {
+  if (device === "" || (driver && driver !== "local")) return undefined;
+  if (/(^|,)r?bind(,|$)/.test(o)) return posix.resolve("/", device);
+  if (device.startsWith("/dev/")) return diskPrefix + posix.resolve(device);
+  if (!/^(nfs4?|cifs|smb3|ceph)$/.test(type)) return undefined;
+  return shareLocationOf(device, /(?:^|,)(?:addr|ip)=([^,]+)/.exec(o)?.[1]);
+}
+
+/** The storage path of "SERVER:/EXPORT" or "//SERVER/SHARE". `address` is the server if the source names none. */
+export function shareLocationOf(source: string, address = ""): string | undefined {
+  const text = source.replaceAll("\\", "/");
+  const [, server, path] = /^\/\/([^/]+)(.*)$/.exec(text) ?? /^([^/]*):(.*)$/.exec(text) ?? [];
+  return path === undefined
+    ? undefined
+    : posix.join(`${(server || address).toLowerCase()}:`, path, ".");
+}
+
+/** The path that a node must have to provide this storage; undefined for a volume or a share. */
+export function hostPathOf(path: string): string | undefined {
+  if (isDisk(path)) return path.slice(diskPrefix.length);
+  return path.startsWith("/") ? path : undefined;
+}
+
+export function isDisk(path: string): boolean {
+  return path.startsWith(`${diskPrefix}/dev/`);
+}
+
+/** Whether the storage is the same from every node that can reach it: a share, or a disk with a unique id. */
+export function isNetworkStorage(path: string): boolean {
+  return isDisk(path) ? /\/by-(id|uuid|partuuid)\//.test(path) : /^[^/]*:/.test(path);
+}
+
+/** Whether the path is the folder or lies below it. */
+export function isWithin(path: string, folder: string): boolean {
+  return `${path}/`.startsWith(`${folder}/`);
+}
+
 /** Whether the path is one of the others, contains one, or lies in one. */
 export function overlapsAny(path: string, others: readonly string[]): boolean {
   const parts = path.split("/");
@@ -26,6 +70,8 @@ export function overlapsAny(path: string, others: readonly string[]): boolean {
 
 /** For messages: "volume db" or "folder /srv/db". */
 export function describeStorage(path: string): string {
+  if (isDisk(path)) return `disk ${hostPathOf(path)}`;
+  if (isNetworkStorage(path)) return `share ${path}`;
   return `${path.startsWith("/") ? "folder" : "volume"} ${path}`;
 }
 

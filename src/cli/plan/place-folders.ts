@@ -12,7 +12,7 @@ import { invalidArgument, isClusterError } from "../../base/errors.ts";
 import { formatBytes } from "../../base/size.ts";
 import { ApiError } from "../../client/routes/api-error.ts";
 import type { Disk } from "../../project/folders/disk.ts";
-import { pathReport, withMadeFolders } from "../../project/folders/host-paths.ts";
+import { devicePathsOf, pathReport, withMadeFolders } from "../../project/folders/host-paths.ts";
 import { localDisk } from "../../project/folders/local-disk.ts";
 import { memoryOf, type StackFacts } from "../../project/folders/memory.ts";
 import { secretNameOf } from "../../project/folders/object-names.ts";
@@ -70,10 +70,10 @@ export async function placeFolders(
           ask: (query) => findFiles(session, stack, first, query),
         })
       : planned,
-    findPaths(
-      session,
-      planned.flatMap(({ nodePath }) => nodePath ?? []),
-    ),
+    findPaths(session, [
+      ...planned.flatMap(({ nodePath }) => nodePath ?? []),
+      ...devicePathsOf(model),
+    ]),
   ]);
   const ofNodes = { stack, running: facts.running, found };
   const placed = withMadeFolders(

@@ -1,3 +1,4 @@
+import { deviceLocationOf } from "../../api/syntax/storage-path.ts";
 import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
 import { hasStatus } from "../../client/routes/api-error.ts";
 import type { FoundPaths } from "../../project/folders/host-paths.ts";
@@ -41,8 +42,12 @@ export async function warnOfLocalData(
   const writes = tasks
     .filter(({ Slot }) => Slot)
     .flatMap((task) =>
-      (task.Spec.ContainerSpec?.Mounts ?? []).flatMap(({ Type, Source = "", ReadOnly }) =>
-        Type === "bind" && !ReadOnly ? { task, path: Source } : [],
+      (task.Spec.ContainerSpec?.Mounts ?? []).flatMap(
+        ({ Type, Source, ReadOnly, VolumeOptions }) => {
+          const driver = VolumeOptions?.DriverConfig;
+          const path = Type === "bind" ? Source : deviceLocationOf(driver?.Name, driver?.Options);
+          return path && !ReadOnly ? { task, path } : [];
+        },
       ),
     );
   const found = await findPaths(

@@ -2,8 +2,8 @@ import type { Node } from "../../gen/skep/Node.ts";
 import type { Origin } from "../../gen/skep/Origin.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { isExternalMount } from "../../model/host-paths/host-mounts.ts";
 import { desiredReplicas, isJob } from "../../model/service-mode.ts";
-import { isExternalMount } from "../../model/volumes/external-mount.ts";
 import type { NodeLookup } from "./task-facts.ts";
 import {
   createdAtMs,

@@ -1,5 +1,6 @@
-import { followsPaths } from "../../model/host-paths/binds.ts";
-import { localDataOf, pathLimitOf } from "../../model/host-paths/path-limit.ts";
+import { localDataOf } from "../../model/host-paths/host-mounts.ts";
+import { pathLimitOf } from "../../model/host-paths/path-limit.ts";
+import { followsPaths } from "../../model/host-paths/pinning.ts";
 import { isWithItsVolume } from "../../model/volumes/tracking.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import type { Reconciler } from "../../store/reconcile-loop.ts";

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { hasBinds } from "../../model/host-paths/binds.ts";
+import { hasStorageMounts } from "../../model/handover/storages.ts";
 import { isReplicated, isReplicatedJob } from "../../model/service-mode.ts";
 import type { StoreEvent } from "../../store/objects.ts";
 import { type Reconciler, restAfter } from "../../store/reconcile-loop.ts";
@@ -58,7 +58,10 @@ function* serviceKeysOf(event: StoreEvent, view: StoreView): Iterable<string> {
       }
       for (const service of view.all("service")) {
         if (!isReplicated(service) && !isReplicatedJob(service)) yield service.id;
-        else if (hasBinds(service.spec?.task) && hasOtherPaths(event.object, event.previous))
+        else if (
+          hasStorageMounts(service.spec?.task) &&
+          hasOtherPaths(event.object, event.previous)
+        )
           yield service.id;
       }
       return;

@@ -1,14 +1,18 @@
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { exclusiveFilesOf, pathOfSlot } from "../../model/database-files.ts";
+import { isExternalMount } from "../../model/host-paths/host-mounts.ts";
+import { locationOn } from "../../model/host-paths/locations.ts";
 import { keptPathsOn } from "../../model/kept/kept-volumes.ts";
 import { keeperOf } from "../../model/mounts/kept-paths.ts";
 import { desiredReplicas } from "../../model/service-mode.ts";
 import { runsAlike } from "../../model/specs/same-specs.ts";
-import { isExternalMount } from "../../model/volumes/external-mount.ts";
 
 /** Whether the task is its service's only writer of a volume that a replacement would mount from another node. */
 export function isSoleWriter(service: Service, task: Task, node: Node): boolean {
+  const files = exclusiveFilesOf(service.spec, task);
+  if (files && locationOn(node, pathOfSlot(files, task.slot)).isShared) return true;
   return (task.spec?.container?.mounts ?? []).some(
     (mount) =>
       mount.type === "VOLUME" &&

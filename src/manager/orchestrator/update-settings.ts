@@ -1,8 +1,8 @@
 import type { Service } from "../../gen/skep/Service.ts";
 import { canaryPercentOf, hasCanaryBesideOld } from "../../model/canary.ts";
 import { updateConfigOf, updateValues } from "../../model/defaults.ts";
-import { mustStopFirst } from "../../model/mounts/update-order.ts";
 import { rollbackSettings } from "../../model/rollback-settings.ts";
+import { mustStopFirst } from "../../model/update-order.ts";
 import { isRollback } from "./update-status.ts";
 
 export function configOf(service: Service) {

@@ -1,6 +1,7 @@
+import { namesOf } from "./storages.ts";
 import { overlapsAny } from "../../api/syntax/storage-path.ts";
 import type { Service } from "../../gen/skep/Service.ts";
-import { pathsOf, type Writer, wantedPathsOf, writerOf } from "./storages.ts";
+import { pathsOf, storagesOf, type Writer, writerOf } from "./storages.ts";
 
 type Giver = Pick<Service, "spec" | "handover">;
 
@@ -19,5 +20,8 @@ export function isBarred(service: Giver, task: Writer = writerOf(service.spec)):
 export function heldPathsOf(service: Service | undefined): string[] {
   if (service === undefined || service.pendingDelete) return [];
   const yielded = service.handover?.yielded ?? [];
-  return wantedPathsOf(service.spec).filter((path) => !overlapsAny(path, yielded));
+  if (service.spec?.replicated?.replicas === 0) return [];
+  return storagesOf(writerOf(service.spec))
+    .map(namesOf)
+    .flatMap((names) => (names.some((name) => overlapsAny(name, yielded)) ? [] : names));
 }

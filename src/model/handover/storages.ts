@@ -1,13 +1,16 @@
-import { anySlot, storagePathOf } from "../../api/syntax/storage-path.ts";
+import { anySlot, deviceLocationOf, storagePathOf } from "../../api/syntax/storage-path.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
 import type { ServiceSpec } from "../../gen/skep/ServiceSpec.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { placeholderFiller, templateLimits } from "../placeholder.ts";
 
 /** A mount whose data outlasts its task. */
 export interface Storage {
   /** See `syntax/storage-path.ts`. */
   readonly path: string;
+  /** The folder, disk or share that the volume's options name; otherwise the same as `path`. */
+  readonly location: string;
   readonly mount: Mount;
 }
 
@@ -24,15 +27,28 @@ export function storagesOf(
   writer: Writer,
   mounts = (writer.spec?.container?.mounts ?? []).filter(({ readOnly }) => !readOnly),
 ): Storage[] {
-  const sources = sourcesOf(writer, mounts);
-  return mounts.flatMap((mount, at) => {
-    const path = storagePathOf(mount.type, sources[at] ?? "", mount.volume?.subpath);
-    return path === undefined ? [] : { path, mount };
+  const expand = templateExpanderOf(writer);
+  return mounts.flatMap((mount) => {
+    const { type, source, volume } = mount;
+    const device = deviceLocationOf(volume?.driver, volume?.driverOptions);
+    const location = storagePathOf(type, expand(device ?? source), volume?.subpath);
+    const path = storagePathOf(type, expand(source), volume?.subpath) ?? location;
+    return path === undefined ? [] : { path, location: location ?? path, mount };
   });
 }
 
+/** Whether the spec may have data that outlasts a task. This is cheap enough for every task. */
+export function hasStorageMounts(spec: TaskSpec | null | undefined): boolean {
+  return spec?.container?.mounts.some(({ type }) => type !== "TMPFS") ?? false;
+}
+
+/** A volume with a device has two names, because another service may mount either the volume or the device. */
+export function namesOf({ path, location }: Storage): string[] {
+  return path === location ? [path] : [path, location];
+}
+
 export function pathsOf(writer: Writer): string[] {
-  return storagesOf(writer).map(({ path }) => path);
+  return storagesOf(writer).flatMap(namesOf);
 }
 
 /** The paths that a spec asks to write. One without replicas asks for none. */
@@ -40,10 +56,16 @@ export function wantedPathsOf(spec: ServiceSpec | null | undefined): string[] {
   return spec?.replicated?.replicas === 0 ? [] : pathsOf(writerOf(spec));
 }
 
-// What differs between nodes or slots stays a placeholder. What no other service has becomes the service's name.
-function sourcesOf({ serviceAnnotations }: Writer, mounts: readonly Mount[]): string[] {
-  const sources = mounts.map(({ source }) => source);
-  if (!sources.some((source) => source.includes("{{"))) return sources;
+/** Whether each task gets other storage, because its id is part of the name. */
+export function isPerTask({ source, volume }: Mount): boolean {
+  return /\.Task\.(ID|Name)/.test(volume?.driverOptions["device"] ?? source);
+}
+
+/**
+ * Returns a function that expands the templates in a mount. What differs between nodes or slots stays a placeholder.
+ * Ids, which no other service has, become the service's name.
+ */
+export function templateExpanderOf({ serviceAnnotations }: Writer): (text: string) => string {
   const { name = "", labels = {} } = serviceAnnotations ?? {};
   const Platform = { Architecture: "{{.Node.Platform.Architecture}}", OS: "linux" };
   const context = {
@@ -51,9 +73,16 @@ function sourcesOf({ serviceAnnotations }: Writer, mounts: readonly Mount[]): st
     Node: { ID: "{{.Node.ID}}", Hostname: "{{.Node.Hostname}}", Platform },
     Task: { ID: name, Name: name, Slot: anySlot },
   };
-  try {
-    return sources.map(placeholderFiller(context, templateLimits.names));
-  } catch {
-    return sources; // The task's node rejects it with the reason.
-  }
+  let fill: ((text: string) => string) | undefined;
+  let hasFailed = false;
+  return (text) => {
+    if (hasFailed || !text.includes("{{")) return text;
+    fill ??= placeholderFiller(context, templateLimits.names);
+    try {
+      return fill(text);
+    } catch {
+      hasFailed = true;
+      return text; // The task's node rejects it with the reason.
+    }
+  };
 }

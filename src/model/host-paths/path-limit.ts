@@ -1,51 +1,78 @@
-import { overlapsAny } from "../../api/syntax/storage-path.ts";
-import { noteOnPath } from "../../api/syntax/volume-note.ts";
-import type { MadeFolder } from "../../gen/skep/MadeFolder.ts";
+import { serviceLabels } from "../../api/syntax/service-labels.ts";
+import { noteOn, noteOnPath } from "../../api/syntax/volume-note.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { wantedPathsOf } from "../handover/storages.ts";
+import { isDatabase } from "../database.ts";
+import { hasStorageMounts, wantedPathsOf } from "../handover/storages.ts";
+import { isGlobal, isGlobalJob } from "../service-mode.ts";
+import { timestampMs } from "../time.ts";
 import { allows } from "../volumes/allowed-nodes.ts";
+import { isDown } from "../volumes/copies.ts";
 import { isKeptApart, isSingle } from "../volumes/sharing.ts";
 import { listOf } from "../volumes/volume-notes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
+import type { HostMount, SlotWriter } from "./host-mounts.ts";
+import { hostMountsOf, isLocalOn, nodesDefining } from "./host-mounts.ts";
+import { overlapsOnNodes } from "./locations.ts";
+import { hasLegacyFailover } from "./older-versions/legacy-mounts.ts";
+import { answersPaths, hasFilesAt, hasPath, pathAnswerOf, pathKindOn } from "./path-answers.ts";
+import type { PathHome } from "./path-homes.ts";
+import { homeOn, nodeOfHome, ownHomeOf, sharedHomeOf } from "./path-homes.ts";
 import {
-  answersPaths,
-  type Bind,
-  bindsOf,
+  followedMountsOf,
   followsPaths,
-  hasBinds,
-  hasFilesAt,
-  hasPath,
-  pathKindOn,
+  isFreed,
+  isSingleWriter,
   watchedPaths,
-} from "./binds.ts";
+} from "./pinning.ts";
 
-/** What the bind mounts of a task say about its node. */
+/** What the host paths of a task say about its node. */
 export interface PathLimit {
   /** The nodes on which it may run; undefined if its constraints alone decide. */
   readonly nodes: readonly Node[] | undefined;
   /** Why it may run on no others. */
   readonly note: string;
-  /** The folders that keep its service on the node that it gets. */
-  readonly made: readonly string[];
+  /** The paths whose home becomes the node that the task gets. */
+  readonly pinnedPaths: readonly string[];
 }
 
-const noLimit: PathLimit = { nodes: undefined, note: "", made: [] };
+/** One host path of a task that needs a node. */
+interface PathRequest {
+  readonly view: VolumeView;
+  readonly service: Service;
+  readonly task: SlotWriter;
+  readonly hostMount: HostMount;
+  /** The nodes that the task's constraints allow. */
+  readonly allowed: readonly Node[];
+}
 
-/** Pure: where the bind mounts of a task let it run. */
-export function pathLimitOf(view: VolumeView, task: Pick<Task, "spec" | "serviceId">): PathLimit {
-  const service = hasBinds(task.spec) ? view.get("service", task.serviceId) : undefined;
-  if (service === undefined || !followsPaths(view, service)) return noLimit;
+const noLimit: PathLimit = { nodes: undefined, note: "", pinnedPaths: [] };
+
+/** Pure: where the host paths of a task let it run. */
+export function pathLimitOf(
+  view: VolumeView,
+  task: SlotWriter & Pick<Task, "serviceId">,
+): PathLimit {
+  const service = hasStorageMounts(task.spec) ? view.get("service", task.serviceId) : undefined;
+  if (service === undefined || isGlobal(service) || isGlobalJob(service)) return noLimit;
+  const [hostMounts, ofVolumes] = [
+    followedMountsOf(view, service, task),
+    limitsOfDefinitions(view, service, task),
+  ];
+  if (hostMounts.length + ofVolumes.length === 0) return noLimit;
   const allowed = [...view.all("node")].filter((node) => allows(task.spec, node));
-  const limits = bindsOf(task.spec).map((bind) => limitOf(view, service, bind, allowed));
-  const made = limits.flatMap((limit) => limit.made);
-  const narrow = limits.filter(({ nodes = allowed }) => nodes.length < allowed.length);
-  if (narrow.length === 0) return { ...noLimit, made };
+  const limits = [
+    ...hostMounts.map((hostMount) => limitOf({ view, service, task, hostMount, allowed })),
+    ...ofVolumes,
+  ];
+  const pinnedPaths = limits.flatMap((limit) => limit.pinnedPaths);
+  const narrow = limits.filter((limit) => allowed.some(({ id }) => excludes(limit, id)));
+  if (narrow.length === 0) return { ...noLimit, pinnedPaths };
   return {
-    nodes: allowed.filter((node) => narrow.every(({ nodes }) => nodes?.includes(node))),
+    nodes: allowed.filter(({ id }) => !narrow.some((limit) => excludes(limit, id))),
     note: [...new Set(narrow.map(({ note }) => note))].slice(0, 3).join(", and "),
-    made,
+    pinnedPaths,
   };
 }
 
@@ -60,106 +87,179 @@ export function isHeldByPaths(view: VolumeView, task: Task): boolean {
   return nodes?.length === 1 && nodes[0]?.id === task.nodeId;
 }
 
-/** The paths on the node's own disk to which a task there would write. */
-export function localDataOf(task: Pick<Task, "spec">, node: Node | undefined): string[] {
-  return bindsOf(task.spec).flatMap(({ path, isWritable }) =>
-    isWritable && pathKindOn(node, path) === "PATH_LOCAL" ? path : [],
+// A volume that `volume create` has given a device has that only on the nodes where the command ran.
+function limitsOfDefinitions(
+  view: VolumeView,
+  service: Service,
+  { spec }: SlotWriter,
+): PathLimit[] {
+  if (!isSingle(service) && !followsPaths(view, service)) return [];
+  return (spec?.container?.mounts ?? []).flatMap((mount) => {
+    const nodes = nodesDefining(mount, [...view.all("node")]).filter((node) => allows(spec, node));
+    if (nodes.length === 0 || view.volumesNamed(mount.source).some(({ home }) => home?.copyId))
+      return [];
+    const note = `${noteOn(mount.source)} has its device only on ${listOf(nodes)}, until you create it on others too`;
+    return { nodes, note, pinnedPaths: [] };
+  });
+}
+
+function limitOf(request: PathRequest): PathLimit {
+  const { view, service, hostMount, allowed } = request;
+  const { path, mayCreate, isPerSlot } = hostMount;
+  if (isFreed(service, hostMount) || (isKeptApart(service) && !isPerSlot))
+    return mayCreate ? noLimit : whereItExists(request);
+  if (isReplicatedInput(request)) return whereItExists(request);
+  const own = ownHomeOf(view, service, path);
+  if (own !== undefined) return atHome(request, own);
+  if (hasLegacyFailover(view, service, hostMount)) return whereItExists(request);
+  const needsHome = isSingleWriter(service, hostMount);
+  const home =
+    (needsHome ? unrecordedHomeOf(request) : undefined) ?? sharedHomeOf(view, path, allowed);
+  if (home !== undefined) return atHome(request, home);
+  return (needsHome ? firstPlacement(request) : undefined) ?? whereItExists(request);
+}
+
+/** Whether the mount reads files that the user has put on several nodes, and that no service writes. */
+function isReplicatedInput({
+  view,
+  hostMount: { path, isWritable },
+  allowed,
+}: PathRequest): boolean {
+  return (
+    !isWritable &&
+    allowed.filter((node) => hasFilesAt(node, path)).length > 1 &&
+    ![...view.all("service")].some(({ spec }) =>
+      overlapsOnNodes(allowed.slice(0, 1), path, wantedPathsOf(spec)),
+    )
   );
 }
 
-function limitOf(
-  view: VolumeView,
-  service: Service,
-  bind: Bind,
-  allowed: readonly Node[],
-): PathLimit {
-  const { path, mayCreate } = bind;
-  const isApart = isKeptApart(service);
-  if (mayCreate && isApart) return noLimit;
-  const only = (nodes: readonly Node[], text: string, made: string[] = []) => ({
-    nodes,
-    note: `${noteOnPath(path)} ${text}`,
-    made,
+/** The node of the last task, if that was placed before an upgrade, a change of the label, or scaling down to one. */
+function unrecordedHomeOf({ view, service, hostMount }: PathRequest): PathHome | undefined {
+  const { path } = hostMount;
+  const rank = (task: Task) =>
+    task.desiredState === "RUNNING" ? Number.MAX_SAFE_INTEGER : timestampMs(task.status?.runningAt);
+  const [last] = view
+    .tasksOfService(service.id)
+    .filter((task) => mountOfPastRun(view, task, path)?.isWritable)
+    .sort((a, b) => rank(b) - rank(a));
+  const node = view.get("node", last?.nodeId ?? "");
+  if (node === undefined) return undefined;
+  // A node that went down before it was asked probably has the same kind of path as the others.
+  const isSilent = isDown(node) && pathKindOn(node, path) === undefined;
+  const witnesses = isSilent ? [...view.all("node")] : [node];
+  return witnesses.some((witness) => isLocalOn(witness, hostMount))
+    ? homeOn(view, node, path)
+    : undefined;
+}
+
+function atHome(request: PathRequest, home: PathHome): PathLimit {
+  const { view, hostMount, allowed } = request;
+  const { path } = hostMount;
+  const node = nodeOfHome(view, home);
+  // The user has put a share in its place, or it has turned out to be a socket's folder.
+  if (hasPath(node, path) && !isLocalOn(node, hostMount)) return whereItExists(request);
+  const pinned = (nodes: readonly Node[], advice = "") => ({
+    ...only(path, nodes, `has its data on node ${home.hostname}${advice}`),
+    pinnedPaths: [path],
   });
+  const destinations = destinationsOf(request, home, node);
+  const hasMovedAway =
+    pathKindOn(node, path) === "PATH_MISSING" &&
+    destinations.some((other) => hasFilesAt(other, path));
+  if (node !== undefined && allowed.includes(node) && !hasMovedAway) return pinned([node]);
+  return pinned(
+    hasMovedAway ? destinations.filter((other) => hasFilesAt(other, path)) : destinations,
+    `: copy it to another node, and constrain the service to that with node.hostname==NAME; to go on without the data, give it the label ${serviceLabels.hostPaths}=free`,
+  );
+}
+
+/** The nodes to which the user may have moved the data of a home. `homeNode` is undefined if that was removed. */
+function destinationsOf(
+  { service, task, hostMount, allowed }: PathRequest,
+  home: PathHome,
+  homeNode: Node | undefined,
+): Node[] {
+  const { path } = hostMount;
   const holders = allowed.filter((node) => hasPath(node, path));
-  const filled = holders.filter((node) => hasFilesAt(node, path));
-  const folder =
-    isApart || (!bind.isWritable && filled.length > 1 && !isWrittenByAny(view, path))
-      ? undefined
-      : madeFolderOf(view, service, path, allowed, holders.length > 0);
-  if (folder !== undefined) {
-    const node = allowed.find(({ id }) => id === folder.nodeId);
-    const text = `has its data on node ${folder.hostname}`;
-    const isOwnDisk = (pathKindOn(node, path) ?? "PATH_LOCAL") === "PATH_LOCAL";
-    if (node !== undefined && (isOwnDisk || holders.length === 0))
-      return only([node], text, [path]);
-    // The user has taken the folder or the service away from that node.
-    const targets = hasFilesAt(view.get("node", folder.nodeId), path) ? filled : holders;
-    return only(targets, `${text}: copy it to a node on which the service may run`, [path]);
-  }
-  if (holders.length > 0 && isOfOneNode(view, service, bind)) {
-    const nodes = filled.length > 0 ? filled : holders;
-    return only(nodes, `is only on ${listOf(nodes)}`, [path]);
-  }
+  const namesOneNode = task.spec?.placement?.constraints.some((text) =>
+    /^\s*node\.(hostname|id)\s*==/i.test(text),
+  );
+  if (homeNode === undefined && namesOneNode) return holders;
+  // A database may not have saved yet.
+  const isUnused =
+    !isDown(homeNode) &&
+    pathAnswerOf(homeNode, path) &&
+    !hasFilesAt(homeNode, path) &&
+    !isDatabase(service.spec);
+  if (isUnused) return holders;
+  return holders.filter(
+    (node) =>
+      hasFilesAt(node, path) &&
+      (namesOneNode || !home.hasFilesElsewhere || !isLocalOn(node, hostMount)),
+  );
+}
+
+/** Where a single writer may begin; undefined if its path needs no home, or no node has it. */
+function firstPlacement(request: PathRequest): PathLimit | undefined {
+  const { hostMount, allowed } = request;
+  const { path } = hostMount;
+  const holders = allowed.filter((node) => hasPath(node, path));
+  // On other nodes, the path may be a mount point without its share.
+  const remote = holders.filter((node) => !isLocalOn(node, hostMount));
+  if (remote.length > 0) return remote.length < holders.length ? only(path, remote) : undefined;
+  const waiting = awaitAnswers(request);
+  if (waiting !== undefined || holders.length === 0) return waiting;
+  const withFiles = holders.filter((node) => hasFilesAt(node, path));
+  return { ...only(path, withFiles.length > 0 ? withFiles : holders), pinnedPaths: [path] };
+}
+
+/** The limit of a mount without a home: any node that has the path. A folder that a task creates gets a home. */
+function whereItExists(request: PathRequest): PathLimit {
+  const { view, service, hostMount, allowed } = request;
+  const { path, mayCreate, isWritable } = hostMount;
+  const isShare = allowed.some((node) => pathKindOn(node, path) === "PATH_SHARED");
   const silent = allowed.filter((node) => pathKindOn(node, path) === undefined);
-  // A daemon that has just started has not answered yet.
-  const known = [
-    ...holders,
-    ...silent.filter(({ id }) => view.tasksOfNode(id).some((task) => hasRunWith(task, path))),
+  const hasRunWithIt = (task: Task) => mountOfPastRun(view, task, path) !== undefined;
+  const holders = [
+    ...allowed.filter((node) => (isShare ? hasFilesAt : hasPath)(node, path)),
+    // A daemon that has just started has not answered yet.
+    ...silent.filter(({ id }) => view.tasksOfNode(id).some(hasRunWithIt)),
   ];
-  // A node that cannot be asked is worth a try, unless the task would make an empty folder there.
-  const nodes = [
-    ...new Set([...known, ...silent.filter((node) => !mayCreate && !answersPaths(node))]),
-  ];
-  const awaited = known.length === 0 ? silent.filter(answersPaths) : [];
-  if (awaited.length > 0 && watchedPaths(view).includes(path))
-    return only([], `is being looked for on ${listOf(awaited)}`);
-  if (known.length > 0) return only(nodes, `is only on ${listOf(nodes)}`);
-  if (!mayCreate) return noLimit;
-  const hadData =
-    bind.isWritable && view.tasksOfService(service.id).some((task) => hasRunWith(task, path));
-  return hadData
+  // A node that cannot be asked is worth a try, unless the task would create an empty folder there.
+  const unasked = mayCreate ? [] : silent.filter((node) => !answersPaths(node));
+  if (holders.length > 0) return only(path, [...new Set([...holders, ...unasked])]);
+  const waiting = awaitAnswers(request);
+  if (waiting !== undefined || !mayCreate) return waiting ?? noLimit;
+  return isWritable && view.tasksOfService(service.id).some(hasRunWithIt)
     ? only(
+        path,
         [],
         "is on no node on which the service may run, and had data before: copy or create it there",
       )
-    : { ...noLimit, made: [path] };
+    : { ...noLimit, pinnedPaths: [path] };
 }
 
-// A folder that has files on several nodes, such as /var/log, is not the data of one service.
-function isOfOneNode(view: VolumeView, service: Service, { path, isWritable }: Bind): boolean {
-  const nodes = [...view.all("node")].filter((node) => hasPath(node, path) || answersPaths(node));
-  const isLocal = nodes.every((node) =>
-    ["PATH_LOCAL", "PATH_MISSING"].includes(pathKindOn(node, path) ?? ""),
+function awaitAnswers({ view, hostMount: { path }, allowed }: PathRequest): PathLimit | undefined {
+  const awaited = allowed.filter(
+    (node) => answersPaths(node) && pathKindOn(node, path) === undefined,
   );
-  const filled = nodes.filter((node) => hasFilesAt(node, path));
-  return isWritable && isSingle(service) && isLocal && filled.length < Math.min(2, nodes.length);
+  return awaited.length > 0 && watchedPaths(view).includes(path)
+    ? only(path, [], `is being looked for on ${listOf(awaited)}`)
+    : undefined;
 }
 
-// Services that name one folder, or one below the other, see the same files, unless constraints keep them apart.
-function madeFolderOf(
-  view: VolumeView,
-  service: Service,
+function only(
   path: string,
-  allowed: readonly Node[],
-  exists: boolean,
-): MadeFolder | undefined {
-  const own = service.madeFolders?.folders.find((folder) => folder.path === path);
-  if (own !== undefined) return own;
-  return [...view.all("service")]
-    .flatMap(({ madeFolders }) => madeFolders?.folders ?? [])
-    .filter(({ nodeId }) => !view.get("node", nodeId) || allowed.some(({ id }) => id === nodeId))
-    .find((folder) => isWithin(path, folder.path) || (!exists && isWithin(folder.path, path)));
+  nodes: readonly Node[],
+  text = `is only on ${listOf(nodes)}`,
+): PathLimit {
+  return { nodes, note: `${noteOnPath(path)} ${text}`, pinnedPaths: [] };
 }
 
-function isWrittenByAny(view: VolumeView, path: string): boolean {
-  return [...view.all("service")].some(({ spec }) => overlapsAny(path, wantedPathsOf(spec)));
-}
-
-function isWithin(path: string, folder: string): boolean {
-  return `${path}/`.startsWith(`${folder}/`);
-}
-
-function hasRunWith({ spec, status }: Task, path: string): boolean {
-  return Boolean(status?.runningAt) && bindsOf(spec).some((bind) => bind.path === path);
+/** The task's mount of the path, if the task has ever run. */
+function mountOfPastRun(view: VolumeView, task: Task, path: string): HostMount | undefined {
+  if (!task.status?.runningAt) return undefined;
+  const node = view.get("node", task.nodeId);
+  return hostMountsOf(task, node ? [node] : []).find((hostMount) => hostMount.path === path);
 }

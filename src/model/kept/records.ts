@@ -4,6 +4,8 @@ import type { KeptVolume } from "../../gen/skep/KeptVolume.ts";
 import type { MadeFolder } from "../../gen/skep/MadeFolder.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import { storagesOf } from "../handover/storages.ts";
+import { hostMountsOf } from "../host-paths/host-mounts.ts";
+import { ownHomeOf } from "../host-paths/path-homes.ts";
 import { keeperOf, keptFilesOf, keptNameOf, namesKept, targetOf } from "../mounts/kept-paths.ts";
 import { policyOf } from "../mounts/volume-policy.ts";
 import { desiredReplicas } from "../service-mode.ts";
@@ -18,6 +20,8 @@ export interface DataRecord {
   readonly path: string;
   /** See `syntax/storage-path.ts`. */
   readonly source: string;
+  /** See `Storage.location`. Only mounts have it. */
+  readonly location?: string;
   readonly isReadOnly?: boolean;
   /** For a path of the host that lies on one node. */
   readonly folder?: MadeFolder | undefined;
@@ -54,8 +58,9 @@ export function recordsOf(view: VolumeView, service: DataOwner, slot: number): D
   const task = taskOfSlot(service, slot);
   const [keeper, found] = [keeperOf(task), findData(view, service)];
   const kept = keptVolumesOf(view, service, task, found).filter(({ path }) => path !== "");
+  const hostMounts = hostMountsOf(task, [...view.all("node")]);
   const ofMounts = storagesOf(task, task.spec?.container?.mounts).flatMap(
-    ({ path: storage, mount }): DataRecord | [] => {
+    ({ path: storage, location, mount }): DataRecord | [] => {
       const path = targetOf(mount);
       if (keeper && namesKept(keeper, mount)) {
         const source = keptNameOf(keeper, path);
@@ -64,12 +69,14 @@ export function recordsOf(view: VolumeView, service: DataOwner, slot: number): D
           : [];
       }
       if (policyOf(mount.volume?.labels ?? {}) === "cache") return [];
+      const hostPath = hostMounts.find((hostMount) => hostMount.mount === mount)?.path;
       return {
         slot,
         path,
         source: storage.replaceAll(anySlot, String(slot)),
         isReadOnly: mount.readOnly,
-        folder: service.madeFolders?.folders.find((one) => one.path === mount.source),
+        location: location.replaceAll(anySlot, String(slot)),
+        folder: hostPath === undefined ? undefined : ownHomeOf(view, service, hostPath),
         copyFrom: kept.find((one) => one.isSource && one.path === path),
       };
     },

@@ -6,6 +6,7 @@ import { checkBackupLabels } from "../backups/backup-labels.ts";
 import { checkCanary } from "../canary.ts";
 import { checkDistinct, checkInteger, checkSize, invalid } from "../common-checks.ts";
 import { checkDatabaseLabel } from "../database.ts";
+import { checkHostPathPolicy } from "../host-paths-label.ts";
 import { checkSchedule } from "../job-schedule.ts";
 import { checkJobTimeout } from "../job-timeout.ts";
 import { keptBackupsOf } from "../kept/labels.ts";
@@ -59,6 +60,7 @@ export function validateServiceSpec(spec: ServiceSpec, whole?: Budget): void {
   checkSchedule(spec);
   checkRebalance(spec);
   checkDatabaseLabel(spec);
+  checkHostPathPolicy(spec);
   checkAutoscale(spec);
   checkJobTimeout(spec);
   checkCanary(spec);

@@ -76,7 +76,8 @@ function stillMounts(view: VolumeView, serviceName: string, name: string): boole
   return service !== undefined && !isBarred(service) && !isGivingUp(view, service, name);
 }
 
-function mostReplicas(service: Pick<Service, "spec">): number {
+/** The number of replicas, or the most that the autoscaler may choose. */
+export function mostReplicas(service: Pick<Service, "spec">): number {
   return autoscalingOf(service.spec)?.max ?? desiredReplicas(service);
 }
 

@@ -4,6 +4,7 @@ import type { Mount } from "../../gen/skep/Mount.ts";
 import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
+import { hasStorageMounts } from "../handover/storages.ts";
 import { isOfCompose, takerAt, targetOf } from "../mounts/kept-paths.ts";
 import { type PlaceholderContext, placeholderFiller, templateLimits } from "../placeholder.ts";
 import { hasPluginOrDevice } from "./external-mount.ts";
@@ -30,6 +31,11 @@ const known = new WeakMap<TaskOfSlot, readonly NamedVolume[]>();
 /** Whether the spec may have a `NamedVolume`. This is cheap enough for every task. */
 export function hasNamedVolumes(spec: TaskSpec | null | undefined): boolean {
   return isOfCompose(spec) || (spec?.container?.mounts.some(isNamedAndLocal) ?? false);
+}
+
+/** Whether volumes or host paths may matter for the spec's placement. This is cheap enough for every task. */
+export function mayHaveStorage(spec: TaskSpec | null | undefined): boolean {
+  return isOfCompose(spec) || hasStorageMounts(spec);
 }
 
 /** The named volumes of a task. Names that depend on the node or on the task's id are left out. */

@@ -1,4 +1,5 @@
-import { isNamedLikeSqlite } from "../../api/syntax/storage-path.ts";
+import { serviceLabels } from "../../api/syntax/service-labels.ts";
+import { deviceLocationOf, hostPathOf, isNamedLikeSqlite } from "../../api/syntax/storage-path.ts";
 import type { FoundPathJson } from "../../api/wire/cluster-volume.ts";
 import type { MountJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import { scopedName } from "../names.ts";
@@ -34,6 +35,13 @@ export function withMadeFolders(model: StackModel, facts: PathFacts): StackModel
   return { ...model, services };
 }
 
+/** Pure: the folders and disks that volumes have as their devices. The leader's checks need fresh answers about them. */
+export function devicePathsOf({ volumes }: StackModel): string[] {
+  return Object.values(volumes).flatMap(
+    ({ driver, driver_opts }) => hostPathOf(deviceLocationOf(driver, driver_opts) ?? "") ?? [],
+  );
+}
+
 /** Pure: `model` is the result of `withMadeFolders`. Undefined if the nodes could not be asked. */
 export function pathReport(
   model: StackModel,
@@ -63,7 +71,7 @@ export function pathReport(
     if (writer === undefined || found.LocalNodeIDs.length === 0) return { text };
     return {
       text,
-      warning: `its data does not follow service ${writer.name} to another node, and is not backed up: use a volume for that, or mount it with :ro if nothing is written`,
+      warning: `its data does not follow service ${writer.name} to another node, and is not backed up: use a volume for that, or mount it with :ro if nothing is written. A single writer waits for its node, unless it has the label ${serviceLabels.hostPaths}=free`,
     };
   }
   if (uses.some(({ mount }) => mount.bind?.create_host_path === true)) {

@@ -1,6 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { programOf } from "../../api/syntax/image-program.ts";
-import { describeStorage, overlapsAny, storagePathOf } from "../../api/syntax/storage-path.ts";
+import {
+  describeStorage,
+  deviceLocationOf,
+  overlapsAny,
+  storagePathOf,
+} from "../../api/syntax/storage-path.ts";
 import type { ServiceJson, ServiceSpecJson } from "../../api/wire/service.ts";
 import type { StackPlan } from "./plan-stack.ts";
 
@@ -43,7 +48,9 @@ function pathsOf(spec: ServiceSpecJson | undefined): string[] {
   return (spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap(
     ({ Type = "bind", Source = "", ReadOnly, VolumeOptions }) => {
       const source = Source.replace(/\{\{ *\.(Service|Task)\.(Name|ID) *\}\}/g, spec.Name);
-      return ReadOnly ? [] : (storagePathOf(Type, source, VolumeOptions?.Subpath) ?? []);
+      const driver = VolumeOptions?.DriverConfig;
+      const names = ReadOnly ? [] : [source, deviceLocationOf(driver?.Name, driver?.Options) ?? ""];
+      return names.flatMap((name) => storagePathOf(Type, name, VolumeOptions?.Subpath) ?? []);
     },
   );
 }

@@ -1,8 +1,13 @@
 import { noteOnPath } from "../../api/syntax/volume-note.ts";
 import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
-import { bindsOf, followsPaths, hasBinds, pathKindOn } from "../../model/host-paths/binds.ts";
-import { excludes, localDataOf, pathLimitOf } from "../../model/host-paths/path-limit.ts";
+import { hasStorageMounts, writerOf } from "../../model/handover/storages.ts";
+import type { SlotWriter } from "../../model/host-paths/host-mounts.ts";
+import { hostMountsOf, localDataOf } from "../../model/host-paths/host-mounts.ts";
+import { storageKeyOn } from "../../model/host-paths/locations.ts";
+import { pathKindOn } from "../../model/host-paths/path-answers.ts";
+import { excludes, pathLimitOf } from "../../model/host-paths/path-limit.ts";
+import { followedMountsOf, followsPaths } from "../../model/host-paths/pinning.ts";
 import { allows } from "../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, isDown } from "../../model/volumes/copies.ts";
 import { isKeptApart } from "../../model/volumes/sharing.ts";
@@ -10,11 +15,7 @@ import { whereIs } from "../../model/volumes/volume-notes.ts";
 import type { VolumeView } from "../../model/volumes/volume-view.ts";
 import type { Pin } from "../filters/pin.ts";
 import { takesTasks } from "../filters/ready.ts";
-import type { PlacementTransaction } from "../placement-store.ts";
 import { type Anchor, anchorOf, lastPlaced } from "./anchor.ts";
-
-/** A service remembers so many made folders. The oldest is forgotten first. */
-const madeMax = 64;
 
 /** What a task's volumes and bind mounts together say about its node. */
 export type DataAnchor =
@@ -26,16 +27,17 @@ export type DataAnchor =
       readonly preferred: string;
       readonly excluded: readonly string[];
       readonly note: string;
+      readonly remedy?: string;
     };
 
 /** Pure: where the volumes and bind mounts of a task let it run now. */
 export function dataAnchorOf(view: VolumeView, task: Task): DataAnchor {
   const anchor = anchorOf(view, task);
-  const service = hasBinds(task.spec) ? view.get("service", task.serviceId) : undefined;
-  if (anchor.kind === "wait" || service === undefined || !followsPaths(view, service))
-    return anchor;
+  const service = hasStorageMounts(task.spec) ? view.get("service", task.serviceId) : undefined;
+  if (anchor.kind === "wait" || service === undefined) return anchor;
   const limit = pathLimitOf(view, task);
   const { nodes, note } = limit;
+  if (nodes === undefined && followedMountsOf(view, service, task).length === 0) return anchor;
   if (nodes?.length === 0) return { kind: "wait", explanation: note, heldBy: "host-path" };
   if (anchor.kind === "home") {
     if (!excludes(limit, anchor.pin.nodeId)) return anchor;
@@ -69,25 +71,10 @@ export function dataAnchorOf(view: VolumeView, task: Task): DataAnchor {
   return { kind: "some", preferred, note, excluded };
 }
 
-/** Records the folders that keep the task's service on the node, in the entry that assigns the task. */
-export function writeMadeFolders(tx: PlacementTransaction, task: Task, node: Node): void {
-  const service = tx.get("service", task.serviceId);
-  const known = service?.madeFolders?.folders ?? [];
-  const paths = [...new Set(pathLimitOf(tx, task).made)].filter(
-    (path) => !known.some((folder) => folder.path === path && folder.nodeId === node.id),
-  );
-  if (service === undefined || paths.length === 0) return;
-  const folders = [
-    ...known.filter(({ path }) => !paths.includes(path)),
-    ...paths.map((path) => ({ path, nodeId: node.id, hostname: hostnameOf(node) })),
-  ];
-  tx.update("service", { ...service, madeFolders: { folders: folders.slice(-madeMax) } });
-}
-
 // A path to which both tasks write, and which lies on the node's own disk for all that is known.
 function writtenOn(node: Node, last: Task, task: Task): string | undefined {
-  const written = ({ spec }: Task) =>
-    bindsOf(spec).flatMap(({ path, isWritable }) => (isWritable ? path : []));
+  const written = (writer: Task) =>
+    hostMountsOf(writer, [node]).flatMap(({ path, isWritable }) => (isWritable ? path : []));
   const unknown = last.status?.runningAt ? "PATH_LOCAL" : "PATH_MISSING";
   return written(task).find(
     (path) => written(last).includes(path) && (pathKindOn(node, path) ?? unknown) === "PATH_LOCAL",
@@ -96,12 +83,14 @@ function writtenOn(node: Node, last: Task, task: Task): string | undefined {
 
 // Where the task sees what others write to its paths: beside a writer, or else on the node that all of them choose.
 function meetingPlace(view: VolumeView, task: Task, usable: readonly Node[]): Node | undefined {
-  const paths = bindsOf(task.spec).map(({ path }) => path);
-  const writes = (one: Pick<Task, "spec">, node: Node) =>
-    localDataOf(one, node).some((path) => paths.includes(path));
+  const paths = hostMountsOf(task, usable).map(({ path }) => path);
+  const writes = (writer: SlotWriter, node: Node) =>
+    localDataOf(writer, node).some((written) =>
+      paths.some((path) => storageKeyOn(node, path) === storageKeyOn(node, written)),
+    );
   const planned = [...view.all("service")]
-    .filter((service) => hasBinds(service.spec?.task) && followsPaths(view, service))
-    .map(({ spec }) => ({ spec: spec?.task ?? null }));
+    .filter((service) => hasStorageMounts(service.spec?.task) && followsPaths(view, service))
+    .map(({ spec }) => ({ ...writerOf(spec), slot: 0 }));
   const nodes = usable.filter(
     (node) => takesTasks(node) && planned.some((one) => writes(one, node)),
   );

@@ -1,3 +1,4 @@
+import { serviceLabels } from "../../api/syntax/service-labels.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import { hasClaim } from "../../model/claim.ts";
 import { platformAdvice } from "../../model/platform.ts";
@@ -9,8 +10,7 @@ import type { Placements, SchedulingPass } from "../scheduling-pass.ts";
 import { keepsFailing } from "../spread.ts";
 import { dataAnchorOf } from "./path-anchor.ts";
 
-const pathRemedy =
-  "change the node or the service, or copy the path to another node and constrain the service to that";
+const pathRemedy = `bring the node back or change the service; or copy the path to another node, and constrain the service to that; or go on without the data with the label ${serviceLabels.hostPaths}=free`;
 
 /** Places tasks. It yields results, and undefined where it may be paused. */
 export type PlaceSteps = (batch: readonly Task[]) => Iterable<Placements | undefined>;
@@ -21,10 +21,11 @@ export function* placeWithVolumes(
   pass: SchedulingPass,
   batch: readonly Task[],
   place: PlaceSteps,
+  anchorOf = dataAnchorOf,
 ): Generator<Placements | undefined> {
   const free: Task[] = [];
   for (const task of batch) {
-    const anchor = dataAnchorOf(view(), task);
+    const anchor = anchorOf(view(), task);
     if (anchor.kind === "wait") {
       const { explanation, heldBy = "volume" } = anchor;
       // A claim outlasts a brief wait.
@@ -46,7 +47,7 @@ export function* placeWithVolumes(
       const placed =
         (yield* placeAtPreferred(pass, task, anchor.preferred, place)) ??
         (yield* placeOne(keptFrom(task, anchor.excluded), place));
-      yield explained(placed, "host-path", anchor.note, pathRemedy);
+      yield explained(placed, "host-path", anchor.note, anchor.remedy ?? pathRemedy);
     } else {
       const placed = yield* placeAtPreferred(pass, task, anchor.preferred, place);
       if (placed === undefined) free.push(task);

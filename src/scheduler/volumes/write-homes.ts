@@ -1,24 +1,39 @@
+import type { Node } from "../../gen/skep/Node.ts";
 import type { Task } from "../../gen/skep/Task.ts";
+import { withPathHomes } from "../../model/host-paths/path-homes.ts";
+import { pathLimitOf } from "../../model/host-paths/path-limit.ts";
 import { hostnameOf } from "../../model/volumes/copies.ts";
 import { volumesOfTask } from "../../model/volumes/tracking.ts";
 import type { PlacementTransaction } from "../placement-store.ts";
-import { dataAnchorOf, writeMadeFolders } from "./path-anchor.ts";
+import { dataAnchorOf } from "./path-anchor.ts";
 
 /**
  * Makes the node the home of the task's volumes that have none, in the entry that assigns the task. Returns false and
  * writes nothing if its volumes or bind mounts no longer allow the node. The other volumes are written unchanged, so
  * that the entry is refused if one of them begins to move at the same time.
  */
-export function writeHomes(tx: PlacementTransaction, task: Task, nodeId: string): boolean {
-  const anchor = dataAnchorOf(tx, task);
+export function writeHomes(
+  tx: PlacementTransaction,
+  task: Task,
+  nodeId: string,
+  anchor = dataAnchorOf(tx, task),
+): boolean {
   const node = tx.get("node", nodeId);
   if (node === undefined || anchor.kind === "wait") return false;
   if ("pin" in anchor && anchor.pin.nodeId !== nodeId) return false;
   if (anchor.kind === "some" && anchor.excluded.includes(nodeId)) return false;
-  writeMadeFolders(tx, task, node);
+  writePathHomes(tx, task, node);
   const home = { nodeId, copyId: "", hostname: hostnameOf(node), isNew: false };
   for (const volume of volumesOfTask(tx, task)) {
     tx.update("volume", { ...volume, home: volume.home ?? home });
   }
   return true;
+}
+
+/** Makes the node the home of the task's host paths. */
+export function writePathHomes(tx: PlacementTransaction, task: Task, node: Node): void {
+  const service = tx.get("service", task.serviceId);
+  if (service === undefined) return;
+  const updated = withPathHomes(tx, service, node, pathLimitOf(tx, task).pinnedPaths);
+  if (updated !== service) tx.update("service", updated);
 }

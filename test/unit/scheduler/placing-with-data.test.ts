@@ -7,7 +7,7 @@ import { nodeInfoOf } from "../../../src/scheduler/node-info.ts";
 import { placeTasks } from "../../../src/scheduler/place-tasks.ts";
 import { SchedulingPass } from "../../../src/scheduler/scheduling-pass.ts";
 import { Successors } from "../../../src/scheduler/successors.ts";
-import { writeMadeFolders } from "../../../src/scheduler/volumes/path-anchor.ts";
+import { writePathHomes } from "../../../src/scheduler/volumes/write-homes.ts";
 import {
   aHolder,
   aHost,
@@ -231,7 +231,7 @@ table(
     });
     const tx = stateWith({ service: [service], node: [lacking(1), lacking(2)] });
     const before = tx.get("service", "db");
-    writeMadeFolders(tx, aTaskOf(service), lacking(1));
+    writePathHomes(tx, aTaskOf(service), lacking(1));
     return tx.get("service", "db") === before
       ? "unchanged"
       : tx

@@ -3,13 +3,12 @@ import type { Service } from "../../../gen/skep/Service.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { isDatabase } from "../../../model/database.ts";
 import { updateConfigOf, writesToMounts } from "../../../model/defaults.ts";
-import { localDataOf } from "../../../model/host-paths/path-limit.ts";
+import { isExternalMount, localDataOf } from "../../../model/host-paths/host-mounts.ts";
 import { stopDelayOf } from "../../../model/networks/balancer-labels.ts";
 import { needsAddressOf } from "../../../model/networks/full-subnets.ts";
 import { isNodeFault } from "../../../model/pressure.ts";
 import { isRouted } from "../../../model/routes/service-routes.ts";
 import { isReplicated } from "../../../model/service-mode.ts";
-import { isExternalMount } from "../../../model/volumes/external-mount.ts";
 import { keepGettingRejected } from "../node-faults.ts";
 import {
   byAge,

@@ -1,6 +1,8 @@
 import { must } from "../../../base/assert.ts";
 import type { Admission } from "../../../manager/control/admission.ts";
 import { checkUnused } from "../../../manager/control/secrets-and-configs.ts";
+import { legacyMountsOf } from "../../../model/host-paths/older-versions/legacy-mounts.ts";
+import { dataOwnerNamed } from "../../../model/kept/records.ts";
 import { stackOfSpec } from "../../../model/releases.ts";
 import { checkOwnCertificate } from "../certificates/own-certificates.ts";
 import { checkNotServed } from "../certificates/secret-in-use.ts";
@@ -48,6 +50,10 @@ const volumes: Admission = {
   record: (tx, service, { stored }) => ({
     warnings: volumeWarnings(tx, service, stored?.spec ?? null),
     ...appliedVolumesOf(service.spec, stored),
+    ...legacyMountsOf(
+      service.spec,
+      stored ?? dataOwnerNamed(tx, service.spec?.annotations?.name ?? ""),
+    ),
     ...(stored ? {} : inheritedState(tx, service.spec?.annotations?.name ?? "")),
   }),
   recordRemoval: rememberRemoval,

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { mkdir, readdir, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { keptPathIn } from "../../../api/syntax/kept-volume.ts";
+import { deviceLocationOf } from "../../../api/syntax/storage-path.ts";
 import { setMarker, syncFolder } from "../../../base/atomic-file.ts";
 import { isDiskFailure } from "../../../base/errors.ts";
 import { bytesToBase36 } from "../../../base/ids.ts";
@@ -71,7 +72,12 @@ export class CopyFolders {
     if (needsMount(record)) {
       const place = record.plugin?.name ?? record.options["device"] ?? "";
       const optionsDigest = optionsDigestOf(record.options);
-      const storage = { place: place.slice(0, placeLengthMax), optionsDigest };
+      const location = deviceLocationOf(record.plugin?.name, record.options);
+      const storage = {
+        place: place.slice(0, placeLengthMax),
+        optionsDigest,
+        ...(location && { location }),
+      };
       return { ...common, state: "COPY_EXTERNAL", isEmpty: false, isSealed: false, storage };
     }
     const isEmpty = await ifPresent(isEmptyFolder(dataPath));

@@ -12,6 +12,7 @@ import { isJob } from "../../../../model/service-mode.ts";
 import { rollbackTargetOf } from "../../../../model/specs/spec-history.ts";
 import { hasNamedVolumes } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { checkDatabaseServers } from "./databases.ts";
 import { deletedVolumesOf } from "./deleted-data.ts";
 import { type Edit, nameOf, shortNameOf } from "./edit.ts";
 import { dataChangesOf } from "./left-behind.ts";
@@ -82,7 +83,12 @@ export function checkRollback(view: StoreView, service: Service): string[] {
   const [stack, requested] = [stackOfSpec(previousSpec), [previousSpec]];
   const edit = { stack, requested, before: [], after: requested, isWhole: false };
   const changes = dataChangesOf(view, edit).map(({ text }) => text);
-  return [...changes, ...deletedVolumesOf(view, previousSpec)];
+  const others = activeSpecsOf(view).filter((other) => nameOf(other) !== nameOf(spec));
+  return [
+    ...checkDatabaseServers(view, edit, others),
+    ...changes,
+    ...deletedVolumesOf(view, previousSpec),
+  ];
 }
 
 function check(
@@ -94,21 +100,30 @@ function check(
   const replaced = new Set([...requested.map(nameOf), ...removed]);
   const isOwn = (spec: ServiceSpec) =>
     replaced.has(nameOf(spec)) || (stack !== "" && stackOfSpec(spec) === stack);
-  const all = [...view.all("service")].flatMap((one) =>
-    one.pendingDelete || one.handover?.heldBackBy ? [] : (one.spec ?? []),
-  );
+  const all = activeSpecsOf(view);
   const before = all.filter(isOwn);
   const after = [...requested, ...before.filter((spec) => !replaced.has(nameOf(spec)))];
   const edit = { ...request, before, after };
   const foreign = all.filter((spec) => !isOwn(spec) && stackOfSpec(spec) !== stack);
   const changes = dataChangesOf(view, edit);
   const ofWriters = [
-    ...checkOtherStacks(view, edit, foreign),
     ...checkStrays(edit),
+    ...checkDatabaseServers(
+      view,
+      edit,
+      all.filter((spec) => !isOwn(spec)),
+    ),
+    ...checkOtherStacks(view, edit, foreign),
     ...checkHeirs(view, edit),
   ];
   return {
     warnings: [...new Set([...ofWriters, ...changes.map(({ text }) => text)])],
     changes: [...new Set(changes.flatMap(({ text, isLeft }) => (isLeft ? text : [])))],
   };
+}
+
+function activeSpecsOf(view: StoreView): ServiceSpec[] {
+  return [...view.all("service")].flatMap(({ pendingDelete, handover, spec }) =>
+    pendingDelete || handover?.heldBackBy ? [] : (spec ?? []),
+  );
 }

@@ -1,48 +1,148 @@
-import { describeStorage } from "../../../../api/syntax/storage-path.ts";
+import { nameOf } from "./edit.ts";
+import { isDeepStrictEqual } from "node:util";
+import { anySlot, describeStorage } from "../../../../api/syntax/storage-path.ts";
 import { failedPrecondition } from "../../../../base/errors.ts";
-import { isDatabaseMount } from "../../../../model/database.ts";
-import { pathKindOn } from "../../../../model/host-paths/binds.ts";
+import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import type { DatabaseFiles } from "../../../../model/database-files.ts";
+import {
+  areSameKind,
+  exclusiveFilesOf,
+  pathOfSlot,
+  secondWriterAdvice,
+} from "../../../../model/database-files.ts";
+import { isBarred } from "../../../../model/handover/bars.ts";
+import { hostMountsOf } from "../../../../model/host-paths/host-mounts.ts";
+import { storageKeyOn } from "../../../../model/host-paths/locations.ts";
+import { hostPathPolicyOf } from "../../../../model/host-paths-label.ts";
+import { stackOfSpec } from "../../../../model/releases.ts";
+import { desiredReplicas, isGlobal } from "../../../../model/service-mode.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
+import { isKeptApart, isSingle, mostReplicas } from "../../../../model/volumes/sharing.ts";
+import { taskOfSlot, volumeOfMount } from "../../../../model/volumes/task-volumes.ts";
+import { trackedVolumesOf } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { areAlike, areTwins, nameOf, shortNameOf, type Use } from "./edit.ts";
+import type { Edit } from "./edit.ts";
 
-const overrideLabel = "skep.second-writer";
+/** Slots beyond this are left to the scheduler's check. */
+const slotsMax = 16;
 
 /**
- * Pure: throws FAILED_PRECONDITION if `use` would start a database server on the files of one that another stack runs.
- * The lock file of such a server has a process id, which means nothing in another container.
+ * Pure: throws FAILED_PRECONDITION if the edit would start a database server on the files of another one, in any service
+ * or stack. Returns warnings for conflicts that it leaves unchanged, or that its next request may resolve.
+ * `others` has the services outside the edit.
  */
-export function checkSecondServer(view: StoreView, use: Use, others: readonly Use[]): void {
-  if (
-    !isDatabaseMount(use.spec, use.mount) ||
-    use.spec.annotations?.labels[overrideLabel] === "true"
-  )
-    return;
-  const first = others.find(
-    (other) =>
-      other.path === use.path &&
-      isSameServer(use, other) &&
-      [use, other].every(({ spec }) => spec.replicated?.replicas !== 0) &&
-      !view.byName("service", nameOf(other.spec))?.stopped &&
-      mayMeet(view, use, other),
-  );
-  if (first === undefined) return;
-  throw failedPrecondition(
-    `service ${nameOf(use.spec)} would start a second database server in ${describeStorage(use.path)}, and corrupt the data of service ${nameOf(first.spec)}; put \${COMPOSE_PROJECT_NAME} into this copy's name for it, or if it only reads, mount it read-only; to start it anyway, give it ${overrideLabel}=true under deploy.labels`,
-  );
+export function checkDatabaseServers(
+  view: StoreView,
+  edit: Edit,
+  others: readonly ServiceSpec[],
+): string[] {
+  return edit.requested.flatMap((spec) => {
+    const files = exclusiveFilesOf(spec);
+    if (files === undefined || spec.replicated?.replicas === 0) return [];
+    const keys = storageKeysOf(view, spec, files);
+    const conflicting = [...edit.after, ...others].find(
+      (other) =>
+        other !== spec && wouldRun(view, edit, other) && opensSameFiles(view, other, files, keys),
+    );
+    const conflict = conflicting
+      ? besideService(spec, files, conflicting)
+      : amongReplicas(view, edit, spec, files);
+    if (conflict === undefined) return [];
+    // `docker stack deploy` sends one service at a time. The scheduler holds this one back until the other has gone.
+    const mayBeResolved =
+      conflicting && !edit.isWhole && edit.stack !== "" && stackOfSpec(conflicting) === edit.stack;
+    const text = `${conflict}; ${secondWriterAdvice}`;
+    if (mayBeResolved || !addsConflict(view, spec)) return text;
+    throw failedPrecondition(text);
+  });
 }
 
-// A tool for backups may have the server's image, but has another name and another command.
-function isSameServer(a: Use, b: Use): boolean {
-  return areTwins(a, b) || (areAlike(a, b) && shortNameOf(a.spec) === shortNameOf(b.spec));
+function besideService(spec: ServiceSpec, { path }: DatabaseFiles, other: ServiceSpec): string {
+  const way =
+    stackOfSpec(spec) === stackOfSpec(other)
+      ? "give each its own volume or folder"
+      : `put \${COMPOSE_PROJECT_NAME} into this copy's name for it`;
+  return `service ${nameOf(spec)} would start a second database server in ${describeStorage(path)}, and corrupt the data of service ${nameOf(other)}; ${way}, or if it only reads, mount it read-only`;
 }
 
-// On different nodes, one name or path has different data, unless it lies on a file server.
-function mayMeet(view: StoreView, a: Use, b: Use): boolean {
-  const nodes = [...view.all("node")].filter((node) => allows(a.spec.task, node));
-  const isRemote = /^(nfs|cifs)/.test(a.mount.volume?.driverOptions["type"] ?? "");
-  return nodes.some(
-    (node) =>
-      isRemote || allows(b.spec.task, node) || pathKindOn(node, a.mount.source) === "PATH_SHARED",
+function amongReplicas(
+  view: StoreView,
+  edit: Edit,
+  spec: ServiceSpec,
+  files: DatabaseFiles,
+): string | undefined {
+  if (files.path.includes(anySlot) || !replicasShare(view, edit, spec, files)) return undefined;
+  return `the replicas of service ${nameOf(spec)} would start a second database server in ${describeStorage(files.path)}, and corrupt its data; run one replica, or if the database replicates itself, put ${anySlot} into the name of its volume or folder`;
+}
+
+// Where each node has its own data under the name, the scheduler keeps the replicas apart instead.
+function replicasShare(
+  view: StoreView,
+  edit: Edit,
+  spec: ServiceSpec,
+  { path, mount }: DatabaseFiles,
+): boolean {
+  const nodes = [...view.all("node")].filter((node) => allows(spec.task, node));
+  const keys = new Set(nodes.map((node) => storageKeyOn(node, path)));
+  if (isGlobal({ spec })) return keys.size < nodes.length;
+  const stored = view.byName("service", nameOf(spec));
+  const service = {
+    id: "",
+    ...stored,
+    spec,
+    isReleased: edit.isWhole || Boolean(stored?.isReleased),
+  };
+  if (isSingle(service)) return false;
+  if (keys.size < nodes.length) return true;
+  if (isKeptApart(service) || path.includes("{{.Node.")) return false;
+  const task = taskOfSlot(service, 1);
+  const volume = volumeOfMount(task, mount);
+  const isTracked = trackedVolumesOf(view, service, task).some(({ name }) => name === volume?.name);
+  // `skep deploy` keeps the writers of a host path together, and a home has the only valid data.
+  const isHostPath = hostMountsOf(task, nodes).some((hostMount) => hostMount.mount === mount);
+  const staysTogether =
+    (service.isReleased || Boolean(stored?.madeFolders)) && hostPathPolicyOf(spec) !== "free";
+  return keys.size === 1 || isTracked || (isHostPath && staysTogether);
+}
+
+function wouldRun(view: StoreView, edit: Edit, spec: ServiceSpec): boolean {
+  if (spec.replicated?.replicas === 0) return false;
+  const stored = edit.requested.includes(spec) ? undefined : view.byName("service", nameOf(spec));
+  return stored === undefined || !(stored.stopped || isBarred(stored));
+}
+
+function opensSameFiles(
+  view: StoreView,
+  other: ServiceSpec,
+  files: DatabaseFiles,
+  keys: readonly string[],
+): boolean {
+  const theirs = exclusiveFilesOf(other);
+  if (theirs === undefined || !areSameKind(files, theirs)) return false;
+  const known = new Set(keys);
+  return storageKeysOf(view, other, theirs).some((key) => known.has(key));
+}
+
+/** The data directories that the service's tasks may get, on all nodes that its constraints allow. */
+function storageKeysOf(view: StoreView, spec: ServiceSpec, files: DatabaseFiles): string[] {
+  const slots = Math.min(Math.max(desiredReplicas({ spec }), 1), slotsMax);
+  const paths = new Set(Array.from({ length: slots }, (_, index) => pathOfSlot(files, index + 1)));
+  return [...view.all("node")]
+    .filter((node) => allows(spec.task, node))
+    .flatMap((node) => [...paths].map((path) => storageKeyOn(node, path)));
+}
+
+// A conflict from before this check must not stop every deploy of its stack.
+function addsConflict(view: StoreView, spec: ServiceSpec): boolean {
+  const stored = view.byName("service", nameOf(spec))?.spec ?? null;
+  const [before, after] = [stored, spec].map((version) => exclusiveFilesOf(version)?.path);
+  const placementOf = (version: ServiceSpec | null) => [
+    version?.task?.placement?.constraints ?? [],
+    isKeptApart({ id: "", spec: version }),
+  ];
+  return (
+    before !== after ||
+    mostReplicas({ spec }) > mostReplicas({ spec: stored }) ||
+    !isDeepStrictEqual(placementOf(stored), placementOf(spec))
   );
 }

@@ -1,8 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { programOf } from "../../../../api/syntax/image-program.ts";
 import { overlapsAny } from "../../../../api/syntax/storage-path.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { type Storage, storagesOf, writerOf } from "../../../../model/handover/storages.ts";
+import { overlapsOnNodes } from "../../../../model/host-paths/locations.ts";
 import type { PlannedImages } from "../../../../model/kept/kept-volumes.ts";
 import { targetOf } from "../../../../model/mounts/kept-paths.ts";
 import { policyOf } from "../../../../model/mounts/volume-policy.ts";
@@ -60,7 +62,11 @@ export function shortNameOf(spec: ServiceSpec): string {
 export function gainedUses({ before, requested }: Edit): Use[] {
   const had = usesOf(before);
   return usesOf(requested).filter(
-    ({ spec, path }) =>
-      !had.some((one) => nameOf(one.spec) === nameOf(spec) && overlapsAny(path, [one.path])),
+    (use) => !had.some((old) => nameOf(old.spec) === nameOf(use.spec) && overlap([], use, old)),
   );
+}
+
+/** Whether two mounts have files in common, by their specs or by what the nodes have reported. */
+export function overlap(nodes: Iterable<Node>, a: Storage, b: Storage): boolean {
+  return overlapsAny(a.path, [b.path]) || overlapsOnNodes(nodes, a.location, [b.location]);
 }

@@ -1,10 +1,11 @@
+import { namesOf } from "../../../../model/handover/storages.ts";
 import { overlapsAny } from "../../../../api/syntax/storage-path.ts";
 import { must } from "../../../../base/assert.ts";
 import type { DockerDeploy } from "../../../../gen/skep/DockerDeploy.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import { heldPathsOf } from "../../../../model/handover/bars.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
-import { areAlike, nameOf, usesOf } from "./edit.ts";
+import { areAlike, nameOf, overlap, usesOf } from "./edit.ts";
 import { neighboursOf, takeOver } from "./take-over.ts";
 
 // `docker stack deploy` sends its services one by one in any order, and drops the warnings for a new one. So a renamed
@@ -50,7 +51,8 @@ function rivalsOf(
     .flatMap((other) => usesBy(other).filter(({ path }) => overlapsAny(path, heldPathsOf(other))))
     .flatMap((theirs) =>
       own
-        .filter((use) => overlapsAny(use.path, [theirs.path]) && areAlike(use, theirs))
-        .map(({ path }) => ({ name: nameOf(theirs.spec), path })),
+        .filter((use) => overlap(view.all("node"), use, theirs) && areAlike(use, theirs))
+        .flatMap(namesOf)
+        .map((path) => ({ name: nameOf(theirs.spec), path })),
     );
 }

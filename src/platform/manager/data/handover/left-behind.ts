@@ -1,11 +1,17 @@
 import { programOf } from "../../../../api/syntax/image-program.ts";
 import { marksIn } from "../../../../api/syntax/project-files/marks.ts";
-import { anySlot, describeStorage, overlapsAny } from "../../../../api/syntax/storage-path.ts";
+import {
+  anySlot,
+  describeStorage,
+  isNetworkStorage,
+  overlapsAny,
+} from "../../../../api/syntax/storage-path.ts";
 import type { ReleaseStep } from "../../../../gen/skep/ReleaseStep.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { pathsOf, writerOf } from "../../../../model/handover/storages.ts";
-import { answersPaths, hasFilesAt, pathKindOn } from "../../../../model/host-paths/binds.ts";
+import { locationOn } from "../../../../model/host-paths/locations.ts";
+import { answersPaths, hasFilesAt, pathKindOn } from "../../../../model/host-paths/path-answers.ts";
 import { imageVolumesOf, type PlannedImages } from "../../../../model/kept/kept-volumes.ts";
 import type { DataRecord } from "../../../../model/kept/records.ts";
 import {
@@ -93,10 +99,11 @@ function lossesOf(
       ? []
       : [`no longer has ${describeStorage(source)} at ${path}: ${data}`];
   }
-  if (next.source !== source || next.copyFrom?.name !== record.copyFrom?.name)
-    return [
-      `gets ${describeStorage(next.source)} at ${path} instead of ${describeStorage(source)}: ${data}`,
-    ];
+  if (!isSameData(view, record, next) || next.copyFrom?.name !== record.copyFrom?.name) {
+    const describe = (shown: DataRecord) =>
+      describeStorage(next.source === source ? locationOf(view, shown) : shown.source);
+    return [`gets ${describe(next)} at ${path} instead of ${describe(record)}: ${data}`];
+  }
   if (leavesFolder(view, pair, record))
     return [`may no longer run where it has written ${path}: unless you have copied the data, it`];
   return below
@@ -109,14 +116,30 @@ function lossesOf(
     );
 }
 
-function leavesFolder(
-  view: StoreView,
-  { old, spec, after }: Pair,
-  { source, folder }: DataRecord,
-): boolean {
-  const node = view.get("node", folder?.nodeId ?? "");
+// A share that keeps its volume's name and its export has probably moved to another address.
+function isSameData(view: StoreView, before: DataRecord, after: DataRecord): boolean {
+  const [from, to] = [locationOf(view, before), locationOf(view, after, before.folder)];
+  if (from === to || before.source !== after.source) return from === to;
+  const withoutServer = (path: string) =>
+    isNetworkStorage(path) ? path.replace(/^[^/]*/, ":") : path;
   return (
-    after.some((one) => one.source === source) &&
+    before.location === after.location ||
+    from === before.source ||
+    withoutServer(from) === withoutServer(to)
+  );
+}
+
+/** Where the record's data is, as its home sees it, or else the first node that knows more than the spec. */
+function locationOf(view: StoreView, record: DataRecord, home = record.folder): string {
+  const path = record.location ?? record.source;
+  const nodes = home ? [view.get("node", home.nodeId)] : [...view.all("node")];
+  return nodes.map((node) => locationOn(node, path).path).find((found) => found !== path) ?? path;
+}
+
+function leavesFolder(view: StoreView, { old, spec, after }: Pair, record: DataRecord): boolean {
+  const node = view.get("node", record.folder?.nodeId ?? "");
+  return (
+    after.some((next) => isSameData(view, record, next)) &&
     allows(old.spec?.task, node) &&
     !allows(spec.task, node)
   );
@@ -235,7 +258,8 @@ function wayBack(
   const hasIt = ({ name, spec }: ReleaseStep) =>
     name === nameOf(old.spec) &&
     recordsOf(view, { ...old, spec }, record.slot).some(
-      ({ path, source }) => path === record.path && source === record.source,
+      ({ path, source, location }) =>
+        path === record.path && source === record.source && location === record.location,
     );
   if (!isWhole && old.id !== "")
     return `\`skep service rollback ${nameOf(old.spec)}\` returns to it`;
@@ -246,5 +270,8 @@ function wayBack(
   const isFile = keptFilesOf(old.spec?.task ?? null).includes(record.path);
   const sources = after.map(({ source }) => source);
   const isPart = record.source.includes("/") || overlapsAny(record.source, sources);
-  return isFile || isPart ? way : `${way}, or mount a volume with \`name: ${record.source}\` there`;
+  const hasDevice = (record.location ?? record.source) !== record.source;
+  return isFile || isPart || hasDevice
+    ? way
+    : `${way}, or mount a volume with \`name: ${record.source}\` there`;
 }

@@ -6,21 +6,21 @@ import { dataOwnerNamed, heirsInUse } from "../../../../model/kept/records.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { checkSecondServer } from "./databases.ts";
 import {
   areAlike,
   areTwins,
   type Edit,
   gainedUses,
   nameOf,
+  overlap,
   shortNameOf,
   type Use,
   usesOf,
 } from "./edit.ts";
 
 /**
- * Pure: warns of each service that begins to write the data of another stack. Throws FAILED_PRECONDITION for a second
- * database server, and if the stacks are copies of one project that both define the volume as their own.
+ * Pure: warns of each service that begins to write the data of another stack. Throws FAILED_PRECONDITION
+ * if the stacks are copies of one project that both define the volume as their own.
  * `foreign` has the services outside the stack.
  */
 export function checkOtherStacks(
@@ -32,8 +32,7 @@ export function checkOtherStacks(
   if (gained.length === 0) return [];
   const [had, theirs] = [usesOf(edit.before).map(({ path }) => path), usesOf(foreign)];
   return gained.flatMap((use) => {
-    const others = theirs.filter(({ path }) => overlapsAny(use.path, [path]));
-    if (!overlapsAny(use.path, had)) checkSecondServer(view, use, others);
+    const others = theirs.filter((other) => overlap(view.all("node"), use, other));
     const volumes = view.volumesNamed(use.path.split("/")[0] ?? "");
     const hasRun =
       overlapsAny(use.path, had) ||
@@ -71,7 +70,7 @@ export function checkStrays(edit: Edit): string[] {
   );
   return gained.flatMap((use) =>
     strays
-      .filter(({ path }) => overlapsAny(use.path, [path]))
+      .filter((stray) => overlap([], use, stray))
       .flatMap((stray) => {
         const [name, isRenamed] = [nameOf(stray.spec), areTwins(use, stray)];
         const start = `service ${nameOf(use.spec)} would write ${describeStorage(use.path)} beside service ${name}`;
@@ -111,7 +110,7 @@ function isCopy(
   other: Use,
   foreign: readonly ServiceSpec[],
 ): boolean {
-  if (!isDefined(use) || !isDefined(other)) return false;
+  if (!isDefined(use) || !isDefined(other) || !overlapsAny(use.path, [other.path])) return false;
   const theirs = foreign
     .filter((spec) => stackOfSpec(spec) === stackOfSpec(other.spec))
     .map(shortNameOf);

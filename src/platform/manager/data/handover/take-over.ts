@@ -9,6 +9,7 @@ import {
   wantedPathsOf,
   writerOf,
 } from "../../../../model/handover/storages.ts";
+import { overlapsOnNodes } from "../../../../model/host-paths/locations.ts";
 import { heirsInUse } from "../../../../model/kept/records.ts";
 import { mayStillRun } from "../../../../model/may-still-run.ts";
 import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
@@ -38,11 +39,18 @@ export function takeOver(
   goals: Goals = new Map(),
 ): Pick<Service, "handover"> {
   if (paths.length === 0) return {};
+  const nodes = [...tx.all("node")];
   for (const other of neighboursOf(tx, taker)) {
     const wanted = pathsToKeep(tx, other, goals);
     const possible = possiblePathsOf(tx, other);
     const given = paths.filter((path) => overlapsAny(path, possible) && !overlapsAny(path, wanted));
-    yieldPaths(tx, other, given);
+    const underOtherNames = possible.filter(
+      (path) =>
+        !overlapsAny(path, paths) &&
+        overlapsOnNodes(nodes, path, paths) &&
+        !overlapsOnNodes(nodes, path, wanted),
+    );
+    yieldPaths(tx, other, [...given, ...underOtherNames]);
   }
   // A service is gone before its tasks if their node is down, so this cannot go by the services.
   const awaited = new Set<string>();
@@ -52,7 +60,8 @@ export function takeOver(
     if (!spec?.container?.mounts.length || !mayStillRun(task)) continue;
     if (serviceId === "" || serviceId === taker.id || awaited.has(serviceId)) continue;
     const concerned = taker.handover?.awaitedServiceIds.includes(serviceId) ? all : paths;
-    const written = pathsOf(task).filter((path) => overlapsAny(path, concerned));
+    const ownNode = nodes.filter(({ id }) => id === task.nodeId);
+    const written = pathsOf(task).filter((path) => overlapsOnNodes(ownNode, path, concerned));
     if (written.some((path) => !isBesideOwner(tx, task, taker, path))) awaited.add(serviceId);
   }
   const awaitedServiceIds = [...awaited].filter((id) => isLeaving(tx.get("service", id)));
@@ -79,7 +88,9 @@ export function takeOverAlone(
 /** Pure: the service that holds a path which this one has yielded. */
 export function successorAt(view: StoreView, service: Service, path: string): Service | undefined {
   if (!overlapsAny(path, service.handover?.yielded ?? [])) return undefined;
-  return neighboursOf(view, service).find((other) => overlapsAny(path, heldPathsOf(other)));
+  return neighboursOf(view, service).find((other) =>
+    overlapsOnNodes(view.all("node"), path, heldPathsOf(other)),
+  );
 }
 
 /** Bars the tasks of the service that write one of the paths. */

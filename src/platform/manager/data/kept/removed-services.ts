@@ -4,7 +4,7 @@ import { fileLabel, filesTargetOf } from "../../../../api/syntax/project-files/m
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { policyLabel } from "../../../../api/syntax/volume-labels.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
-import { pathKindOn } from "../../../../model/host-paths/binds.ts";
+import { pathKindOn } from "../../../../model/host-paths/path-answers.ts";
 import { findData } from "../../../../model/kept/kept-volumes.ts";
 import { dataOwnerNamed, isStored, recordsOf } from "../../../../model/kept/records.ts";
 import { releasesOf, stackOfSpec } from "../../../../model/releases.ts";
@@ -48,13 +48,14 @@ export function inheritedState(
 
 function hasStoredData(view: StoreView, service: Service): boolean {
   return (
+    Boolean(service.madeFolders?.folders.length) ||
     findData(view, service).length > 0 ||
     recordsOf(view, service, 1).some((one) => isStored(view, one))
   );
 }
 
 // The rest of a spec may have passwords, which must go with the service.
-function essentialsOf({ spec, kept, madeFolders }: Service): Service {
+function essentialsOf({ spec, kept, madeFolders, legacyMounts }: Service): Service {
   const { image = "", labels = {}, mounts = [], secrets = [] } = spec?.task?.container ?? {};
   const container = {
     image,
@@ -79,6 +80,7 @@ function essentialsOf({ spec, kept, madeFolders }: Service): Service {
     spec: { annotations, task: { container }, replicated: spec?.replicated ?? null },
     kept: { superseded: kept?.superseded ?? [] },
     madeFolders: madeFolders ?? null,
+    legacyMounts: legacyMounts ?? null,
   });
 }
 

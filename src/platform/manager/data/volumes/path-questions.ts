@@ -6,14 +6,9 @@ import type { Random } from "../../../../base/random.ts";
 import type { FoundPath } from "../../../../gen/skep/FoundPath.ts";
 import type { Node } from "../../../../gen/skep/Node.ts";
 import type { PathQuestion } from "../../../../gen/skep/PathQuestion.ts";
-import {
-  answersPaths,
-  hasBinds,
-  hasPath,
-  limitPaths,
-  pathKindOn,
-  watchedPaths,
-} from "../../../../model/host-paths/binds.ts";
+import { hasStorageMounts } from "../../../../model/handover/storages.ts";
+import { answersPaths, hasPath, pathKindOn } from "../../../../model/host-paths/path-answers.ts";
+import { limitPaths, watchedPaths } from "../../../../model/host-paths/pinning.ts";
 import { hostnameOf, inventoryOf } from "../../../../model/volumes/copies.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
 import type { Store } from "../../../../store/store.ts";
@@ -52,11 +47,7 @@ export class PathQuestions {
   }
 
   apply(event: StoreEvent): void {
-    const mayChange =
-      event.table === "service"
-        ? [event.object, event.previous].some((service) => hasBinds(service?.spec?.task))
-        : event.table === "release" && event.kind !== "update";
-    if (!mayChange) return;
+    if (!mayChangeWatchedPaths(event)) return;
     const before = this.#watched;
     this.#watched = watchedPaths(this.#deps.store.view());
     if (!isDeepStrictEqual(before, this.#watched)) this.#wakeSessions();
@@ -86,6 +77,21 @@ export class PathQuestions {
   #stillAsked(): string[] {
     return this.#deps.clock.monotonic() - this.#askedAtMs < keptMs ? this.#asked : [];
   }
+}
+
+function mayChangeWatchedPaths(event: StoreEvent): boolean {
+  if (event.table === "service")
+    return [event.object, event.previous].some((service) => hasStorageMounts(service?.spec?.task));
+  if (event.table === "node")
+    return !isDeepStrictEqual(devicesOf(event.object), devicesOf(event.previous));
+  return event.table === "release" && event.kind !== "update";
+}
+
+// A plain volume with data takes precedence over a device of the same name on another node.
+function devicesOf(node: Node | undefined): string[] {
+  return (inventoryOf(node)?.copies ?? []).map(
+    ({ name, storage, isEmpty }) => `${name} ${storage?.location ?? isEmpty}`,
+  );
 }
 
 function foundPath(nodes: readonly Node[], path: string): FoundPath {

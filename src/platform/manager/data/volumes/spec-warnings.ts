@@ -1,4 +1,6 @@
+import { describeStorage } from "../../../../api/syntax/storage-path.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
+import { exclusiveFilesOf, secondWriterAdvice } from "../../../../model/database-files.ts";
 import { sameTaskSpec } from "../../../../model/specs/same-specs.ts";
 import { nodesWithoutInventory } from "../../../../model/volumes/home-state.ts";
 import { isSingle, type VolumeService } from "../../../../model/volumes/sharing.ts";
@@ -34,6 +36,11 @@ export function volumeWarnings(
 
 function twoWriters(view: StoreView, service: VolumeService): string[] {
   if (service.spec?.update?.order !== "START_FIRST") return [];
+  const files = exclusiveFilesOf(service.spec);
+  if (files !== undefined)
+    return [
+      `service ${service.spec.annotations?.name} is updated stop-first, because start-first would run a second database server in ${describeStorage(files.path)}; ${secondWriterAdvice}`,
+    ];
   return trackedVolumesOf(view, service, taskOfSlot(service, 1))
     .filter(({ isWritable, isPerSlot }) => isWritable && (isPerSlot || isSingle(service)))
     .map(

@@ -3,7 +3,7 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { isFeatureAvailable } from "../../../../model/features/availability.ts";
 import { isOfCompose } from "../../../../model/mounts/kept-paths.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
-import { hasNamedVolumes, namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
+import { mayHaveStorage, namedVolumesOf } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreEvent } from "../../../../store/objects.ts";
 import type { Decision, Reconciler } from "../../../../store/reconcile-loop.ts";
 import { batchActionsMax } from "../../../../store/store.ts";
@@ -14,6 +14,7 @@ import { advanceTransfer } from "./advance-transfer.ts";
 import { assertUnaskedChange } from "./invariants.ts";
 import { withOwner } from "./owner.ts";
 import { type GroupPlan, planMove } from "./plan-move.ts";
+import { planPathHomes } from "./plan-path-homes.ts";
 import { settleVolume } from "./settle-volume.ts";
 import type { TransferContext } from "./start-transfer.ts";
 import { isChanged, planUsers } from "./users.ts";
@@ -47,6 +48,8 @@ export function putVolume(tx: Transaction, volume: Volume): void {
 
 function reconcileService(view: StoreView, name: string): Decision["changes"] {
   const service = view.byName("service", name);
+  const withHomes = service && planPathHomes(view, service);
+  if (withHomes && withHomes !== service) return [(tx) => tx.update("service", withHomes)];
   const { services, tasks } = planKept(view, service);
   // These writes cause events, after which the users are planned with the right volumes.
   if (services.length + tasks.length > 0) {
@@ -123,7 +126,7 @@ function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
       return;
     case "service": {
       const specs = [event.object.spec, event.previous?.spec];
-      if (!specs.some((spec) => hasNamedVolumes(spec?.task))) return;
+      if (!specs.some((spec) => mayHaveStorage(spec?.task))) return;
       // A service that is being removed has another name.
       const names = specs.flatMap((spec) => spec?.annotations?.name ?? []);
       for (const name of names) yield `service/${name}`;
@@ -165,7 +168,7 @@ function* keepersOf(view: StoreView, name: string): Iterable<string> {
 
 function* keysOfAll(view: StoreView): Iterable<string> {
   const mayUse = ({ spec, previousSpec }: Service): boolean =>
-    hasNamedVolumes(spec?.task) || hasNamedVolumes(previousSpec?.task);
+    mayHaveStorage(spec?.task) || mayHaveStorage(previousSpec?.task);
   for (const service of view.all("service")) {
     if (mayUse(service)) yield `service/${service.spec?.annotations?.name ?? ""}`;
   }

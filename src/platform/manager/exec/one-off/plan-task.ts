@@ -1,4 +1,5 @@
 import { routesLabel } from "../../../../api/syntax/service-labels.ts";
+import { describeStorage } from "../../../../api/syntax/storage-path.ts";
 import { must } from "../../../../base/assert.ts";
 import { ClusterError, failedPrecondition, invalidArgument } from "../../../../base/errors.ts";
 import type { ExecCommand } from "../../../../gen/skep/ExecCommand.ts";
@@ -7,6 +8,7 @@ import type { Task, TaskInput } from "../../../../gen/skep/Task.ts";
 import type { TaskSpecInput } from "../../../../gen/skep/TaskSpec.ts";
 import { resolve } from "../../../../manager/common/resolve.ts";
 import { createTask, type DecisionContext } from "../../../../manager/orchestrator/new-task.ts";
+import { exclusiveFilesOf } from "../../../../model/database-files.ts";
 import { requireFeature } from "../../../../model/features/availability.ts";
 import { pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
 import { isServing } from "../../../../model/networks/endpoint-assignments.ts";
@@ -53,9 +55,11 @@ export function planOneOff(
       ),
   );
   const volumes = `volume ${shared.map((volume) => volume.name).join(" and ")}`;
-  if (shared.length > 0 && command.args.length + request.entrypoint.length === 0) {
+  const files = running.length > 0 ? exclusiveFilesOf(service.spec) : undefined;
+  const inUse = shared.length > 0 ? volumes : files && describeStorage(files.path);
+  if (inUse && command.args.length + request.entrypoint.length === 0) {
     throw failedPrecondition(
-      `service ${name} is running with ${volumes}, and a second copy of its program could damage the data; give a command, or scale the service to 0 first`,
+      `service ${name} is running with ${inUse}, and a second copy of its program could damage the data; give a command, or scale the service to 0 first`,
     );
   }
   const own = like.spec?.placement;

@@ -1,3 +1,4 @@
+import { serviceLabels } from "../../../../api/syntax/service-labels.ts";
 import { must } from "../../../../base/assert.ts";
 import { fewNames, groupBy } from "../../../../base/lists.ts";
 import type { ImageRisk } from "../../../../gen/skep/ImageRisk.ts";
@@ -10,9 +11,10 @@ import type { UnplacedRisk } from "../../../../gen/skep/UnplacedRisk.ts";
 import { nodesOf } from "../../../../manager/orchestrator/node-list.ts";
 import { isOnDownNode } from "../../../../manager/orchestrator/task-facts.ts";
 import { policyTextOf } from "../../../../model/autoscale.ts";
-import { bindsOf } from "../../../../model/host-paths/binds.ts";
-import { localDataOf, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
+import { hostMountsOf, localDataOf } from "../../../../model/host-paths/host-mounts.ts";
+import { pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
 import { desiredReplicas, isJob } from "../../../../model/service-mode.ts";
+import { isSingle } from "../../../../model/volumes/sharing.ts";
 import { dataVolumesOf, volumesOfTask } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { runningTasks } from "../../traffic/route-answers.ts";
@@ -107,9 +109,9 @@ function explain(
   if (heldBy === undefined)
     return [explanation, roomRemedy(view, service, fate.successor, outcome.others)];
   if (heldBy === "host-path") {
-    const paths = fewNames(bindsOf(task.spec).map(({ path }) => path));
+    const paths = hostMountsOf(task, [node]).map(({ path }) => path);
     return [
-      `it is held by ${paths} of this host`,
+      paths.length > 0 ? `it is held by ${fewNames(paths)} of this host` : explanation,
       `put that on a share that other hosts mount too, or into a volume, and run "skep deploy"`,
     ];
   }
@@ -143,8 +145,13 @@ function pauseRisk(
 function spreadRemedy({ view, node }: Loss, service: Service, tasks: Group): string {
   const name = nameOf(service);
   const [[task]] = tasks;
-  if (dataVolumesOf(view, service, task).length + localDataOf(task, node).length > 0) {
-    return `it starts there without the data on this host, so keep that on a share; then "skep node drain --wait ${refOf(view, node)}" moves it ahead of a planned stop`;
+  const paths = localDataOf(task, node);
+  if (dataVolumesOf(view, service, task).length + paths.length > 0) {
+    const pin =
+      paths.length > 0 && isSingle(service)
+        ? `. To let it wait for ${fewNames(paths)} instead, run "skep service update --label-add ${serviceLabels.hostPaths}=pinned ${name}"${andInItsFile(service)}`
+        : "";
+    return `it starts there without the data on this host, so keep that on a share; then "skep node drain --wait ${refOf(view, node)}" moves it ahead of a planned stop${pin}`;
   }
   // A rebalancing leaves tasks with bind mounts where they are.
   const spread = pathLimitOf(view, task).nodes === undefined ? "rebalance" : "update --force";

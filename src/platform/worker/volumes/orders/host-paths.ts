@@ -1,4 +1,6 @@
+import { posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { shareLocationOf } from "../../../../api/syntax/storage-path.ts";
 import { CoalescedRun } from "../../../../base/async/coalesced-run.ts";
 import { forEachLimited } from "../../../../base/async/for-each-limited.ts";
 import type { Clock } from "../../../../base/clock.ts";
@@ -12,11 +14,13 @@ import { isShare, type PathDisks } from "../../../../worker/volumes/path-disks.t
 
 const lookEveryMs = 30_000;
 const looksMax = 8;
+/** A location may be this much longer than its path, which bounds the size of the node's description. */
+const locationGrowthMax = 128;
 /** A path that does not answer in this time keeps its last answer. */
 const timeoutMs = 4_000;
 /** Another process looks, because a file server that is gone would block the daemon. */
 const script =
-  '[ -e "$0" ] || exit 10; [ -d "$0" ] || [ -f "$0" ] || exit 11; realpath -- "$0" || exit; [ -z "$(find -H "$0" -maxdepth 0 -type d -empty)" ] || exit 12';
+  '[ -e "$0" ] || exit 10; [ -d "$0" ] || [ -f "$0" ] || exit 11; realpath -- "$0" || exit; [ -f "$0" ] || [ -n "$(find -H "$0" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit 2>&1)" ] || exit 12';
 
 /** Answers the leader's question for the sources of bind mounts. */
 export class HostPaths {
@@ -82,11 +86,26 @@ export async function lookAt(
   const isEmpty = result?.exitCode === 12;
   const real = isEmpty || result?.exitCode === 0 ? result.stdout.slice(0, -1) : undefined;
   const mount = mountOf(mounts, real ?? path);
-  if (mount && isShare(mount)) return { path, kind: "PATH_SHARED" };
+  if (mount && isShare(mount))
+    return {
+      path,
+      kind: "PATH_SHARED",
+      ...locationField(path, locationInShare(real ?? path, mount)),
+    };
   if (real === undefined) return undefined;
   const isSystem =
     /^\/(dev|proc|sys|run(?!\/media\/)|usr\/share\/zoneinfo|etc\/(localtime|timezone))(\/|$)/.test(
       real,
     );
-  return { path, kind: isSystem ? "PATH_SYSTEM" : "PATH_LOCAL", ...(isEmpty && { isEmpty }) };
+  const kind = isSystem ? "PATH_SYSTEM" : "PATH_LOCAL";
+  return { path, kind, ...(isEmpty && { isEmpty }), ...locationField(path, real) };
+}
+
+function locationInShare(realPath: string, { source, mountPoint }: MountEntry): string {
+  const share = shareLocationOf(source);
+  return share === undefined ? realPath : posix.join(share, posix.relative(mountPoint, realPath));
+}
+
+function locationField(path: string, location: string): Pick<PathAnswer, "location"> {
+  return location === path || location.length > path.length + locationGrowthMax ? {} : { location };
 }

@@ -39,7 +39,7 @@ describe("an edit that concerns data", () => {
     [
       "another volume",
       [writer("db", "store:16", "w")],
-      /^service shop_db gets volume w at \/data instead of volume v: .*`name: v`/,
+      /^service shop_db gets volume w at \/data instead of volume v: .*--to 1` returns to it$/,
     ],
     [
       "a subpath",

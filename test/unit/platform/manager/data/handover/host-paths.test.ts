@@ -109,14 +109,14 @@ describe("the bind mounts of a release", () => {
     assert.deepEqual(cluster.running("plain"), ["n1"]);
   });
 
-  it("keep the writers of a path that all nodes have together, until their node is drained", async () => {
+  it("keep the writers of a path that all nodes have together, also in a drain", async () => {
     await have("n1 n2 n3");
     await cluster.release("db", binding({ placement: { constraints: ["node.id==n3"] } }));
     await cluster.release("other", binding());
     await cluster.release("db", binding({ image: "db:2" }));
     assert.deepEqual([...cluster.running("db"), ...cluster.running("other")], ["n3", "n3"]);
     await change("n3", drained);
-    assert.deepEqual([...cluster.running("db"), ...cluster.running("other")], ["n1", "n1"]);
+    assert.deepEqual([...cluster.running("db"), ...cluster.running("other")], ["n3", "n3"]);
   });
 
   it("keep a writer with the only folder that had files, until it only reads", async () => {

@@ -1,9 +1,7 @@
 import { stackLabel } from "../../../../../../src/api/syntax/stack-label.ts";
-import { must } from "../../../../../../src/base/assert.ts";
 import type { Service } from "../../../../../../src/gen/skep/Service.ts";
 import type { VolumeInput } from "../../../../../../src/gen/skep/Volume.ts";
-import { checkSecondServer } from "../../../../../../src/platform/manager/data/handover/databases.ts";
-import { usesOf } from "../../../../../../src/platform/manager/data/handover/edit.ts";
+import { checkDatabaseServers } from "../../../../../../src/platform/manager/data/handover/databases.ts";
 import {
   checkHeirs,
   checkOtherStacks,
@@ -44,11 +42,9 @@ const pinned = [redis("shop_db", { on: 1 }), redis("blog_db", { on: 2 })] as con
 table(
   "a database server beside another stack's",
   ([mine, theirs, given]: [Service, Service, State?]) =>
-    checkSecondServer(
-      stateWithData({ service: [theirs], ...given }),
-      must(usesOf([specIn(mine)])[0], "a use"),
-      usesOf([specIn(theirs)]),
-    ),
+    checkDatabaseServers(stateWithData({ service: [theirs], ...given }), anEdit([], [mine]), [
+      specIn(theirs),
+    ])[0],
   {
     "is refused in the same folder": [[own, first], corrupts],
     "may have a folder above": [[own, redis("blog_db", {}, "/srv/blog")], accepted],
@@ -58,7 +54,7 @@ table(
       corrupts,
     ],
     "may meet a tool with another name and command": [
-      [own, redis("blog_dump", { args })],
+      [own, redis("blog_dump", { args: ["/snapshot.sh"] })],
       accepted,
     ],
     "may meet another program": [[own, redis("blog_db", { image: "restic:1" })], accepted],
@@ -69,7 +65,7 @@ table(
     ],
     "may run on another node": [[...pinned], accepted],
     "is refused there on a file server": [
-      [...pinned, { node: [aHostWithPath(1, { kind: "PATH_SHARED" })] }],
+      [...pinned, { node: [1, 2].map((n) => aHostWithPath(n, { kind: "PATH_SHARED" })) }],
       corrupts,
     ],
   },

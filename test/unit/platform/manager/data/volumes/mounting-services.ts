@@ -57,6 +57,18 @@ export function aMount(text: string, volume: MountInput["volume"] = {}): MountIn
     : { ...place, type: "VOLUME", source, volume: { subpath, ...volume } };
 }
 
+/** A volume at /data whose device is this folder. */
+export function aDeviceMount(device: string, name = "device"): MountInput {
+  return aMount(name, { driverOptions: { type: "none", o: "bind", device } });
+}
+
+/** The service with these labels too. */
+export function withServiceLabels(service: Service, labels: Record<string, string>): Service {
+  const spec = specIn(service);
+  const annotations = { name: service.id, labels: { ...spec.annotations?.labels, ...labels } };
+  return { ...service, spec: { ...spec, annotations } };
+}
+
 /** A service with these mounts, and by default the image `db:1`. */
 export function aMounter(
   name: string,

@@ -1,0 +1,97 @@
+import { isWithin } from "../api/syntax/storage-path.ts";
+import { posix } from "node:path";
+import { engineOf, exclusiveDirectoryOf, isDatabaseService } from "../api/syntax/database.ts";
+import { programOf } from "../api/syntax/image-program.ts";
+import { serviceLabels } from "../api/syntax/service-labels.ts";
+import { anySlot } from "../api/syntax/storage-path.ts";
+import type { Mount } from "../gen/skep/Mount.ts";
+import type { ServiceSpec } from "../gen/skep/ServiceSpec.ts";
+import type { TaskSpec } from "../gen/skep/TaskSpec.ts";
+import { databaseTraitsOf } from "./database.ts";
+import type { Writer } from "./handover/storages.ts";
+import {
+  hasStorageMounts,
+  isPerTask,
+  storagesOf,
+  templateExpanderOf,
+  writerOf,
+} from "./handover/storages.ts";
+import { targetOf } from "./mounts/kept-paths.ts";
+import { policyOf } from "./mounts/volume-policy.ts";
+import { isJob } from "./service-mode.ts";
+
+// Two servers on one data directory corrupt it. Their lock files do not prevent that, because they hold a process id,
+// which means nothing in another container.
+
+/** The files that a database server must have to itself. */
+export interface DatabaseFiles {
+  /** The storage path of its data directory. It may have placeholders for the slot and the node. */
+  readonly path: string;
+  readonly mount: Mount;
+  /** Two servers use the same file names if they have one of these in common. */
+  readonly signatures: readonly string[];
+}
+
+/** How messages offer the override. */
+export const secondWriterAdvice = `to start it anyway, give it ${serviceLabels.secondWriter}=true under deploy.labels`;
+
+const cache = new WeakMap<TaskSpec, { writer: Writer; files: DatabaseFiles | undefined }>();
+
+/** Pure: undefined unless the task is a database whose data directory lies in a mount. It must not be a job's. */
+export function databaseFilesOf(writer: Writer): DatabaseFiles | undefined {
+  const { spec, serviceAnnotations } = writer;
+  if (!spec || !hasStorageMounts(spec)) return undefined;
+  const cached = cache.get(spec);
+  if (cached?.writer.serviceAnnotations === serviceAnnotations) return cached.files;
+  const files = findFiles(writer);
+  cache.set(spec, { writer: { spec, serviceAnnotations }, files });
+  return files;
+}
+
+/** Pure: like `databaseFilesOf`, unless the service is a job or allows a second writer. */
+export function exclusiveFilesOf(
+  spec: ServiceSpec | null,
+  task = writerOf(spec),
+): DatabaseFiles | undefined {
+  return isJob({ spec }) || allowsSecondWriter(spec) ? undefined : databaseFilesOf(task);
+}
+
+export function allowsSecondWriter(spec: ServiceSpec | null): boolean {
+  return spec?.annotations?.labels[serviceLabels.secondWriter] === "true";
+}
+
+/** Whether two servers would conflict in one directory. A backup tool may have the image, but has another command. */
+export function areSameKind(a: DatabaseFiles, b: DatabaseFiles): boolean {
+  return a.signatures.some((signature) => b.signatures.includes(signature));
+}
+
+export function pathOfSlot({ path }: DatabaseFiles, slot: number): string {
+  return path.replaceAll(anySlot, slot > 0 ? String(slot) : "{{.Node.ID}}");
+}
+
+function findFiles(writer: Writer): DatabaseFiles | undefined {
+  const traits = databaseTraitsOf({ task: writer.spec, annotations: writer.serviceAnnotations });
+  const template = isDatabaseService(traits) ? exclusiveDirectoryOf(traits) : undefined;
+  if (template === undefined || /\.Task\.(ID|Name)/.test(template)) return undefined;
+  const directory = templateExpanderOf(writer)(template);
+  const [mount] = (writer.spec?.container?.mounts ?? [])
+    .filter((mount) => isWithin(directory, targetOf(mount)))
+    .sort((a, b) => targetOf(b).length - targetOf(a).length);
+  const storage = storagesOf(writer).find((storage) => storage.mount === mount);
+  if (!mount || !storage || isPerTask(mount) || policyOf(mount.volume?.labels ?? {}) === "cache")
+    return undefined;
+  const program = programOf(traits.image, traits.stack);
+  const shortName = writer.serviceAnnotations?.name.slice(
+    traits.stack ? traits.stack.length + 1 : 0,
+  );
+  const engine = engineOf(traits);
+  return {
+    path: posix.join(storage.location, posix.relative(targetOf(mount), directory)),
+    mount,
+    signatures: [
+      `${program} runs ${traits.command.join(" ")}`,
+      `${program} named ${shortName}`,
+      ...(engine ? [engine] : []),
+    ],
+  };
+}

@@ -1,0 +1,97 @@
+import {
+  anySlot,
+  deviceLocationOf,
+  hostPathOf,
+  isDisk,
+  isNetworkStorage,
+} from "../../api/syntax/storage-path.ts";
+import type { Mount } from "../../gen/skep/Mount.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { Writer } from "../handover/storages.ts";
+import { hasStorageMounts, isPerTask, templateExpanderOf } from "../handover/storages.ts";
+import { activeCopyOn, copiesOn } from "../volumes/copies.ts";
+import { hasPluginOrDevice } from "../volumes/external-mount.ts";
+import { deviceOfVolume } from "./locations.ts";
+import { hasPath, pathKindOn } from "./path-answers.ts";
+
+/** A task, or what stands for the tasks of a slot. */
+export type SlotWriter = Writer & Pick<Task, "slot">;
+
+/** A mount of a host path: a bind mount, or a volume whose device is a folder or a disk. */
+export interface HostMount {
+  /** The path as the nodes are asked for it. */
+  readonly path: string;
+  readonly mount: Mount;
+  readonly isWritable: boolean;
+  readonly mayCreate: boolean;
+  /** Whether each slot has another path, as with `/srv/db-{{.Task.Slot}}`. */
+  readonly isPerSlot: boolean;
+  /** A block device whose name means another disk on each node, such as /dev/sdb. */
+  readonly isLocalDisk: boolean;
+}
+
+/**
+ * Pure: the host paths of a task, except those whose names depend on a node or an id. `nodes` provide the devices of
+ * volumes that the task mounts only by name.
+ */
+export function hostMountsOf(task: SlotWriter, nodes: readonly Node[]): HostMount[] {
+  if (!hasStorageMounts(task.spec)) return [];
+  const expand = templateExpanderOf(task);
+  return (task.spec?.container?.mounts ?? []).flatMap((mount) => {
+    const template = mount.type === "BIND" ? mount.source : deviceOfMount(mount, nodes);
+    if (template === undefined || isPerTask(mount) || template.includes(".Service.ID")) return [];
+    const location = expand(template);
+    const path = hostPathOf(
+      task.slot > 0 ? location.replaceAll(anySlot, String(task.slot)) : location,
+    );
+    if (path === undefined || path.includes("{{")) return [];
+    return {
+      path,
+      mount,
+      isWritable: !mount.readOnly,
+      mayCreate: mount.bind?.createMountpoint === true,
+      isPerSlot: location.includes(anySlot),
+      isLocalDisk: isDisk(location) && !isNetworkStorage(location),
+    };
+  });
+}
+
+/**
+ * Pure: the nodes on which a volume that is mounted only by name was created with a device. Any other node would create
+ * an empty volume instead. The list is empty if a plain volume of that name already has data.
+ */
+export function nodesDefining(mount: Mount, nodes: readonly Node[]): Node[] {
+  if (mount.type !== "VOLUME" || hasPluginOrDevice(mount)) return [];
+  if (nodes.some((node) => activeCopyOn(node, mount.source)?.isEmpty === false)) return [];
+  return nodes.filter((node) => deviceOfVolume(node, mount.source) !== undefined);
+}
+
+/** Whether the node has reported that the mount's path lies on its own disk. */
+export function isLocalOn(node: Node | undefined, { path, isLocalDisk }: HostMount): boolean {
+  return isLocalDisk ? hasPath(node, path) : pathKindOn(node, path) === "PATH_LOCAL";
+}
+
+/** The paths on the node's own disk to which a task there would write. */
+export function localDataOf(task: SlotWriter, node: Node | undefined): string[] {
+  return hostMountsOf(task, node ? [node] : []).flatMap((hostMount) =>
+    hostMount.isWritable && isLocalOn(node, hostMount) ? hostMount.path : [],
+  );
+}
+
+/** Whether a volume's data lies outside the node, as with NFS or a plugin, so that other nodes may mount it too. */
+export function isExternalMount(node: Node, mount: Mount): boolean {
+  if (pathKindOn(node, deviceOfMount(mount, [node]) ?? "") === "PATH_LOCAL") return false;
+  const copies = copiesOn(node, mount.source);
+  return hasPluginOrDevice(mount) || copies.some(({ state }) => state === "COPY_EXTERNAL");
+}
+
+function deviceOfMount(mount: Mount, nodes: readonly Node[]): string | undefined {
+  const declared = deviceLocationOf(mount.volume?.driver, mount.volume?.driverOptions);
+  if (declared !== undefined) return declared;
+  // Nodes may disagree, and then no single path describes the volume.
+  const [device, other] = new Set(
+    nodesDefining(mount, nodes).map((node) => deviceOfVolume(node, mount.source)),
+  );
+  return other === undefined ? device : undefined;
+}

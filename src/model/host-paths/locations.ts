@@ -1,0 +1,54 @@
+import { isWithin } from "../../api/syntax/storage-path.ts";
+import { posix } from "node:path";
+import { isNetworkStorage, overlapsAny } from "../../api/syntax/storage-path.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import { copiesOn, inventoryOf } from "../volumes/copies.ts";
+
+/** Where a storage path leads on one node. */
+export interface Location {
+  /** The storage path after devices, symlinks and mounted shares are resolved. */
+  readonly path: string;
+  /** Whether other nodes find the same files there. */
+  readonly isShared: boolean;
+}
+
+/** Pure: resolves a storage path with what the node has reported of its volumes and host paths. */
+export function locationOn(node: Node | undefined, storagePath: string): Location {
+  const [name = "", ...subpath] = storagePath.split("/");
+  const path = posix.join(deviceOfVolume(node, name) ?? (name || "/"), ...subpath, ".");
+  const [answer] = (inventoryOf(node)?.hostPaths?.answers ?? [])
+    .filter(
+      (answer) => answer.kind !== "PATH_MISSING" && isWithin(path, posix.resolve(answer.path)),
+    )
+    .sort((a, b) => b.path.length - a.path.length);
+  if (answer === undefined) return { path, isShared: isNetworkStorage(path) };
+  return {
+    path: posix.join(answer.location ?? answer.path, posix.relative(answer.path, path), "."),
+    isShared: answer.kind === "PATH_SHARED",
+  };
+}
+
+/** Pure: a key that is equal for two tasks exactly if they use the same files. */
+export function storageKeyOn(node: Node, storagePath: string): string {
+  const { path, isShared } = locationOn(node, storagePath);
+  return isShared && !path.includes("{{.Node.") ? path : `${node.id} ${path}`;
+}
+
+/** Pure: whether a storage path overlaps one of the others, by name or by its location on one of the nodes. */
+export function overlapsOnNodes(
+  nodes: Iterable<Node>,
+  path: string,
+  others: readonly string[],
+): boolean {
+  const overlapsOn = (node: Node) =>
+    overlapsAny(
+      locationOn(node, path).path,
+      others.map((other) => locationOn(node, other).path),
+    );
+  return overlapsAny(path, others) || [...nodes].some(overlapsOn);
+}
+
+/** The folder, disk or share with which the node has defined the volume; undefined for other volumes. */
+export function deviceOfVolume(node: Node | undefined, name: string): string | undefined {
+  return copiesOn(node, name).find(({ state }) => state === "COPY_EXTERNAL")?.storage?.location;
+}

@@ -1,0 +1,39 @@
+import type { Mount } from "../../../gen/skep/Mount.ts";
+import type { Service } from "../../../gen/skep/Service.ts";
+import type { ServiceSpec } from "../../../gen/skep/ServiceSpec.ts";
+import { isDatabase } from "../../database.ts";
+import { hasStorageMounts } from "../../handover/storages.ts";
+import { hostPathPolicyOf } from "../../host-paths-label.ts";
+import type { VolumeView } from "../../volumes/volume-view.ts";
+import { answersPaths, hasFilesAt, pathKindOn } from "../path-answers.ts";
+
+// Up to 0.6.0, a writer failed over if several nodes had files at its host path, and the manual recommended that.
+
+/** Pure: what a service must store with a new spec, so that mounts of that time can be told from later ones. */
+export function legacyMountsOf(
+  spec: ServiceSpec | null,
+  before: Service | undefined,
+): Pick<Service, "legacyMounts"> {
+  if (before?.legacyMounts) return { legacyMounts: before.legacyMounts };
+  const sources = before?.spec?.task?.container?.mounts.map(({ source }) => source) ?? [];
+  return sources.length > 0 || hasStorageMounts(spec?.task) ? { legacyMounts: { sources } } : {};
+}
+
+/** Pure: whether a mount without a recorded home still fails over in that way. */
+export function hasLegacyFailover(
+  view: VolumeView,
+  service: Service,
+  { path, mount }: { readonly path: string; readonly mount: Mount },
+): boolean {
+  if (service.legacyMounts?.sources.includes(mount.source) === false) return false;
+  if (hostPathPolicyOf(service.spec) === "pinned") return false;
+  // The manual spoke only of bind mounts with `skep deploy`. Other databases have files on several nodes by accident.
+  const wasDocumented = mount.type === "BIND" && Boolean(service.isReleased);
+  if (!wasDocumented && isDatabase(service.spec)) return false;
+  const nodes = [...view.all("node")];
+  const withFiles = nodes.filter((node) => hasFilesAt(node, path));
+  const silent = nodes.filter(
+    (node) => pathKindOn(node, path) === undefined && (wasDocumented || answersPaths(node)),
+  );
+  return withFiles.length > 0 && withFiles.length + silent.length > 1;
+}

@@ -1,0 +1,27 @@
+import type { Node } from "../../gen/skep/Node.ts";
+import type { PathAnswer } from "../../gen/skep/PathAnswer.ts";
+import type { PathKind } from "../../gen/skep/PathKind.ts";
+import { inventoryOf } from "../volumes/copies.ts";
+
+/** What the node has last reported about a path; undefined if nothing. */
+export function pathAnswerOf(node: Node | undefined, path: string): PathAnswer | undefined {
+  return inventoryOf(node)?.hostPaths?.answers.find((answer) => answer.path === path);
+}
+
+export function pathKindOn(node: Node | undefined, path: string): PathKind | undefined {
+  return pathAnswerOf(node, path)?.kind;
+}
+
+export function hasPath(node: Node | undefined, path: string): boolean {
+  return (pathKindOn(node, path) ?? "PATH_MISSING") !== "PATH_MISSING";
+}
+
+/** Whether the node has more than an empty folder at the path. */
+export function hasFilesAt(node: Node | undefined, path: string): boolean {
+  return hasPath(node, path) && !pathAnswerOf(node, path)?.isEmpty;
+}
+
+/** Whether an answer can be expected of the node. Older nodes give none. */
+export function answersPaths(node: Node): boolean {
+  return node.status?.state !== "DOWN" && Boolean(inventoryOf(node)?.hostPaths);
+}

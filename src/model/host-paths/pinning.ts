@@ -1,0 +1,103 @@
+import { posix } from "node:path";
+import type { Service } from "../../gen/skep/Service.ts";
+import { databaseFilesOf } from "../database-files.ts";
+import { hasStorageMounts, writerOf } from "../handover/storages.ts";
+import { hostPathPolicyOf } from "../host-paths-label.ts";
+import { policyOf } from "../mounts/volume-policy.ts";
+import { releasesOf, stackOfSpec } from "../releases.ts";
+import { desiredReplicas, isGlobal, isGlobalJob } from "../service-mode.ts";
+import { isSingle } from "../volumes/sharing.ts";
+import type { VolumeView } from "../volumes/volume-view.ts";
+import type { HostMount, SlotWriter } from "./host-mounts.ts";
+import { hostMountsOf } from "./host-mounts.ts";
+
+/** The answers are part of a node's description. Nodes are not asked for paths beyond this, which then limit no task. */
+const pathsBytesMax = 8 * 1024;
+/** The number of homes that a service stores, and so of the slots whose own paths are watched. */
+export const pathHomesMax = 64;
+
+/** Folders of the operating system. Their subfolders, such as /var/log/shop, may well hold a service's data. */
+const systemFolder = /^\/(etc|home|mnt|media|usr|var|var\/(lib|log|tmp)|tmp)?$/;
+/** Paths that belong to the operating system with all that is below them. */
+const systemTree =
+  /^\/(boot|(usr\/)?(local\/)?(s?bin|lib(64)?)|usr\/(local\/)?share\/(ca-certificates|fonts)|var\/log\/journal|var\/lib\/docker\/containers|etc\/(hosts|hostname|resolv\.conf|passwd|group|machine-id|os-release|ssl\/certs|pki|ca-certificates))(\/|$)/;
+
+/** Whether all host paths of the service limit its placement, as with `skep deploy`. In Swarm, none do. */
+export function followsPaths(view: VolumeView, service: Service): boolean {
+  if (isGlobal(service) || isGlobalJob(service)) return false;
+  if (hostPathPolicyOf(service.spec) === "pinned") return true;
+  // A service that an older leader has released has no mark.
+  return service.isReleased ?? releasesOf(view, stackOfSpec(service.spec)).length > 0;
+}
+
+/**
+ * Pure: the host paths that limit the placement of a task. With Swarm's commands, these are only the ones that plainly
+ * hold a single writer's data: volumes, and the files of a database.
+ */
+export function followedMountsOf(
+  view: VolumeView,
+  service: Service,
+  task: SlotWriter,
+): HostMount[] {
+  if (!hasStorageMounts(task.spec) || isGlobal(service) || isGlobalJob(service)) return [];
+  const hostMounts = hostMountsOf(task, [...view.all("node")]);
+  if (hostMounts.length === 0 || followsPaths(view, service)) return hostMounts;
+  return hostMounts.filter(
+    (hostMount) =>
+      isSingleWriter(service, hostMount) &&
+      (hostMount.mount.type === "VOLUME" || hostMount.mount === databaseFilesOf(task)?.mount),
+  );
+}
+
+/** Whether a label lets the service fail over without the data in this mount. */
+export function isFreed({ spec }: Service, { mount }: HostMount): boolean {
+  return hostPathPolicyOf(spec) === "free" || policyOf(mount.volume?.labels ?? {}) === "cache";
+}
+
+/** Whether one task at a time writes the service's data to this path. */
+export function isSingleWriter(
+  service: Service,
+  { path, isWritable, isPerSlot }: HostMount,
+): boolean {
+  const isSystemPath = [systemFolder, systemTree].some((pattern) =>
+    pattern.test(posix.resolve(path)),
+  );
+  return (
+    isWritable &&
+    (isPerSlot || isSingle(service)) &&
+    (!isSystemPath || hostPathPolicyOf(service.spec) === "pinned")
+  );
+}
+
+/** The paths that all nodes are asked to report. */
+export function watchedPaths(view: VolumeView): string[] {
+  const paths = [...view.all("service")]
+    .filter((service) => hasStorageMounts(service.spec?.task))
+    .flatMap((service) => {
+      const mountsOf = (slot: number) =>
+        followedMountsOf(view, service, { ...writerOf(service.spec), slot });
+      const first = mountsOf(1);
+      return first.some(({ isPerSlot }) => isPerSlot)
+        ? slotsOf(view, service).flatMap(mountsOf)
+        : first;
+    })
+    .map(({ path }) => path);
+  return limitPaths(paths.sort((a, b) => (a < b ? -1 : 1)));
+}
+
+/** The first paths that fit into a question, each once. */
+export function limitPaths(paths: readonly string[]): string[] {
+  let freeBytes = pathsBytesMax;
+  return [...new Set(paths)].filter((path) => {
+    freeBytes -= Buffer.byteLength(path) + 8;
+    return freeBytes >= 0;
+  });
+}
+
+// Scaling down can leave gaps, so a task's slot may exceed the number of replicas.
+function slotsOf(view: VolumeView, service: Service): number[] {
+  const highest = view
+    .tasksOfService(service.id)
+    .reduce((most, { slot }) => Math.max(most, slot), desiredReplicas(service));
+  return Array.from({ length: Math.min(highest, pathHomesMax) }, (_, index) => index + 1);
+}

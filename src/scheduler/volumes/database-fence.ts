@@ -1,0 +1,132 @@
+import { describeStorage } from "../../api/syntax/storage-path.ts";
+import { must } from "../../base/assert.ts";
+import type { Node } from "../../gen/skep/Node.ts";
+import type { Task } from "../../gen/skep/Task.ts";
+import type { DatabaseFiles } from "../../model/database-files.ts";
+import {
+  areSameKind,
+  exclusiveFilesOf,
+  pathOfSlot,
+  secondWriterAdvice,
+} from "../../model/database-files.ts";
+import { storageKeyOn } from "../../model/host-paths/locations.ts";
+import { mayStillRun } from "../../model/may-still-run.ts";
+import { atLeast } from "../../model/task-state.ts";
+import { allows } from "../../model/volumes/allowed-nodes.ts";
+import { hostnameOf, isDown } from "../../model/volumes/copies.ts";
+import type { VolumeView } from "../../model/volumes/volume-view.ts";
+import { takesTasks } from "../filters/ready.ts";
+import type { DataAnchor } from "./path-anchor.ts";
+import { dataAnchorOf } from "./path-anchor.ts";
+
+/** A task that has, or may still have, a database's files open. */
+interface Server {
+  readonly task: Task;
+  /** See `storageKeyOn`. */
+  readonly key: string;
+}
+
+/**
+ * Pure: `dataAnchorOf`, without the nodes on which the task would be a second database server on the same files. Requests
+ * are refused where that is foreseeable. This covers the rest, such as replicas that meet after a failover.
+ */
+export function fencedAnchorOf(view: VolumeView, task: Task): DataAnchor {
+  const anchor = dataAnchorOf(view, task);
+  const service = view.get("service", task.serviceId);
+  const files = service && exclusiveFilesOf(service.spec, task);
+  if (files === undefined || anchor.kind === "wait") return anchor;
+  const servers = otherServersOf(view, task, files);
+  if (servers.length === 0) return anchor;
+  const candidates = candidatesOf(view, task, anchor);
+  const conflicts = candidates.flatMap((node) => {
+    const key = storageKeyOn(node, pathOfSlot(files, task.slot));
+    const other = servers.find((server) => server.key === key)?.task;
+    return other ? { nodeId: node.id, other } : [];
+  });
+  const [first] = conflicts;
+  if (first === undefined) return anchor;
+  const isBlocked = conflicts.length === candidates.length;
+  const endsSoon = ({ other }: typeof first) =>
+    isStopping(view, other) && (isBlocked || isOfSameSlot(task, other));
+  if (conflicts.some(endsSoon)) return { kind: "wait", explanation: "" };
+  const { note, remedy } = explain(view, files, first.other);
+  if (isBlocked || "pin" in anchor) return { kind: "wait", explanation: `${note}: ${remedy}` };
+  const excluded = [
+    ...(anchor.kind === "some" ? anchor.excluded : []),
+    ...conflicts.map(({ nodeId }) => nodeId),
+  ];
+  const preferred = excluded.includes(anchor.preferred) ? "" : anchor.preferred;
+  return { kind: "some", preferred, excluded, note, remedy };
+}
+
+function candidatesOf(view: VolumeView, task: Task, anchor: DataAnchor): Node[] {
+  const onlyId = "pin" in anchor ? anchor.pin.nodeId : task.nodeId;
+  const excluded = anchor.kind === "some" ? anchor.excluded : [];
+  return [...view.all("node")].filter((node) =>
+    onlyId
+      ? node.id === onlyId
+      : takesTasks(node) && allows(task.spec, node) && !excluded.includes(node.id),
+  );
+}
+
+function otherServersOf(view: VolumeView, task: Task, files: DatabaseFiles): Server[] {
+  return [...view.all("service")]
+    .filter(({ spec, previousSpec }) => exclusiveFilesOf(spec) ?? exclusiveFilesOf(previousSpec))
+    .flatMap((service) =>
+      view.tasksOfService(service.id).flatMap((other) => {
+        const node = view.get("node", other.nodeId);
+        if (!node || !mayRunBeside(task, other, node)) return [];
+        const theirs = exclusiveFilesOf(service.spec, other);
+        if (!theirs || !areSameKind(files, theirs)) return [];
+        return { task: other, key: storageKeyOn(node, pathOfSlot(theirs, other.slot)) };
+      }),
+    );
+}
+
+function mayRunBeside(task: Task, other: Task, otherNode: Node): boolean {
+  if (
+    other.id === task.id ||
+    !mayStillRun(other) ||
+    !atLeast(other.status?.state ?? "NEW", "ASSIGNED")
+  )
+    return false;
+  // The orchestrator decides when a task on a silent node is given up, and starts a READY one after its predecessor.
+  if (isDown(otherNode) && isOfSameService(task, other)) return false;
+  return !(
+    isOfSameSlot(task, other) &&
+    task.desiredState === "READY" &&
+    other.desiredState !== "REMOVE"
+  );
+}
+
+// The name also identifies a service that was removed and created again.
+function isOfSameService(task: Task, other: Task): boolean {
+  return task.serviceAnnotations?.name === other.serviceAnnotations?.name;
+}
+
+function isOfSameSlot(task: Task, other: Task): boolean {
+  return (
+    isOfSameService(task, other) &&
+    task.slot === other.slot &&
+    (task.slot > 0 || task.nodeId === other.nodeId)
+  );
+}
+
+function isStopping(view: VolumeView, task: Task): boolean {
+  return atLeast(task.desiredState, "SHUTDOWN") && !isDown(view.get("node", task.nodeId));
+}
+
+function explain(
+  view: VolumeView,
+  { path }: DatabaseFiles,
+  other: Task,
+): { note: string; remedy: string } {
+  const node = must(view.get("node", other.nodeId), "the server's node");
+  const way = isDown(node)
+    ? 'bring that node back, or switch it off and remove it with "skep node rm"'
+    : "give each server its own files, or run only one";
+  return {
+    note: `${describeStorage(path)} is in use by a database server of service ${other.serviceAnnotations?.name} on node ${hostnameOf(node)}`,
+    remedy: `${way}; ${secondWriterAdvice}`,
+  };
+}

@@ -1,0 +1,183 @@
+import type { MadeFolderInput } from "../../../src/gen/skep/MadeFolder.ts";
+import type { MountInput } from "../../../src/gen/skep/Mount.ts";
+import type { PathAnswerInput } from "../../../src/gen/skep/PathAnswer.ts";
+import type { Service, ServiceInput } from "../../../src/gen/skep/Service.ts";
+import { legacyMountsOf } from "../../../src/model/host-paths/older-versions/legacy-mounts.ts";
+import { pathLimitOf } from "../../../src/model/host-paths/path-limit.ts";
+import { planPathHomes } from "../../../src/platform/manager/data/volumes/plan-path-homes.ts";
+import type { State } from "../../support/fakes/states.ts";
+import { aHolder, stateWith } from "../../support/fakes/states.ts";
+import { table } from "../../support/tables.ts";
+import type { Mounting } from "../platform/manager/data/volumes/mounting-services.ts";
+import {
+  aDeviceMount,
+  aHostWithPath,
+  aMount,
+  aMounter,
+  aTaskOf,
+  scaledTo,
+  withServiceLabels,
+} from "../platform/manager/data/volumes/mounting-services.ts";
+
+const answers: Record<string, PathAnswerInput> = {
+  files: {},
+  empty: { isEmpty: true },
+  none: { kind: "PATH_MISSING" },
+  share: { kind: "PATH_SHARED" },
+  special: { kind: "PATH_SYSTEM" },
+  silent: { path: "/other" },
+};
+const hosts = (kinds: string, path = "/srv") => ({
+  node: kinds.split(" ").map((kind, at) => aHostWithPath(at + 1, { path, ...answers[kind] })),
+});
+const db = (
+  mount: string | MountInput = "/srv",
+  service: ServiceInput = {},
+  given: Mounting = {},
+) =>
+  aMounter("db", [mount], {
+    ...given,
+    service: { isReleased: true, legacyMounts: {}, ...service },
+  });
+const [ofSwarm, legacy] = [{ isReleased: false }, { legacyMounts: null }];
+const [device, redis] = [aDeviceMount("/srv/"), { image: "redis:7" }];
+const labelled = (service: Service, policy: string) =>
+  withServiceLabels(service, { "skep.host-paths": policy });
+
+function limitFor([service, state]: [Service, State]): string {
+  const view = stateWith({ ...state, service: [service, ...(state.service ?? [])] });
+  const { nodes, pinnedPaths } = pathLimitOf(view, aTaskOf(service));
+  const where = nodes?.map(({ id }) => id).join() ?? "anywhere";
+  return where === "" ? "waits" : `${where}${pinnedPaths.length > 0 ? ", pinned" : ""}`;
+}
+
+const definition = {
+  name: "made",
+  state: "COPY_EXTERNAL",
+  storage: { location: "files:/a" },
+} as const;
+
+table("the first task with a host path", limitFor, {
+  "is pinned although all nodes have files": [[db(), hosts("files files")], "anywhere, pinned"],
+  "goes to the files": [[db(device), hosts("empty files none")], "node2, pinned"],
+  "waits for all answers": [[db(), hosts("empty silent")], "waits"],
+  "is pinned to a disk": [
+    [
+      db(aMount("v", { driverOptions: { device: "/dev/sdb" } })),
+      hosts("special special", "/dev/sdb"),
+    ],
+    "anywhere, pinned",
+  ],
+  "is pinned to its slot's folder": [
+    [db("/srv{{.Task.Slot}}", {}, scaledTo(3)), hosts("empty empty", "/srv1")],
+    "anywhere, pinned",
+  ],
+  "avoids a share's empty mount point": [[db(), hosts("empty share share")], "node2,node3"],
+  "is free with a socket": [[db(), hosts("special special")], "anywhere"],
+  "is free with a system path": [[db("/var/log/"), hosts("files files", "/var/log/")], "anywhere"],
+  "is free with the label": [[labelled(db(), "free"), hosts("files empty")], "anywhere"],
+  "is free with Swarm's commands": [[db("/srv", ofSwarm), hosts("empty empty")], "anywhere"],
+  "is pinned with those for a volume": [
+    [db(device, ofSwarm), hosts("empty empty")],
+    "anywhere, pinned",
+  ],
+  "is pinned with those for a database": [
+    [db("/srv", ofSwarm, redis), hosts("empty empty")],
+    "anywhere, pinned",
+  ],
+  "goes where its volume has a device": [
+    [db("made"), { node: [aHolder(1, []), aHolder(2, [definition])] }],
+    "node2",
+  ],
+});
+
+const home = (given: MadeFolderInput = {}) => ({
+  madeFolders: { folders: [{ path: "/srv", nodeId: "node1", hostname: "host1", ...given }] },
+});
+const elsewhere = { spec: { task: { placement: { constraints: ["node.id!=node1"] } } } };
+const [seeded, removed] = [
+  home({ hasFilesElsewhere: true }),
+  home({ nodeId: "gone", hostname: "gone" }),
+];
+
+table("a task whose host path has a home", limitFor, {
+  "returns with a device for it": [[db(device, home()), hosts("empty files")], "node1, pinned"],
+  "returns after a symlink to it": [
+    [db("/srv", home({ path: "/link", location: "/srv" })), hosts("files files")],
+    "node1, pinned",
+  ],
+  "joins another service": [
+    [
+      db(device),
+      { ...hosts("files files"), service: [aMounter("web", ["/srv"], { service: home() })] },
+    ],
+    "node1, pinned",
+  ],
+  "stays while the folder is renamed": [[db("/srv", home()), hosts("none empty")], "node1, pinned"],
+  "follows a moved folder": [[db("/srv", home()), hosts("none files")], "node2, pinned"],
+  "follows a copy": [[db("/srv", home(), elsewhere), hosts("files empty files")], "node3, pinned"],
+  "takes no earlier files for a copy": [
+    [db("/srv", seeded, elsewhere), hosts("files files")],
+    "waits",
+  ],
+  "does if a constraint names their node": [
+    [db("/srv", seeded, { on: 2 }), hosts("files files")],
+    "anywhere, pinned",
+  ],
+  "leaves an empty folder": [
+    [db("/srv", home(), elsewhere), hosts("empty empty")],
+    "anywhere, pinned",
+  ],
+  "does not as a database": [
+    [db("/srv", home(), { ...elsewhere, ...redis }), hosts("empty empty")],
+    "waits",
+  ],
+  "waits for a removed node": [[db("/srv", removed), hosts("empty empty")], "waits"],
+  "finds a host that has joined again": [
+    [db("/srv", home({ nodeId: "gone" })), hosts("files files")],
+    "node1, pinned",
+  ],
+  "is free once the path is a share": [[db("/srv", home()), hosts("share share")], "anywhere"],
+});
+
+table(
+  "the home of a task that has run on node2 since 0.6.0",
+  ([service, state]: [Service, State]) => {
+    const task = aTaskOf(service, {
+      nodeId: "node2",
+      status: { state: "RUNNING", runningAt: { seconds: 1 } },
+    });
+    const view = stateWith({ ...state, service: [service], task: [task] });
+    return planPathHomes(view, service).madeFolders?.folders[0]?.nodeId;
+  },
+  {
+    "is recorded for a device": [[db(device, legacy), hosts("empty files")], "node2"],
+    "is recorded for a database that once began anew": [
+      [db(device, legacy, redis), hosts("files files")],
+      "node2",
+    ],
+    "is not with a file on each node": [
+      [db("/srv", legacy, redis), hosts("files files")],
+      undefined,
+    ],
+    "is not while a node is silent": [[db("/srv", legacy), hosts("silent files")], undefined],
+    "is recorded on request": [
+      [labelled(db("/srv", legacy), "pinned"), hosts("files files")],
+      "node2",
+    ],
+    "is dropped on request": [
+      [labelled(db("/srv", home()), "free"), hosts("files files")],
+      undefined,
+    ],
+  },
+);
+
+table(
+  "the mounts from before 0.7.0",
+  (before: Service | undefined) => legacyMountsOf(db("/new").spec, before).legacyMounts?.sources,
+  {
+    "are none for a new service": [undefined, []],
+    "are those of the stored spec at the first write": [db("/srv", legacy), ["/srv"]],
+    "do not grow later": [db("/srv"), []],
+  },
+);
