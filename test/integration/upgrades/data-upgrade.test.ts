@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { projectRoot } from "../../support/cluster/test-daemon.ts";
 import { RealDriver } from "../../support/data-scenarios/real-driver.ts";
 import { ScenarioRunner } from "../../support/data-scenarios/runner.ts";
-import type { Step } from "../../support/data-scenarios/steps.ts";
+import type { Step } from "../../support/data-scenarios/step.ts";
 import { releasedBuild } from "../../support/released/released-build.ts";
 
 const files = { "/app/app.conf": "./app.conf" };

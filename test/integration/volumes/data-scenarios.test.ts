@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { examples } from "../../support/data-scenarios/examples.ts";
 import { RealDriver } from "../../support/data-scenarios/real-driver.ts";
 import { ScenarioRunner } from "../../support/data-scenarios/runner.ts";
-import { drawScenario, type Step } from "../../support/data-scenarios/steps.ts";
+import type { Step } from "../../support/data-scenarios/step.ts";
+import { drawScenario } from "../../support/data-scenarios/steps.ts";
 import { wholeNumber } from "../../support/whole-number.ts";
 
 const firstSeed = wholeNumber("SKEP_TEST_SEED", 1);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { tryCommand } from "../../../src/base/command.ts";
-import { faultKinds } from "../../support/data-scenarios/steps.ts";
+import { faultKinds } from "../../support/data-scenarios/step.ts";
 
 const main = fileURLToPath(new URL("../../simulator/data/main.js", import.meta.url));
 

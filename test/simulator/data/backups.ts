@@ -1,9 +1,13 @@
+import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { must } from "../../../src/base/assert.ts";
 import type { Clock } from "../../../src/base/clock.ts";
+import type { Snapshot } from "../../../src/base/restic/output.ts";
 import type { BackupReport } from "../../../src/gen/skep/BackupReport.ts";
 import type { VolumeOrder } from "../../../src/gen/skep/VolumeOrder.ts";
-import type { VolumeBackup } from "../../../src/model/backups/backup-series.ts";
+import { dataTags, receiptTags } from "../../../src/model/backups/backup-series.ts";
+import { forgettable } from "../../../src/model/backups/expiry.ts";
+import { parseRetention } from "../../../src/model/backups/retention.ts";
 import { toTimestamp } from "../../../src/model/time.ts";
 import type { OrderWithBackup } from "../../../src/platform/worker/volumes/backups/ordered-groups.ts";
 import { orderedGroups } from "../../../src/platform/worker/volumes/backups/ordered-groups.ts";
@@ -17,10 +21,10 @@ import { runCommand } from "./stand-ins/commands.ts";
 /** Stands in for restic's. Each backup is the subfolder with its id. */
 export interface FolderRepository {
   readonly folder: string;
-  readonly backups: VolumeBackup[];
+  readonly snapshots: Snapshot[];
 }
 
-/** Makes backups by local copies, during which the simulated time stands still. */
+/** Makes backups by local copies, during which the simulated time stands still. The product's rules expire them. */
 export class CopiedBackups implements VolumePart {
   readonly #agent: VolumeAgent;
   readonly #repository: FolderRepository;
@@ -48,12 +52,32 @@ export class CopiedBackups implements VolumePart {
 
   async stop(): Promise<void> {}
 
+  #expire(snapshotId: string, { keep, confirmedMs = 0 }: OrderWithBackup["backup"]): void {
+    const { snapshots } = this.#repository;
+    const retention = parseRetention(keep);
+    if (retention === undefined) return;
+    const expired = forgettable(snapshots, { host: "", snapshotId, retention, confirmedMs });
+    snapshots.splice(0, Infinity, ...snapshots.filter(({ id }) => !expired.includes(id)));
+  }
+
   #save(pair: string, { id: volumeId, name, backup }: OrderWithBackup): BackupReport {
-    const { folder, backups } = this.#repository;
-    const [id, timeMs] = [String(backups.length).padStart(64, "0"), this.#clock.now()];
-    const companions = backup.group?.volumeIds.filter((one) => one !== volumeId) ?? [];
-    const facts = { hostname: "", sizeBytes: 0, diskBytes: 0, isForeign: false };
-    backups.push({ id, volumeId, pair, timeMs, companions, stack: backup.stack ?? "", ...facts });
+    const { folder, snapshots } = this.#repository;
+    const timeMs = this.#clock.now();
+    const id = createHash("sha256").update(`${volumeId} ${timeMs}`).digest("hex");
+    const companions = backup.group?.volumeIds.filter((other) => other !== volumeId) ?? [];
+    const receipt = {
+      hostname: "",
+      sizeBytes: 0,
+      diskBytes: 0,
+      companions,
+      stack: backup.stack ?? "",
+    };
+    const common = { timeMs, host: "", paths: [] };
+    snapshots.push(
+      { ...common, id, tags: dataTags(volumeId, pair) },
+      { ...common, id: `receipt-${id}`, tags: receiptTags(volumeId, pair, receipt) },
+    );
+    this.#expire(id, backup);
     const { dataPath } = must(this.#agent.copies.underName(name), name);
     void runCommand("cp", ["-a", dataPath, join(folder, id)]).then(() => this.#agent.reportNow());
     const result = { snapshotId: id, at: toTimestamp(timeMs), pauseMs: 0, warning: "" };

@@ -24,7 +24,7 @@ import {
 import { Executor } from "../../../src/worker/executor/executor.ts";
 import { planResumption } from "../../../src/worker/executor/resume-task.ts";
 import { Volumes } from "../../../src/worker/volumes/volumes.ts";
-import { hostFolder } from "../../support/data-scenarios/project.ts";
+import { hostFolder } from "../../support/data-scenarios/host-folders.ts";
 import { CopiedBackups, type FolderRepository } from "./backups.ts";
 import { imageInventory, imageParts } from "./images.ts";
 import { SimMoves } from "./moves.ts";
@@ -140,7 +140,7 @@ export class SimDaemon {
       this.#executor.assign(task, planResumption(status, runtime.find(containerIdOf(task.id))));
     }
     const known = [...assignments.task.keys()].map(containerIdOf);
-    for (const { id } of runtime.list().filter((one) => !known.includes(one.id))) {
+    for (const { id } of runtime.list().filter(({ id }) => !known.includes(id))) {
       await runtime.remove(id);
       await this.#volumes.release(id);
     }
@@ -220,7 +220,7 @@ export class SimDaemon {
 function withPrefix<T>(value: T, from: string, to: string): T {
   if (typeof value === "string")
     return (value.startsWith(from) ? value.replace(from, to) : value) as T;
-  if (Array.isArray(value)) return value.map((one) => withPrefix(one, from, to)) as T;
+  if (Array.isArray(value)) return value.map((item) => withPrefix(item, from, to)) as T;
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
   const changed = { ...value };
   for (const key in changed) changed[key] = withPrefix(changed[key], from, to);

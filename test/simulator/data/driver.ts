@@ -1,21 +1,21 @@
-import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { must } from "../../../src/base/assert.ts";
 import { sleep } from "../../../src/base/clock.ts";
+import { runCommand } from "../../../src/base/command.ts";
 import { errorMessage } from "../../../src/base/errors.ts";
 import type { Random } from "../../../src/base/random.ts";
 import { makeProgram } from "../../../src/cli/program.ts";
 import { emptyAssignmentSet } from "../../../src/worker/agent/assignment-set.ts";
 import type { CommandResult, Driver, LiveContainer } from "../../support/data-scenarios/driver.ts";
 import {
-  type Hostname,
+  createHostFolders,
   hostFolder,
-  hostnames,
-  stack,
-} from "../../support/data-scenarios/project.ts";
+  sharedFolder,
+} from "../../support/data-scenarios/host-folders.ts";
+import { type Hostname, hostnames, stack } from "../../support/data-scenarios/project.ts";
 import { type Outcome, ScenarioRunner } from "../../support/data-scenarios/runner.ts";
-import type { Fault, Step } from "../../support/data-scenarios/steps.ts";
+import type { Fault, Step } from "../../support/data-scenarios/step.ts";
 import { aCluster } from "../../support/fakes/builders.ts";
 import { writeFiles } from "../../support/folders.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
@@ -26,6 +26,7 @@ import { SimDaemon, type SimHost } from "./daemon.ts";
 import { SimLeader } from "./manager.ts";
 import { SimRuntime } from "./runtime.ts";
 import { hasWaitingCommands, runWaitingCommands } from "./stand-ins/commands.ts";
+import { nfsExport } from "./stand-ins/mount-table.ts";
 import { commandTime } from "./stand-ins/pause.ts";
 
 const downtimeMs = { daemon: 800, power: 2_000, outage: 30_000 };
@@ -49,10 +50,11 @@ export class SimDriver implements Driver {
     this.#random = seededRandom(seed);
     this.#leader = new SimLeader(this.#clock, this.#random);
     this.disks = hostnames.map((name) => join(folder, name, "disk"));
-    for (const disk of this.disks) mkdirSync(join(disk, hostFolder, "all"), { recursive: true });
+    for (const disk of this.disks) createHostFolders(join(disk, hostFolder));
   }
 
   async run(steps: readonly Step[]): Promise<Outcome> {
+    await this.#mountSharedFolder();
     let outcome: Outcome | undefined;
     const runner = new ScenarioRunner(this);
     void this.#begin().then(async () => {
@@ -122,16 +124,31 @@ export class SimDriver implements Driver {
     );
   }
 
-  async inject(kind: Fault["kind"], name: Hostname): Promise<void> {
+  async inject(
+    kind: Fault["kind"],
+    name: Hostname,
+    whileDown?: () => Promise<void>,
+  ): Promise<void> {
     if (kind === "leader") return this.#leader.elect();
     if (kind === "crash") return this.#hosts.get(name)?.runtime.kill("running");
     this.#kill(name, kind !== "daemon");
     await this.sleep(downtimeMs[kind]);
+    if (kind === "outage") await whileDown?.();
     this.#start(name);
   }
 
   sleep(ms: number): Promise<void> {
     return sleep(this.#clock, ms);
+  }
+
+  async #mountSharedFolder(): Promise<void> {
+    const script = 'mount -t tmpfs "$0" "$1" && mount --bind "$1" "$2" && mount --bind "$1" "$3"';
+    await runCommand("sh", [
+      "-c",
+      script,
+      nfsExport,
+      ...this.disks.map((disk) => join(disk, sharedFolder)),
+    ]);
   }
 
   async #begin(): Promise<void> {
@@ -158,7 +175,7 @@ export class SimDriver implements Driver {
       clock: new HostClock(this.#timeline).of(process),
       random: this.#random,
       dispatcher: () => this.#leader.leadership.dispatcher,
-      repository: { folder: this.#folder, backups: this.#leader.savedVolumes },
+      repository: { folder: this.#folder, snapshots: this.#leader.snapshots },
       agentOf: (id) => this.#daemons.get(id)?.daemon.agent,
     });
     this.#daemons.set(name, { daemon, process });

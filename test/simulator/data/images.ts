@@ -21,7 +21,13 @@ export function imageParts(folder: string): object {
   const layer = join(folder, "layer");
   writeFiles(layer, { "data/of-image": "given\n" });
   const find = (reference: string) => {
-    const { id, volumes } = must(held[Number(reference.startsWith("volume"))], "an image");
+    const { id, volumes } = must(
+      held.find(
+        ({ id, tags }) =>
+          reference === id || tags[0]?.name.split(":")[0] === reference.split(":")[0],
+      ),
+      "an image",
+    );
     const lists = { env: [], entrypoint: [], cmd: [], exposedPorts: [], labels: {} };
     return { id, config: { volumes, user: "", workingDir: "", stopSignal: "", ...lists } };
   };

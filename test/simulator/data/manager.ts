@@ -4,12 +4,13 @@ import type { Clock } from "../../../src/base/clock.ts";
 import { errorMessage } from "../../../src/base/errors.ts";
 import { type Logger, silentLogger } from "../../../src/base/log.ts";
 import type { Random } from "../../../src/base/random.ts";
+import type { Snapshot } from "../../../src/base/restic/output.ts";
 import { ApiClient, type CallOptions } from "../../../src/client/connection/client.ts";
 import { apiError } from "../../../src/client/connection/response-error.ts";
 import { type Query, withQuery } from "../../../src/client/routes/caller.ts";
 import { createControlApi } from "../../../src/manager/control/control-api.ts";
 import { Leadership } from "../../../src/manager/leadership.ts";
-import type { VolumeBackup } from "../../../src/model/backups/backup-series.ts";
+import { backupsAmong } from "../../../src/model/backups/backup-series.ts";
 import { createControl } from "../../../src/platform/manager/control/all-methods.ts";
 import type { PlatformLeader } from "../../../src/platform/manager/platform-leader.ts";
 import { platformLeader } from "../../../src/platform/manager/platform-leader.ts";
@@ -28,7 +29,8 @@ export class SimLeader extends ApiClient {
   readonly store: Store;
   readonly leadership: Leadership<PlatformLeader>;
   readonly errors: string[] = [];
-  readonly savedVolumes: VolumeBackup[] = [];
+  /** What the repository has. */
+  readonly snapshots: Snapshot[] = [];
   /** The number of requests that wait for their answers. */
   openCalls = 0;
   /** The registry's answer. Without it, all images have the same digest. */
@@ -70,7 +72,9 @@ export class SimLeader extends ApiClient {
     });
     const { node } = new FakeBackend(deps);
     const volumeBackups = async (id: string) =>
-      this.savedVolumes.filter(({ volumeId }) => volumeId === id);
+      backupsAmong(this.snapshots, { host: "", earlierHosts: [] }).filter(
+        ({ volumeId }) => id === "" || volumeId === id,
+      );
     const repository = { ...node.repository, volumeBackups };
     const images: typeof node.images = {
       ...node.images,

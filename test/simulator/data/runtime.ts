@@ -11,9 +11,19 @@ import type {
 } from "../../../src/runtime/container-spec.ts";
 import type { VolumeUser } from "../../../src/worker/volumes/volume-users.ts";
 import type { LiveContainer } from "../../support/data-scenarios/driver.ts";
-import { scripts } from "../../support/data-scenarios/project.ts";
+import {
+  type Hostname,
+  type Program,
+  programIn,
+  scripts,
+} from "../../support/data-scenarios/project.ts";
+
+/** Long enough for the test to visit a container once more before it exits. */
+const lastWriteMs = 260;
 
 interface SimContainer {
+  readonly program: Program | undefined;
+  isStopping?: boolean;
   readonly spec: ContainerSpec;
   info: ContainerInfo;
   /** The sources by their targets. Like a mount, a descriptor stays with its file when that is renamed. */
@@ -26,14 +36,14 @@ export class SimRuntime {
   readonly #containers = new Map<string, SimContainer>();
   readonly #waiters = new Set<() => void>();
   readonly #host: {
-    readonly name: string;
+    readonly name: Hostname;
     readonly folder: string;
     readonly clock: Clock;
     readonly random: Random;
   };
   #daemonClock: Clock;
 
-  constructor(host: { name: string; folder: string; clock: Clock; random: Random }) {
+  constructor(host: { name: Hostname; folder: string; clock: Clock; random: Random }) {
     this.#host = host;
     this.#daemonClock = host.clock;
   }
@@ -67,7 +77,7 @@ export class SimRuntime {
     );
     const times = { createdAtMs: this.#host.clock.now(), startedAtMs: 0 };
     const info = { id, name, labels, state: "created", pid: 2, tty: false, ...times } as const;
-    this.#containers.set(id, { spec, info, mounts: new Map(mounts) });
+    this.#containers.set(id, { spec, program: programIn(spec.env), info, mounts: new Map(mounts) });
   }
 
   async start(id: string): Promise<void> {
@@ -78,7 +88,7 @@ export class SimRuntime {
     const script = container.spec.args.at(-1);
     if (script === scripts.migrates)
       writeFileSync(this.#resolve(container, "/data", "/migrated"), "done");
-    if (script !== scripts.serves)
+    if (script === scripts.migrates || script === scripts.fails)
       this.#host.clock.setTimer(300, () => this.#exit(container, Number(script === scripts.fails)));
   }
 
@@ -100,6 +110,8 @@ export class SimRuntime {
   async stop(id: string): Promise<ExitStatus> {
     const container = this.#get(id);
     await this.#takeTime(container.info.state === "running" ? 700 : 10);
+    container.isStopping = true;
+    if (container.program?.writes === "as it stops") await sleep(this.#daemonClock, lastWriteMs);
     this.#exit(container, 0);
     return must(container.info.exit, "the exit");
   }
@@ -111,8 +123,8 @@ export class SimRuntime {
 
   /** Kills the containers that run, or all. */
   kill(which: "running" | "all"): void {
-    for (const one of this.#containers.values())
-      if (which === "all" || one.info.state === which) this.#exit(one, 137);
+    for (const container of this.#containers.values())
+      if (which === "all" || container.info.state === which) this.#exit(container, 137);
   }
 
   volumeUsers(): VolumeUser[] {
@@ -127,13 +139,16 @@ export class SimRuntime {
 
   live(): LiveContainer[] {
     return [...this.#containers.values()].flatMap((container) => {
-      const { id, env, name } = container.spec;
-      const program = env.find((one) => one.startsWith("PROGRAM="))?.slice("PROGRAM=".length);
+      const {
+        program,
+        spec: { id, name },
+      } = container;
       const isRunning = () => container.info.state === "running";
       if (program === undefined || !isRunning()) return [];
       const [service = "", slot = ""] = name.split(".");
       const resolve = (path: string, suffix = "") => this.#resolve(container, path, suffix);
-      return { id, service, slot, program: JSON.parse(program), resolve, isRunning };
+      const isStopping = () => container.isStopping === true;
+      return { id, service, host: this.#host.name, slot, program, resolve, isRunning, isStopping };
     });
   }
 

@@ -3,7 +3,8 @@ import { parseArgs } from "node:util";
 import { runCommand } from "../../../src/base/command.ts";
 import { examples } from "../../support/data-scenarios/examples.ts";
 import type { Outcome } from "../../support/data-scenarios/runner.ts";
-import { drawScenario, type Step, shrink } from "../../support/data-scenarios/steps.ts";
+import type { Step } from "../../support/data-scenarios/step.ts";
+import { drawScenario, shrink } from "../../support/data-scenarios/steps.ts";
 import { SimDriver } from "./driver.ts";
 
 const stepsPerScenario = 6;
@@ -30,13 +31,14 @@ export async function runSeeds(): Promise<boolean> {
   let failed = 0;
   for (let at = 0; at < total; at += 1) {
     const [seed, given] = [Number(values.from) + at, scenarios?.[at]];
-    const scenario = given ?? drawScenario(seed, stepsPerScenario);
+    const scenario = given ?? drawScenario(seed, stepsPerScenario, { hasSharedFolder: true });
     const outcome = await run(seed, scenario);
     for (const event of outcome.events) counts[event] = (counts[event] ?? 0) + 1;
-    if (values.transcript) print(outcome.transcript.join("\n"));
+    if (values.transcript) print([`## seed ${seed}`, ...outcome.transcript].join("\n"));
     if (outcome.failure === undefined) continue;
     failed += 1;
     print(`seed ${seed}: ${outcome.failure}`);
+    if (values.examples) print(`  ${Object.keys(examples)[at]}`);
     const executed = scenario.slice(0, outcome.events.filter((event) => event === "step").length);
     if (!given && !values["no-shrink"]) await printShortest(seed, executed, outcome);
   }

@@ -1,16 +1,19 @@
 import type { Hostname, Program } from "./project.ts";
-import type { Fault } from "./steps.ts";
+import type { Fault } from "./step.ts";
 
 /** A container whose program runs. The test reads and writes in its place. */
 export interface LiveContainer {
   readonly id: string;
   readonly service: string;
+  readonly host: Hostname;
   /** The hostname of its node, in a global service. */
   readonly slot: string;
   readonly program: Program;
   /** Where this process finds a path of the container. Like SQLite, it follows a link before it adds the suffix. */
   resolve(path: string, suffix?: string): string;
   isRunning(): boolean;
+  /** Whether it was told to stop, and is about to exit. */
+  isStopping(): boolean;
 }
 
 export interface CommandResult {
@@ -29,8 +32,8 @@ export interface Driver {
   containers(): Promise<readonly LiveContainer[]>;
   /** Does nothing if the swarm has one. */
   setRepository(): Promise<void>;
-  /** Resolves when the fault is over. */
-  inject(kind: Fault["kind"], host: Hostname): Promise<void>;
+  /** Resolves when the fault is over. An outage lasts until `whileDown` has resolved. */
+  inject(kind: Fault["kind"], host: Hostname, whileDown?: () => Promise<void>): Promise<void>;
   sleep(ms: number): Promise<void>;
   /** Checks further data after each step. */
   afterStep?(): Promise<void>;

@@ -1,5 +1,5 @@
 import type { Edit } from "./project.ts";
-import type { Step } from "./steps.ts";
+import type { Step } from "./step.ts";
 
 const mount = (source: string): Edit => ({ service: "app", mounts: { "/data": source } });
 const job: Edit = { service: "job" };
@@ -8,6 +8,13 @@ const run = (line: string): Step => ({ commands: [line], keepsAll: true });
 const files: Edit = {
   service: "app",
   mounts: { "/app/app.conf": "./app.conf", "/more": "./conf" },
+};
+
+const database: Edit = { service: "app", image: "valkey" };
+const savesLate: Edit = { service: "app", writes: "as it stops" };
+const outage: Step = { fault: { kind: "outage", host: "app", afterMs: 0 } };
+const drain: Step = {
+  commands: ["node update --availability drain HOST", "node update --availability active HOST"],
 };
 
 /** Scenarios in which the data must come along. In a generated one, a warning that it is left behind would do. */
@@ -116,5 +123,60 @@ export const examples: Readonly<Record<string, readonly Step[]>> = {
     { edits: [], renews: true },
     run("stack rm shop"),
     deploy(),
+  ],
+  "a volume's device is a disk that each host has": [
+    deploy(mount("device-disk")),
+    outage,
+    drain,
+    deploy(mount("/host/disk/")),
+  ],
+  "a removed stack returns to a folder that has files on each host": [
+    deploy(mount("/host/seeded"), { service: "side" }),
+    run("stack rm shop"),
+    deploy({ service: "free", writes: "never" }),
+    outage,
+  ],
+  "two services mount one writable file": [
+    deploy(files, { service: "side", mounts: { "/app/app.conf": "./app.conf" } }),
+    drain,
+  ],
+  "a volume's second user must run on another node": [
+    deploy(mount("one")),
+    deploy({ service: "side", node: "h3", mounts: { "/data": "one" } }),
+  ],
+  "a database is given a second server": [
+    deploy(database, mount("one")),
+    { commands: ["service scale -d shop_app=2"] },
+    { edits: [{ service: "app", replicas: 2 }] },
+    { edits: [{ service: "side", image: "valkey", mounts: { "/data": "one" } }] },
+  ],
+  "each server of a database has its own volume": [
+    deploy(database, mount("slots")),
+    run("service scale -d shop_app=2"),
+    deploy({ service: "side", image: "valkey", replicas: 2 }),
+  ],
+  "a database first saves just before a power cut": [deploy(database, savesLate), outage],
+  "a routed service first writes as an update stops it": [
+    deploy(savesLate, { service: "app", isRouted: true, node: "h1" }),
+    deploy({ service: "app", node: "h2" }),
+  ],
+  "a service first writes as a drain stops it": [deploy(savesLate), drain],
+  "a service first writes as its VOLUME gets a volume": [deploy(savesLate), deploy(mount("one"))],
+  "the earlier of two backups of one day is restored": [
+    deploy(mount("one"), { retention: "daily=7 weekly=4" }),
+    { backsUp: "one" },
+    { backsUp: "one" },
+    { restoresAge: 1 },
+  ],
+  "the host that a database's constraint names dies": [
+    deploy(database, mount("one"), { service: "app", node: "h2" }),
+    { losesHostOf: "app" },
+  ],
+  "a service that shares a database's socket is restored": [
+    deploy(
+      { ...database, mounts: { "/data": "one", "/sockets": "sockets" } },
+      { service: "side", mounts: { "/data": "two", "/sockets": "sockets" } },
+    ),
+    { backsUp: "two", restoresAge: 0 },
   ],
 };

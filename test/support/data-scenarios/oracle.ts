@@ -1,7 +1,7 @@
-import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { appendFileSync, existsSync, mkdirSync } from "node:fs";
 import type { LiveContainer } from "./driver.ts";
-import { firstLineOf, hasProjectFile, type Path, paths } from "./project.ts";
+import { filesAt, listed, markersBelow, markersIn, textOf } from "./markers.ts";
+import { databaseImage, firstLineOf, hasProjectFile, type Path, paths } from "./project.ts";
 
 /** Beyond so many, programs write only at their start, because each visit reads all markers. */
 const markersMax = 20_000;
@@ -13,6 +13,27 @@ export interface Account {
   /** What the compose file had at the path. */
   source: string;
   markers: Set<string>;
+  /** It had no marker when the last command began, so that command had no data to warn of. */
+  wasEmpty?: boolean;
+}
+
+/** What a backup contains. */
+export interface Checkpoint {
+  /** The accounts when it began. It has all their markers. */
+  readonly accounts: readonly Account[];
+  /** It has no marker with a higher number. */
+  readonly lastMarker: number;
+}
+
+interface Restore {
+  readonly backup: Checkpoint;
+  /** The source that the user has named, if the compose file has it. */
+  readonly source: string | undefined;
+  /** The number of the last marker before the restore. */
+  readonly lastMarker: number;
+  readonly mayLose: (source: string, marker: string) => boolean;
+  /** By the key of the account. */
+  readonly lost: Map<string, string[]>;
 }
 
 /**
@@ -29,12 +50,21 @@ export class MarkerOracle {
   readonly #seen = new Set<string>();
   /** During a deploy with `-V` or its rollback: the containers from before it. */
   #earlier: ReadonlySet<string> | undefined;
-  /** During a restore: the last marker before its backup, and the later ones that each account has lost. */
-  #restore: { readonly since: number; readonly lost: Map<string, string[]> } | undefined;
+  #restore: Restore | undefined;
   #count = 0;
+
+  get lastMarker(): number {
+    return this.#count;
+  }
 
   get markerCount(): number {
     return this.#stored.size;
+  }
+
+  /** What an old task first writes as it stops need only stay on a disk, if this command changes its mount. */
+  beginCommand(isExcused: boolean): void {
+    for (const account of this.#accounts.values())
+      account.wasEmpty = isExcused && account.markers.size === 0;
   }
 
   /** Until `told`, new containers may have other data although their mounts are written the same. */
@@ -42,9 +72,46 @@ export class MarkerOracle {
     this.#earlier = new Set(this.#seen);
   }
 
-  /** A backup begins. Until `endRestore`, containers may lack the markers that are written from now on. */
-  beginRestore(): void {
-    this.#restore = { since: this.#count, lost: new Map() };
+  copyAccounts(): Account[] {
+    return structuredClone([...this.#accounts.values()]);
+  }
+
+  /**
+   * Until `endRestore`, containers may lack markers that are newer than the backup. With `source`, that holds only for the
+   * volumes of the services that write it.
+   */
+  beginRestore(backup: Checkpoint, source?: string): void {
+    const accounts = [...this.#accounts.values()];
+    const writers = accounts
+      .filter((account) => account.source === source)
+      .map(({ service }) => service);
+    const scope = accounts
+      .filter(({ service }) => writers.includes(service))
+      .map((account) => account.source);
+    const saved = new Set(backup.accounts.flatMap(({ markers }) => [...markers]));
+    const mayLose = (from: string, marker: string) =>
+      !saved.has(marker) && (source === undefined || scope.includes(from));
+    this.#restore = { backup, source, lastMarker: this.#count, mayLose, lost: new Map() };
+  }
+
+  /** The named volume must have all that its backup has, and nothing from between the backup and the restore. */
+  checkRestored(containers: readonly LiveContainer[]): void {
+    if (this.#restore?.source === undefined) return;
+    const { backup, source, lastMarker } = this.#restore;
+    const saved = backup.accounts.flatMap((account) =>
+      account.source === source ? [...account.markers] : [],
+    );
+    for (const container of containers.filter(
+      ({ program }) => program.mounts["/data"] === source,
+    )) {
+      const found = new Set(filesAt(container, "/data").map(textOf).flatMap(markersIn));
+      const missing = saved.filter((marker) => !found.has(marker));
+      const newer = [...found].filter(
+        (marker) => numberOf(marker) > backup.lastMarker && numberOf(marker) <= lastMarker,
+      );
+      if (missing.length > 0) this.violations.push(`a restored volume lacks ${listed(missing)}`);
+      if (newer.length > 0) this.violations.push(`a restored volume still has ${listed(newer)}`);
+    }
   }
 
   /** The markers that each account has lost since `beginRestore`. */
@@ -53,7 +120,10 @@ export class MarkerOracle {
   }
 
   /** All markers must still be on the disks, and those in `due` in their place. A prune may now delete the others. */
-  endRestore(disks: readonly string[], due: ReadonlyMap<string, readonly string[]>): void {
+  endRestore(
+    disks: readonly string[],
+    due: ReadonlyMap<string, readonly string[]> = new Map(),
+  ): void {
     this.checkDisks(disks);
     for (const marker of [...this.lostByRestore().values()].flat()) this.#stored.delete(marker);
     for (const [key, markers] of due)
@@ -63,7 +133,9 @@ export class MarkerOracle {
 
   /** The markers of a service are due under its new name, where each mount counts as changed. */
   rename(from: string, service: string): void {
-    for (const [key, account] of [...this.#accounts].filter(([, one]) => one.service === from)) {
+    for (const [key, account] of [...this.#accounts].filter(
+      ([, account]) => account.service === from,
+    )) {
       this.#accounts.delete(key);
       this.#accounts.set(key.replace(from, service), {
         ...account,
@@ -76,14 +148,16 @@ export class MarkerOracle {
   /** Takes the output of a command that has succeeded, and returns the accounts that it has closed. */
   told(output: readonly string[], containers: readonly LiveContainer[]): Map<string, Account> {
     const lines = output.filter((line) => line.includes("left behind"));
-    const closed = [...this.#accounts].filter(([key, { service, path, source }]) => {
+    const changed = [...this.#accounts].filter(([key, { path, source }]) => {
       const isUnchanged = containers.some(
-        (one) => keyOf(one, path) === key && one.program.mounts[path] === source,
+        (container) => keyOf(container, path) === key && container.program.mounts[path] === source,
       );
-      const isNamed = lines.some((line) => names(line, { service, path }));
-      return isNamed && (!isUnchanged || this.#earlier !== undefined);
+      return !isUnchanged || this.#earlier !== undefined;
     });
+    const closed = changed.filter(([, account]) => lines.some((line) => names(line, account)));
     for (const [key] of closed) this.#accounts.delete(key);
+    if (this.#earlier)
+      for (const [key, { wasEmpty }] of changed) if (wasEmpty) this.#accounts.delete(key);
     this.#earlier = undefined;
     return new Map(closed);
   }
@@ -94,10 +168,13 @@ export class MarkerOracle {
   }
 
   /** Checks what a container finds, and writes as its program would. A changed mount is checked only at rest. */
-  visit(container: LiveContainer, isAtRest: boolean): void {
+  visit(container: LiveContainer, isAtRest: boolean, savesNow = false): void {
     const { id, program } = container;
     const isBusy = program.writes === "all the time" && this.#count < markersMax;
-    const writes = isBusy || (program.writes !== "never" && !this.#seen.has(id));
+    const writes =
+      program.writes === "as it stops"
+        ? savesNow || container.isStopping()
+        : isBusy || (program.writes !== "never" && !this.#seen.has(id));
     this.#seen.add(id);
     for (const path of paths) {
       const isDue = this.#check(container, path, isAtRest);
@@ -114,22 +191,8 @@ export class MarkerOracle {
   forgetUnused(containers: readonly LiveContainer[]): void {
     this.#stored.clear();
     for (const [key, { path }] of this.#accounts)
-      if (!containers.some((one) => keyOf(one, path) === key)) this.#accounts.delete(key);
-  }
-
-  /** Containers that name the same volume or folder must see the same rows. */
-  checkSharing(containers: readonly LiveContainer[]): void {
-    const rowsBySource = new Map<string, string>();
-    for (const container of containers) {
-      for (const path of ["/data", "/more"] as const) {
-        const source = container.program.mounts[path]?.replace(":ro", "") ?? "";
-        const rows = textOf(container.resolve(path, "/rows"));
-        if (!/^(one|two|\.?\/.*)$/.test(source) || !container.isRunning()) continue;
-        if (rows !== (rowsBySource.get(source) ?? rows))
-          this.violations.push(`${keyOf(container, path)} has its own ${source}`);
-        rowsBySource.set(source, rows);
-      }
-    }
+      if (!containers.some((container) => keyOf(container, path) === key))
+        this.#accounts.delete(key);
   }
 
   checkDisks(folders: readonly string[]): void {
@@ -148,26 +211,33 @@ export class MarkerOracle {
     const [settings = "", rows = ""] = source ? filesAt(container, path).map(textOf) : [];
     if (!container.isRunning()) return false;
     const markers = new Set(markersIn(settings + rows));
+    const missing = [...(account?.markers ?? [])].filter((marker) => !markers.has(marker));
+    // A start-first successor runs before the first write, and can only be replaced afterwards.
+    if (
+      missing.length > 0 &&
+      !isAtRest &&
+      program.writes === "as it stops" &&
+      program.image !== databaseImage
+    )
+      return false;
     // The promise is about what a service has written, so a reader may turn to other data without a warning.
-    if (account && (!isChanged || isWritable(account.source)))
-      this.#miss(
-        key,
-        source,
-        [...account.markers].filter((marker) => !markers.has(marker)),
-      );
+    if (account && (!isChanged || (isWritable(account.source) && !account.wasEmpty)))
+      this.#miss(key, source, missing);
     const isUnwritten = hasProjectFile(source) && markersIn(settings).length === 0;
     if (isAtRest && isUnwritten && settings.trim() !== firstLineOf(program.filesVersion ?? 0))
       this.violations.push(`${key} has "${settings.trim()}" of version ${program.filesVersion}`);
     this.hasFirstWrite ||= isChanged && source !== "";
-    this.#accounts.set(key, { service, path, source, markers });
+    this.#accounts.set(key, { ...account, service, path, source, markers });
     return true;
   }
 
   #miss(key: string, source: string, markers: readonly string[]): void {
-    const { since = Infinity, lost } = this.#restore ?? {};
-    const missing = markers.filter((marker) => Number(marker.replace("marker-", "")) <= since);
+    const { mayLose, lost } = this.#restore ?? {};
+    const missing = markers.filter((marker) => !mayLose?.(source, marker));
     if (missing.length > 0)
-      this.violations.push(`${key} (${source || "no mount"}) lacks ${listed(missing)}`);
+      this.violations.push(
+        `${lost ? "after a restore, " : ""}${key} (${source || "no mount"}) lacks ${listed(missing)}`,
+      );
     else if (markers.length > 0) lost?.set(key, [...(lost.get(key) ?? []), ...markers]);
   }
 
@@ -204,34 +274,6 @@ function keyOf({ service, slot }: LiveContainer, path: Path): string {
   return `${service}.${slot} at ${path}`;
 }
 
-// The file that may come from the project, and the one that the program makes beside it; "" for none.
-function filesAt({ resolve }: LiveContainer, path: Path): [string, string] {
-  if (path === "/app/app.conf") return [resolve(path), ""];
-  if (path === "/app/db.sqlite3") return ["", resolve(path, "-wal")];
-  return [resolve(path, "/app.conf"), resolve(path, "/rows")];
-}
-
-function textOf(file: string): string {
-  try {
-    return existsSync(file) ? readFileSync(file, "latin1") : "";
-  } catch {
-    return ""; // It has just been removed.
-  }
-}
-
-function markersIn(text: string): string[] {
-  return text.match(/^marker-\d+$/gm) ?? [];
-}
-
-function markersBelow(folder: string): string[] {
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    const path = join(folder, entry.name);
-    if (entry.name.startsWith("db_")) return []; // The databases beside a project check their own rows.
-    if (entry.isFile()) return markersIn(textOf(path));
-    return entry.isDirectory() && entry.name !== ".trash" ? markersBelow(path) : [];
-  });
-}
-
-function listed(markers: readonly string[]): string {
-  return `${markers.length} markers, from ${markers[0]} to ${markers.at(-1)}`;
+function numberOf(marker: string): number {
+  return Number(marker.replace("marker-", ""));
 }

@@ -1,29 +1,30 @@
+import { canonicalSource, deviceOf, hostFolder, isOnEachHost } from "./host-folders.ts";
+
 export const stack = "shop";
 export const hostnames = ["h1", "h2", "h3"] as const;
 export type Hostname = (typeof hostnames)[number];
-
-/** Stands for a folder of which each host has its own. Its subfolder "all" exists on every host. */
-export const hostFolder = "/host";
 
 /** What the user can mount at each path. "" is no mount, and "anonymous" is one without a source. */
 export const sources = {
   "/data": [
     ...["", "", "anonymous", "one", "one", "two", "slots", "./empty", "./empty/sub", "./conf"],
-    ...[`${hostFolder}/new`, `${hostFolder}/all`],
+    ...[`${hostFolder}/new`, `${hostFolder}/all`, "device-all"],
   ],
   "/more/sub": ["", "", "three", "./empty/sub"],
   "/more": ["", "anonymous", "two", "./empty", "./conf", `${hostFolder}/more`],
   "/app/app.conf": ["", "./app.conf", "./conf/app.conf"],
   "/app/db.sqlite3": ["", "./db.sqlite3"],
+  "/sockets": ["", "sockets"],
 } as const;
 export type Path = keyof typeof sources;
 export const paths = Object.keys(sources) as Path[];
 
 /** The VOLUME paths of each image. */
-export const images = { plain: [], volume: ["/data"] } as const;
+export const images = { plain: [], volume: ["/data"], valkey: ["/data"] } as const;
+export const databaseImage = "valkey";
 
-/** "job" runs before "app", with the same mount at /data. "agent" is global. */
-export const serviceNames = ["app", "side", "agent", "job"] as const;
+/** "job" runs before "app", with the same mount at /data. "agent" is global. "free" must always fail over. */
+export const serviceNames = ["app", "side", "agent", "job", "free"] as const;
 export type ServiceName = (typeof serviceNames)[number];
 
 export const renamedSuffix = "-2";
@@ -33,7 +34,8 @@ export interface ProjectService {
   readonly image: keyof typeof images;
   readonly replicas: number;
   readonly node: Hostname | "";
-  readonly writes: "at the start" | "all the time" | "never";
+  readonly writes: "at the start" | "all the time" | "as it stops" | "never";
+  readonly isRouted?: boolean;
   /** Whether it writes to the project's files too, and not only beside them. */
   readonly changesFiles: boolean;
   /** For examples: it has /data of "app" by `volumes_from`, and waits until that runs. */
@@ -49,22 +51,29 @@ export interface Project {
   readonly services: Readonly<Partial<Record<ServiceName, ProjectService>>>;
   /** The first line of each app.conf has it. */
   readonly filesVersion: number;
+  /** The `keep` of all volumes' backups. */
+  readonly retention?: string;
 }
 
 export type Edit =
   | ({ readonly service: ServiceName } & Partial<ProjectService>)
-  | { readonly filesVersion: number };
+  | Partial<Omit<Project, "services">>;
 
-/** What a container does. Its variable PROGRAM has this as JSON. */
-export interface Program extends Pick<ProjectService, "writes" | "changesFiles" | "mounts"> {
+/** What a container does. Its variable PROGRAM has this as JSON, with canonical sources. */
+export interface Program
+  extends Pick<ProjectService, "image" | "writes" | "changesFiles" | "mounts"> {
   readonly filesVersion?: number;
 }
 
 export const emptyProject: Project = { services: {}, filesVersion: 1 };
 
-/** The last argument of a container's command. */
+/** Exists in a real container while the script `stopsSlowly` stops. */
+export const stoppingFile = "/stopping";
+
+/** The end of the last argument of a container's command. */
 export const scripts = {
   serves: "trap 'exit 0' TERM; sleep 99999 & wait",
+  stopsSlowly: `trap 'touch ${stoppingFile}; sleep 2; exit 0' TERM; sleep 99999 & wait`,
   migrates: "mkdir -p /data; echo done > /data/migrated",
   fails: "exit 1",
 };
@@ -93,7 +102,7 @@ export function filesOf(project: Project, failing?: ServiceName): Record<string,
     const service = project.services[name];
     if (!service?.isPresent) return [];
     const fields = name === "job" ? jobFields(project) : serviceFields(project, name, service);
-    const script = name === "job" ? scripts.migrates : scripts.serves;
+    const script = name === "job" ? scripts.migrates : scriptOf(service);
     return [
       [
         service.isRenamed ? name + renamedSuffix : name,
@@ -106,6 +115,8 @@ export function filesOf(project: Project, failing?: ServiceName): Record<string,
     two: {},
     three: {},
     local: {},
+    sockets: {},
+    ...deviceVolumes(project),
     slots: { name: `${stack}_slot-{{.Task.Slot}}` },
   };
   const settings = `${firstLineOf(project.filesVersion)}\n`;
@@ -114,10 +125,25 @@ export function filesOf(project: Project, failing?: ServiceName): Record<string,
       name: stack,
       services: Object.fromEntries(services),
       volumes,
+      ...(project.retention && {
+        "x-skep-backup": { schedule: "@daily", keep: project.retention },
+      }),
     }),
     "app.conf": settings,
     "conf/app.conf": settings,
     "db.sqlite3": "",
+  };
+}
+
+/** Reads a container's variables. UNMOUNTED says that a command has removed the compose file's mount at /data. */
+export function programIn(env: readonly string[]): Program | undefined {
+  const json = env.find((variable) => variable.startsWith("PROGRAM="))?.slice("PROGRAM=".length);
+  if (json === undefined) return undefined;
+  const program: Program = JSON.parse(json);
+  if (!env.includes("UNMOUNTED=1")) return program;
+  return {
+    ...program,
+    mounts: { ...program.mounts, "/data": program.image === "plain" ? "" : "VOLUME" },
   };
 }
 
@@ -129,40 +155,72 @@ export function hasProjectFile(source: string): boolean {
   return source.endsWith("conf");
 }
 
+function deviceVolumes({ services }: Project): object {
+  const mounted = Object.values(services).flatMap(({ mounts }) => Object.values(mounts));
+  return Object.fromEntries(
+    mounted
+      .filter(deviceOf)
+      .map((name) => [name, { driver_opts: { type: "none", o: "bind", device: deviceOf(name) } }]),
+  );
+}
+
+function scriptOf({ image, writes, isRouted }: ProjectService): string {
+  const server = isRouted ? "httpd -p 8000; " : "";
+  const script = server + (writes === "as it stops" ? scripts.stopsSlowly : scripts.serves);
+  // The image lacks this program, but a command that only sleeps would not count as a database server.
+  return image === databaseImage ? `valkey-server; ${script}` : script;
+}
+
 function jobFields({ services }: Project): object {
   const source = services.app?.mounts["/data"] ?? "";
   const volumes = ["", "anonymous", "slots"].includes(source) ? [] : [`${source}:/data`];
   return { image: "plain", restart: "no", volumes };
 }
 
-function serviceFields(project: Project, name: ServiceName, service: ProjectService): object {
-  const { image, replicas, node, writes, changesFiles } = service;
-  const mounted = Object.entries(service.mounts).filter(([, source]) => source !== "");
-  // The manual's exception: several replicas take such a folder on whichever nodes they run.
-  const isOnAllHosts = mounted.some(([, source]) => source.endsWith("/all"));
+function mountsOf({ mounts }: ProjectService): [string, string][] {
+  return Object.entries(mounts).filter(([, source]) => source !== "");
+}
+
+function modeAt({ onlyReads, mounts }: ProjectService, path: string): string {
+  return onlyReads && path === "/data" && /^(one|two)$/.test(mounts[path] ?? "") ? ":ro" : "";
+}
+
+function programOf(project: Project, service: ProjectService): Program {
+  const { image, writes, changesFiles } = service;
+  const mounted = mountsOf(service);
   const { "/more": above, "/more/sub": below } = service.mounts;
   const inherited = above && !below ? [["/more/sub", `${above}/sub`]] : [];
   if (service.borrows) inherited.push(["/data", project.services.app?.mounts["/data"] ?? ""]);
-  const modeAt = (path: string) =>
-    service.onlyReads && path === "/data" && /^(one|two)$/.test(service.mounts[path] ?? "")
-      ? ":ro"
-      : "";
-  const program: Program = {
+  return {
+    image,
     writes,
     changesFiles,
     mounts: Object.fromEntries([
       ...images[image].map((path) => [path, "VOLUME"]),
-      ...mounted.map(([path, source]) => [path, source + modeAt(path)]),
+      ...mounted.map(([path, source]) => [path, canonicalSource(source) + modeAt(service, path)]),
       ...inherited,
     ]),
-    ...(mounted.some(([, one]) => hasProjectFile(one)) && { filesVersion: project.filesVersion }),
+    ...(mounted.some(([, source]) => hasProjectFile(source)) && {
+      filesVersion: project.filesVersion,
+    }),
   };
+}
+
+function serviceFields(project: Project, name: ServiceName, service: ProjectService): object {
+  const { image, replicas } = service;
+  const [mounted, program] = [mountsOf(service), programOf(project, service)];
+  // The manual's exception: several replicas take such a folder on whichever nodes they run.
+  const isOnAllHosts = mounted.some(([, source]) => isOnEachHost(source));
+  // With a constraint, the files that the user has put on the other host count as a copy of the data.
+  const node = program.mounts["/data"] === `${hostFolder}/seeded` ? "" : service.node;
+  const hasFreePaths = program.mounts["/data"] === `${hostFolder}/scratch`;
   return {
     image,
     environment: { PROGRAM: JSON.stringify(program), STAMP: `\${STAMP:-0}` },
     volumes: mounted.map(([path, source]) =>
-      source === "anonymous" ? path : `${source}:${path}${modeAt(path)}`,
+      source === "anonymous" ? path : `${source}:${path}${modeAt(service, path)}`,
     ),
+    ...(service.isRouted && { "x-routes": [`${name}.test:8000,http=serve`] }),
     ...(service.borrows && {
       volumes_from: ["app"],
       depends_on: { app: { condition: "service_healthy" } },
@@ -173,6 +231,7 @@ function serviceFields(project: Project, name: ServiceName, service: ProjectServ
       }),
     deploy: {
       ...(name === "agent" ? { mode: "global" } : { replicas: isOnAllHosts ? 1 : replicas }),
+      ...(hasFreePaths && { labels: { "skep.host-paths": "free" } }),
       placement: { constraints: node ? [`node.hostname==${node}`] : [] },
       update_config: { monitor: "1s" },
       rollback_config: { monitor: "1s" },

@@ -10,8 +10,9 @@ import type { TestDaemon } from "../cluster/test-daemon.ts";
 import { writeFiles } from "../folders.ts";
 import { until } from "../until.ts";
 import type { CommandResult, Driver, LiveContainer } from "./driver.ts";
-import { type Hostname, hostFolder, images, stack } from "./project.ts";
-import type { Fault } from "./steps.ts";
+import { createHostFolders, hostFolder } from "./host-folders.ts";
+import { type Hostname, hostnames, images, programIn, stack, stoppingFile } from "./project.ts";
+import type { Fault } from "./step.ts";
 
 const timeoutMs = 120_000;
 
@@ -30,15 +31,15 @@ export class RealDriver implements Driver {
   readonly sleep = sleep;
   afterStep = async (): Promise<void> => {};
   /** By the id of a container. A daemon that is down lists none, but they run on. */
-  readonly #known = new Map<string, Inspected>();
+  readonly #known = new Map<string, Inspected & { readonly host: Hostname }>();
 
   private constructor(cluster: TestCluster) {
     this.cluster = cluster;
     this.manager = must(cluster.daemons[3], "a manager");
     this.workers = cluster.daemons.slice(0, 3);
-    this.disks = this.workers.flatMap((one) => [
-      join(one.host.stateDir, "d/volumes"),
-      ownFolderOf(one),
+    this.disks = this.workers.flatMap((worker) => [
+      join(worker.host.stateDir, "d/volumes"),
+      ownFolderOf(worker),
     ]);
   }
 
@@ -56,7 +57,7 @@ export class RealDriver implements Driver {
       })),
       async prepare(daemon) {
         shared ||= ownFolderOf(daemon);
-        mkdirSync(join(ownFolderOf(daemon), "all"), { recursive: true });
+        createHostFolders(ownFolderOf(daemon));
         await giveOwnMounts(daemon, shared);
       },
     });
@@ -87,17 +88,16 @@ export class RealDriver implements Driver {
 
   async containers(): Promise<LiveContainer[]> {
     await Promise.allSettled(this.workers.map((daemon) => this.#runningOn(daemon)));
-    return [...this.#known].flatMap(([id, { Name, State, Config }]) => {
+    return [...this.#known].flatMap(([id, { Name, State, Config, host }]) => {
       const isRunning = () => runs(id, State.Pid);
       if (!isRunning()) this.#known.delete(id);
-      const program = Config.Env.find((one) => one.startsWith("PROGRAM="))?.slice(
-        "PROGRAM=".length,
-      );
+      const program = programIn(Config.Env);
       if (program === undefined || !this.#known.has(id)) return [];
       const [service = "", slot = ""] = Name.slice(1).split(".");
       const resolve = (path: string, suffix = "") =>
         followed(`/proc/${State.Pid}/root${path}`) + suffix;
-      return { id, service, slot, program: JSON.parse(program), resolve, isRunning };
+      const isStopping = () => existsSync(resolve(stoppingFile));
+      return { id, service, host, slot, program, resolve, isRunning, isStopping };
     });
   }
 
@@ -114,7 +114,11 @@ export class RealDriver implements Driver {
     await skep(manager, "swarm", "repository", "set", location, "--password-secret", "restic");
   }
 
-  async inject(kind: Fault["kind"], name: Hostname): Promise<void> {
+  async inject(
+    kind: Fault["kind"],
+    name: Hostname,
+    whileDown?: () => Promise<void>,
+  ): Promise<void> {
     const daemon = kind === "leader" ? this.manager : must(this.workers[Number(name[1]) - 1], name);
     if (kind === "crash") {
       for (const id of await this.#runningOn(daemon))
@@ -127,6 +131,7 @@ export class RealDriver implements Driver {
     if (kind === "outage") {
       await this.#untilNodes(3);
       await sleep(3_000);
+      await whileDown?.();
     }
     if (losesPower) {
       await daemon.host.boot();
@@ -164,11 +169,12 @@ export class RealDriver implements Driver {
     const ids = (await getJson<ContainerSummaryJson[]>(daemon, "/containers/json")).map(
       ({ Id }) => Id,
     );
-    for (const id of ids.filter((one) => !this.#known.has(one))) {
+    for (const id of ids.filter((id) => !this.#known.has(id))) {
       const found = await getJson<Inspected>(daemon, `/containers/${id}/json`).catch(
         () => undefined,
       );
-      if (found) this.#known.set(id, found);
+      const host = hostnames[this.workers.indexOf(daemon)];
+      if (found && host) this.#known.set(id, { ...found, host });
     }
     return ids;
   }

@@ -11,13 +11,14 @@ const pollMs = 400;
 const pollsMax = 300;
 const endStates = ["complete", "shutdown", "failed", "rejected", "orphaned", "remove"];
 
-type Rest = "all run" | "some may wait";
+/** During an outage, tasks and updates may wait for the host. */
+type Rest = "all run" | "some may wait" | "a host is down";
 
 /** Waits until nothing is under way. Without "all run", a cluster that keeps all data by starting nothing would pass. */
 export async function untilAtRest(driver: Driver, rest: Rest): Promise<void> {
   let why: string | undefined;
   for (let polls = 0; polls < pollsMax; polls += 1) {
-    if (polls > 0 || rest === "some may wait") await driver.sleep(pollMs);
+    if (polls > 0 || rest !== "all run") await driver.sleep(pollMs);
     why = await whyBusy(driver, rest).catch(errorMessage);
     if (why === undefined) return;
   }
@@ -31,12 +32,19 @@ export async function usedVolumes(driver: Driver): Promise<string[]> {
 }
 
 async function whyBusy(driver: Driver, rest: Rest): Promise<string | undefined> {
+  const nodes = await driver.get<NodeJson[]>("/nodes");
+  const away = nodes.find(
+    ({ Status, Description }) => Status.State !== "ready" && Description.Platform?.OS,
+  );
+  if (away && rest !== "a host is down")
+    return `node ${away.Description.Hostname} is ${away.Status.State}`;
   const tasks = await driver.get<TaskJson[]>("/tasks");
   const containers = (await driver.containers()).map(({ id }) => id);
-  const busy = tasks.find(({ DesiredState, Status, Spec }) => {
-    if (Status.State === "pending" && Status.Err && rest === "some may wait") return false;
+  const busy = tasks.find(({ DesiredState, Status, Spec, NodeID }) => {
+    if (away && NodeID === away.ID) return false;
+    if (Status.State === "pending" && Status.Err && rest !== "all run") return false;
     if (Status.State !== "running") return !endStates.includes(Status.State ?? "");
-    const hasProgram = Spec.ContainerSpec?.Env?.some((one) => one.startsWith("PROGRAM="));
+    const hasProgram = Spec.ContainerSpec?.Env?.some((variable) => variable.startsWith("PROGRAM="));
     const isGone = hasProgram && !containers.includes(Status.ContainerStatus?.ContainerID ?? "");
     return DesiredState !== "running" || isGone;
   });
@@ -45,15 +53,11 @@ async function whyBusy(driver: Driver, rest: Rest): Promise<string | undefined> 
   const updating = services.find(({ UpdateStatus }) =>
     ["updating", "rollback_started"].includes(UpdateStatus?.State ?? ""),
   );
-  if (updating) return `${updating.Spec.Name} is being updated`;
+  if (updating && !away) return `${updating.Spec.Name} is being updated`;
   const volumes = await driver.get<ClusterVolumeJson[]>("/swarm/volumes");
   const moving = volumes.find(({ Transfer }) => Transfer);
   if (moving) return moving.Note;
   const releases = await driver.get<ReleaseJson[]>(`/stacks/${stack}/releases`);
   if (releases.some(({ State }) => State.endsWith("ing"))) return "a release is under way";
-  const nodes = await driver.get<NodeJson[]>("/nodes");
-  const away = nodes.find(
-    ({ Status, Description }) => Status.State !== "ready" && Description.Platform?.OS,
-  );
-  return away && `node ${away.Description.Hostname} is ${away.Status.State}`;
+  return undefined;
 }

@@ -1,13 +1,30 @@
+import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import { errorMessage } from "../../../src/base/errors.ts";
+import { BackupSteps } from "./backup-steps.ts";
 import type { CommandResult, Driver, LiveContainer } from "./driver.ts";
+import { secondServers, unsharedMounts } from "./invariants.ts";
 import { type Account, MarkerOracle, names } from "./oracle.ts";
-import { edited, emptyProject, filesOf, renamedSuffix, type ServiceName } from "./project.ts";
+import {
+  databaseImage,
+  edited,
+  emptyProject,
+  filesOf,
+  type Hostname,
+  hostnames,
+  type Project,
+  renamedSuffix,
+  type ServiceName,
+  stack,
+} from "./project.ts";
 import { untilAtRest, usedVolumes } from "./rest.ts";
-import type { Fault, Step } from "./steps.ts";
+import type { Fault, Step } from "./step.ts";
 
 const visitEveryMs = 250;
 /** The manual's limit: the cluster learns of the first write to an anonymous volume within this time. */
 const firstReportMs = 3_000;
+
+/** The refusal of a second database server names this label. */
+const overrideLabel = "skep.second-writer";
 
 export interface Outcome {
   /** Undefined if the promise has held. */
@@ -26,12 +43,23 @@ export class ScenarioRunner {
   readonly #oracle = new MarkerOracle();
   readonly #transcript: string[] = [];
   readonly #events: string[] = [];
+  readonly #backups: BackupSteps;
+  /** The hosts that any constraint has named so far. */
+  readonly #pins = new Set<Hostname>();
+  #hasHostPaths = false;
+  #isHostDown = false;
   #project = emptyProject;
   #hasRenewed = false;
   #isOver = false;
 
   constructor(driver: Driver) {
     this.#driver = driver;
+    this.#backups = new BackupSteps(driver, this.#oracle, {
+      command: (line, fault) => this.#command(line, fault),
+      follow: (advice) => this.#follow(advice),
+      inject: (fault) => this.#inject(fault),
+      settle: () => this.#settle(),
+    });
   }
 
   async run(steps: readonly Step[]): Promise<Outcome> {
@@ -62,62 +90,82 @@ export class ScenarioRunner {
   }
 
   async #visit(isAtRest: boolean): Promise<void> {
-    for (const one of await this.#driver.containers()) this.#oracle.visit(one, isAtRest);
+    const containers = await this.#driver.containers();
+    this.#oracle.violations.push(...secondServers(containers));
+    for (const container of containers) this.#oracle.visit(container, isAtRest);
+  }
+
+  async #settle(): Promise<void> {
+    await untilAtRest(this.#driver, "all run");
+    await this.#visitAtRest();
   }
 
   async #visitAtRest(): Promise<void> {
     await this.#visit(true);
-    // Services that are pinned apart have their own data under one name.
-    if (!this.#transcript.some((text) => text.includes('"node":"h')))
-      this.#oracle.checkSharing(await this.#driver.containers());
+    // If no node suits all users of a volume, they have their own data under one name.
+    if (this.#pins.size + Number(this.#hasHostPaths) < 2)
+      this.#oracle.violations.push(...unsharedMounts(await this.#driver.containers()));
     if (this.#oracle.hasFirstWrite) await this.#driver.sleep(firstReportMs);
     this.#oracle.hasFirstWrite = false;
   }
 
   async #take(step: Step): Promise<void> {
-    const { edits, commands = [], fault, failing, renews = false } = step;
     this.#transcript.push(JSON.stringify(step));
     this.#events.push("step");
-    if (step.restores) await this.#restore(step);
-    const over = fault && !step.restores ? this.#inject(fault) : undefined;
-    if (edits) {
-      const project = edits.reduce(edited, this.#project);
-      const deploy = (failing?: ServiceName) =>
-        `deploy --resolve-image never --wait-timeout 30s -f ${this.#driver.writeProject(filesOf(project, failing))}`;
-      this.#hasRenewed ||= renews;
-      const isInForce = await this.#change(deploy(failing) + (renews ? " -V" : ""), step, over);
-      if (isInForce) this.#project = project;
-      // The host may have died before it could report the failure. The user then fixes the program.
-      if (isInForce && failing && fault) await this.#change(deploy(), { edits }, undefined);
-    }
-    for (const line of commands) await this.#change(line, step, over);
-    await over;
-    await untilAtRest(this.#driver, "all run");
-    await this.#visitAtRest();
+    if (step.backsUp) await this.#backups.backUp(`${stack}_${step.backsUp}`);
+    if (step.restores) {
+      if (await this.#backups.backUp(await this.#someVolume()))
+        await this.#backups.restore(0, step);
+    } else if (step.restoresAge !== undefined) await this.#backups.restore(step.restoresAge, step);
+    else if (step.losesHostOf) await this.#loseHostOf(step.losesHostOf);
+    else await this.#applyChanges(step);
+    await this.#settle();
     await this.#driver.afterStep?.();
   }
 
-  async #restore({ fault, regrets }: Step): Promise<void> {
-    const volume = await this.#someVolume();
-    await this.#driver.setRepository();
-    this.#oracle.beginRestore();
-    let due = new Map<string, string[]>();
-    if ((await this.#command(`volume backup ${volume}`)).isOk) {
-      const { isOk, output } = await this.#command(
-        `volume restore ${volume}`,
-        fault && this.#inject(fault),
-      );
-      if (!isOk && !fault) throw new Error("a restore fails");
-      await untilAtRest(this.#driver, "all run");
-      await this.#visitAtRest();
-      if (isOk && regrets && !fault) {
-        due = this.#oracle.lostByRestore();
-        await this.#follow(/set aside.*`skep ([^`]*)`/.exec(output)?.[1] ?? "is missing");
-        await untilAtRest(this.#driver, "all run");
-        await this.#visitAtRest();
-      }
+  async #loseHostOf(service: ServiceName): Promise<void> {
+    this.#isHostDown = true;
+    await this.#backups.loseHost(await this.#hostOf(service));
+    this.#isHostDown = false;
+    this.#events.push("lost host");
+  }
+
+  async #applyChanges(step: Step): Promise<void> {
+    const { edits, commands = [], fault, unmounts } = step;
+    const host = await this.#hostOf("app");
+    const over = fault && this.#inject(fault);
+    if (edits) await this.#deploy(edits.reduce(edited, this.#project), step, over);
+    const lines = unmounts
+      ? [`service update -d --mount-rm /data --env-add UNMOUNTED=1 ${stack}_${unmounts}`]
+      : commands;
+    for (const line of lines) await this.#change(line.replace("HOST", host), step, over);
+    await over;
+  }
+
+  async #deploy(project: Project, step: Step, fault: Promise<void> | undefined): Promise<void> {
+    const { failing, renews = false } = step;
+    for (const { node, mounts } of Object.values(project.services)) {
+      if (node) this.#pins.add(node);
+      this.#hasHostPaths ||= Object.values(mounts).some((source) => /^(\/|device-)/.test(source));
     }
-    this.#oracle.endRestore(this.#driver.disks, due);
+    const deploy = (failing?: ServiceName) =>
+      `deploy --resolve-image never --wait-timeout 30s -f ${this.#driver.writeProject(filesOf(project, failing))}`;
+    this.#hasRenewed ||= renews;
+    const isInForce = await this.#change(deploy(failing) + (renews ? " -V" : ""), step, fault);
+    if (isInForce) this.#project = project;
+    // The host may have died before it could report the failure. The user then fixes the program.
+    if (isInForce && failing && fault) await this.#change(deploy(), { edits: [] }, undefined);
+  }
+
+  async #hostOf(name: Hostname | ServiceName): Promise<Hostname> {
+    const containers = await this.#driver.containers();
+    const container = containers.find(({ service }) => service.startsWith(`${stack}_${name}`));
+    return container?.host ?? hostnames.find((host) => host === name) ?? "h1";
+  }
+
+  async #serviceSpecs(): Promise<string> {
+    const services = await this.#driver.get<ServiceJson[]>("/services");
+    return JSON.stringify(services.map(({ Spec }) => Spec));
   }
 
   async #follow(advice: string): Promise<void> {
@@ -132,19 +180,25 @@ export class ScenarioRunner {
   // Returns whether the change is in force.
   async #change(
     line: string,
-    { edits, failing, regrets, keepsAll }: Step,
+    { failing, regrets, keepsAll }: Step,
     fault: Promise<void> | undefined,
   ): Promise<boolean> {
     const { isOk, output, closed } = await this.#command(line, fault, !keepsAll);
     // Pins and paths of the hosts may contradict each other, so that the service has no node.
+    const mayLackNode =
+      this.#pins.size > 0 || (this.#hasHostPaths && this.#project !== emptyProject);
     const mayFail =
-      !edits || failing || fault || this.#transcript.some((text) => /"node":"h|\/host/.test(text));
+      !line.startsWith("deploy") ||
+      failing ||
+      fault ||
+      mayLackNode ||
+      output.includes(overrideLabel);
     if (!isOk && (keepsAll || !mayFail))
       throw new Error(`a sound deploy fails: ${output.split("\n").slice(-2)}`);
     if (closed.size === 0) return isOk;
 
     this.#events.push("data left behind");
-    const [, advice] = /left behind.*`skep (stack rollback[^`]*)`/.exec(output) ?? [];
+    const [, advice] = /left behind.*`skep ((stack|service) rollback[^`]*)`/.exec(output) ?? [];
     if (!regrets || advice === undefined) return isOk;
     await this.#visitAtRest();
     const before = await this.#driver.containers();
@@ -169,6 +223,8 @@ export class ScenarioRunner {
       : given;
     if (this.#hasRenewed && / -V|rollback/.test(line)) this.#oracle.expectRenewal();
     const before = await driver.containers();
+    this.#oracle.beginCommand(isExcused);
+    const specs = fault ? undefined : await this.#serviceSpecs();
     const { isOk, output } = await driver.skep(line);
     this.#transcript.push(`$ skep ${line}`, output);
     this.#events.push(`${/^\w+( \w+)?/.exec(line)?.[0]} ${isOk ? "succeeds" : "fails"}`);
@@ -177,14 +233,23 @@ export class ScenarioRunner {
     const losses = output.match(/^.* is left behind [^;]*/gm) ?? [];
     if (new Set(losses).size < losses.length) throw new Error("one loss has several ways back");
     await fault;
-    await untilAtRest(driver, "some may wait");
+    await untilAtRest(driver, this.#isHostDown ? "a host is down" : "some may wait");
     const after = await driver.containers();
+    // A detached command does not wait for tasks, so it can fail only by being refused.
+    if (specs && !isOk && (line.includes(" -d ") || output.includes(overrideLabel))) {
+      this.#events.push("refusal");
+      if (
+        specs !== (await this.#serviceSpecs()) ||
+        before.some((container) => !container.isRunning())
+      )
+        throw new Error(`a refused command changes the services: ${line}`);
+    }
     for (const [from, to] of renamesBetween(before, after)) {
       this.#oracle.rename(from, to);
       this.#events.push("rename");
     }
     // A first deploy that fails leaves its new services running, so its warnings hold for these.
-    const staying = after.filter(({ service }) => !before.some((one) => one.service === service));
+    const staying = after.filter(({ service }) => !before.some((old) => old.service === service));
     const holds = (text: string) =>
       isOk || staying.some(({ service }) => text.includes(`${service} `));
     const closed = this.#oracle.told(isExcused ? output.split("\n").filter(holds) : [], after);
@@ -192,9 +257,22 @@ export class ScenarioRunner {
     return { isOk, output, closed };
   }
 
-  async #inject({ kind, host, afterMs }: Fault): Promise<void> {
-    await this.#driver.sleep(afterMs);
-    await this.#driver.inject(kind, host).catch((error: unknown) => {
+  async #inject({ kind, host: target, afterMs }: Fault): Promise<void> {
+    const driver = this.#driver;
+    await driver.sleep(afterMs);
+    const host = await this.#hostOf(target);
+    const before = await driver.containers();
+    // A database's first save may come too late for its node to report it.
+    for (const container of before.filter(({ program }) => program.image === databaseImage))
+      this.#oracle.visit(container, false, kind === "outage");
+    const isFree = ({ service }: LiveContainer) => service === `${stack}_free`;
+    const checkFailover = async () => {
+      if (!before.some(isFree)) return;
+      await untilAtRest(driver, "a host is down");
+      if (!(await driver.containers()).some(isFree))
+        throw new Error("a service without local data does not fail over");
+    };
+    await driver.inject(kind, host, checkFailover).catch((error: unknown) => {
       this.#oracle.violations.push(`${kind} of ${host}: ${errorMessage(error)}`);
     });
     this.#events.push(kind);

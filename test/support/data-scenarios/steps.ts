@@ -1,77 +1,26 @@
-import { must } from "../../../src/base/assert.ts";
 import { type Random, randomInteger } from "../../../src/base/random.ts";
 import { seededRandom } from "../seeded-random.ts";
-import {
-  type Edit,
-  type Hostname,
-  hostnames,
-  paths,
-  type ServiceName,
-  sources,
-  stack,
-} from "./project.ts";
-
-/** After an "outage" the host returns only when the cluster has given its tasks up. */
-export const faultKinds = ["crash", "daemon", "power", "leader", "outage"] as const;
-
-export interface Fault {
-  readonly kind: (typeof faultKinds)[number];
-  readonly host: Hostname;
-  /** From the start of its step. */
-  readonly afterMs: number;
-}
-
-/** One event of a scenario. Each makes sense after any others, so that a scenario can be shortened. */
-export interface Step {
-  /** Deploys the project with these edits. They are dropped if that fails. */
-  readonly edits?: readonly Edit[];
-  readonly failing?: ServiceName;
-  /** Adds `-V` to the deploy. */
-  readonly renews?: boolean;
-  /** Command lines of `skep`. VOLUME stands for some volume that is in use. */
-  readonly commands?: readonly string[];
-  /** Backs up some volume that is in use, and restores it a moment later. */
-  readonly restores?: boolean;
-  readonly fault?: Fault;
-  /** If Skep says that data is left behind or set aside, the user runs the command that it names. */
-  readonly regrets?: boolean;
-  /** For examples: the step must succeed, and no warning excuses a missing marker. */
-  readonly keepsAll?: boolean;
-}
-
-// Two scenarios in three mostly repeat a few edits, because these would seldom meet by chance.
-const editsOfData = (source: string): Edit[] => [
-  ...["", "anonymous", source, source].map(
-    (one): Edit => ({ service: "app", mounts: { "/data": one } }),
-  ),
-  ...["", source].map((one): Edit => ({ service: "side", mounts: { "/data": one } })),
-  { service: "job" },
-];
-const editsOfFiles: readonly Edit[] = [
-  ...[1, 2, 3].map((filesVersion) => ({ filesVersion })),
-  ...(["app", "side"] as const).flatMap((service): Edit[] => [
-    { service, mounts: { "/data": "./conf" } },
-    { service, mounts: { "/app/app.conf": "./app.conf" }, changesFiles: false },
-    { service, mounts: { "/app/app.conf": "./conf/app.conf" }, changesFiles: false },
-    { service, changesFiles: true },
-  ]),
-];
+import { pick } from "./pick.ts";
+import { type Edit, hostnames, paths, sources, stack } from "./project.ts";
+import { faultKinds, type Step } from "./step.ts";
+import { drawTheme, type Theme } from "./themes.ts";
 
 /** The first deploy of a project, and further steps up to `length`. */
-export function drawScenario(seed: number, length: number): Step[] {
+export function drawScenario(
+  seed: number,
+  length: number,
+  { hasSharedFolder = false } = {},
+): Step[] {
   const random = seededRandom(seed);
-  const favourites = pick(random, [
-    [],
-    editsOfData(pick(random, sources["/data"].slice(3))),
-    editsOfFiles,
-  ]);
-  const first: Edit[] = [
+  const theme = drawTheme(seed, random, hasSharedFolder);
+  const first = theme.first ?? [
     { service: "app" },
-    ...drawEdits(random, favourites, randomInteger(random, 1, 5)),
+    ...drawEdits(random, theme, randomInteger(random, 1, 5)),
   ];
+  const opening = [{ edits: first }, ...(theme.second ? [theme.second] : [])];
   return [
-    { edits: first },
-    ...Array.from({ length: length - 1 }, () => drawStep(random, favourites)),
+    ...opening,
+    ...Array.from({ length: length - opening.length }, () => drawStep(random, theme)),
   ];
 }
 
@@ -100,19 +49,23 @@ function simpler(step: Step): Step[][] {
   ];
 }
 
-function drawStep(random: Random, favourites: readonly Edit[]): Step {
+function drawStep(random: Random, theme: Theme): Step {
   const chance = (share: number) => random.float() < share;
   const host = pick(random, hostnames);
-  if (chance(0.2)) return { fault: { kind: pick(random, faultKinds), host, afterMs: 0 } };
   const kind = pick(random, faultKinds.slice(0, -1));
   const common = {
     ...(chance(0.2) && { fault: { kind, host, afterMs: randomInteger(random, 0, 1_500) } }),
     ...(chance(0.4) && { regrets: true }),
   };
+  if (theme.steps && chance(theme.isExclusive ? 0.85 : 0.55))
+    return { ...common, ...pick(random, theme.steps) };
+  if (theme.isExclusive) return { edits: [pick(random, theme.edits)], ...common };
+  if (chance(0.2)) return { fault: { kind: pick(random, faultKinds), host, afterMs: 0 } };
   if (chance(0.1)) return { restores: true, ...common };
+  if (chance(0.04)) return { unmounts: "app", ...common };
   if (chance(0.4)) return { commands: drawCommands(random), ...common };
   return {
-    edits: drawEdits(random, favourites, randomInteger(random, 1, 3)),
+    edits: drawEdits(random, theme, randomInteger(random, 1, 3)),
     ...(chance(0.2) && { failing: pick(random, ["app", "app", "side", "job"] as const) }),
     ...(chance(0.07) && { renews: true }),
     ...common,
@@ -140,9 +93,9 @@ function drawCommands(random: Random): string[] {
   ]);
 }
 
-function drawEdits(random: Random, favourites: readonly Edit[], count: number): Edit[] {
+function drawEdits(random: Random, theme: Theme, count: number): Edit[] {
   return Array.from({ length: count }, (): Edit => {
-    if (favourites.length > 0 && random.float() < 0.6) return pick(random, favourites);
+    if (theme.edits.length > 0 && random.float() < 0.6) return pick(random, theme.edits);
     const service = pick(random, ["app", "app", "app", "app", "side", "side", "agent"] as const);
     const path = random.float() < 0.4 ? "/data" : pick(random, paths);
     // A global service has other data on each node, so it shares none with the others.
@@ -164,8 +117,4 @@ function drawEdits(random: Random, favourites: readonly Edit[], count: number): 
       { filesVersion: randomInteger(random, 1, 4) },
     ]);
   });
-}
-
-function pick<T>(random: Random, items: readonly T[]): T {
-  return must(items[Math.floor(random.float() * items.length)], "an item");
 }

@@ -1,12 +1,16 @@
 import type { ResolveHook } from "node:module";
 
-/** The product's modules that would take real time, by the ends of their names. */
+/** The product's modules that would take real time or need real hosts, by the ends of their names. */
 const standIns = {
   "node:fs/promises": "./files.js",
   "node:child_process": "./no-git.js",
   "/src/base/command.js": "./commands.js",
+  "/src/base/kernel/mount-table.js": "./mount-table.js",
   "/src/base/kernel/sync-file-system.js": "./sync.js",
   "/src/cli/pause.js": "./pause.js",
+  "/src/model/volumes/other-options.js": "./volume-options.js",
+  "/src/base/user-paths/file-step.js": "./file-step.js",
+  "/src/worker/executor/await-listening.js": "./listening.js",
 };
 
 const product = new URL("../../../../src/", import.meta.url).href;
