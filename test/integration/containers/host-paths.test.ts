@@ -60,7 +60,7 @@ describe("a project with paths of the hosts", function () {
     const services = `
   db: { <<: *base, volumes: [${srv}/new/db:/db] }
   media: { <<: *base, volumes: [${srv}/one:/media:ro, /dev/null:/sink] }
-  logs: { <<: *base, volumes: [${srv}/all:/logs] }
+  logs: { <<: *base, volumes: [${srv}/all:/logs], deploy: { labels: [skep.host-paths=free] } }
   web: { <<: *base, volumes: [uploads:/uploads], deploy: { replicas: 2 } }`;
     site = new DeployProject(cluster.first, "site", { "compose.yaml": composeOf(services) });
   });
@@ -91,7 +91,7 @@ describe("a project with paths of the hosts", function () {
     await skep(cluster.first, "node", "update", "--availability", "active", id);
   });
 
-  it("says in a drain that the data of a path on all nodes does not follow", async () => {
+  it("says in a drain that the data of a freed path does not follow", async () => {
     const [id = ""] = await nodesOfTasks("logs");
     const { stderr } = await cluster.first.skep("node", "update", "--availability", "drain", id);
     assert.match(stderr, /site_logs\.1 writes to \S+all on \S+, and that data does not follow/);

@@ -47,7 +47,7 @@ table("a deploy of database servers", (edit: [Service[], Service[]?]) => check(e
   "is refused for replicas with one volume": [[[db("v", two)]], isRefused],
   "is refused for replicas with one folder": [[[db(aDeviceMount("/srv"), two)]], isRefused],
   "is refused for an autoscaler": [
-    [[withServiceLabels(db("v"), { "skep.autoscale": "min=1 max=3 cpu=60%" })]],
+    [[withServiceLabels(db("v"), { "skep.autoscale": "min=1,max=3,connections=10" })]],
     isRefused,
   ],
   "is refused for replicas on a share, however far apart": [[[db(share, apart)]], isRefused],
