@@ -59,6 +59,8 @@ const rules: Record<string, Rule> = {
   "NodeDescription.bootId": { ifLost: "the node reports it to the next leader" },
   "NodeDescription.unwrittenVolumes": { ifLost: "the node reports it to the next leader" },
   "Task.hasDiverged": { ifLost: "its volumes end with its place in the history, as with 0.5.0" },
+  "VolumeUser.isDatabase": { ifLost: "it is recorded again, unless the service was removed" },
+  "VolumeUser.isReadOnly": { ifLost: "a removed service counts as a writer, as with 0.6.0" },
   "Task.origin": { ifLost: "the task stays where a failover has put it, as with 0.6.0" },
   "Task.outages": { ifLost: "the failure counts as an attempt, as with 0.6.0" },
   "Unreachable.isHealthy": { ifLost: "the node reports it to the next leader" },

@@ -47,6 +47,14 @@ export interface BackupStatusJson {
   };
 }
 
+/** The response of GET /swarm/volumes/{name}/restore-plan. */
+export interface RestorePlanJson {
+  /** The backup of the requested volume. Those of the other volumes show the same instant. */
+  Backup: VolumeBackupJson;
+  /** The volumes that would change, the requested one first, each with the services that would restart. */
+  Volumes: { ID: string; Services: string[] }[];
+}
+
 /** The response of POST /swarm/volumes/{name}/restore. */
 export interface RestoreStartedJson {
   TransferID: string;

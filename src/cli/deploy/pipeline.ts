@@ -83,7 +83,11 @@ async function runSteps(run: Deploy): Promise<void> {
   const built = await buildImages(session, stack, chosen.model, flags, { ...buildOptions, kept });
   const planned = await planRelease(run, inputs, built);
   const guard = undoGuard(turn, built.model, flags);
-  const created = await submit(session, stack, planned.request, flags, { guard });
+  const { mountsMissingVolume } = planned.plan;
+  const created = await submit(session, stack, planned.request, flags, {
+    guard,
+    mountsMissingVolume,
+  });
   await follow(run, created, planned, built);
 }
 

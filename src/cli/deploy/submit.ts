@@ -77,6 +77,14 @@ export async function replanning<T>(
   });
 }
 
+interface SubmitOptions {
+  readonly guard?: UndoGuard;
+  /** The release to roll back to. */
+  readonly to?: number;
+  /** A service mounts an external volume that no node has. The user has been warned. */
+  readonly mountsMissingVolume?: boolean;
+}
+
 /**
  * Asks the leader for a release, or for its dry run, and names what it undoes of others. In a terminal it first asks about
  * that, and about data that services would no longer find. Throws if that is refused, with nothing changed.
@@ -86,7 +94,7 @@ export async function submit(
   stack: string,
   request: ReleaseRequestJson | ReleaseOptionsJson,
   flags: ReleaseFlags,
-  { guard, to }: { readonly guard?: UndoGuard; readonly to?: number } = {},
+  { guard, to, mountsMissingVolume = false }: SubmitOptions = {},
 ): Promise<ReleaseCreatedJson> {
   const { dryRun = false } = flags;
   const body = { ...request, Timeout: timeoutOf(flags) };
@@ -110,7 +118,8 @@ export async function submit(
   for (const line of lines) session.warn(line);
   if (dryRun || !mayStop) return first;
   for (const text of ofData) session.warn(text);
-  if (ofData.length > 0 || (lines.length > 0 && guard?.onUndo === "ask"))
+  const risksData = ofData.length > 0 || (mountsMissingVolume && !Unchanged);
+  if (risksData || (lines.length > 0 && guard?.onUndo === "ask"))
     await confirm("Deploy anyway?", flags);
   const created = await createRelease(session, stack, body, { isDryRun: false, to });
   return { ...created, Warnings: created.Warnings.filter((text) => !ofData.includes(text)) };

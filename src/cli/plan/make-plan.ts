@@ -37,7 +37,7 @@ export async function makePlan(
   resolveImage: ResolveImage,
   built?: ReadonlyMap<string, BuiltImage>,
   since?: Since,
-): Promise<StackPlan> {
+): Promise<StackPlan & { readonly mountsMissingVolume: boolean }> {
   const state = {
     ...(await readState(session, stack)),
     ...(since && { services: since.services }),
@@ -51,7 +51,7 @@ export async function makePlan(
     const specs = serviceSpecs(stack, one, state);
     return { specs, withheld: await withholdPrivileges(session.client, specs) };
   };
-  const [{ specs, withheld }, drafts] = await Promise.all([
+  const [{ specs, withheld }, drafts, missingVolumes] = await Promise.all([
     draftOf(model),
     Promise.all(earlier.map(draftOf)),
     warnOfMissingVolumes(session, model),
@@ -76,7 +76,10 @@ export async function makePlan(
   }
   const warnings = [...steps.warnings, ...withheld];
   const plan = { ...steps, ...images, warnings };
-  return since ? plan : await withFailedJobs(session, plan);
+  const mountsMissingVolume = plan.services
+    .flatMap(({ spec }) => spec.TaskTemplate.ContainerSpec?.Mounts ?? [])
+    .some(({ Source = "" }) => missingVolumes.includes(Source));
+  return { ...(since ? plan : await withFailedJobs(session, plan)), mountsMissingVolume };
 }
 
 /** The user's registry credentials for each image that was not built. */

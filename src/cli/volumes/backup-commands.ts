@@ -45,6 +45,7 @@ export function addBackupCommands(volume: Command, open: OpenSession): void {
       "--node <node>",
       "where to restore it (default: its node if that is up, or one that fits)",
     )
+    .option("-y, --yes", "go on without a question")
     .option("-d, --detach", "do not wait for the result")
     .option("-q, --quiet", "do not show progress")
     .action((name: string | undefined, options: RestoreOptions) =>

@@ -1,10 +1,13 @@
 import { type ClusterVolumeJson, isTracked } from "../../api/wire/cluster-volume.ts";
+import type { RestoreStartedJson } from "../../api/wire/volume-backup.ts";
 import { invalid } from "../../project/values/values.ts";
+import { confirm, mayAsk } from "../input/confirm.ts";
 import { nodeRefOf } from "../input/node-ref.ts";
 import { problemText, type Session, type WaitFlags } from "../session.ts";
-import { timeText } from "./back-up-volume.ts";
 import { parseBackupChoice } from "./backup-choice.ts";
-import { knowingRestores, knowingVolumes } from "./older-versions/unknown-routes.ts";
+import { knowingRestores, knowingVolumes, unlessTooOld } from "./older-versions/unknown-routes.ts";
+import { planLines, timeAndAge } from "./restore-plan.ts";
+import { confirmedQuery } from "./volume-texts.ts";
 import { waitForTransfer } from "./wait-for-transfer.ts";
 import { withWayBack } from "./way-back.ts";
 
@@ -14,7 +17,22 @@ export interface RestoreOptions extends WaitFlags {
   readonly at?: string;
   readonly into?: string;
   readonly node?: string;
+  readonly yes?: boolean;
 }
+
+/** One request to the daemon, which may restore other volumes together with the named one. */
+interface Restore {
+  readonly name: string;
+  readonly query: {
+    readonly at: string | undefined;
+    readonly node: string | undefined;
+    readonly alone: 1 | undefined;
+    readonly volumes?: string;
+  };
+}
+
+/** Runs one step of a restore, and decides whether its error ends the command. */
+type Attempt = (step: () => Promise<void>) => Promise<void>;
 
 /** Runs `volume restore`. */
 export async function restoreVolumes(
@@ -30,29 +48,91 @@ export async function restoreVolumes(
   }
   const at = options.at === undefined ? undefined : parseBackupChoice(options.at, session.now());
   if (options.node === "") throw invalid("--node", "", "a node's hostname or ID");
-  const query = { at, node: options.node && (await nodeRefOf(session, options.node)) };
-  const begun = new Set<string>();
-  const restoreOne = (id: string) =>
-    withWayBack(session, options.into ?? id, options, () =>
-      restore(session, id, query, options, begun),
-    );
-  if (name !== undefined) return await restoreOne(name);
-  if (at !== undefined && !at.includes(":")) {
-    throw invalid("--at", at, "a time, because an ID names the backup of only one volume");
+  const node = options.node && (await nodeRefOf(session, options.node));
+  const query = { at, node, alone: options.alone ? 1 : undefined } as const;
+  if (name === undefined) await restoreAllLost(session, query, options);
+  else await restoreInTurn(session, [{ name, query }], options, (step) => step());
+}
+
+// A volume that cannot be restored does not keep the others from it.
+async function restoreAllLost(
+  session: Session,
+  query: Restore["query"],
+  options: RestoreOptions,
+): Promise<void> {
+  if (query.at !== undefined && !query.at.includes(":")) {
+    throw invalid("--at", query.at, "a time, because an ID names the backup of only one volume");
   }
   const volumes = await knowingVolumes(session.client.clusterVolumes.list());
-  const gone = volumes.filter(hasLostItsData);
-  if (gone.length === 0 && options.quiet !== true) {
+  const restores = volumes.filter(hasLostItsData).map(({ ID }) => ({ name: ID, query }));
+  if (restores.length === 0 && options.quiet !== true) {
     session.print("no volume needs a restore: none is unreachable or lost");
   }
   const problems: string[] = [];
-  // One after the other, so that each node is chosen with the space that the others have taken.
-  for (const { ID } of gone) {
-    if (begun.has(ID)) continue;
-    if (session.interrupted.aborted) problems.push(`volume ${ID} was not restored`);
-    else await restoreOne(ID).catch((e) => problems.push(problemText(e)));
-  }
+  await restoreInTurn(session, restores, options, (step) =>
+    step().catch((error: unknown) => void problems.push(problemText(error))),
+  );
   if (problems.length > 0) throw new Error(problems.join("\n"));
+}
+
+// One after the other, so that each node is chosen with the space that the earlier restores have taken.
+async function restoreInTurn(
+  session: Session,
+  wanted: readonly Restore[],
+  options: RestoreOptions,
+  attempt: Attempt,
+): Promise<void> {
+  // Two restores of `--all` may include the same shared volume. Their plans give it to the first.
+  const restores =
+    mayAsk(options) || wanted.length > 1
+      ? await confirmRestores(session, wanted, options, attempt)
+      : wanted;
+  const begun = new Set<string>();
+  for (const restore of restores) {
+    if (begun.has(restore.name)) continue;
+    await attempt(async () => {
+      if (session.interrupted.aborted) throw new Error(`volume ${restore.name} was not restored`);
+      await withWayBack(session, options.into ?? restore.name, options, async () => {
+        const started = await startRestore(session, restore, options);
+        for (const id of started.Volumes) begun.add(id);
+        if (options.detach !== true) await waitForTransfer(session, started, options);
+      });
+    });
+  }
+}
+
+// Returns requests for exactly the planned volumes. In a terminal it shows the plans first, and asks once. Throws CANCELLED.
+async function confirmRestores(
+  session: Session,
+  wanted: readonly Restore[],
+  options: RestoreOptions,
+  attempt: Attempt,
+): Promise<Restore[]> {
+  const restores: Restore[] = [];
+  const planned = new Set<string>();
+  for (const { name, query } of wanted) {
+    if (planned.has(name)) continue;
+    await attempt(async () => {
+      const whole = await unlessTooOld(
+        session.client.backups.planRestore(name, { ...query, into: options.into }),
+      );
+      if (whole === undefined) {
+        const others = options.alone ? "" : ", and may replace every volume that was saved with it";
+        if (mayAsk(options))
+          session.warn(
+            `the managers are too old to preview a restore: it replaces volume ${options.into ?? name}${others}`,
+          );
+        restores.push({ name, query });
+        return;
+      }
+      const plan = { ...whole, Volumes: whole.Volumes.filter(({ ID }) => !planned.has(ID)) };
+      for (const { ID } of plan.Volumes) planned.add(ID);
+      if (mayAsk(options)) for (const line of planLines(plan, session.now())) session.print(line);
+      restores.push({ name, query: { ...query, ...confirmedQuery(plan) } });
+    });
+  }
+  if (restores.length > 0) await confirm("Restore, and set the present data aside?", options);
+  return restores;
 }
 
 // A volume that a user has removed has no node any more. One without a copy to choose from waits for its backup.
@@ -63,28 +143,25 @@ function hasLostItsData(volume: ClusterVolumeJson): boolean {
   return ["unreachable", "lost"].includes(State) && NodeID !== "";
 }
 
-// `begun` collects the volumes whose restore has begun.
-async function restore(
+async function startRestore(
   session: Session,
-  name: string,
-  query: { readonly at: string | undefined; readonly node: string | undefined },
+  { name, query }: Restore,
   options: RestoreOptions,
-  begun: Set<string>,
-): Promise<void> {
-  const alone = options.alone === true ? 1 : undefined;
+): Promise<RestoreStartedJson> {
   const { into = name } = options;
   const { backups } = session.client;
   const started = await (into === name
-    ? knowingVolumes(backups.restore(name, { ...query, alone }))
-    : knowingRestores(backups.restoreInto(name, into, { ...query, alone })));
+    ? knowingVolumes(backups.restore(name, query))
+    : knowingRestores(backups.restoreInto(name, into, query)));
   const { ID, Time } = started.Backup;
-  for (const id of started.Volumes) begun.add(id);
   if (options.quiet !== true) {
     const from = into === name ? "" : `, from volume ${name}`;
-    session.print(`volume ${into}: restoring backup ${ID.slice(0, 8)} of ${timeText(Time)}${from}`);
+    session.print(
+      `volume ${into}: restoring backup ${ID.slice(0, 8)} of ${timeAndAge(Time, session.now())}${from}`,
+    );
     for (const id of started.Volumes.filter((one) => one !== into)) {
       session.print(`volume ${id}: restoring the same instant, because a task writes both`);
     }
   }
-  if (options.detach !== true) await waitForTransfer(session, started, options);
+  return started;
 }

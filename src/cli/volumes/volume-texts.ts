@@ -3,7 +3,7 @@ import type {
   StaleCopyJson,
   TransferJson,
 } from "../../api/wire/cluster-volume.ts";
-import type { BackupStatusJson } from "../../api/wire/volume-backup.ts";
+import type { BackupStatusJson, RestorePlanJson } from "../../api/wire/volume-backup.ts";
 import { elapsedInWords } from "../../base/elapsed.ts";
 import { formatBytes } from "../../base/size.ts";
 import { formatAge, parseTime, shortId } from "../output/units.ts";
@@ -75,4 +75,9 @@ export function volumeNotes(volume: ClusterVolumeJson, nowMs: number): string[] 
   if (BackupError !== undefined)
     notes.push(`the last backup of volume ${ID} failed: ${BackupError}`);
   return notes;
+}
+
+/** Pure: the parameters that make a restore change exactly what the plan shows, even if a newer backup arrives. */
+export function confirmedQuery({ Backup, Volumes }: RestorePlanJson) {
+  return { at: Backup.ID, volumes: Volumes.map(({ ID }) => ID).join(",") };
 }

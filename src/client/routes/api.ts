@@ -228,6 +228,10 @@ export abstract class Api<Stream, Upload> extends Caller<Stream, Upload> {
     forget: this.at("/swarm/volumes/{name}/backups").delete<backup.ForgottenJson>,
     status: this.at("/swarm/volumes/{name}/backup").get<backup.BackupStatusJson>,
     start: this.at("/swarm/volumes/{name}/backup").post<IdJson>,
+    planRestore: this.at("/swarm/volumes/{name}/restore-plan").get<
+      backup.RestorePlanJson,
+      Restore & Texts<"into">
+    >,
     restore: this.at("/swarm/volumes/{name}/restore").post<Restoring, Restore>,
     restoreInto: this.at("/swarm/volumes/{name}/restore/{target}").post<Restoring, Restore>,
     verify: this.at("/swarm/volumes/{name}/verify").post<backup.VerifyStartedJson, Texts<"at">>,
@@ -311,7 +315,7 @@ type CurvesQuery = Period &
   Texts<"name" | "stack" | "service" | "node" | "after"> &
   Record<"kind" | "measures", string | readonly string[]> & { points: number };
 type UseQuery = Texts<"node" | "copy"> & Flags<"empty" | "alone">;
-type Restore = Texts<"at" | "node"> & Flags<"alone">;
+type Restore = Texts<"at" | "node" | "volumes"> & Flags<"alone">;
 type ImageSource = Texts<
   "fromImage" | "tag" | "fromSrc" | "repo" | "message" | "platform" | "changes"
 >;

@@ -12,6 +12,7 @@ import { Status } from "../components/status.tsx";
 import { type Columns, Table } from "../components/table.tsx";
 import { Age, timeText } from "../components/values.tsx";
 import { useLoaded, usePolled } from "../state/use-polled.ts";
+import { RestoreButton } from "./restore-button.tsx";
 
 interface Props {
   readonly volume: ClusterVolumeJson;
@@ -58,7 +59,7 @@ export function Backups(props: Props) {
 }
 
 // Each listing runs restic on the repository, so the list is read only when a backup has changed it.
-function BackupList({ volume, name, onChange, revision }: Props & { readonly revision: string }) {
+function BackupList({ name, onChange, revision }: Props & { readonly revision: string }) {
   const loaded = useLoaded(api.backups.list, [name], revision);
   const { rows, more } = useFirstRows((loaded.value ?? []).toReversed(), 15);
   const columns: Columns<VolumeBackupJson> = {
@@ -67,22 +68,7 @@ function BackupList({ volume, name, onChange, revision }: Props & { readonly rev
     Size: ({ Size }) => formatBytes(Size),
     Node: ({ Hostname }) => Hostname,
     ID: ({ ID }) => <code>{ID.slice(0, 8)}</code>,
-    Actions: ({ ID, Time }) => (
-      <ConfirmButton
-        label="Restore"
-        title={`Restore ${volume.ID}`}
-        danger
-        action={() => api.backups.restore(name, { at: ID }).then(onChange)}
-      >
-        <p>
-          Its tasks restart with the data of <strong>{timeText(Time)}</strong>, also in the other
-          volumes that were saved with it.
-        </p>
-        <p>
-          The present data stays as a stale copy, to which <code>skep volume use</code> returns.
-        </p>
-      </ConfirmButton>
-    ),
+    Actions: (backup) => <RestoreButton name={name} backup={backup} onChange={onChange} />,
   };
   return (
     <>

@@ -22,7 +22,8 @@ export function isGivingUp(view: ReleaseView, service: Mounter, name: string): b
   return !mountsVolume({ ...service, spec: goalOf(view, service) }, name);
 }
 
-function goalOf(view: ReleaseView, { id, spec }: Mounter): Service["spec"] {
+/** Pure: the spec that the service will have once the release that is under way has ended; null if that removes it. */
+export function goalOf(view: ReleaseView, { id, spec }: Mounter): Service["spec"] {
   const release = releasesOf(view, stackOfSpec(spec)).find(isUnderWay);
   const step = release?.steps.find(({ serviceId }) => serviceId === id);
   if (step === undefined || step.action === "STEP_KEEP") return spec;

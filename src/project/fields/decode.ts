@@ -1,5 +1,6 @@
 import { isRow, noteSuffix, type Row, type Table, treatmentOf } from "../../api/fields/field.ts";
 import { formatDuration, readDurationNanos } from "../../base/duration.ts";
+import { editDistance } from "../../base/edit-distance.ts";
 import { type Entry, isNull, kindName, type ScalarTree, type Tree, textOf } from "../load/tree.ts";
 import type { Problems } from "../problems.ts";
 import { shellWords } from "../values/shell-words.ts";
@@ -220,23 +221,9 @@ function unknownKey(key: string, path: string, keys: readonly string[]): string 
   const near =
     key.length > 50
       ? undefined
-      : keys.find((each) => distance(each, key) <= (key.length > 4 ? 2 : 1));
+      : keys.find((each) => editDistance(each, key) <= (key.length > 4 ? 2 : 1));
   const hint = near === undefined ? "" : `; did you mean ${near}?`;
   return `${path === "" ? "the file" : path} has no key ${key}${hint}`;
-}
-
-// The Levenshtein distance: the number of letters to change, add or remove.
-function distance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, index) => index);
-  for (let i = 1; i <= a.length; i += 1) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j += 1) {
-      const cost = a[i - 1] === b[j - 1] ? 0 : 1;
-      next.push(Math.min((next[j - 1] ?? 0) + 1, (row[j] ?? 0) + 1, (row[j - 1] ?? 0) + cost));
-    }
-    row = next;
-  }
-  return row[b.length] ?? 0;
 }
 
 // This is what a variable without a value leaves, and Docker takes it as "not set".

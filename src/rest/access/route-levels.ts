@@ -70,7 +70,12 @@ const table: readonly (readonly [Level, ByMethod])[] = [
   [
     "deploy",
     {
-      GET: ["/distribution/{name*}/json", "/runs/{id}/json", "/stacks/{name}/variables/values"],
+      GET: [
+        "/distribution/{name*}/json",
+        "/runs/{id}/json",
+        "/stacks/{name}/variables/values",
+        "/swarm/volumes/{name}/restore-plan",
+      ],
       POST: [
         ...["/auth", "/build", "/build/session", "/secrets/{id}/update", "/configs/{id}/update"],
         ...stackObjects.map((list) => `${list}/create`),

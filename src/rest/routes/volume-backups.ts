@@ -3,6 +3,7 @@ import {
   type FetchedJson,
   type ForgottenJson,
   fetchedHeader,
+  type RestorePlanJson,
   type RestoreStartedJson,
   type VerifyStartedJson,
 } from "../../api/wire/volume-backup.ts";
@@ -30,6 +31,12 @@ export const volumeBackupRoutes: readonly Route[] = [
   { method: "DELETE", pattern: "/swarm/volumes/{name}/backups", handler: forget, cluster: true },
   { method: "GET", pattern: "/swarm/volumes/{name}/backup", handler: status, cluster: true },
   { method: "POST", pattern: "/swarm/volumes/{name}/backup", handler: backUp, cluster: true },
+  {
+    method: "GET",
+    pattern: "/swarm/volumes/{name}/restore-plan",
+    handler: planRestore,
+    cluster: true,
+  },
   { method: "POST", pattern: "/swarm/volumes/{name}/restore", handler: restore, cluster: true },
   {
     method: "POST",
@@ -70,11 +77,28 @@ async function backUp(request: RestRequest, { backend }: RestContext): Promise<R
   return ok({ ID: backupId } satisfies IdJson);
 }
 
-// The repository is read here, because that may take longer than a call to the leader may. The target is part of the
-// path, because an older daemon would ignore a parameter and restore the source itself.
+// The target is part of the path, because an older daemon would ignore a parameter and restore the source itself.
 async function restore(request: RestRequest, context: RestContext): Promise<Reply> {
+  const { backup, message } = await readRestore(request, context, volumeOf(request, "target"));
+  const started = transferStartedJson(
+    await volumeCall(context.backend.cluster.restoreVolume(message)),
+  );
+  return ok({ ...started, Backup: volumeBackupJson(backup) } satisfies RestoreStartedJson);
+}
+
+async function planRestore(request: RestRequest, context: RestContext): Promise<Reply> {
+  const { backup, message } = await readRestore(request, context, request.query.get("into") ?? "");
+  const { volumes } = await volumeCall(context.backend.cluster.getRestorePlan(message));
+  return ok({
+    Backup: volumeBackupJson(backup),
+    Volumes: volumes.map(({ ref, services }) => ({ ID: ref, Services: services })),
+  } satisfies RestorePlanJson);
+}
+
+// Builds the message for the leader. The repository is read here, because that may exceed the deadline of a call.
+async function readRestore(request: RestRequest, context: RestContext, into: string) {
   const source = volumeOf(request);
-  const target = volumeOf(request, "target") || source;
+  const target = into || source;
   const node = request.query.get("node");
   if (node === "") throw badRequest("the parameter node is empty: give a node's hostname or ID");
   const isAlone = queryFlag(request.query, "alone");
@@ -87,15 +111,30 @@ async function restore(request: RestRequest, context: RestContext): Promise<Repl
     const isSource = target !== source && set.some(({ volumeId }) => volumeId === ref);
     return ref === undefined || isSource ? [] : savedVolume(ref, other);
   });
-  const call = context.backend.cluster.restoreVolume({
+  const confirmed = request.query.get("volumes")?.split(",");
+  const message = {
     ...savedVolume(target, backup),
     ...(target === source ? { stack: backup.stack ?? "" } : { isFromOther: true }),
-    companions,
+    companions: confirmed ? confirmedCompanions(confirmed, target, companions) : companions,
+    ...(confirmed && { isConfirmed: true }),
     alone: isAlone,
     node: node ?? "",
-  });
-  const started = transferStartedJson(await volumeCall(call));
-  return ok({ ...started, Backup: volumeBackupJson(backup) } satisfies RestoreStartedJson);
+  };
+  return { backup, message };
+}
+
+function confirmedCompanions(
+  ids: readonly string[],
+  target: string,
+  saved: readonly SavedVolume[],
+): SavedVolume[] {
+  const available = [target, ...saved.map(({ ref }) => ref)];
+  if (!ids.includes(target) || !ids.every((id) => available.includes(id))) {
+    throw badRequest(
+      `the parameter volumes must include ${target}, and only volumes of this backup: ${available.join(", ")}`,
+    );
+  }
+  return saved.filter(({ ref }) => ids.includes(ref));
 }
 
 async function verify(request: RestRequest, context: RestContext): Promise<Reply> {

@@ -233,6 +233,7 @@ export class FakeCluster implements ClusterApi {
   readonly backUpVolume: ClusterApi["backUpVolume"] = noVolume;
   readonly getBackupStatus: ClusterApi["getBackupStatus"] = noVolume;
   readonly verifyVolume: ClusterApi["verifyVolume"] = noVolume;
+  readonly getRestorePlan: ClusterApi["getRestorePlan"] = noVolume;
   readonly restoreVolume: ClusterApi["restoreVolume"] = noVolume;
   readonly removeVolume: ClusterApi["removeVolume"] = noVolume;
   readonly findPaths: ClusterApi["findPaths"] = async () => ({ paths: [] });

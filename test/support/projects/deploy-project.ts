@@ -4,9 +4,11 @@ import type { ReleaseJson } from "../../../src/api/wire/release.ts";
 import type { ServiceJson } from "../../../src/api/wire/service.ts";
 import type { TaskJson } from "../../../src/api/wire/task.ts";
 import { type CommandResult, tryCommand } from "../../../src/base/command.ts";
+import { shellWord } from "../../../src/base/shell-word.ts";
 import { getJson } from "../cluster/test-cluster.ts";
 import { binaries, type TestDaemon } from "../cluster/test-daemon.ts";
 import { writeFiles } from "../folders.ts";
+import { Terminal } from "../programs/terminal.ts";
 import { until } from "../until.ts";
 
 /** The command of a web server in the test image, which serves /www and ends at once when it is stopped. */
@@ -38,6 +40,27 @@ export class DeployProject {
     const { exitCode, stdout, stderr } = await this.run(line);
     if (exitCode === expected) return stdout + stderr;
     throw new Error(`skep ${line}: exit ${exitCode}: ${stdout}${stderr}`);
+  }
+
+  /** Runs a command in a terminal, and answers its question. `meanwhile` runs while the question is open. */
+  async answer(
+    line: string,
+    reply: "y" | "n",
+    meanwhile?: () => Promise<unknown>,
+  ): Promise<{ asked: string; outcome: string }> {
+    const command = [binaries.skep, ...this.#args(line)].map(shellWord).join(" ");
+    const terminal = new Terminal(
+      `cd ${shellWord(this.folder)} && ${command}; echo "exit $?"`,
+      process.env,
+    );
+    try {
+      const asked = await terminal.type("", /\[y\/N\]|exit \d/, 120_000);
+      if (!asked.includes("[y/N]")) throw new Error(`skep ${line} did not ask: ${asked}`);
+      await meanwhile?.();
+      return { asked, outcome: await terminal.type(`${reply}\r`, /exit \d/, 240_000) };
+    } finally {
+      terminal.close();
+    }
   }
 
   /** Starts a command that the test will kill. */

@@ -1,6 +1,6 @@
 import { type Addition, firstVersion } from "../../../api/syntax/older-versions/first-versions.ts";
 
-import { hasReason } from "../../../client/routes/api-error.ts";
+import { hasReason, hasStatus } from "../../../client/routes/api-error.ts";
 
 /** Awaits a call below /swarm/volumes, and explains the answer of a daemon that lacks the route. */
 export function knowingVolumes<T>(call: Promise<T>): Promise<T> {
@@ -21,5 +21,15 @@ export async function knowing<T>(call: Promise<T>, what: string, addition: Addit
     throw new Error(
       `this daemon does not know ${what}; that needs Skep ${firstVersion(addition)} or later on the managers`,
     );
+  }
+}
+
+/** Resolves with undefined if the daemon lacks the route, or the leader the request. */
+export async function unlessTooOld<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (hasReason(error, "unknown-route") || hasStatus(error, 501)) return undefined;
+    throw error;
   }
 }

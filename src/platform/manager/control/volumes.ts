@@ -1,9 +1,11 @@
 import { newId } from "../../../base/ids.ts";
+import type { RestoreVolumeRequest } from "../../../gen/skep/RestoreVolumeRequest.ts";
 import { whenLeading } from "../../../manager/common/not-leader.ts";
 import { resolve } from "../../../manager/common/resolve.ts";
 import type { ControlMethods } from "../../../manager/control/methods.ts";
 import { requireFeature } from "../../../model/features/availability.ts";
 import type { Feature } from "../../../model/features/features.ts";
+import { servicesNeeding } from "../../../model/volumes/tracking.ts";
 import type { Transaction } from "../../../store/store-view.ts";
 import { backupStatus, requestBackup, requestRestore } from "../data/backups/backup-requests.ts";
 import { requestVerify } from "../data/backups/verify/verification.ts";
@@ -23,6 +25,7 @@ type VolumeMethods = Pick<
   | "findPaths"
   | "backUpVolume"
   | "getBackupStatus"
+  | "getRestorePlan"
   | "restoreVolume"
   | "verifyVolume"
 >;
@@ -43,6 +46,10 @@ export function volumeMethods(deps: PlatformControlDeps): VolumeMethods {
       requireFeature(tx, feature, `volume ${ref}`);
       return make(tx);
     });
+  }
+  function restore(tx: Transaction, request: RestoreVolumeRequest) {
+    const node = request.node === "" ? undefined : resolve(tx, "node", request.node);
+    return requestRestore(tx, request, node, context());
   }
   return {
     async listVolumes({ ref }) {
@@ -81,10 +88,17 @@ export function volumeMethods(deps: PlatformControlDeps): VolumeMethods {
       change("backups", ref, (tx) => ({ backupId: requestBackup(tx, ref, nextId) })),
     verifyVolume: (request) =>
       change("restores", request.ref, (tx) => ({ id: requestVerify(tx, request, nextId()) })),
-    restoreVolume: (request) =>
-      change("backups", request.ref, (tx) => {
-        const node = request.node === "" ? undefined : resolve(tx, "node", request.node);
-        return requestRestore(tx, request, node, context());
-      }),
+    restoreVolume: (request) => change("backups", request.ref, (tx) => restore(tx, request)),
+    async getRestorePlan(request) {
+      await readBarrier();
+      const scratch = store.begin(); // Never committed.
+      requireFeature(scratch, "backups", `volume ${request.ref}`);
+      const volumes = restore(scratch, request).volumeIds.flatMap(
+        (id) => scratch.get("volume", id) ?? [],
+      );
+      return {
+        volumes: volumes.map((volume) => ({ ref: volume.id, services: servicesNeeding(volume) })),
+      };
+    },
   };
 }

@@ -31,7 +31,7 @@ import { withoutDowngrades } from "./databases.ts";
 import { assertRelease } from "./invariants.ts";
 import { dropSurplus } from "./kept.ts";
 import { withLaterCommit } from "./later-commit.ts";
-import { otherServices, serviceSteps, trySteps } from "./plan-steps.ts";
+import { otherServices, type StepWarnings, serviceSteps, trySteps } from "./plan-steps.ts";
 import { encryptionWarnings, putObjects } from "./put-objects.ts";
 import { withGivenValues, withRetainedFiles } from "./rollback-values.ts";
 import { formerFilesWarnings, withUntouched } from "./untouched.ts";
@@ -101,7 +101,7 @@ export function acceptRelease(
     failure: null,
     endedAt: null,
   };
-  const { steps, warnings } = inOrder(
+  const { steps, warnings, duplicateVolumes } = inOrder(
     serviceSteps(tx, request, content, objects),
     removals,
     (tried) => {
@@ -164,7 +164,12 @@ export function acceptRelease(
   tx.create("release", stored);
   allowPatches(tx, stored);
   dropSurplus(tx, stack);
-  return { ...answer, release, isUnchanged: false, dataChanges: { texts: ofData.changes } };
+  return {
+    ...answer,
+    release,
+    isUnchanged: false,
+    dataChanges: { texts: [...ofData.changes, ...duplicateVolumes] },
+  };
 }
 
 function allowPatches(tx: Transaction, { steps }: Release): void {
@@ -183,12 +188,12 @@ function oneAtATime({ stack, number, origin }: Release): ClusterError {
 function inOrder(
   services: readonly ReleaseStep[],
   removals: readonly ReleaseStep[],
-  tryOut: (steps: readonly ReleaseStep[]) => string[],
-): { steps: ReleaseStep[]; warnings: string[] } {
+  tryOut: (steps: readonly ReleaseStep[]) => StepWarnings,
+): { steps: ReleaseStep[] } & StepWarnings {
   const tried = (early: readonly ReleaseStep[], at: number) => {
     const late = removals.filter((step) => !early.includes(step));
     const steps = [...services.toSpliced(at, 0, ...early), ...late];
-    return { steps, warnings: tryOut(steps) };
+    return { steps, ...tryOut(steps) };
   };
   try {
     return tried([], 0);

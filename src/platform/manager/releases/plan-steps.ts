@@ -103,6 +103,12 @@ export function otherServices(
   return { removals, strays: strays.sort((a, b) => a.localeCompare(b)) };
 }
 
+export interface StepWarnings {
+  readonly warnings: string[];
+  /** Those of the warnings which say that a service gets a duplicate of a volume. The CLI asks about them. */
+  readonly duplicateVolumes: string[];
+}
+
 /**
  * Makes all changes in a transaction that must not be committed, and returns the warnings. Throws the first
  * refusal, with the name in `details.service`.
@@ -112,7 +118,7 @@ export function trySteps(
   steps: readonly ReleaseStep[],
   isRollback: boolean,
   context: MoveContext,
-): string[] {
+): StepWarnings {
   const changing = steps.filter(({ action }) => action !== "STEP_KEEP");
   const warnings = changing.flatMap((step) => {
     // Recording checks nothing, and only a rollback's spec has been checked before.
@@ -131,7 +137,9 @@ export function trySteps(
   const written = changing.flatMap(
     ({ name, spec }) => (spec && trial.byName("service", name)) ?? [],
   );
-  return [...warnings, ...jointWarnings(trial, written).filter((text) => !warnings.includes(text))];
+  const duplicateVolumes = jointWarnings(trial, written);
+  warnings.push(...duplicateVolumes.filter((text) => !warnings.includes(text)));
+  return { warnings, duplicateVolumes };
 }
 
 // The services of the present release, and those that a failed one has created and left.

@@ -1,4 +1,5 @@
 import { stackLabel } from "../../../api/syntax/stack-label.ts";
+import type { RestoreVolumeRequestInput } from "../../../gen/skep/RestoreVolumeRequest.ts";
 import type { VolumeInfo } from "../../../gen/skep/VolumeInfo.ts";
 import type { VolumeBackup } from "../../../model/backups/backup-series.ts";
 import { declaredOwnerOf } from "../../../model/volumes/owner.ts";
@@ -23,19 +24,40 @@ export function stackVolumes(cluster: ClusterApi, deployer: Deployer): Partial<C
       cluster.backUpVolume({ ref: await ownVolume(cluster, deployer, ref) }),
     getBackupStatus: async ({ ref }) =>
       cluster.getBackupStatus({ ref: await ownVolume(cluster, deployer, ref) }),
-    async restoreVolume(request) {
+    restoreVolume: async (request) =>
+      cluster.restoreVolume(await ownRestore(cluster, deployer, request)),
+    async getRestorePlan(request) {
+      const { volumes } = await cluster.getRestorePlan(
+        await ownRestore(cluster, deployer, request),
+      );
       const names = await readStackNames(cluster, deployer);
-      const needs = ({ ref = "" }) => needsOfId("change", ref, request.stack ?? "", names);
-      deployer.require(needs(request));
-      // The leader refuses if the volume cannot do without one of the others.
-      const companions = (request.companions ?? []).filter((one) => deployer.has(needs(one)));
-      return await cluster.restoreVolume({ ...request, companions });
+      const isVisible = (service: string) => !names.isOfOtherStack(service);
+      return {
+        volumes: volumes.map(({ ref, services }) => ({
+          ref,
+          services: services.filter(isVisible),
+        })),
+      };
     },
     verifyVolume: async (request) =>
       cluster.verifyVolume({ ...request, ref: await ownVolume(cluster, deployer, request.ref) }),
     removeVolume: async (request) =>
       cluster.removeVolume({ ...request, ref: await ownVolume(cluster, deployer, request.ref) }),
   };
+}
+
+/** The request without the companions that the user may not change. Throws a Refusal if it insists on such a volume. */
+async function ownRestore(
+  cluster: ClusterApi,
+  deployer: Deployer,
+  request: RestoreVolumeRequestInput,
+): Promise<RestoreVolumeRequestInput> {
+  const names = await readStackNames(cluster, deployer);
+  const needs = ({ ref = "" }) => needsOfId("change", ref, request.stack ?? "", names);
+  const { companions = [], isConfirmed } = request;
+  deployer.require([request, ...(isConfirmed ? companions : [])].flatMap(needs));
+  // The leader refuses if the volume cannot do without one of the others.
+  return { ...request, companions: companions.filter((other) => deployer.has(needs(other))) };
 }
 
 /** Throws a Refusal unless all that `ref` names belongs to the user's stacks. Resolves with `ref`. */

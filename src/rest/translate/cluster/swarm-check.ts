@@ -111,6 +111,7 @@ function findingsJson(node: NodeForecast, host: CheckedHost | undefined): Findin
   return [
     ...line("down", node.down),
     ...line("availability", node.availability),
+    ...node.duplicateVolumes.flatMap((risk) => line("duplicate", risk)),
     ...line("reboot", rebootReason === "" ? null : reboot),
     ...problems.flatMap(({ text, remedy }) =>
       line("doctor", { text, remedy: `on ${node.hostname}: ${remedy}` }),

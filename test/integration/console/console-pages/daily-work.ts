@@ -174,6 +174,7 @@ export function dailyWork(current: () => Visit): void {
       await page.getByRole("table", { name: "Backups" }).waitFor();
       await look("volume");
       await press("Restore");
+      await see("store_data, which restarts store_");
       await confirm();
       await until("the former data as a stale copy", 90_000, async () => {
         const [volume] = await getJson<ClusterVolumeJson[]>(first, "/swarm/volumes/store_data");

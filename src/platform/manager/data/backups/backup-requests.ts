@@ -13,11 +13,10 @@ import { declaredOwnerOf } from "../../../../model/volumes/owner.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
-import { companionsOf } from "../volumes/companions.ts";
+import { consistencyGroupOf, isUnused } from "../volumes/consistency-group.ts";
 import { listVolumes } from "../volumes/list-volumes.ts";
 import { noSuchVolume } from "../volumes/remove-volumes.ts";
 import { checkIdle, startTransfer, type TransferContext } from "../volumes/start-transfer.ts";
-import { usersOf } from "../volumes/volume-tasks.ts";
 import { backupObstacle } from "./backup-obstacle.ts";
 import { dueMsOf, noBackups, reportOf } from "./plan-backup.ts";
 import { restoreTarget } from "./restore-target.ts";
@@ -53,7 +52,7 @@ export function backupStatus(view: StoreView, ref: string): GetBackupStatusRespo
   };
 }
 
-/** Begins the restore of a volume, and of those companions that tasks still write together with it. */
+/** Begins the restore of a volume, and of its consistency group. */
 export function requestRestore(
   tx: Transaction,
   request: Omit<RestoreVolumeRequest, "node">,
@@ -70,7 +69,7 @@ export function requestRestore(
   const volume =
     tx.get("volume", request.ref) ?? completeObject("volume", { id: request.ref, name });
   checkIdle(tx, volume);
-  const all = [request, ...(request.alone ? [] : restoredWith(tx, volume, request.companions))];
+  const all = [request, ...restoredWith(tx, volume, request)];
   const diskBytes = all.reduce((sum, one) => sum + one.diskBytes, 0);
   const node = restoreTarget(tx, volume, diskBytes, wanted, request.isFromOther);
   const transferId = context.newId();
@@ -97,12 +96,17 @@ function returnToOwner(tx: Transaction, id: string, stack: string): void {
 function restoredWith(
   view: StoreView,
   volume: Volume,
-  saved: readonly SavedVolume[],
+  { companions: saved, alone, isConfirmed }: Omit<RestoreVolumeRequest, "node">,
 ): SavedVolume[] {
-  const isUnused = (one: Volume | undefined) => !one || usersOf(view, one).length === 0;
-  // Users often remove a stack before they restore its data.
-  if (isUnused(volume)) return saved.filter(({ ref }) => isUnused(view.get("volume", ref)));
-  return companionsOf(view, volume, "written").flatMap(({ id, home, labels }) => {
+  if (alone) return [];
+  if (isConfirmed) return saved;
+  const group = consistencyGroupOf(view, volume);
+  if (isUnused(view, volume)) {
+    return saved.filter(
+      ({ ref }) => !view.get("volume", ref) || group.some(({ id }) => id === ref),
+    );
+  }
+  return group.flatMap(({ id, home, labels }) => {
     const found = saved.find(({ ref }) => ref === id);
     if (found !== undefined || !home?.copyId || refusesBackups(labels)) return found ?? [];
     throw failedPrecondition(

@@ -9,7 +9,13 @@ import { hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copie
 import type { StoreView } from "../../../../store/store-view.ts";
 import { companionsOf } from "../volumes/companions.ts";
 import { replacementObstacle } from "../volumes/start-transfer.ts";
-import { usersToMove } from "../volumes/volume-group.ts";
+import {
+  areStranded,
+  byUnmetConstraints,
+  withPlannedConstraints,
+} from "../volumes/stranded-users.ts";
+import { groupOf, usersToMoveAll } from "../volumes/volume-group.ts";
+import type { User } from "../volumes/volume-tasks.ts";
 
 /** An error names the obstacles of so many nodes. */
 const reasonsMax = 5;
@@ -25,12 +31,12 @@ export function restoreTarget(
   wanted: Node | undefined,
   isFromOther = false,
 ): Node {
-  const bound =
-    wanted ?? [volume, ...companionsOf(view, volume, "mounted")].flatMap(liveNodeOf(view))[0];
-  // Guests cannot forbid a node, but one on which they can run comes first.
-  const users = usersToMove(view, volume);
-  const shutOut = (node: Node) => users.filter(({ next }) => !allows(next.spec, node)).length;
-  const nodes = bound ? [bound] : bestFirst(view).sort((a, b) => shutOut(a) - shutOut(b));
+  // The other volumes of the placement group will follow this one, so their users count too.
+  const users = usersToMoveAll(view, groupOf(view, volume)).map((user) =>
+    withPlannedConstraints(view, user),
+  );
+  const bound = wanted ?? liveNodeOf(view)(volume)[0] ?? nodeOfGroup(view, volume, users);
+  const nodes = bound ? [bound] : byUnmetConstraints(bestFirst(view), users);
   const reasons: string[] = [];
   for (const node of nodes) {
     const free = inventoryOf(node)?.freeBytes ?? 0;
@@ -47,6 +53,13 @@ export function restoreTarget(
   throw failedPrecondition(
     `volume ${volume.id} cannot be restored: ${reasons.slice(0, reasonsMax).join("; ") || "all nodes are down"}${wayOut}`,
   );
+}
+
+// Constraints that were changed between two restores may exclude the node of the first. That volume then follows.
+function nodeOfGroup(view: StoreView, volume: Volume, users: readonly User[]): Node | undefined {
+  return companionsOf(view, volume, "mounted")
+    .flatMap(liveNodeOf(view))
+    .find((node) => users.every(({ next }) => allows(next.spec, node)) || areStranded(view, users));
 }
 
 function tooOld(node: Node): string {

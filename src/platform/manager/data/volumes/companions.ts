@@ -7,21 +7,31 @@ import { isGuest, ownUsersOf } from "./guests.ts";
 import { ownerOf } from "./owner.ts";
 import { usersToMove } from "./volume-group.ts";
 
-/** Pure: the other volumes that tasks mount or write together with this one, or with one of those. They may have no home. */
-export function companionsOf(view: StoreView, first: Volume, use: "mounted" | "written"): Volume[] {
+type Use = "mounted" | "written";
+
+/** Pure: the transitive closure of `directCompanionsOf`, without the volume itself. */
+export function companionsOf(view: StoreView, first: Volume, use: Use): Volume[] {
   const found = new Map([[first.id, first]]);
   for (const volume of found.values()) {
-    for (const { next, service } of usersToMove(view, volume)) {
-      const names =
-        use === "written" ? writtenNamesOf(next) : namedVolumesOf(next).map(({ name }) => name);
-      for (const name of names.includes(volume.name) ? names : []) {
-        const other = volumeOfUser(view, service.spec?.annotations?.name ?? "", name);
-        if (other === undefined || found.has(other.id)) continue;
-        if (use === "mounted" || ties(view, service, volume, other)) found.set(other.id, other);
-      }
-    }
+    for (const other of directCompanionsOf(view, volume, use)) found.set(other.id, other);
   }
   return [...found.values()].slice(1);
+}
+
+/** Pure: the other volumes that some task mounts, or writes, together with this volume. They may have no home. */
+export function directCompanionsOf(view: StoreView, volume: Volume, use: Use): Volume[] {
+  const found = new Map<string, Volume>();
+  for (const { next, service } of usersToMove(view, volume)) {
+    const names =
+      use === "written" ? writtenNamesOf(next) : namedVolumesOf(next).map(({ name }) => name);
+    if (!names.includes(volume.name)) continue;
+    for (const name of names) {
+      const other = volumeOfUser(view, service.spec?.annotations?.name ?? "", name);
+      if (other === undefined || other.id === volume.id) continue;
+      if (use === "mounted" || ties(view, service, volume, other)) found.set(other.id, other);
+    }
+  }
+  return [...found.values()];
 }
 
 // A guest's backups would pause the owner's tasks and push out the owner's backups. But a database that another stack

@@ -6,11 +6,13 @@ import { isUnassigned } from "../../../../manager/orchestrator/task-facts.ts";
 import { excludes, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
 import { timestampMs } from "../../../../model/time.ts";
 import { allows } from "../../../../model/volumes/allowed-nodes.ts";
+import { isDown } from "../../../../model/volumes/copies.ts";
 import { isGivingUp } from "../../../../model/volumes/giving-up.ts";
 import { homeStateOf } from "../../../../model/volumes/home-state.ts";
 import { volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import { batchActionsMax } from "../../../../store/store.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { canMoveForDeploy } from "./deploy-moves.ts";
 import { isOwnerAway } from "./guests.ts";
 import {
   lackOf,
@@ -22,8 +24,9 @@ import {
 } from "./obstacles.ts";
 import { ownerOf } from "./owner.ts";
 import { type TransferContext, withTransfer } from "./start-transfer.ts";
+import { withPlannedConstraints } from "./stranded-users.ts";
 import { groupOf, mountedAsGuest, usersToMoveAll } from "./volume-group.ts";
-import { isLive, tasksOf, type User } from "./volume-tasks.ts";
+import { isLive, isPlaced, tasksOf, type User } from "./volume-tasks.ts";
 
 /** What the leader does about the volumes of one group. */
 export interface GroupPlan {
@@ -151,7 +154,10 @@ export function isOwnersMove(
   return isRequested && moving.every((volume) => isOwnerAway(view, volume));
 }
 
-/** A service that has never had the volumes does not take them from one that has, unless that one is giving them up. */
+/**
+ * Pure: the users that decide where the group goes. A new user that cannot run on the present node counts only if
+ * `skep deploy` moves the volumes for it, or if the established users are giving them up.
+ */
 export function usersToPlace(view: StoreView, group: readonly Volume[]): User[] {
   const present = usersToMoveAll(view, group).filter(
     ({ service, next }) =>
@@ -161,10 +167,24 @@ export function usersToPlace(view: StoreView, group: readonly Volume[]): User[] 
   const staying = present.filter(({ service }) =>
     group.some(({ name }) => !isGivingUp(view, service, name)),
   );
-  const all = staying.length > 0 ? staying : present;
+  // A release updates its services in order. The old constraints of a later one that is down must not block an earlier one.
+  const all = (staying.length > 0 ? staying : present).map((user) =>
+    isRunning(view, user) ? user : withPlannedConstraints(view, user),
+  );
   const [home] = group.map((volume) => view.get("node", volume.home?.nodeId ?? ""));
   if (!all.some(({ hasUsed }) => hasUsed)) return all;
-  return all.filter(({ hasUsed, next }) => hasUsed || allows(next.spec, home));
+  return all.filter(
+    ({ hasUsed, next, service }) =>
+      hasUsed ||
+      allows(next.spec, home) ||
+      group.some((volume) => canMoveForDeploy(view, volume, service)),
+  );
+}
+
+function isRunning(view: StoreView, user: User): boolean {
+  return tasksOf(view, user).some(
+    (task) => isPlaced(task) && !isDown(view.get("node", task.nodeId)),
+  );
 }
 
 // A volume that only guests mount leaves its node by itself only in a drain.

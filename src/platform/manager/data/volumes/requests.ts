@@ -8,7 +8,7 @@ import { type HeldCopy, hostnameOf } from "../../../../model/volumes/copies.ts";
 import { isOlder } from "../../../../model/volumes/generation.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { undone } from "./advance-transfer.ts";
-import { companionsOf } from "./companions.ts";
+import { consistencyGroupOf, isUnused } from "./consistency-group.ts";
 import { isOwnerAway } from "./guests.ts";
 import { isHome } from "./list-volumes.ts";
 import { ownerOf } from "./owner.ts";
@@ -17,7 +17,6 @@ import { chooseCopy, copiesOfRef } from "./remove-volumes.ts";
 import { checkIdle, startTransfer, type TransferContext } from "./start-transfer.ts";
 import { groupOf } from "./volume-group.ts";
 import { putVolume } from "./volume-reconciler.ts";
-import { usersOf } from "./volume-tasks.ts";
 
 // What users ask for. Each function throws NOT_FOUND, INVALID_ARGUMENT or FAILED_PRECONDITION before it changes anything.
 
@@ -96,11 +95,9 @@ export function requestUse(
 // A transfer replaces all its volumes in one entry, so their former copies have the same time.
 function replacedWith(view: StoreView, volume: Volume, { node, copy }: HeldCopy) {
   const at = volume.replaced.find(({ copyId }) => copyId === copy.id)?.at;
-  const isUnused = (one: Volume) =>
-    usersOf(view, one).length === 0 && ownerOf(view, one) === ownerOf(view, volume);
-  const others = isUnused(volume)
-    ? [...view.all("volume")].filter((one) => one.id !== volume.id && isUnused(one))
-    : companionsOf(view, volume, "written");
+  const others = consistencyGroupOf(view, volume).filter(
+    (other) => !isUnused(view, volume) || ownerOf(view, other) === ownerOf(view, volume),
+  );
   return others.flatMap(({ id, replaced }) => {
     const same = replaced.findLast(
       (one) => one.nodeId === node.id && isDeepStrictEqual(one.at, at),

@@ -2,14 +2,20 @@ import { describeStorage } from "../../../../api/syntax/storage-path.ts";
 import type { ServiceSpec } from "../../../../gen/skep/ServiceSpec.ts";
 import { exclusiveFilesOf, secondWriterAdvice } from "../../../../model/database-files.ts";
 import { sameTaskSpec } from "../../../../model/specs/same-specs.ts";
+import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { nodesWithoutInventory } from "../../../../model/volumes/home-state.ts";
 import { isSingle, type VolumeService } from "../../../../model/volumes/sharing.ts";
 import { taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
-import { trackedVolumesOf, volumeOfUser } from "../../../../model/volumes/tracking.ts";
+import {
+  currentUsersOf,
+  trackedVolumesOf,
+  volumeOfUser,
+} from "../../../../model/volumes/tracking.ts";
 import { listOf } from "../../../../model/volumes/volume-notes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { dockerWarnings } from "../adoption/docker-warnings.ts";
 import { backupWarnings } from "./backup-warnings.ts";
+import { canMoveForDeploy } from "./deploy-moves.ts";
 import { optionWarnings } from "./option-warnings.ts";
 import { replicaWarnings } from "./replica-warnings.ts";
 import { volumeFor } from "./users.ts";
@@ -27,6 +33,7 @@ export function volumeWarnings(
     ...replicaWarnings(view, service, before),
     ...(isSame ? [] : twoWriters(view, service)),
     ...separateVolumes(view, service),
+    ...movedVolumes(view, service),
     ...optionWarnings(view, service),
     ...backupWarnings(view, service),
     ...unseenCopies(view, service),
@@ -58,6 +65,21 @@ export function separateVolumes(view: StoreView, service: VolumeService): string
     const host = view.get("volume", name)?.home?.hostname;
     const where = host === undefined ? "with another service" : `on node ${host}`;
     return `volume ${name} is ${where}, where the constraints of service ${serviceName} do not allow it to run: the service gets its node's own volume with other data, which is listed as ${id}`;
+  });
+}
+
+function movedVolumes(view: StoreView, service: VolumeService): string[] {
+  const serviceName = service.spec?.annotations?.name ?? "";
+  return trackedVolumesOf(view, service, taskOfSlot(service, 1)).flatMap(({ name }) => {
+    const volume = volumeFor(view, service, name);
+    const users = currentUsersOf(volume);
+    const isMoved =
+      users.length > 0 &&
+      !users.includes(serviceName) &&
+      !allows(service.spec?.task, view.get("node", volume.home?.nodeId ?? "")) &&
+      canMoveForDeploy(view, volume, service);
+    if (!isMoved) return [];
+    return `volume ${volume.id} moves from node ${volume.home?.hostname} to a node where service ${serviceName} may run, which restarts ${users.join(", ")}`;
   });
 }
 

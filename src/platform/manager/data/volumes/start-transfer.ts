@@ -8,7 +8,8 @@ import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { isOwnerAway } from "./guests.ts";
 import { lackOf, placementObstacle, targetObstacle } from "./obstacles.ts";
-import { usersToMove } from "./volume-group.ts";
+import { areStranded, capacityBlocker } from "./stranded-users.ts";
+import { groupOf, usersToMove, usersToMoveAll } from "./volume-group.ts";
 
 /** Time and new ids for a decision. */
 export interface TransferContext {
@@ -78,10 +79,18 @@ export function replacementObstacle(
   return (
     targetObstacle(view, [volume], node) ||
     (kind === "TRANSFER_RESTORE" ? lackOf(node, "restic") : "") ||
-    (stays
-      ? ""
-      : placementObstacle(view, isOwnerAway(view, volume) ? [] : usersToMove(view, volume), node))
+    (stays ? "" : usersBlocker(view, volume, node))
   );
+}
+
+// Stranded users need both the data and new constraints. A deploy of the latter waits for the data, so the data must
+// not wait for the deploy. The volume moves on by itself if the new constraints exclude this node.
+function usersBlocker(view: StoreView, volume: Volume, node: Node): string {
+  const users = isOwnerAway(view, volume) ? [] : usersToMove(view, volume);
+  const blocker = placementObstacle(view, users, node);
+  if (blocker === "" || !isDown(view.get("node", volume.home?.nodeId ?? ""))) return blocker;
+  const group = usersToMoveAll(view, groupOf(view, volume));
+  return areStranded(view, group) ? capacityBlocker(view, users, node) : blocker;
 }
 
 /** Throws FAILED_PRECONDITION while the volume has a transfer. */

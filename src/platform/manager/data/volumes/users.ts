@@ -5,6 +5,7 @@ import type { Task } from "../../../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../../../gen/skep/TaskSpec.ts";
 import type { Volume } from "../../../../gen/skep/Volume.ts";
 import type { VolumeUser } from "../../../../gen/skep/VolumeUser.ts";
+import { isDatabase } from "../../../../model/database.ts";
 import { isBarred } from "../../../../model/handover/bars.ts";
 import { stackOfSpec } from "../../../../model/releases.ts";
 import { desiredReplicas } from "../../../../model/service-mode.ts";
@@ -25,6 +26,7 @@ import {
 } from "../../../../model/volumes/tracking.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
+import { canMoveForDeploy } from "./deploy-moves.ts";
 import { originalOf } from "./empty-twin.ts";
 import { isLive, isPlaced } from "./volume-tasks.ts";
 
@@ -71,7 +73,7 @@ export function planUsers(view: StoreView, serviceName: string): Volume[] {
     if (before !== undefined && before.id !== volume.id) {
       changed.set(before.id, without(before, serviceName));
     }
-    changed.set(volume.id, joined(view, volume, serviceName, need.slot, runningOn));
+    changed.set(volume.id, joined(view, volume, service, need.slot, runningOn));
   }
   return [...changed.values()].filter((one) => isChanged(view, one));
 }
@@ -107,7 +109,9 @@ export function volumeFor(
           (volume) =>
             isGivingUp(view, service, name) ||
             isOnlyData(view, volume, service) ||
-            mayShare(view, withoutGuests(view, volume, service), serviceName, spec),
+            mayShare(view, withoutGuests(view, volume, service), serviceName, spec) ||
+            ((own === undefined || own.id === volume.id) &&
+              canMoveForDeploy(view, volume, service)),
         ))
       : (volumes.find(({ home }) => home?.nodeId === runningOn) ??
         volumes.find(({ home, transfer }) => home === null && transfer === null));
@@ -219,17 +223,30 @@ function splitVolumesOf(
 function joined(
   view: StoreView,
   volume: Volume,
-  service: string,
+  service: Service,
   slot: number,
   runningOn: string,
 ): Volume {
+  const name = service.spec?.annotations?.name ?? "";
   const node = volume.transfer === null ? view.get("node", runningOn) : undefined;
   const home =
     volume.home ??
     (node ? { nodeId: node.id, copyId: "", hostname: hostnameOf(node), isNew: false } : null);
-  const before = volume.users.find((user) => user.service === service);
+  const before = volume.users.find((user) => user.service === name);
   const hasUsed = before?.hasUsed === true || home?.nodeId === runningOn;
-  return withUser({ ...volume, home }, { service, slot, isCurrent: true, hasUsed });
+  const role = roleFields({
+    isReadOnly: volumeNamed(taskOfSlot(service, slot || 1), volume.name)?.isWritable === false,
+    isDatabase: isDatabase(service.spec),
+  });
+  return withUser({ ...volume, home }, { service: name, slot, isCurrent: true, hasUsed, ...role });
+}
+
+// False is stored as an absent field, so that most records of older versions need no rewrite.
+function roleFields(role: Pick<VolumeUser, "isReadOnly" | "isDatabase">) {
+  return {
+    ...(role.isReadOnly && { isReadOnly: true }),
+    ...(role.isDatabase && { isDatabase: true }),
+  };
 }
 
 function withUser(volume: Volume, user: VolumeUser): Volume {
@@ -247,7 +264,7 @@ function withUser(volume: Volume, user: VolumeUser): Volume {
 function released(
   view: StoreView,
   volume: Volume,
-  { service: name, slot, hasUsed }: VolumeUser,
+  { service: name, slot, hasUsed, ...role }: VolumeUser,
   service: Service | undefined,
 ): Volume {
   if (service !== undefined && usesOtherCopies(view, service, slot, volume)) {
@@ -255,7 +272,7 @@ function released(
     const isForgotten = rest.users.length === 0 && rest.transfer === null;
     return isForgotten ? { ...rest, home: null, hadHome: false } : rest;
   }
-  return withUser(volume, { service: name, slot, hasUsed, isCurrent: false });
+  return withUser(volume, { service: name, slot, hasUsed, isCurrent: false, ...roleFields(role) });
 }
 
 function usesOtherCopies(view: StoreView, service: Service, slot: number, volume: Volume): boolean {

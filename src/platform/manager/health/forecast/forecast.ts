@@ -12,6 +12,7 @@ import { stillCopy } from "../../../../store/still-copy.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { type Expiry, expiryText, nodeExpiries, rootExpiries } from "../problems/expiries.ts";
 import { addressRisks, type SiteAddresses } from "./address-risks.ts";
+import { duplicateVolumeRisks } from "./duplicate-volumes.ts";
 import { imageRisks } from "./image-risks.ts";
 import { loseNode } from "./lose-node.ts";
 import { presentRisks, quorumRisk } from "./node-risks.ts";
@@ -68,6 +69,7 @@ export function* forecastSteps(
       hostname: hostnameOf(node),
       quorum: quorumRisk(view, node),
       ...presentRisks(view, node),
+      duplicateVolumes: duplicateVolumeRisks(view, node),
     };
     yield;
     if (isDown(node)) {

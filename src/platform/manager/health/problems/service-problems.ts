@@ -8,6 +8,7 @@ import { judgeService } from "../../standing/judge-service.ts";
 import { faultText, updateFaultText } from "../../standing/texts.ts";
 import { runningTasks } from "../../traffic/route-answers.ts";
 import { type ProblemKind, problemOf, serviceSubject, undoneMs } from "./problem.ts";
+import { strandedServiceProblems } from "./stranded-services.ts";
 
 const kinds: Readonly<Record<Fault["kind"], ProblemKind>> = {
   "crash-loop": "crash-loop",
@@ -34,6 +35,7 @@ export function serviceProblems(view: StoreView, service: Service, nowMs: number
     fault && problemOf(subject, kinds[fault.kind], faultText(service, standing), "tasks");
   return [
     ...(ofTasks ? [{ ...ofTasks, ...(isDown(view, service) && { severity: "critical" }) }] : []),
+    ...(fault?.kind === "volume" ? strandedServiceProblems(view, service) : []),
     ...(ofUpdate ? [problemOf(subject, "update", ofUpdate)] : []),
   ];
 }

@@ -1,0 +1,73 @@
+import { useState } from "preact/hooks";
+import type { VolumeBackupJson } from "../../api/wire/volume-backup.ts";
+import { confirmedQuery } from "../../cli/volumes/volume-texts.ts";
+import { api } from "../api/daemon.ts";
+import { Dialog } from "../components/dialog.tsx";
+import { Problem } from "../components/page.tsx";
+import { Age, timeText } from "../components/values.tsx";
+import { useLoaded } from "../state/use-polled.ts";
+
+interface Props {
+  /** The name by which the page has found the volume. */
+  readonly name: string;
+  readonly backup: VolumeBackupJson;
+  readonly onChange: () => void;
+}
+
+/** Opens a dialog that lists what `volume restore` would change, and restores exactly that. */
+export function RestoreButton(props: Props) {
+  const [open, setOpen] = useState(false);
+  return (
+    <>
+      <button type="button" onClick={() => setOpen(true)}>
+        Restore
+      </button>
+      {open && <RestoreDialog {...props} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
+
+function RestoreDialog({
+  name,
+  backup,
+  onChange,
+  onClose,
+}: Props & { readonly onClose: () => void }) {
+  const at = backup.ID;
+  const { value: plan, error, isMissing } = useLoaded(api.backups.planRestore, [name, { at }], "");
+  const action = () =>
+    api.backups.restore(name, plan ? confirmedQuery(plan) : { at }).then(onChange);
+  const isReady = plan !== undefined || isMissing;
+  return (
+    <Dialog
+      title={`Restore ${backup.Volume}`}
+      onClose={onClose}
+      {...(isReady && { submit: { label: "Restore", danger: true, action } })}
+    >
+      <p>
+        These volumes get the data of <strong>{timeText(backup.Time)}</strong> (
+        <Age time={backup.Time} />
+        ):
+      </p>
+      <ul aria-label="Volumes to restore">
+        {plan?.Volumes.map(({ ID, Services }) => (
+          <li key={ID}>
+            <code>{ID}</code>
+            {Services.length > 0 && `, which restarts ${Services.join(", ")}`}
+          </li>
+        ))}
+        {isMissing && (
+          <li>
+            {backup.Volume}, and those that were saved with it. The managers are too old to list
+            them.
+          </li>
+        )}
+      </ul>
+      {!isReady &&
+        (error ? <Problem error={error} /> : <p role="status">Reading the repository…</p>)}
+      <p>
+        The present data stays as a stale copy, to which <code>skep volume use</code> returns.
+      </p>
+    </Dialog>
+  );
+}

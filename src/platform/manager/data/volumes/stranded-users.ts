@@ -1,0 +1,53 @@
+import type { Node } from "../../../../gen/skep/Node.ts";
+import { matchesConstraints, parseConstraint } from "../../../../model/constraint.ts";
+import { excludes, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
+import { goalOf } from "../../../../model/volumes/giving-up.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import { placementObstacle } from "./obstacles.ts";
+import type { User } from "./volume-tasks.ts";
+
+// The users of a volume are stranded if no available node can run them all, as after the loss of the only node that
+// their constraints allow.
+
+/** Pure: whether no available node can run all these users. */
+export function areStranded(view: StoreView, users: readonly User[]): boolean {
+  return [...view.all("node")].every((node) => placementObstacle(view, users, node) !== "");
+}
+
+/** Pure: what would keep the users from the node even after their constraints and host paths were changed; "" if nothing. */
+export function capacityBlocker(view: StoreView, users: readonly User[], node: Node): string {
+  const relaxed = users
+    .filter(({ next }) => !excludes(pathLimitOf(view, next), node.id))
+    .map((user) => withConstraints(user, []));
+  return placementObstacle(view, relaxed, node);
+}
+
+/** Pure: the user with the constraints that it will have once the release that is under way has ended. */
+export function withPlannedConstraints(view: StoreView, user: User): User {
+  return withConstraints(user, goalOf(view, user.service)?.task?.placement?.constraints ?? []);
+}
+
+/** Pure: the user's constraints that the node does not meet. */
+export function unmetConstraints({ next }: User, node: Node): string[] {
+  const constraints = next.spec?.placement?.constraints ?? [];
+  return constraints.filter((text) => !matchesConstraints([parseConstraint(text)], node));
+}
+
+/** Pure: the nodes, those that violate the fewest constraints of the users first. The sort is stable. */
+export function byUnmetConstraints(nodes: readonly Node[], users: readonly User[]): Node[] {
+  return nodes
+    .map((node) => ({ node, count: users.flatMap((user) => unmetConstraints(user, node)).length }))
+    .sort((a, b) => a.count - b.count)
+    .map(({ node }) => node);
+}
+
+function withConstraints(user: User, constraints: string[]): User {
+  const { spec } = user.service;
+  if (!spec?.task?.placement) return user;
+  const task = { ...spec.task, placement: { ...spec.task.placement, constraints } };
+  return {
+    ...user,
+    service: { ...user.service, spec: { ...spec, task } },
+    next: { ...user.next, spec: task },
+  };
+}

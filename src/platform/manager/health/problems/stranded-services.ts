@@ -1,0 +1,53 @@
+import { byText } from "../../../../base/lists.ts";
+import { shellWord } from "../../../../base/shell-word.ts";
+import type { Node } from "../../../../gen/skep/Node.ts";
+import type { Problem } from "../../../../gen/skep/Problem.ts";
+import type { Service } from "../../../../gen/skep/Service.ts";
+import type { Volume } from "../../../../gen/skep/Volume.ts";
+import { volumesOfTask } from "../../../../model/volumes/tracking.ts";
+import { isUp } from "../../../../scheduler/filters/ready.ts";
+import type { StoreView } from "../../../../store/store-view.ts";
+import {
+  areStranded,
+  byUnmetConstraints,
+  capacityBlocker,
+  unmetConstraints,
+  withPlannedConstraints,
+} from "../../data/volumes/stranded-users.ts";
+import { groupOf, usersToMoveAll } from "../../data/volumes/volume-group.ts";
+import { isLive, isPlaced, usersOf } from "../../data/volumes/volume-tasks.ts";
+import { problemOf, serviceSubject } from "./problem.ts";
+
+/** Pure: for a service that waits for a volume, the constraints that would keep it down even with its data restored. */
+export function strandedServiceProblems(view: StoreView, service: Service): Problem[] {
+  if (!service.spec?.task?.placement?.constraints.length) return [];
+  const waiting = view.tasksOfService(service.id).filter((task) => isLive(task) && !isPlaced(task));
+  const volumes = new Set(waiting.flatMap((task) => volumesOfTask(view, task)));
+  const constraints = new Set(
+    [...volumes].flatMap((volume) => constraintsToRemove(view, service, volume)),
+  );
+  if (constraints.size === 0) return [];
+  const subject = serviceSubject(service);
+  const flags = [...constraints].map((text) => `--constraint-rm ${shellWord(text)}`).join(" ");
+  const inFile = subject.stack === "" ? "" : ", and make the same change in its compose file";
+  const text = `the constraints of service ${subject.name} leave no available node for its volumes: to let it run elsewhere, run "skep service update --detach ${flags} ${subject.name}"${inFile}`;
+  return [problemOf(subject, "replicas", text, "constraints")];
+}
+
+// All services of a placement group choose the same node, so that their commands work together.
+function constraintsToRemove(view: StoreView, service: Service, volume: Volume): string[] {
+  const group = groupOf(view, volume);
+  const users = usersToMoveAll(view, group).map((user) => withPlannedConstraints(view, user));
+  const user = usersOf(view, volume).find((candidate) => candidate.service.id === service.id);
+  if (user === undefined) return [];
+  const planned = withPlannedConstraints(view, user);
+  // A service of another stack has no say in where the volume goes, so it is not among `users`.
+  const all = users.some((other) => other.service.id === service.id) ? users : [...users, planned];
+  if (!areStranded(view, all)) return [];
+  const isHome = ({ id }: Node) => Number(group.some(({ home }) => home?.nodeId === id));
+  const nodes = [...view.all("node")].sort((a, b) => isHome(b) - isHome(a) || byText(a.id, b.id));
+  const target = byUnmetConstraints(nodes.filter(isUp), all).find(
+    (node) => capacityBlocker(view, all, node) === "",
+  );
+  return target ? unmetConstraints(planned, target) : [];
+}
