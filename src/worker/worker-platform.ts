@@ -68,6 +68,7 @@ export interface WorkerCore extends WorkerDeps {
   readonly keptLogs: KeptLogs;
   readonly assignments: () => AssignmentSet;
   readonly tasks: Executor["states"];
+  readonly expectRestart: Executor["expectRestart"];
   readonly onWait: Executor["waitsFor"];
   readonly reportKills: () => void;
   readonly hasHealthCheck: (task: Task) => boolean;

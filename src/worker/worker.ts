@@ -48,6 +48,7 @@ export class Worker<Platform extends WorkerPlatform = WorkerPlatform> implements
       keptLogs: new KeptLogs(join(deps.stateDir, "logs"), deps),
       assignments: () => this.#tasks.set,
       tasks: () => this.#tasks.executor.states(),
+      expectRestart: (containerId) => this.expectRestart(containerId),
       onWait: (...wait) => this.#tasks.executor.waitsFor(...wait),
       reportKills: () => this.#tasks.executor.reportKills(),
       hasHealthCheck: (task) => this.#tasks.health.checkOf(task) !== undefined,

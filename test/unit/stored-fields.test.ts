@@ -58,6 +58,7 @@ const rules: Record<string, Rule> = {
   "Node.restartedAtMs": { ifLost: "tasks stay where a cold start has put them, as with 0.6.0" },
   "NodeDescription.bootId": { ifLost: "the node reports it to the next leader" },
   "NodeDescription.unwrittenVolumes": { ifLost: "the node reports it to the next leader" },
+  "VolumeCopy.hasWrites": { ifLost: "the node reports it to the next leader" },
   "Task.hasDiverged": { ifLost: "its volumes end with its place in the history, as with 0.5.0" },
   "VolumeUser.isDatabase": { ifLost: "it is recorded again, unless the service was removed" },
   "VolumeUser.isReadOnly": { ifLost: "a removed service counts as a writer, as with 0.6.0" },

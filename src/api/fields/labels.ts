@@ -49,6 +49,11 @@ export const labelRows: readonly LabelRow[] = [
   ["skep.kept", ["volume"], "set by Skep: the path in the container that it keeps"],
   ["skep.kept.backup", ["service"], "set by Skep: x-skep-backup for the volumes that it keeps"],
   ["skep.kept.renewal", ["container"], "set by deploy -V: gives its anonymous volumes new names"],
+  [
+    "skep.kept.shared",
+    ["container"],
+    "set by deploy: the writable files that it shares with other services",
+  ],
   ["skep.log-collector", ["swarm"], "the syslog server that gets all logs, or off"],
   ["skep.log-collector.ca", ["swarm"], "the root certificates of that server"],
   ["skep.managers", ["swarm"], "set by node add --managers: how many it shall have"],

@@ -50,3 +50,20 @@ export const asideLabel = "skep.aside";
 export function asideOriginIn(labels: Readonly<Record<string, string>>): string | undefined {
   return labels[asideLabel];
 }
+
+/** On a container: the writable project files that it shares with other services, written like the query of a URL. */
+export const sharedFilesLabel = "skep.kept.shared";
+
+/** For the path of each shared file in the container, the name of its volume without the stack's prefix. */
+export function sharedFilesIn(labels: Readonly<Record<string, string>> = {}): Map<string, string> {
+  const text = labels[sharedFilesLabel];
+  const entries = text === undefined ? [] : [...new URLSearchParams(text)];
+  return new Map(entries.filter(([, key]) => /^[\w.-]+-[0-9a-f]{6}$/.test(key)));
+}
+
+/** The reverse of `sharedFilesIn`. */
+export function sharedFilesLabels(files: ReadonlyMap<string, string>): Record<string, string> {
+  const query = new URLSearchParams([...files]);
+  query.sort();
+  return files.size === 0 ? {} : { [sharedFilesLabel]: query.toString() };
+}

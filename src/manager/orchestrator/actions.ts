@@ -28,7 +28,13 @@ export type Action =
   /** Stops a task of a node that is down in a way that can be undone, or renews what is known of such a task. */
   | { readonly kind: "setUnreachable"; readonly taskId: string; readonly isReplaced: boolean }
   /** Undoes the stop of an unreachable task, and removes the tasks that were made in its place. */
-  | { readonly kind: "adopt"; readonly taskId: string; readonly replacementIds: readonly string[] }
+  | {
+      readonly kind: "adopt";
+      readonly taskId: string;
+      readonly replacementIds: readonly string[];
+      /** The replacements whose containers stay, because they have data that the adopted task lacks. */
+      readonly divergedIds?: readonly string[];
+    }
   /** Makes the stop of an unreachable task final. */
   | { readonly kind: "giveUp"; readonly taskId: string; readonly hasDiverged?: true }
   /** Records or forgets where the task's slot ran before. The phase LEAVING starts a move there, and its end cancels that. */

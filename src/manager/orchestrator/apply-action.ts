@@ -61,7 +61,7 @@ export function applyAction(tx: ActionStore, action: Action, nowMs: number): voi
       setUnreachable(tx, action.taskId, action.isReplaced);
       return;
     case "adopt":
-      adopt(tx, action.taskId, action.replacementIds);
+      adopt(tx, action);
       return;
     case "giveUp":
       giveUp(tx, action);
@@ -152,13 +152,20 @@ function setOrigin(
   });
 }
 
-function adopt(tx: ActionStore, taskId: string, replacementIds: readonly string[]): void {
+function adopt(
+  tx: ActionStore,
+  { taskId, replacementIds, divergedIds }: Extract<Action, { kind: "adopt" }>,
+): void {
   const task = tx.get("task", taskId);
   if (!task?.unreachable || task.desiredState !== "SHUTDOWN") return;
   if (hasEnded(task) && task.status?.state !== "COMPLETE") return;
   tx.update("task", adopted(task));
   for (const other of replacementIds.flatMap((id) => tx.get("task", id) ?? []))
-    tx.update("task", { ...other, desiredState: "REMOVE" });
+    tx.update("task", {
+      ...other,
+      desiredState: "REMOVE",
+      ...(divergedIds?.includes(other.id) && { hasDiverged: true }),
+    });
 }
 
 function giveUp(

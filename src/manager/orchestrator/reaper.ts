@@ -39,7 +39,9 @@ export function planReap(
 ): Action[] {
   const removed = tasks.filter(
     (task) =>
-      (task.desiredState === "REMOVE" && isStopped(task)) ||
+      (task.desiredState === "REMOVE" &&
+        isStopped(task) &&
+        !(service && holdsDivergedData(service, task))) ||
       // Without the service, no other code handles this task.
       (service === undefined && observedState(task) === "ORPHANED"),
   );

@@ -37,8 +37,6 @@ export function hasAnonymousData(task: Task, node: Node | undefined): boolean {
 /** Whether the task must stay for the sake of its anonymous volumes. The next update would have discarded them anyway. */
 export function holdsDivergedData(service: Service, task: Task): boolean {
   return (
-    task.hasDiverged === true &&
-    task.desiredState !== "REMOVE" &&
-    runsAlike(task.spec, service.spec?.task)
+    task.hasDiverged === true && !service.pendingDelete && runsAlike(task.spec, service.spec?.task)
   );
 }

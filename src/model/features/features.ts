@@ -1,4 +1,4 @@
-import { renewalIn } from "../../api/syntax/kept-volume.ts";
+import { renewalIn, sharedFilesIn } from "../../api/syntax/kept-volume.ts";
 import { variableOf } from "../../api/syntax/secret-variable.ts";
 import type { Labels } from "../../api/syntax/service-labels.ts";
 import { backupLabels, policyLabel } from "../../api/syntax/volume-labels.ts";
@@ -180,6 +180,11 @@ const rows = {
     title: "deploy -V",
     since: "0.6.0",
     task: (spec) => renewalIn(spec?.container?.labels) !== "",
+  },
+  "shared-files": {
+    title: "writable files that services share",
+    since: "0.7.0",
+    task: (spec) => sharedFilesIn(spec?.container?.labels).size > 0,
   },
   "shared-copies": { title: "copies of anonymous volumes by other services", since: "0.6.0" },
   "homes-elsewhere": { title: "warnings of volumes on other nodes", since: "0.6.0" },

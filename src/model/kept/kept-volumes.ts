@@ -18,14 +18,18 @@ import {
   keptFoldersOf,
   keptNameOf,
   namesKept,
+  sharedVolumeNamesOf,
   takersOf,
   targetOf,
 } from "../mounts/kept-paths.ts";
 import { hasSucceeded, releasesOf } from "../releases.ts";
 import { isJob } from "../service-mode.ts";
+import { atLeast, isTerminal } from "../task-state.ts";
+import { timestampMs } from "../time.ts";
 import { inventoryOf } from "../volumes/copies.ts";
 import { namedVolumesOf, type TaskOfSlot, taskOfSlot } from "../volumes/task-volumes.ts";
 import type { VolumeView } from "../volumes/volume-view.ts";
+import { persistsToAnonymousVolume } from "./database-volumes.ts";
 import { keptLabelsOf } from "./labels.ts";
 
 /** A node reports no more VOLUME paths of one image. So an image with that many may have others. */
@@ -51,6 +55,8 @@ export interface FoundData {
   readonly heir?: Heir;
   /** Set once the heir has the data. */
   readonly movedTo?: Volume;
+  /** Set for a database's volume that no node has reported yet: the node of the task that will write it. */
+  readonly expectedNodeId?: string;
 }
 
 /** Pure: all such data of a service, by name. */
@@ -59,8 +65,10 @@ export function findData(view: VolumeView, service: DataOwner): FoundData[] {
   if (keeper === undefined || isJob(service)) return [];
   const start = `${keeper.stack}_${keeper.key}-`;
   const found = new Map<string, FoundData>();
+  const sharedNames = sharedVolumeNamesOf(keeper);
   const add = ({ name, labels }: Pick<Volume, "name" | "labels">): void => {
-    const match = name.startsWith(start) && /-[0-9a-f]{6}(?:-(\d{1,5}))?$/.exec(name);
+    const isCandidate = name.startsWith(start) || sharedNames.includes(name);
+    const match = isCandidate && /-[0-9a-f]{6}(?:-(\d{1,5}))?$/.exec(name);
     if (!match || (labels[stackLabel] ?? keeper.stack) !== keeper.stack) return;
     const path = keptPathIn(labels) ?? found.get(name)?.path;
     const record = view.volumesNamed(name).find(({ id }) => id === name);
@@ -83,7 +91,36 @@ export function findData(view: VolumeView, service: DataOwner): FoundData[] {
       found.set(name, { name, slot, path, record, heir, ...(isGone && { movedTo: volume }) });
     }
   }
+  for (const data of expectedDatabaseData(view, service))
+    if (!found.has(data.name)) found.set(data.name, data);
   return [...found.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** The anonymous volumes of a database's placed tasks, whether written or not, beginning with the oldest task. */
+function expectedDatabaseData(view: VolumeView, service: DataOwner): FoundData[] {
+  if (!persistsToAnonymousVolume(service.spec)) return [];
+  const isPlaced = ({ status, desiredState }: Task) =>
+    status !== null &&
+    atLeast(status.state, "ASSIGNED") &&
+    !isTerminal(status.state) &&
+    !atLeast(desiredState, "SHUTDOWN");
+  return view
+    .tasksOfService(service.id)
+    .filter(isPlaced)
+    .sort(
+      (a, b) =>
+        timestampMs(a.meta?.createdAt) - timestampMs(b.meta?.createdAt) || (a.id < b.id ? -1 : 1),
+    )
+    .flatMap((task) => {
+      const keeper = keeperOf(task);
+      if (keeper === undefined || !canKeep(view.get("node", task.nodeId))) return [];
+      const imageVolumes = imageVolumesOf(view.all("node"), task.spec) ?? [];
+      return keptFoldersOf(task.spec, imageVolumes).map((path) => {
+        const name = keptNameOf(keeper, path);
+        const record = view.volumesNamed(name).find(({ id }) => id === name);
+        return { name, slot: task.slot, path, record, expectedNodeId: task.nodeId };
+      });
+    });
 }
 
 /** Pure: the volumes with data that a task needs beside those of its spec. */
@@ -98,7 +135,10 @@ export function keptVolumesOf(
   // Replicas that were added without a deploy share the `- /data` of the first.
   const sharedMountOf = ({ name, path, movedTo }: FoundData) =>
     movedTo && spec?.container?.mounts.find((one) => one.source === name && targetOf(one) === path);
-  const ofSlot = found.filter((data) => data.slot === (slot || 1) || sharedMountOf(data));
+  const sharedNames = sharedVolumeNamesOf(keeper);
+  const ofSlot = found.filter(
+    (data) => data.slot === (slot || 1) || sharedMountOf(data) || sharedNames.includes(data.name),
+  );
   if (keeper === undefined || ofSlot.length === 0) return [];
   const ofImage = imageVolumesOf(view.all("node"), spec, service);
   const isUnsure = ofImage === undefined || ofImage.length >= imageVolumesMax;

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { composeServiceLabel } from "../../api/syntax/compose-labels.ts";
 import { fittedKey } from "../../api/syntax/fitted-key.ts";
-import { keptVolumeName, renewalIn } from "../../api/syntax/kept-volume.ts";
+import { keptVolumeName, renewalIn, sharedFilesIn } from "../../api/syntax/kept-volume.ts";
 import { filesTargetOf, marksIn } from "../../api/syntax/project-files/marks.ts";
 import { stackLabel } from "../../api/syntax/stack-label.ts";
 import type { Mount } from "../../gen/skep/Mount.ts";
@@ -46,8 +46,18 @@ export function keeperOf(task: Keeping): Keeper | undefined {
 
 /** The name of the volume that keeps a path. As in Compose, a renewal leaves the project's files alone. */
 export function keptNameOf({ stack, key, slot, spec }: Keeper, path: string): string {
-  const renewal = renewalIn(spec?.container?.labels);
-  return keptVolumeName(stack, key, path, slot, keptFilesOf(spec).includes(path) ? "" : renewal);
+  const labels = spec?.container?.labels;
+  if (!keptFilesOf(spec).includes(path))
+    return keptVolumeName(stack, key, path, slot, renewalIn(labels));
+  const sharedKey = sharedFilesIn(labels).get(path);
+  return sharedKey ? `${stack}_${sharedKey}` : keptVolumeName(stack, key, path, slot);
+}
+
+/** The volumes of the writable files that all replicas share with other services. */
+export function sharedVolumeNamesOf(keeper: Keeper | undefined): string[] {
+  if (keeper === undefined) return [];
+  const keys = sharedFilesIn(keeper.spec?.container?.labels).values();
+  return Array.from(keys, (key) => `${keeper.stack}_${key}`);
 }
 
 /** Whether the mount is a `- /data` to which the client has given that name. */

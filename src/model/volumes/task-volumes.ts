@@ -5,7 +5,13 @@ import type { Service } from "../../gen/skep/Service.ts";
 import type { Task } from "../../gen/skep/Task.ts";
 import type { TaskSpec } from "../../gen/skep/TaskSpec.ts";
 import { hasStorageMounts } from "../handover/storages.ts";
-import { isOfCompose, takerAt, targetOf } from "../mounts/kept-paths.ts";
+import {
+  isOfCompose,
+  keeperOf,
+  sharedVolumeNamesOf,
+  takerAt,
+  targetOf,
+} from "../mounts/kept-paths.ts";
 import { type PlaceholderContext, placeholderFiller, templateLimits } from "../placeholder.ts";
 import { hasPluginOrDevice } from "./external-mount.ts";
 
@@ -118,8 +124,8 @@ function findVolumes(task: TaskOfSlot, mounts: readonly Mount[]): NamedVolume[] 
     });
   }
   for (const { name, labels } of task.kept?.volumes ?? []) {
-    if (!volumes.has(name))
-      volumes.set(name, { name, labels, isPerSlot: task.slot > 0, isWritable: true });
+    const isPerSlot = task.slot > 0 && !sharedVolumeNamesOf(keeperOf(task)).includes(name);
+    if (!volumes.has(name)) volumes.set(name, { name, labels, isPerSlot, isWritable: true });
   }
   return [...volumes.values()];
 }

@@ -64,7 +64,7 @@ function fateOf({ source, kind, volume, nodePath, entries, isMissing, isFile }: 
     : "as before";
   if (isMissing) return "an empty folder, because the project has none";
   const written = isFile
-    ? "each replica keeps what it writes there"
+    ? "what a task writes there persists"
     : "what a task writes there ends with it";
   if (volume === undefined)
     return `travels with the release (${amount})${diskNote(entries)}${source.isWritten ? `; ${written}` : ""}`;

@@ -1,5 +1,10 @@
 import { composeServiceLabel, type Hook } from "../../api/syntax/compose-labels.ts";
-import { renewalIn, renewalLabel } from "../../api/syntax/kept-volume.ts";
+import {
+  renewalIn,
+  renewalLabel,
+  sharedFilesIn,
+  sharedFilesLabels,
+} from "../../api/syntax/kept-volume.ts";
 import type { ServiceSpecJson } from "../../api/wire/service.ts";
 import { normalizeArchitecture } from "../../base/architectures.ts";
 import { defined } from "../../base/defined.ts";
@@ -80,6 +85,8 @@ function setLabels(draft: Draft, { assignments }: Surroundings): void {
   if (!draft.isEarlier) fields.labels = { [composeServiceLabel]: draft.name, ...fields.labels };
   const renewal = renewalIn(draft.present?.TaskTemplate.ContainerSpec?.Labels);
   if (renewal) fields.labels = { ...fields.labels, [renewalLabel]: renewal };
+  const sharedFiles = sharedFilesIn(draft.present?.TaskTemplate.ContainerSpec?.Labels);
+  if (sharedFiles.size > 0) fields.labels = { ...fields.labels, ...sharedFilesLabels(sharedFiles) };
 }
 
 function setResources(draft: Draft): void {

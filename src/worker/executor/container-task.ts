@@ -149,6 +149,7 @@ export class ContainerTasks implements TaskController, RestartableContainers {
     if (task.spec?.oneOff) return; // It was never in rotation.
     const id = containerIdOf(task.id);
     this.health.stop(id); // Its probes would count as new connections.
+    await this.#deps.storage.beforeStop?.(task);
     try {
       await this.#deps.networking.drain(task, id, signal);
     } catch (err) {

@@ -27,6 +27,8 @@ export interface TaskStorage {
   /** Whether the task may run again with these mounts, although no leader can confirm that. */
   mayRestart(task: Task, mounts: readonly MountSpec[]): boolean;
   beforeRestart?(task: Task): Promise<void>;
+  /** Called before a planned stop of a running task, and before its hooks. */
+  beforeStop?(task: Task): Promise<void>;
   /** See `Volumes.abandon`. */
   abandon(containerId: string): Promise<void>;
   /** See `Volumes.release`. `ended` is the container's task if its last run has just ended. */

@@ -126,7 +126,7 @@ describe("hosts that return", function () {
     assert.deepEqual(await pidsOn(manager, Object.keys(replaced)), replacements);
   });
 
-  it("keep and name a database's anonymous volume if its replacement has written to another", async () => {
+  it("return a database to its anonymous volume, and keep and name that of its replacement", async () => {
     await run("swarm update --task-history-limit 0");
     await createAvoiding("h1", {
       db: ["--mount=type=volume,target=/data", "--label=skep.database=true"],
@@ -145,11 +145,16 @@ describe("hosts that return", function () {
     await untilSpread("db", "1,1");
     await write(manager, "later");
     await worker.host.heal();
-    await untilSpread("db", "1,0");
+    await untilSpread("db", "0,1");
+    const original = await containerOn(worker, "db");
+    assert.equal(readFileSync(`/proc/${original.pid}/root/data/rows`, "utf8"), "earlier\n");
+    await run("service scale db=1");
     const { stdout } = await manager.skep("status");
     const id = must(/"skep inspect (\w+)"/.exec(stdout)?.[1], stdout);
-    const folder = await skep(worker, "inspect", "-f", "{{range .Mounts}}{{.Source}}{{end}}", id);
-    assert.equal(readFileSync(join(folder.trim(), "rows"), "utf8"), "earlier\n");
+    const folder = await skep(manager, "inspect", "-f", "{{range .Mounts}}{{.Source}}{{end}}", id);
+    assert.equal(readFileSync(join(folder.trim(), "rows"), "utf8"), "later\n");
+    await run("service rm db");
+    await eventually("its removal", async () => (await manager.skep("inspect", id)).exitCode !== 0);
   });
 
   for (const [role, dbHost, appHost] of [

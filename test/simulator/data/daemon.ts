@@ -93,7 +93,14 @@ export class SimDaemon {
     const tasks = () => this.#executor.states();
     const controller = new ContainerTasks({
       ...deps,
-      storage: createTaskStorage({ ...deps, volumes, agent: this.agent, stateDir: folder, tasks }),
+      storage: createTaskStorage({
+        ...deps,
+        volumes,
+        agent: this.agent,
+        stateDir: folder,
+        tasks,
+        expectRestart: (id) => this.#executor.expectRestart(id),
+      }),
       nodeId: description.hostname,
       describe: () => description,
       onContainer() {},

@@ -11,7 +11,7 @@ import type { Action } from "../actions.ts";
 import { haveSameSpec, isTaskDirty } from "../dirty.ts";
 import { wasLostInRestart } from "../origin.ts";
 import { slotKeysOf } from "../slots.ts";
-import { hasAnonymousData, isSoleWriter } from "../task-data.ts";
+import { hasAnonymousData, hasAnonymousVolumes, isSoleWriter } from "../task-data.ts";
 import {
   brokenPathsOf,
   byAge,
@@ -73,7 +73,18 @@ function planTask(
       ? tasks.find((one) => runs(one) && !isTaskDirty(service, one, nodes))
       : later.find(runs);
   const isReplaced = replacement !== undefined;
-  if (isReplaced && (isOutdated || isWorse(service, task, node, replacement, nodes))) return giveUp;
+  // A database's replacement began empty, so the original is preferred. The volumes of the stopped one are retained.
+  const hasDatabaseFiles =
+    hasAnonymousVolumes(task, node) &&
+    observedState(task) === "RUNNING" &&
+    isDatabase(service.spec);
+  const writers = later.filter((other) => hasNewerData(other, nodes));
+  const yieldToReplacement: Action[] =
+    hasDatabaseFiles && writers.length > 0
+      ? [{ kind: "giveUp", taskId: task.id, hasDiverged: true }]
+      : giveUp;
+  if (isReplaced && (isOutdated || isWorse(service, task, node, replacement, nodes)))
+    return yieldToReplacement;
 
   const isBack = node.status?.state !== "DOWN";
   const isReported = task.unreachable?.isReported === true && isBack;
@@ -81,11 +92,8 @@ function planTask(
   if (isReplaced !== task.unreachable?.isReplaced || isReported !== task.unreachable.isReported)
     actions.push({ kind: "setUnreachable", taskId: task.id, isReplaced });
   if (!isBack) return actions;
-  const writer = later.find((other) => hasNewerData(other, nodes));
-  if (writer && nodes.get(writer.nodeId)?.status?.state !== "UNKNOWN")
-    return isDatabase(service.spec)
-      ? [{ kind: "giveUp", taskId: task.id, hasDiverged: true }]
-      : giveUp;
+  const writer = hasDatabaseFiles ? undefined : writers[0];
+  if (writer && nodes.get(writer.nodeId)?.status?.state !== "UNKNOWN") return giveUp;
   // A new leader has yet to hear from the replacement's node, or clients beside the original reach no other replica.
   if (writer || (isReplaced && brokenPathsOf(task, nodes) > 0))
     return [...actions, { kind: "wakeAt", atMs: nowMs + pollMs }];
@@ -94,12 +102,14 @@ function planTask(
   if (!isConfirmed) {
     const atMs = (node.status?.returnedAtMs ?? timestampMs(node.meta?.updatedAt)) + reportWaitMs;
     if ((isReplaced || !isReported) && atMs > nowMs) return [...actions, { kind: "wakeAt", atMs }];
-    if (isReplaced) return [...giveUp, ...allowFailback(task, node, later, nowMs)];
+    if (isReplaced) return [...yieldToReplacement, ...allowFailback(task, node, later, nowMs)];
     // This lasts until it passes its check, fails for good, or is replaced.
     if (isReported && hasAlternative(service, later)) return actions;
   }
   // The successors of an update stay, and take over in the update's order.
-  return [adoption(task, isOutdated ? later.filter((one) => haveSameSpec(one, task)) : later)];
+  const displaced = isOutdated ? later.filter((other) => haveSameSpec(other, task)) : later;
+  const divergedIds = writers.map(({ id }) => id);
+  return [{ ...adoption(task, displaced), ...(divergedIds.length > 0 && { divergedIds }) }];
 }
 
 /** Whether other tasks may serve instead of the original, now or soon. */
@@ -168,7 +178,7 @@ function laterInSlot(service: Service, task: Task, tasks: readonly Task[]): Task
     .sort(byAge);
 }
 
-function adoption(task: Task, replacements: readonly Task[]): Action {
+function adoption(task: Task, replacements: readonly Task[]): Extract<Action, { kind: "adopt" }> {
   const replacementIds = replacements.slice(-replacementsMax).map(({ id }) => id);
   return { kind: "adopt", taskId: task.id, replacementIds };
 }

@@ -19,6 +19,7 @@ import { objectCodecs } from "../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../store/store-view.ts";
 import { checkStackEdit } from "../data/handover/check-edit.ts";
 import { withRenewals } from "../data/kept/renewals.ts";
+import { withSharedFiles } from "../data/kept/shared-files.ts";
 import { admitExpiry } from "../stacks/expiry/admit.ts";
 import { withPresentContent } from "../stacks/variables/based-request.ts";
 import { admitInputs, storeChanged, withInputsOf } from "../stacks/variables/release-inputs.ts";
@@ -57,7 +58,7 @@ export function acceptRelease(
   requireFeature(tx, "releases", `stack ${stack}`);
   const releases = releasesOf(tx, stack);
   const serving = releases.find(hasSucceeded);
-  const renewed = withRenewals(tx, given, () => context.newId());
+  const renewed = withRenewals(tx, withSharedFiles(tx, given), () => context.newId());
   const request = withUntouched(tx, withPresentContent(tx, renewed, serving), serving);
   const requestId = request.origin?.requestId;
   const repeated = releases.find(({ origin }) => requestId && origin?.requestId === requestId);

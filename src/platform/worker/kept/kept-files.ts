@@ -7,6 +7,7 @@ import type { Clock } from "../../../base/clock.ts";
 import type { Mount } from "../../../gen/skep/Mount.ts";
 import type { Task } from "../../../gen/skep/Task.ts";
 import { keeperOf, keptFilesOf, keptNameOf } from "../../../model/mounts/kept-paths.ts";
+import { containerIdOf } from "../../../model/task-name.ts";
 import type { ContainerRuntime } from "../../../runtime/container-runtime.ts";
 import type { MountSpec } from "../../../runtime/container-spec.ts";
 import type { Copy } from "../../../worker/volumes/copies/copy.ts";
@@ -16,6 +17,8 @@ import type { Volumes } from "../../../worker/volumes/volumes.ts";
 import { createEntry, readFlags, statOf, withOpen } from "../project-files/entry-files.ts";
 import type { Files } from "../project-files/lay-files.ts";
 import { asideFor } from "../project-files/set-aside.ts";
+import type { NeighbourTask } from "../volumes/task-volumes.ts";
+import { fileAccess } from "./file-access.ts";
 import type { FileVersion } from "./file-versions.ts";
 import { chooseVersion, dropOtherVersions, readVersions } from "./file-versions.ts";
 import { keptMount } from "./kept-mounts.ts";
@@ -23,6 +26,7 @@ import { keptMount } from "./kept-mounts.ts";
 export interface KeptFilesDeps {
   readonly volumes: Volumes;
   readonly runtime: Pick<ContainerRuntime, "find" | "spec">;
+  readonly tasks: () => readonly NeighbourTask[];
   readonly clock: Clock;
 }
 
@@ -94,19 +98,34 @@ export class KeptFiles {
   }
 
   /** Writes the project's file, unless the volume has this version. The caller has the volume's lock. */
-  async furnish(mount: PlannedVolume, root: string, user: Owner, files: Files): Promise<void> {
+  async furnish(
+    task: Task,
+    mount: PlannedVolume,
+    root: string,
+    user: Owner,
+    files: Files,
+  ): Promise<void> {
     const place = join(root, mount.subpath);
     for await (const { entry, chunks } of files.read()) {
       const owner = entry.owner ?? user;
       if (!(await statOf(place))?.isFile())
         await put(place, (draft) => createEntry(draft, entry, chunks, owner, files.time));
       await withOpen(place, readFlags, async (file) => {
-        // A program that starts as root may have given the file to another user, and may still run.
-        if (owner.uid !== 0) await file.chown(owner.uid, owner.gid);
-        await file.chmod(entry.mode & 0o7777);
+        const isShared = this.#isUsedByOtherService(task, mount.name);
+        const access = fileAccess(await file.stat(), { ...owner, mode: entry.mode }, isShared);
+        await file.chown(access.uid, access.gid);
+        await file.chmod(access.mode & 0o7777);
       });
       break;
     }
+  }
+
+  #isUsedByOtherService({ serviceId }: Task, volume: string): boolean {
+    const { volumes, tasks } = this.#deps;
+    const containerIds = volumes.users.of(volume).map(({ containerId }) => containerId);
+    return tasks().some(
+      ({ task }) => task.serviceId !== serviceId && containerIds.includes(containerIdOf(task.id)),
+    );
   }
 
   async #versionsIn({ name, dataPath }: Copy): Promise<FileVersion[]> {

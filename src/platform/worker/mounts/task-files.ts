@@ -118,7 +118,7 @@ export class TaskFiles {
         const { target, subpath, readOnly } = mount;
         const isKept = keptPaths.includes(target);
         await (isKept
-          ? withFiles(target, (files) => this.#kept.furnish(mount, root, user, files))
+          ? withFiles(target, (files) => this.#kept.furnish(task, mount, root, user, files))
           : this.#furnish(task, user, mount, root, signal));
         if (!readOnly && (isKept || isOnlyFile(mount)))
           databases.set(target, await openUpForSqlite(root, subpath, target));

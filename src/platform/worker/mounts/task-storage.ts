@@ -5,17 +5,21 @@ import type { PrepareMounts } from "../../../worker/volumes/mount-preparer.ts";
 import { hasOutdatedFile } from "../kept/kept-files.ts";
 import { KeptFolders } from "../kept/kept-folders.ts";
 import type { NamingDeps } from "../kept/name-volume.ts";
+import { ShutdownWrites, type ShutdownWritesDeps } from "../kept/shutdown-writes.ts";
 import { FilesInMemory } from "../older-versions/files-in-memory.ts";
-import { TaskVolumes, type TaskVolumesDeps } from "../volumes/task-volumes.ts";
+import { TaskVolumes } from "../volumes/task-volumes.ts";
 import { TaskFiles, type TaskFilesDeps } from "./task-files.ts";
 
 const preparationsMax = 3;
 
 /** Gives tasks the valid copies of their volumes, the folders that their predecessors wrote, and their project's files. */
-export function createTaskStorage(deps: TaskVolumesDeps & TaskFilesDeps & NamingDeps): TaskStorage {
+export function createTaskStorage(
+  deps: ShutdownWritesDeps & TaskFilesDeps & NamingDeps,
+): TaskStorage {
   const volumes = new TaskVolumes(deps);
   const files = new TaskFiles(deps);
   const kept = new KeptFolders({ ...deps, taskVolumes: volumes });
+  const shutdownWrites = new ShutdownWrites(deps);
   const inMemory = new FilesInMemory(deps, (task, signal) => files.filesOf(task, signal));
   return {
     prepare(request, task, user, signal) {
@@ -50,12 +54,16 @@ export function createTaskStorage(deps: TaskVolumesDeps & TaskFilesDeps & Naming
       deps.volumes.users.markStarted(containerIdOf(task.id));
       await inMemory.save(task);
     },
+    beforeStop: (task) => shutdownWrites.beforeStop(task),
     abandon: (id) => deps.volumes.abandon(id),
     async release(id, ended) {
       if (ended) await inMemory.save(ended);
       await volumes.release(id);
       files.sweep();
     },
-    afterEnd: (task) => files.handBack(task),
+    async afterEnd(task) {
+      await shutdownWrites.afterEnd(task);
+      await files.handBack(task);
+    },
   };
 }

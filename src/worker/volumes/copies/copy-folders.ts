@@ -110,7 +110,10 @@ export class CopyFolders {
     if (isEmpty === undefined) return undefined;
     const state = (await exists(join(folder, "incoming"))) ? "COPY_INCOMING" : "COPY_ASIDE";
     const sinceMs = Math.round((await stat(folder)).mtimeMs);
-    return { id, name, state, dataPath, labels, isEmpty, isSealed: false, sinceMs };
+    const copy: Copy = { id, name, state, dataPath, labels, isEmpty, isSealed: false, sinceMs };
+    const hasWrites =
+      state === "COPY_ASIDE" && keptPathIn(labels) !== undefined && !(await isUntouched(dataPath));
+    return hasWrites ? { ...copy, hasWrites } : copy;
   }
 
   async createIncoming({ id, name, labels }: NewCopy, nowMs: number): Promise<void> {

@@ -15,6 +15,8 @@ export interface Copy extends Partial<Generation> {
   readonly isEmpty: boolean;
   /** Set for a kept volume: whether no task has written a file to it. */
   readonly isUntouched?: boolean;
+  /** Set for a copy of such a volume that is set aside, if a task has written to it. */
+  readonly hasWrites?: boolean;
   /** Whether containers are forbidden to start with the copy. */
   readonly isSealed: boolean;
   /** When it was created, or set aside. */

@@ -99,7 +99,7 @@ table(
   (isWritten: boolean) =>
     placementLine({ source: aSource("a", { isWritten }), kind: "release", isFile: true }),
   {
-    "says that replicas keep a written file": [true, /each replica keeps/],
+    "says that replicas keep a written file": [true, /writes there persists/],
     "says nothing of writes otherwise": [false, /\(as before\)$/],
   },
 );

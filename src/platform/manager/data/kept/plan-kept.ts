@@ -17,8 +17,8 @@ import {
 import { wantedKeptOf, writesCopiedVolume } from "../../../../model/kept/shared-copies.ts";
 import { isOfCompose, keeperOf } from "../../../../model/mounts/kept-paths.ts";
 import { desiredReplicas, isGlobal } from "../../../../model/service-mode.ts";
-import { activeCopyOn } from "../../../../model/volumes/copies.ts";
-import { taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
+import { activeCopiesOf, activeCopyOn } from "../../../../model/volumes/copies.ts";
+import { taskOfSlot, volumeNamed } from "../../../../model/volumes/task-volumes.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 
 /** A service stores so many. Further slots keep their hostnames for as long as they have a task in the history. */
@@ -52,7 +52,7 @@ export function planKept(view: StoreView, service: Service | undefined): KeptPla
     tasks: live.flatMap((task) =>
       !isUnassigned(task) && writesCopiedVolume(view, next, task)
         ? replaced(task)
-        : (changedTask(view, task, wantedKeptOf(view, next, task, found)) ?? []),
+        : (changedTask(view, task, wantedKeptOf(view, next, task, found), found) ?? []),
     ),
   };
 }
@@ -78,14 +78,20 @@ function slotsOf(view: StoreView, service: Service, found: readonly FoundData[])
 }
 
 // Some programs first write when they stop, by when the next task may have got another node. That one is replaced.
-function changedTask(view: StoreView, task: Task, wanted: KeptVolume[]): Task | undefined {
+function changedTask(
+  view: StoreView,
+  task: Task,
+  wanted: KeptVolume[],
+  found: readonly FoundData[],
+): Task | undefined {
   const had = task.kept?.volumes ?? [];
   if (isDeepStrictEqual(had, wanted)) return undefined;
   const node = view.get("node", task.nodeId);
   const isHere = ({ name }: KeptVolume): boolean => {
     if (isUnassigned(task) || had.some((one) => one.name === name)) return true;
-    const home = task.slot === 0 ? undefined : view.get("volume", name)?.home;
-    return home ? home.nodeId === task.nodeId : activeCopyOn(node, name)?.isEmpty === false;
+    if (task.slot === 0) return activeCopyOn(node, name)?.isEmpty === false;
+    const expectedNodeId = found.find((data) => data.name === name)?.expectedNodeId;
+    return (validNodeIdOf(view, name) ?? expectedNodeId) === task.nodeId;
   };
   const paths = task.slot > 0 && canKeep(node) ? keptPathsOn(node, task) : [];
   if (wanted.some((one) => !isHere(one) && paths.includes(one.path))) return replaced(task);
@@ -93,6 +99,24 @@ function changedTask(view: StoreView, task: Task, wanted: KeptVolume[]): Task | 
   return isDeepStrictEqual(had, volumes)
     ? undefined
     : { ...task, kept: { ...nothingKept, volumes } };
+}
+
+/**
+ * The node with the valid copy of a volume. Until a home is recorded, that is the node of a live task that has written
+ * to it. Tasks that share a file may do so on several nodes at once, and must all get the same answer.
+ */
+function validNodeIdOf(view: StoreView, name: string): string | undefined {
+  const home = view.get("volume", name)?.home;
+  if (home) return home.nodeId;
+  const writers = activeCopiesOf(view.all("node"), name)
+    .filter(({ copy }) => !copy.isEmpty)
+    .flatMap(({ node }) => view.tasksOfNode(node.id))
+    .filter((task) => shouldRun(task) && !hasEnded(task) && !isUnassigned(task))
+    .filter((task) => {
+      const service = isOfCompose(task.spec) && view.get("service", task.serviceId);
+      return service && wantedKeptOf(view, service, task).some((volume) => volume.name === name);
+    });
+  return (writers.find((task) => volumeNamed(task, name)) ?? writers[0])?.nodeId;
 }
 
 function hostnamesOf(service: Service, live: readonly Task[]): Kept["hostnames"] {

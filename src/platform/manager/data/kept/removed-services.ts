@@ -1,5 +1,5 @@
 import { composeServiceLabel } from "../../../../api/syntax/compose-labels.ts";
-import { renewalLabel } from "../../../../api/syntax/kept-volume.ts";
+import { renewalLabel, sharedFilesLabel } from "../../../../api/syntax/kept-volume.ts";
 import { fileLabel, filesTargetOf } from "../../../../api/syntax/project-files/marks.ts";
 import { stackLabel } from "../../../../api/syntax/stack-label.ts";
 import { policyLabel } from "../../../../api/syntax/volume-labels.ts";
@@ -59,7 +59,7 @@ function essentialsOf({ spec, kept, madeFolders, legacyMounts }: Service): Servi
   const { image = "", labels = {}, mounts = [], secrets = [] } = spec?.task?.container ?? {};
   const container = {
     image,
-    labels: only(labels, composeServiceLabel, renewalLabel),
+    labels: only(labels, composeServiceLabel, renewalLabel, sharedFilesLabel),
     secrets: secrets.filter(({ file }) => filesTargetOf(file?.name)),
     mounts: mounts.map(({ type, source, target, readOnly, volume }) => ({
       type,

@@ -58,7 +58,8 @@ function mayHaveAnonymous(view: StoreView, keeper: Keeper, plan: PlannedImages):
   return keeper.spec?.container?.mounts.some((mount) => namesKept(keeper, mount)) ?? false;
 }
 
-function withContainer(step: ReleaseStep, fields: Partial<ContainerSpec>): ReleaseStep {
+/** The step with these fields of its container replaced. */
+export function withContainer(step: ReleaseStep, fields: Partial<ContainerSpec>): ReleaseStep {
   const { spec } = step;
   if (!spec?.task?.container) return step;
   const container = { ...spec.task.container, ...fields };

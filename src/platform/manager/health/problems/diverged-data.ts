@@ -2,18 +2,55 @@ import type { Problem } from "../../../../gen/skep/Problem.ts";
 import type { Service } from "../../../../gen/skep/Service.ts";
 import { holdsDivergedData } from "../../../../manager/orchestrator/task-data.ts";
 import { containerIdOf } from "../../../../model/task-name.ts";
-import { hostnameOf } from "../../../../model/volumes/copies.ts";
+import { copiesOf, hostnameOf } from "../../../../model/volumes/copies.ts";
+import { currentUsersOf } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { problemOf, serviceSubject } from "./problem.ts";
 
-/** Pure: a database that a failover has left with its data in two anonymous volumes. */
+/** Pure: the service has written to two copies of an anonymous volume or a project file, and runs with only one. */
 export function divergedDataProblems(view: StoreView, service: Service): Problem[] {
-  const task = view
-    .tasksOfService(service.id)
-    .find((candidate) => holdsDivergedData(service, candidate));
-  const node = task && view.get("node", task.nodeId);
-  if (task === undefined || node === undefined) return [];
+  const [advice] = [...divergedCopies(view, service), ...divergedTasks(view, service)];
+  if (advice === undefined) return [];
   const subject = serviceSubject(service);
-  const text = `service ${subject.name} runs on a new anonymous volume since a failover, and its earlier data is on node ${hostnameOf(node)}: "skep inspect ${containerIdOf(task.id).slice(0, 12)}" there shows the folder. Copy both before you give the service a named volume`;
+  const text = `the data of service ${subject.name} has diverged: ${advice}`;
   return [problemOf(subject, "volume", text, "diverged-data")];
+}
+
+/** With `skep deploy`, the other data is a copy that has never been the volume's home. */
+function divergedCopies(view: StoreView, service: Service): string[] {
+  const serviceName = service.spec?.annotations?.name ?? "";
+  return (service.kept?.volumes ?? []).flatMap(({ name }) => {
+    const volume = view.get("volume", name);
+    // Of the services that share a file, only the first reports it. Split volumes have several copies on purpose.
+    if (!volume?.home?.copyId || currentUsersOf(volume)[0] !== serviceName) return [];
+    if (volume.users.some(({ isSplit }) => isSplit)) return [];
+    const knownIds = view
+      .volumesNamed(name)
+      .flatMap(({ home, transfer, replaced, discardedCopyIds }) => [
+        home?.copyId,
+        transfer?.copyId,
+        ...replaced.map(({ copyId }) => copyId),
+        ...discardedCopyIds,
+      ]);
+    return copiesOf(view.all("node"), name)
+      .filter(({ copy }) => copy.hasWrites && !knownIds.includes(copy.id))
+      .map(({ node, copy }) => {
+        const host = hostnameOf(node);
+        const flag = `--copy ${copy.id.slice(0, 12)}`;
+        return `a task wrote to another copy on node ${host}. Switch to it with "skep volume use ${flag} ${name} ${host}", which sets the present one aside, or delete it with "skep volume rm --cluster ${flag} ${name}"`;
+      });
+  });
+}
+
+/** Otherwise it is in the container of a stopped task. */
+function divergedTasks(view: StoreView, service: Service): string[] {
+  return view
+    .tasksOfService(service.id)
+    .filter((task) => holdsDivergedData(service, task))
+    .flatMap((task) => {
+      const node = view.get("node", task.nodeId);
+      if (node === undefined) return [];
+      const when = task.desiredState === "REMOVE" ? "during" : "before";
+      return `what it wrote ${when} a failover is in another anonymous volume on node ${hostnameOf(node)}, where "skep inspect ${containerIdOf(task.id).slice(0, 12)}" shows the folder. The next update discards both, so copy them before you give the service a named volume`;
+    });
 }

@@ -29,6 +29,7 @@ export function describeCopy(
     containers: containers.toSorted().slice(0, containersMax),
     since: toTimestamp(copy.sinceMs),
     ...(copy.generation !== undefined && { generation: copy.generation }),
+    ...((copy.hasWrites || copy.isUntouched === false) && { hasWrites: true }),
     ...(copy.storage && { storage: copy.storage }),
     ...(copy.adoption?.isFinished === false && { unfinishedAdoption: copy.adoption.project }),
   };

@@ -100,6 +100,15 @@ describe("what a service with Compose's meaning keeps", () => {
     assert.deepEqual([running(), hostnames()], [["n2"], before]);
   });
 
+  it("waits for a dead node as a database without data, until it mounts a tmpfs", async () => {
+    const labels = { "skep.database": "true" };
+    await deploy({ labels });
+    await lose("n1");
+    assert.match(await cluster.errors("shop_db"), /is on node n1, which is down/);
+    await deploy({ labels, mounts: [{ type: "TMPFS", target: "/db/data" }] });
+    assert.deepEqual(running(), ["n2"]);
+  });
+
   it("gets a volume without a restart, moves with it, and waits for it", async () => {
     await deploy();
     const id = tasks()[0]?.id;
