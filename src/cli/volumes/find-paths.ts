@@ -18,7 +18,7 @@ export async function findPaths(session: Session, given: readonly string[]): Pro
     while (paths.length > 0) {
       const filters = filterQuery([], { path: paths.splice(0, pathsPerRequest) });
       const ask = () => session.client.swarm.paths({ filters });
-      for (const one of await patiently(session, ask)) found.set(one.Path, one);
+      for (const answer of await patiently(session, ask)) found.set(answer.Path, answer);
     }
   } catch (error) {
     if (!hasStatus(error, 403, 404, 501)) throw error;

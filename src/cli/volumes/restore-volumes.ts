@@ -9,7 +9,7 @@ import { knowingRestores, knowingVolumes, unlessTooOld } from "./older-versions/
 import { planLines, timeAndAge } from "./restore-plan.ts";
 import { confirmedQuery } from "./volume-texts.ts";
 import { waitForTransfer } from "./wait-for-transfer.ts";
-import { withWayBack } from "./way-back.ts";
+import { withUndoHint } from "./way-back.ts";
 
 export interface RestoreOptions extends WaitFlags {
   readonly all?: boolean;
@@ -92,7 +92,7 @@ async function restoreInTurn(
     if (begun.has(restore.name)) continue;
     await attempt(async () => {
       if (session.interrupted.aborted) throw new Error(`volume ${restore.name} was not restored`);
-      await withWayBack(session, options.into ?? restore.name, options, async () => {
+      await withUndoHint(session, options.into ?? restore.name, options, async () => {
         const started = await startRestore(session, restore, options);
         for (const id of started.Volumes) begun.add(id);
         if (options.detach !== true) await waitForTransfer(session, started, options);
@@ -159,7 +159,7 @@ async function startRestore(
     session.print(
       `volume ${into}: restoring backup ${ID.slice(0, 8)} of ${timeAndAge(Time, session.now())}${from}`,
     );
-    for (const id of started.Volumes.filter((one) => one !== into)) {
+    for (const id of started.Volumes.filter((other) => other !== into)) {
       session.print(`volume ${id}: restoring the same instant, because a task writes both`);
     }
   }

@@ -6,7 +6,7 @@ import { knowingVolumes } from "./older-versions/unknown-routes.ts";
 import { parseCopy } from "./remove-volumes.ts";
 import { getVolumes } from "./volume-calls.ts";
 import { progressLine, waitForTransfer } from "./wait-for-transfer.ts";
-import { withWayBack } from "./way-back.ts";
+import { withUndoHint } from "./way-back.ts";
 
 interface TransferOptions extends WaitFlags {
   readonly copy?: string | undefined;
@@ -27,7 +27,7 @@ export function addTransferCommands(volume: Command, open: OpenSession): void {
       .action(async (name: string, node: string, options: TransferOptions) => {
         const [session, copy] = [open(), parseCopy(options.copy)];
         const run = () => transfer(session, verb, name, node, { ...options, copy });
-        await (verb === "use" ? withWayBack(session, name, options, run) : run());
+        await (verb === "use" ? withUndoHint(session, name, options, run) : run());
       });
   add("move", "Move a service's volume and its tasks to another node; its own node cancels a move");
   add(

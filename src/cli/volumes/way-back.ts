@@ -3,7 +3,7 @@ import type { Session, WaitFlags } from "../session.ts";
 import { getVolumes } from "./volume-calls.ts";
 
 /** Runs `replace`, which gives a volume other data, and then prints the command that returns to the former data. */
-export async function withWayBack(
+export async function withUndoHint(
   session: Session,
   id: string,
   { quiet, detach }: WaitFlags,
@@ -14,7 +14,7 @@ export async function withWayBack(
   await replace();
   if (session.interrupted.aborted) return;
   const former = (await staleCopiesOf(session, id)).find(
-    (one) => !before.some((other) => other.ID === one.ID),
+    (copy) => !before.some((other) => other.ID === copy.ID),
   );
   if (former)
     session.print(

@@ -23,9 +23,9 @@ export function VolumesPage() {
       actions={filter.field}
     >
       <Problems
-        matches={(one) =>
-          (one.Object === "volume" || ["volume", "backup"].includes(one.Kind)) &&
-          filter.matches(one.Text)
+        matches={(problem) =>
+          (problem.Object === "volume" || ["volume", "backup"].includes(problem.Kind)) &&
+          filter.matches(problem.Text)
         }
       />
       <ReadProblem of={polled} />

@@ -6,7 +6,7 @@ type Mounter = Pick<Service, "id" | "spec" | "kept">;
 
 /** Pure: whether the spec gives some task of the service this volume. Tasks of earlier specs do not count. */
 export function mountsVolume(service: Mounter, name: string): boolean {
-  if (service.kept?.volumes.some((one) => one.name === name)) return true;
+  if (service.kept?.volumes.some((volume) => volume.name === name)) return true;
   return (service.spec?.task?.container?.mounts ?? []).some(
     ({ type, source }) =>
       type === "VOLUME" &&

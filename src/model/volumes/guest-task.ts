@@ -6,7 +6,10 @@ export function stackOfTask({ serviceAnnotations }: TaskOfSlot): string {
   return serviceAnnotations?.labels[stackLabel] ?? "";
 }
 
-/** Pure: whether the two tasks alone show that `guest` mounts a volume of `other`'s stack. Nodes know no more. */
+/**
+ * Pure: whether the first task is a foreign user of a volume that belongs to `other`'s stack. It decides from the
+ * two tasks alone, because nodes do not have the volume's record.
+ */
 export function isGuestOf(guest: TaskOfSlot, other: TaskOfSlot, name: string): boolean {
   if (["", stackOfTask(other)].includes(stackOfTask(guest))) return false;
   return claimOf(guest, name) < claimOf(other, name);

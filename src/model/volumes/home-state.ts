@@ -77,8 +77,8 @@ export function choiceOf(view: VolumeView, volume: Volume, spec: TaskSpec | null
   if (active.some(({ node, copy }) => leaving.has(copy.id) && !isDown(node))) {
     return { kind: "clearing" };
   }
-  // A service that may run on one node only has always had that node's copy. A second volume of a name exists because
-  // of constraints, so it never takes a copy from beyond them.
+  // A service that is pinned to one node takes that node's copy. A duplicate volume exists because of constraints,
+  // so it never takes a copy from a node that they exclude.
   const allowed = nodes.filter((node) => allows(spec, node));
   const silent = nodesWithoutInventory(allowed);
   if (volume.wasDormant && silent.length > 0) return { kind: "unknown", nodes: silent };

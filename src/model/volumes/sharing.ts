@@ -24,7 +24,7 @@ export type SplitReason =
   | "reservations"
   | "constraints"
   | "split already"
-  /** Docker's meaning of a new volume. */
+  /** The volume is new and does not come from `skep deploy`, so each node creates its own, as in Swarm. */
   | "new";
 
 /** Whether the service has at most one task at a time, also under load. */
@@ -54,8 +54,8 @@ export function splitReasonOf(
   if (withData.some((volume) => userOf(volume)?.isCurrent)) return undefined;
   const volume =
     withData.find(userOf) ??
-    withData.find((one) => mayRunAtHome(view, service, one)) ??
-    withData.find((one) => !hasOthers(one) || isGivingUp(view, service, name));
+    withData.find((candidate) => mayRunAtHome(view, service, candidate)) ??
+    withData.find((candidate) => !hasOthers(candidate) || isGivingUp(view, service, name));
   if (hasDataElsewhere(view, service, name, volume?.home?.nodeId)) return "split already";
   if (withData.length > 0) return volume === undefined ? "constraints" : undefined;
   const filled = activeCopiesOf(view.all("node"), name).filter(({ copy }) => !copy.isEmpty);
@@ -126,7 +126,10 @@ function hasOwnCopy(view: VolumeView, nodeId: string, name: string): boolean {
   const copy = activeCopyOn(view.get("node", nodeId), name);
   const outdated = view
     .volumesNamed(name)
-    .flatMap((one) => [...one.replaced.map(({ copyId }) => copyId), ...one.discardedCopyIds]);
+    .flatMap((volume) => [
+      ...volume.replaced.map(({ copyId }) => copyId),
+      ...volume.discardedCopyIds,
+    ]);
   return copy !== undefined && !outdated.includes(copy.id);
 }
 

@@ -186,7 +186,7 @@ async function chosenSet(
   const [ref, choice] = [volumeOf(request), choiceOf(request.query)];
   const listed = (id: string) => backend.node.repository.volumeBackups(id, request.signal);
   const all = [...(await listed(ref))];
-  // Older backups have the volumes of guests together with those of the owners.
+  // Older backups have the volumes of foreign users together with those of the owners.
   const ofOthers = new Set<string>();
   for (const id of new Set(all.flatMap(({ companions }) => companions))) {
     try {
@@ -196,9 +196,9 @@ async function chosenSet(
       ofOthers.add(id);
     }
   }
-  const own = all.map((one) => ({
-    ...one,
-    companions: one.companions.filter((id) => !ofOthers.has(id)),
+  const own = all.map((backup) => ({
+    ...backup,
+    companions: backup.companions.filter((id) => !ofOthers.has(id)),
   }));
   return chooseBackupSet(ref, own, choice);
 }

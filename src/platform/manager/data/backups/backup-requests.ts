@@ -70,7 +70,7 @@ export function requestRestore(
     tx.get("volume", request.ref) ?? completeObject("volume", { id: request.ref, name });
   checkIdle(tx, volume);
   const all = [request, ...restoredWith(tx, volume, request)];
-  const diskBytes = all.reduce((sum, one) => sum + one.diskBytes, 0);
+  const diskBytes = all.reduce((sum, saved) => sum + saved.diskBytes, 0);
   const node = restoreTarget(tx, volume, diskBytes, wanted, request.isFromOther);
   const transferId = context.newId();
   for (const { ref, snapshotId } of all) {

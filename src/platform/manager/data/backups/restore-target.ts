@@ -8,7 +8,7 @@ import { allows } from "../../../../model/volumes/allowed-nodes.ts";
 import { hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { companionsOf } from "../volumes/companions.ts";
-import { replacementObstacle } from "../volumes/start-transfer.ts";
+import { replacementBlocker } from "../volumes/start-transfer.ts";
 import {
   areStranded,
   byUnmetConstraints,
@@ -17,7 +17,7 @@ import {
 import { groupOf, usersToMoveAll } from "../volumes/volume-group.ts";
 import type { User } from "../volumes/volume-tasks.ts";
 
-/** An error names the obstacles of so many nodes. */
+/** The maximum number of nodes whose reasons an error lists. */
 const reasonsMax = 5;
 
 /**
@@ -41,7 +41,7 @@ export function restoreTarget(
   for (const node of nodes) {
     const free = inventoryOf(node)?.freeBytes ?? 0;
     const reason =
-      replacementObstacle(view, volume, "TRANSFER_RESTORE", node) ||
+      replacementBlocker(view, volume, "TRANSFER_RESTORE", node) ||
       (isFromOther ? tooOld(node) : "") ||
       (free < diskBytes
         ? `node ${hostnameOf(node)} has ${formatBytes(free)} free, but the backup needs ${formatBytes(diskBytes)}`

@@ -6,15 +6,15 @@ import { agreedNowMs, confirmedMs } from "../../../../model/agreed-time.ts";
 import { timestampMs, toTimestamp } from "../../../../model/time.ts";
 import { copiesOn, hostnameOf, inventoryOf, isDown } from "../../../../model/volumes/copies.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { evictedOn, guestTasksOn } from "./guests.ts";
-import { lackOf, placementObstacle, sourceObstacle, targetObstacle } from "./obstacles.ts";
+import { evictedOn, foreignTasksOn } from "./guests.ts";
+import { lackOf, placementBlocker, sourceBlocker, targetBlocker } from "./obstacles.ts";
 import { type GroupPlan, isOwnersMove, mustMove, usersToPlace } from "./plan-move.ts";
 import { groupOf } from "./volume-group.ts";
 import { isLive, tasksAtHome } from "./volume-tasks.ts";
 
-/** A failure counts as the first one again when the last one is older than this. */
+/** The count of consecutive failures restarts after this time without a failure. */
 const failuresForgottenMs = 60 * 60_000;
-/** A volume remembers so many replaced copies. Older ones stay on their nodes until they are pruned. */
+/** The maximum number of replaced copies in a record. Older copies stay on their nodes until they are pruned. */
 const replacedMax = 32;
 
 /** Pure: the next step of a transfer. `volumes` are all that have it. */
@@ -37,25 +37,25 @@ export function advanceTransfer(
   if (node.status?.state !== "READY_NODE") return { volumes };
   const tasks = volumes.flatMap((volume) => [
     ...tasksAtHome(view, volume),
-    ...guestTasksOn(view, volume, node.id),
+    ...foreignTasksOn(view, volume, node.id),
   ]);
   const stopTaskIds = [...new Set(tasks.filter(isLive).map(({ id }) => id))];
   const isFinal = transfer.stage === "STAGE_FINAL";
-  // There may be more replicas than one entry can stop.
+  // One Raft entry stops a limited number of tasks, so the final stage may need several rounds.
   if (isFinal && stopTaskIds.length > 0) return { volumes, stopTaskIds };
   if (!volumes.every((volume) => isStageDone(volume, node))) return { volumes };
   if (isFinal) {
     // Only the user can ask to leave a node that is down, and has then accepted that its task may still be running.
     const hasWriter = tasks.some((task) => !isDown(view.get("node", task.nodeId)));
     const atMs = Math.max(agreedNowMs(view, nowMs), confirmedMs(view));
-    return { volumes: hasWriter ? volumes : volumes.map((one) => switched(one, node, atMs)) };
+    return { volumes: hasWriter ? volumes : volumes.map((volume) => switched(volume, node, atMs)) };
   }
   if (waitsForJob(view, volumes)) return { volumes };
   const final = { stage: "STAGE_FINAL", since: toTimestamp(nowMs) } as const;
   return {
-    volumes: volumes.map((one) => ({
-      ...one,
-      transfer: one.transfer && { ...one.transfer, ...final },
+    volumes: volumes.map((volume) => ({
+      ...volume,
+      transfer: volume.transfer && { ...volume.transfer, ...final },
     })),
     stopTaskIds,
   };
@@ -108,7 +108,7 @@ function failureOf(
 ): string {
   const host = hostnameOf(node);
   if (isDown(node) || node.description?.shuttingDown === true) return `node ${host} went down`;
-  const reported = volumes.map((one) => reportOf(one, node)?.failure).find(Boolean);
+  const reported = volumes.map((volume) => reportOf(volume, node)?.failure).find(Boolean);
   if (reported) return `node ${host}: ${reported}`;
   const [{ transfer, name }] = volumes;
   if (
@@ -118,12 +118,14 @@ function failureOf(
     return `node ${host} no longer has that copy`;
   }
   const isMove = transfer?.kind === "TRANSFER_MOVE";
-  const atSource = volumes.map((one) => (isMove ? sourceObstacle(view, one) : "")).find(Boolean);
+  const atSource = volumes
+    .map((volume) => (isMove ? sourceBlocker(view, volume) : ""))
+    .find(Boolean);
   if (atSource || node.status?.state !== "READY_NODE") return atSource || lackOf(node);
   const isFree = isOwnersMove(view, volumes, transfer?.isRequested === true);
   return (
-    targetObstacle(view, volumes, node) ||
-    (isMove ? placementObstacle(view, isFree ? [] : usersToPlace(view, group), node) : "")
+    targetBlocker(view, volumes, node) ||
+    (isMove ? placementBlocker(view, isFree ? [] : usersToPlace(view, group), node) : "")
   );
 }
 
@@ -150,7 +152,7 @@ function switched(volume: Volume, node: Node, nowMs: number): Volume {
     transfer: null,
     failure: null,
     replaced: [...volume.replaced, ...old]
-      .filter((one) => one.copyId !== copyId)
+      .filter((copy) => copy.copyId !== copyId)
       .slice(-replacedMax),
   };
 }

@@ -11,7 +11,7 @@ import {
 import { ownLabelsOf, trackedVolumesOf } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
 import { noRepositoryText } from "../repository/no-repository.ts";
-import { isGuest, ownUsersOf, withGuestSchedule } from "./guests.ts";
+import { isForeignUser, ownUsersOf, withForeignSchedule } from "./guests.ts";
 import { volumeFor } from "./users.ts";
 
 type Planned = Pick<Service, "id" | "spec">;
@@ -20,25 +20,25 @@ type Planned = Pick<Service, "id" | "spec">;
 export function backupWarnings(view: StoreView, service: Planned): string[] {
   const waiting = view.cluster()?.repository
     ? []
-    : schedulesOf(view, service).filter(({ isKept }) => isKept);
+    : schedulesOf(view, service).filter(({ isTracked }) => isTracked);
   return [
     ...idleSchedulesOf(view, service),
     ...waiting.map(({ start }) => `${start} ${noRepositoryText}`),
-    ...guestWarnings(view, service),
+    ...foreignUserWarnings(view, service),
     ...apartWarnings(view, service),
   ];
 }
 
 /** Pure: a sentence for each volume of a service that has a schedule, and no valid copy to back up. */
 export function idleSchedulesOf(view: StoreView, service: Planned): string[] {
-  return schedulesOf(view, service).flatMap(({ start, isKept }) =>
-    isKept
+  return schedulesOf(view, service).flatMap(({ start, isTracked }) =>
+    isTracked
       ? []
       : `${start} is not backed up: only named local volumes whose tasks share one node, or with a name for each slot, are; change that, or set the label to "off"`,
   );
 }
 
-function schedulesOf(view: StoreView, service: Planned): { start: string; isKept: boolean }[] {
+function schedulesOf(view: StoreView, service: Planned): { start: string; isTracked: boolean }[] {
   const task = taskOfSlot({ id: service.id, spec: service.spec }, 1);
   const mounts = task.spec?.container?.mounts ?? [];
   return mounts.flatMap((mount) => {
@@ -49,7 +49,7 @@ function schedulesOf(view: StoreView, service: Planned): { start: string; isKept
       return [];
     return {
       start: `volume ${mount.source || `at ${mount.target}`} has the label ${backupLabels.schedule}, but`,
-      isKept:
+      isTracked:
         trackedVolumesOf(view, service, task).some(({ name }) => name === named?.name) ||
         (named?.isWritable === false &&
           view.volumesNamed(named.name).some(({ labels }) => hasBackupSchedule(labels))),
@@ -66,7 +66,7 @@ function apartWarnings(view: StoreView, service: Planned): string[] {
     const volume = volumeFor(view, service, name);
     const isApart =
       hasBackupSchedule(volume.labels) &&
-      isGuest(view, volume, service) &&
+      isForeignUser(view, volume, service) &&
       ownUsersOf(view, volume).length === 0;
     return isApart
       ? `volume ${name} is not this stack's, so its backups do not include volume ${own.name}: if they belong together, take it over with "name" in place of "external"`
@@ -74,14 +74,14 @@ function apartWarnings(view: StoreView, service: Planned): string[] {
   });
 }
 
-function guestWarnings(view: StoreView, service: Planned): string[] {
+function foreignUserWarnings(view: StoreView, service: Planned): string[] {
   return namedVolumesOf(taskOfSlot(service, 1)).flatMap(({ name, labels }) => {
     const keys = [policyLabel, ...Object.values(backupLabels)].filter((key) => key in labels);
     const volume = keys.length > 0 ? volumeFor(view, service, name) : undefined;
-    if (volume === undefined || !isGuest(view, volume, service)) return [];
+    if (volume === undefined || !isForeignUser(view, volume, service)) return [];
     const isOrphan = ownUsersOf(view, volume).length === 0;
     if (isOrphan && (stackLabel in labels || declaredOwnerOf(volume) === "")) return [];
-    const valid = withGuestSchedule(volume.labels, labels);
+    const valid = withForeignSchedule(volume.labels, labels);
     const ignored = keys.filter((key) => valid[key] !== labels[key]);
     const wayOut = isOrphan
       ? 'take it over with "name" in place of "external"'

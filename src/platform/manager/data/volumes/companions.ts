@@ -3,7 +3,7 @@ import type { Volume } from "../../../../gen/skep/Volume.ts";
 import { namedVolumesOf, writtenNamesOf } from "../../../../model/volumes/task-volumes.ts";
 import { volumeOfUser } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { isGuest, ownUsersOf } from "./guests.ts";
+import { isForeignUser, ownUsersOf } from "./guests.ts";
 import { ownerOf } from "./owner.ts";
 import { usersToMove } from "./volume-group.ts";
 
@@ -28,18 +28,20 @@ export function directCompanionsOf(view: StoreView, volume: Volume, use: Use): V
     for (const name of names) {
       const other = volumeOfUser(view, service.spec?.annotations?.name ?? "", name);
       if (other === undefined || other.id === volume.id) continue;
-      if (use === "mounted" || ties(view, service, volume, other)) found.set(other.id, other);
+      if (use === "mounted" || linksBackups(view, service, volume, other))
+        found.set(other.id, other);
     }
   }
   return [...found.values()];
 }
 
-// A guest's backups would pause the owner's tasks and push out the owner's backups. But a database that another stack
-// has inherited still needs its data and its log from one instant.
-function ties(view: StoreView, service: Service, a: Volume, b: Volume): boolean {
-  if (!isGuest(view, a, service) && !isGuest(view, b, service)) return true;
+// A foreign user does not link its volumes to the owner's, because its backups would pause the owner's tasks and
+// expire the owner's backups. The exception is a pair that the owner no longer mounts: it may be a database's data
+// and log.
+function linksBackups(view: StoreView, service: Service, a: Volume, b: Volume): boolean {
+  if (!isForeignUser(view, a, service) && !isForeignUser(view, b, service)) return true;
   return (
     ownerOf(view, a) === ownerOf(view, b) &&
-    [a, b].every((one) => ownUsersOf(view, one).length === 0)
+    [a, b].every((volume) => ownUsersOf(view, volume).length === 0)
   );
 }

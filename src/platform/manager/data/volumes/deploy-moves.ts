@@ -11,7 +11,7 @@ import { mountsVolume } from "../../../../model/volumes/giving-up.ts";
 import { namedVolumesOf, taskOfSlot } from "../../../../model/volumes/task-volumes.ts";
 import { currentUsersOf, volumeOfUser } from "../../../../model/volumes/tracking.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { isGuest } from "./guests.ts";
+import { isForeignUser } from "./guests.ts";
 import { withPlannedConstraints } from "./stranded-users.ts";
 import { groupOf, usersToMoveAll } from "./volume-group.ts";
 
@@ -60,5 +60,7 @@ function isMountedByRelease(view: StoreView, service: NewUser, volumeName: strin
 function mayGoTo(view: StoreView, volume: Volume, node: Node, service: NewUser): boolean {
   if (volume.home === null || volume.home.nodeId === node.id) return true;
   const isNameTaken = view.volumesNamed(volume.name).some(({ home }) => home?.nodeId === node.id);
-  return !isNameTaken && policyOf(volume.labels) !== "stay" && !isGuest(view, volume, service);
+  return (
+    !isNameTaken && policyOf(volume.labels) !== "stay" && !isForeignUser(view, volume, service)
+  );
 }

@@ -6,8 +6,8 @@ import { taskOfSlot, volumeNamed } from "../../../../model/volumes/task-volumes.
 import type { StoreView } from "../../../../store/store-view.ts";
 
 /**
- * Pure: the volume that a service gets in place of `own`. Constraints may once have given it a separate volume of the
- * same name. If that has stayed empty, it is no reason to keep the service from the data.
+ * Pure: the original volume to which a service returns from its duplicate `own`. That happens if the duplicate is
+ * still empty, and the constraints now allow the original's node.
  */
 export function originalOf(view: StoreView, service: Service, own: Volume): Volume | undefined {
   const others = view.volumesNamed(own.name).filter(({ id }) => id !== own.id);
@@ -19,7 +19,7 @@ export function originalOf(view: StoreView, service: Service, own: Volume): Volu
   const isFirstWriter = own.id === own.name && mount?.isWritable && isAllowed(own);
   if (mount === undefined || isFirstWriter || contentOf(view, own) !== "empty") return undefined;
   const [original, ...more] = others.filter(
-    (one) => isAllowed(one) && contentOf(view, one) === "data",
+    (other) => isAllowed(other) && contentOf(view, other) === "data",
   );
   return more.length === 0 ? original : undefined;
 }

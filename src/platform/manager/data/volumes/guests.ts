@@ -16,13 +16,17 @@ import { mountLabels, tasksNaming, type User, usersOf } from "./volume-tasks.ts"
 type Labels = Volume["labels"];
 
 /** Pure: whether the service belongs to another stack than the volume. Only administrators make services without one. */
-export function isGuest(view: StoreView, volume: Volume, service: Pick<Service, "spec">): boolean {
+export function isForeignUser(
+  view: StoreView,
+  volume: Volume,
+  service: Pick<Service, "spec">,
+): boolean {
   return !["", ownerOf(view, volume)].includes(stackOfSpec(service.spec));
 }
 
-/** Pure: the users that are no guests. */
+/** Pure: the users that belong to the volume's stack, or to no stack. */
 export function ownUsersOf(view: StoreView, volume: Volume): User[] {
-  return usersOf(view, volume).filter(({ service }) => !isGuest(view, volume, service));
+  return usersOf(view, volume).filter(({ service }) => !isForeignUser(view, volume, service));
 }
 
 /** Pure: whether the volume belongs to a stack none of whose services names it now. */
@@ -30,8 +34,8 @@ export function isOwnerAway(view: StoreView, volume: Volume): boolean {
   return ownerOf(view, volume) !== "" && ownUsersOf(view, volume).length === 0;
 }
 
-/** Pure: the tasks of guests that may be running on a node with its volume of this name. */
-export function guestTasksOn(view: StoreView, volume: Volume, nodeId: string): Task[] {
+/** Pure: the tasks of foreign users that may be running on a node with its volume of this name. */
+export function foreignTasksOn(view: StoreView, volume: Volume, nodeId: string): Task[] {
   const owner = ownerOf(view, volume);
   if (owner === "" && ownUsersOf(view, volume).length === 0) return [];
   return tasksNaming(view, nodeId, volume.name).filter(
@@ -39,12 +43,15 @@ export function guestTasksOn(view: StoreView, volume: Volume, nodeId: string): T
   );
 }
 
-/** Pure: those of them that a transfer has no patience with. If only guests use the volume, a drain waits for them. */
+/**
+ * Pure: the foreign tasks that a transfer kills if they stop too slowly. A drain kills none while only foreign
+ * users mount the volume.
+ */
 export function evictedOn(view: StoreView, volume: Volume, nodeId: string): Task[] {
   const { home, transfer } = volume;
   if (transfer === null || ![home?.nodeId, transfer.toNodeId].includes(nodeId)) return [];
   return transfer.isRequested || !isOwnerAway(view, volume)
-    ? guestTasksOn(view, volume, nodeId)
+    ? foreignTasksOn(view, volume, nodeId)
     : [];
 }
 
@@ -57,12 +64,15 @@ export function labelsOf(view: StoreView, volume: Volume): Labels {
   const stack = declaredOwnerOf(volume);
   if (stack !== "") all.push({ [stackLabel]: stack });
   return usersOf(view, volume)
-    .map((one) => mountLabels(one, volume))
-    .reduce(withGuestSchedule, all.reduce(mergeLabels, {}));
+    .map((user) => mountLabels(user, volume))
+    .reduce(withForeignSchedule, all.reduce(mergeLabels, {}));
 }
 
-/** Pure: a guest's mount can only give a schedule to a volume whose owner says nothing of backups. Then none expires. */
-export function withGuestSchedule(own: Labels, mount: Labels): Labels {
+/**
+ * Pure: adds the backup schedule of a foreign user's mount, unless the owner has any backup label. The retention is
+ * left out, so that a foreign user cannot make backups expire.
+ */
+export function withForeignSchedule(own: Labels, mount: Labels): Labels {
   const isOfBackups = (key: string) => key.startsWith(backupLabels.schedule);
   if (Object.keys(own).some(isOfBackups) || !hasBackupSchedule(mount)) return own;
   const added = Object.entries(mount).filter(

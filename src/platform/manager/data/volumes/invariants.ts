@@ -36,9 +36,9 @@ export function assertVolumeChange(
 
   if (!old?.copyId) return;
   if (old.copyId === home?.copyId) {
-    const isKept = (home.generation ?? 0) >= (old.generation ?? 0);
+    const isMonotonic = (home.generation ?? 0) >= (old.generation ?? 0);
     holds(
-      isKept || transfer?.copyId === old.copyId,
+      isMonotonic || transfer?.copyId === old.copyId,
       "only the user accepts an older state of a copy",
     );
     return;

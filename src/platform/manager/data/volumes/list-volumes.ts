@@ -95,7 +95,8 @@ export function sortCopies(
     const isOwn =
       state === "COPY_EXTERNAL" ||
       (state === "COPY_ACTIVE" && (hasOtherUsers || containers.length > 0));
-    const volume = volumes.find((one) => knows(one, held)) ?? (isOwn ? undefined : volumes[0]);
+    const volume =
+      volumes.find((candidate) => knows(candidate, held)) ?? (isOwn ? undefined : volumes[0]);
     if (volume === undefined) local.push(held);
     else ofVolume.set(volume.id, [...(ofVolume.get(volume.id) ?? []), held]);
   }
@@ -118,7 +119,7 @@ function knows(volume: Volume, held: HeldCopy): boolean {
   );
 }
 
-// A record that only waits for nodes that are up to delete their copies is as good as gone.
+// A removed volume is hidden at once, unless the deletion of a copy waits for a node that is down.
 function isListed(volume: Volume, copies: readonly HeldCopy[]): boolean {
   if (volume.home !== null || volume.transfer !== null) return true;
   const remains = ({ node, copy }: HeldCopy) =>
@@ -151,7 +152,8 @@ function recordedInfo(view: StoreView, volume: Volume, copies: readonly HeldCopy
   };
 }
 
-// A split is no error of the tasks, so only the list tells of it.
+// A split volume is noted only in the list. `conditionOf` leaves it out, because its notes also appear as task
+// errors.
 function listedCondition(view: StoreView, volume: Volume): Condition {
   const condition = conditionOf(view, volume);
   const user = volume.users.find(({ isSplit }) => isSplit);

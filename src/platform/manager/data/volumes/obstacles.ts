@@ -22,7 +22,7 @@ import { isUp, takesTasks } from "../../../../scheduler/filters/ready.ts";
 import { nodeInfoOf } from "../../../../scheduler/node-info.ts";
 import { schedule } from "../../../../scheduler/schedule.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { guestTasksOn } from "./guests.ts";
+import { foreignTasksOn } from "./guests.ts";
 import { isLive, isPlaced, tasksNaming, tasksOf, type User } from "./volume-tasks.ts";
 
 // Why volumes cannot go to a node. Each function is pure, and returns a clause for users, or "" if nothing is in the way.
@@ -32,7 +32,7 @@ const spareShare = 0.1;
 const spareBytes = 16 * 2 ** 20;
 
 /** What keeps a volume from being moved away from its home. */
-export function sourceObstacle(view: StoreView, volume: Volume): string {
+export function sourceBlocker(view: StoreView, volume: Volume): string {
   const { id, name, home, labels } = volume;
   if (policyOf(labels) === "stay") return `volume ${id} has the label ${policyLabel}=stay`;
   if (home === null) return `volume ${id} has no data yet`;
@@ -49,7 +49,7 @@ export function sourceObstacle(view: StoreView, volume: Volume): string {
 }
 
 /** What keeps a node from getting a copy of each volume, apart from space. */
-export function targetObstacle(view: StoreView, volumes: readonly Volume[], node: Node): string {
+export function targetBlocker(view: StoreView, volumes: readonly Volume[], node: Node): string {
   const host = hostnameOf(node);
   if (!isUp(node)) return `node ${host} is not connected`;
   const fault = diskFaultIn(shortagesOf(node));
@@ -81,12 +81,12 @@ export function lackOf(node: Node, program?: string): string {
 }
 
 /** Says that the volumes do not fit on the node's disk, beside those that are on their way there. */
-export function spaceObstacle(view: StoreView, volumes: readonly Volume[], node: Node): string {
+export function spaceBlocker(view: StoreView, volumes: readonly Volume[], node: Node): string {
   const coming = [...view.all("volume")].filter(
     ({ transfer }) => transfer?.toNodeId === node.id && transfer.kind === "TRANSFER_MOVE",
   );
   const sizeOfAll = (all: readonly Volume[]) =>
-    all.reduce((sum, one) => sum + sizeOf(view, one), 0);
+    all.reduce((sum, volume) => sum + sizeOf(view, volume), 0);
   const needed = sizeOfAll(volumes) * (1 + spareShare) + spareBytes;
   const free = Math.max(0, (inventoryOf(node)?.freeBytes ?? 0) - sizeOfAll(coming));
   if (free >= needed) return "";
@@ -94,19 +94,19 @@ export function spaceObstacle(view: StoreView, volumes: readonly Volume[], node:
 }
 
 /** What keeps the users' tasks from running on the node together. */
-export function placementObstacle(view: StoreView, users: readonly User[], node: Node): string {
+export function placementBlocker(view: StoreView, users: readonly User[], node: Node): string {
   const host = hostnameOf(node);
   if (isUp(node) && !takesTasks(node)) {
     return `node ${host} is ${node.spec?.availability === "DRAIN" ? "drained" : "paused"}`;
   }
   const limit = users
     .map(({ next }) => pathLimitOf(view, next))
-    .find((one) => excludes(one, node.id));
+    .find((pathLimit) => excludes(pathLimit, node.id));
   if (limit !== undefined) return limit.note;
   const own = new Set(users.flatMap((user) => tasksOf(view, user)));
   const others = view.tasksOfNode(node.id).filter((task) => !own.has(task));
   const tasks = users.flatMap((user) =>
-    Array.from({ length: replicasOf(view, user) }, () => trialTask(user, node)),
+    Array.from({ length: replicasOf(view, user) }, () => sampleTask(user, node)),
   );
   const [refusal] = schedule({ tasks, nodes: [nodeInfoOf(node, others)], nowMs: 0 }).unplaced;
   if (refusal === undefined) return "";
@@ -119,31 +119,31 @@ export function sizeOf(view: StoreView, { name, home }: Volume): number {
   return activeCopyOn(view.get("node", home?.nodeId ?? ""), name)?.sizeBytes ?? 0;
 }
 
-// Replicas that have no room on the present node need none on the next.
+// Only placed replicas count, so that replicas which are pending already do not block the move.
 function replicasOf(view: StoreView, user: User): number {
   const placed = tasksOf(view, user).filter(isPlaced);
   const slots = new Set(placed.map(({ slot }) => slot)).size;
   return Math.max(1, Math.min(slots, desiredReplicas(user.service)));
 }
 
-function trialTask({ service, next }: User, node: Node): Task {
+function sampleTask({ service, next }: User, node: Node): Task {
   const context = { nowMs: 0, newId: () => service.spec?.annotations?.name ?? "" };
   const { task } = createTask(service, { slot: next.slot, nodeId: node.id }, "RUNNING", context);
   return { ...task, endpoint: { spec: service.spec?.endpoint ?? null, ports: [], virtualIps: [] } };
 }
 
-// Standalone containers, and tasks that the volume is not kept with, would be left without the copy that they use.
-// Guests are stopped instead.
+// Standalone containers and untracked tasks, such as those of global services, would not follow the volume, and so
+// block its transfer. Foreign tasks do not, because they are stopped.
 function otherUserOn(view: StoreView, node: Node, volume: Volume): string {
   const start = `volume ${volume.name} on node ${hostnameOf(node)} is used by`;
   const [container] = activeCopyOn(node, volume.name)?.containers ?? [];
   if (container !== undefined) return `${start} container ${container}: remove that container`;
-  const guests = guestTasksOn(view, volume, node.id);
+  const guests = foreignTasksOn(view, volume, node.id);
   const task = tasksNaming(view, node.id, volume.name).find(
-    (one) =>
-      isLive(one) &&
-      !guests.includes(one) &&
-      !volumesOfTask(view, one).some(({ id }) => id === volume.id),
+    (candidate) =>
+      isLive(candidate) &&
+      !guests.includes(candidate) &&
+      !volumesOfTask(view, candidate).some(({ id }) => id === volume.id),
   );
   if (task === undefined) return "";
   if (task.spec?.oneOff) return `${start} "skep service run ${task.serviceAnnotations?.name}"`;

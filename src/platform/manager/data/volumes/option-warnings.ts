@@ -32,12 +32,13 @@ function warningOf(
   const { plugin, options, isPlain } = storageOf(mount);
   const found = `on node ${hostnameOf(node)}, volume ${copy.name} is on ${copy.storage?.place}`;
   const anew = `give it another name, or remove its services and run \`skep volume rm --cluster ${copy.name}\``;
-  // Only a stack defines a volume that has no options. Other such mounts take the volume as it is.
+  // In a stack, a volume without options declares a plain volume. Any other mount without options accepts the
+  // existing volume.
   if (isPlain && mount.volume?.labels[stackLabel] !== undefined) {
     return `${found}, and stays there although the stack names no driver_opts: declare it as external to keep that; for a plain volume, ${anew}`;
   }
-  const isReported = (one: Mount) =>
-    optionsDigestOf(storageOf(one).options) === copy.storage?.optionsDigest;
+  const isReported = (candidate: Mount) =>
+    optionsDigestOf(storageOf(candidate).options) === copy.storage?.optionsDigest;
   const values = Object.values(options);
   // What a template gives is known only on the node.
   if (values.length === 0 || values.some((value) => value.includes("{{")) || isReported(mount)) {
@@ -46,7 +47,7 @@ function warningOf(
   const earlier = namedMountsOf(before?.spec ?? null).filter(
     ({ source }) => source === mount.source,
   );
-  const isSame = earlier.some((one) => isSameStorage(one, mount));
+  const isSame = earlier.some((earlierMount) => isSameStorage(earlierMount, mount));
   if (plugin !== undefined || (isSame && !before?.appliedVolumes?.sources.includes(mount.source))) {
     return `${found} with other options, and keeps them: name those that \`skep volume inspect ${copy.name}\` shows there; for the new ones, ${anew}`;
   }

@@ -41,8 +41,10 @@ export function orderFor(
       : null,
     receive: volume.transfer?.toNodeId === nodeId ? receiveOrder(view, volume) : null,
     send: isHome ? sendOrder(volume) : null,
-    setAsideCopyIds: volume.replaced.map(({ copyId }) => copyId).filter((one) => held.has(one)),
-    discardCopyIds: volume.discardedCopyIds.filter((one) => held.has(one)),
+    setAsideCopyIds: volume.replaced
+      .map(({ copyId }) => copyId)
+      .filter((copyId) => held.has(copyId)),
+    discardCopyIds: volume.discardedCopyIds.filter((copyId) => held.has(copyId)),
     ...(evicted.length > 0 && { eviction: { taskIds: evicted.map((task) => task.id) } }),
     ...backupOrderFor(view, volume, nodeId),
   };
@@ -66,8 +68,8 @@ export function assignmentFor(
 export function reorderedVolumes(event: StoreEvent, view: StoreView): string[] {
   if (event.table === "volume") return [event.object.id];
   if (event.table === "cluster") {
-    return [...view.all("volume")].flatMap((one) =>
-      one.transfer || one.backups?.run ? one.id : [],
+    return [...view.all("volume")].flatMap((volume) =>
+      volume.transfer || volume.backups?.run ? volume.id : [],
     );
   }
   const isRelevant =
@@ -87,7 +89,8 @@ function receiveOrder(view: StoreView, volume: Volume): ReceiveOrder | null {
   const { transfer, home, labels } = volume;
   if (transfer === null || transfer.kind === "TRANSFER_USE") return null;
   const fromNodeId = transfer.kind === "TRANSFER_MOVE" ? (home?.nodeId ?? "") : "";
-  // Only a move has a running task to lose, so other transfers do not wait for images.
+  // A move pulls the images first, to shorten the downtime of running tasks. Other transfers do not wait for
+  // images.
   const containers = (fromNodeId === "" ? [] : currentUsersOf(volume)).flatMap(
     (name) => view.byName("service", name)?.spec?.task?.container ?? [],
   );

@@ -20,7 +20,10 @@ export function withOwner(view: StoreView, volume: Volume): Volume {
   return { ...volume, owner: nextOwner(owner, claimsOn(view, volume)) };
 }
 
-/** Pure: a stronger claim takes a volume at once, and an equal one when the owner has left. A claim by use ends with the use. */
+/**
+ * Pure: a stronger claim takes over at once. An equal claim takes over only when the owner no longer mounts the
+ * volume. Ownership that rests only on mounting it (CLAIM_USE) ends with the mount.
+ */
 export function nextOwner(owner: VolumeOwner, claims: readonly VolumeOwner[]): VolumeOwner {
   const isPresent = claims.some(({ stack }) => stack === owner.stack);
   if (isPresent) return strongest([owner, ...claims]);
@@ -44,7 +47,7 @@ function claimsOn(view: StoreView, volume: Volume): VolumeOwner[] {
   const claims = users.map((user) =>
     claimOf(volume, stackOfSpec(user.service.spec), mountLabels(user, volume)[stackLabel]),
   );
-  // Use alone does not gain a volume whose backups somebody else has set up.
+  // Merely mounting a volume does not make a stack its owner if somebody else has scheduled its backups.
   const isOthers =
     hasBackupSchedule(volume.labels) &&
     !users.some((user) => backupLabels.schedule in mountLabels(user, volume));
@@ -59,7 +62,8 @@ function claimOf({ name }: Volume, stack: string, label?: string): VolumeOwner {
   return { stack, claim: name.startsWith(`${stack}_`) ? "CLAIM_NAME" : "CLAIM_USE" };
 }
 
-// The first of equals wins. The longer name fits better, and a service without a stack is an administrator's.
+// From strongest to weakest: the stack label, the longest stack name that prefixes the volume's name, use by a
+// service without a stack (an administrator's), and any other use. The first of equal claims wins.
 function strongest(claims: readonly VolumeOwner[]): VolumeOwner {
   const strength = ({ stack, claim }: VolumeOwner): number =>
     ({

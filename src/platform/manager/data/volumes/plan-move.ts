@@ -16,16 +16,16 @@ import { canMoveForDeploy } from "./deploy-moves.ts";
 import { isOwnerAway } from "./guests.ts";
 import {
   lackOf,
-  placementObstacle,
+  placementBlocker,
   sizeOf,
-  sourceObstacle,
-  spaceObstacle,
-  targetObstacle,
+  sourceBlocker,
+  spaceBlocker,
+  targetBlocker,
 } from "./obstacles.ts";
 import { ownerOf } from "./owner.ts";
 import { type TransferContext, withTransfer } from "./start-transfer.ts";
 import { withPlannedConstraints } from "./stranded-users.ts";
-import { groupOf, mountedAsGuest, usersToMoveAll } from "./volume-group.ts";
+import { foreignVolumesOf, groupOf, usersToMoveAll } from "./volume-group.ts";
 import { isLive, isPlaced, tasksOf, type User } from "./volume-tasks.ts";
 
 /** What the leader does about the volumes of one group. */
@@ -40,10 +40,10 @@ export interface GroupPlan {
 /** After a failure the next move waits this long, and twice as long after each further one. */
 const retries = { initialMs: 10_000, maxMs: 10 * 60_000 };
 /** How often to look again when a move cannot begin. Room on other nodes comes without an event for the volume. */
-const lookAgainMs = 5_000;
-/** So many groups leave a node by themselves at a time. The others wait. */
+const recheckMs = 5_000;
+/** The maximum number of automatic moves from one node at a time. Further groups wait. */
 const movesPerNodeMax = 3;
-/** The reasons of so many nodes are named. */
+/** The maximum number of reasons in a message. */
 const reasonsMax = 3;
 
 /** Pure: begins to move a group without a transfer if it must leave its node, or records why it cannot. */
@@ -60,8 +60,8 @@ export function planMove(
   if (!mustMove(view, group) || !group.every((volume) => isSettled(view, volume))) {
     return blockedBy("");
   }
-  if (mountedAsGuest(view, group).some((one) => isLeaving(view, one)))
-    return blockedBy("", nowMs + lookAgainMs);
+  if (foreignVolumesOf(view, group).some((volume) => isLeaving(view, volume)))
+    return blockedBy("", nowMs + recheckMs);
   const failure = group.find((volume) => volume.failure !== null)?.failure;
   const retryAtMs = failure ? timestampMs(failure.at) + backoffMs(retries, failure.count) : 0;
   if (failure && retryAtMs > nowMs) {
@@ -69,28 +69,28 @@ export function planMove(
     return blockedBy(failure.count > 1 ? text : "", retryAtMs);
   }
   const nodes = byPreference(view, group);
-  const obstacles = nodes.map(
-    (node) => ownerObstacle(view, group, node) || moveObstacle(view, group, node, false),
+  const blockers = nodes.map(
+    (node) => ownerBlocker(view, group, node) || moveBlocker(view, group, node, false),
   );
-  const target = nodes.find((_, at) => obstacles[at] === "");
-  if (target === undefined) return blockedBy(summaryOf(obstacles), nowMs + lookAgainMs);
-  if (isBusy(view, group)) return blockedBy("", nowMs + lookAgainMs);
+  const target = nodes.find((_, at) => blockers[at] === "");
+  if (target === undefined) return blockedBy(summaryOf(blockers), nowMs + recheckMs);
+  if (isBusy(view, group)) return blockedBy("", nowMs + recheckMs);
   return { volumes: moved(group, target, false, context) };
 }
 
 /** Pure: why a drain of its node could not move the volume; "" if it could, or if only the drain can tell. */
 export function drainObstacle(view: StoreView, volume: Volume): string {
   const group = groupOf(view, volume);
-  const isAtRest = group.every((one) => one.transfer === null && isSettled(view, one));
-  if (!isAtRest || mountedAsGuest(view, group).length > 0) return "";
-  const obstacles: string[] = [];
+  const isAtRest = group.every((member) => member.transfer === null && isSettled(view, member));
+  if (!isAtRest || foreignVolumesOf(view, group).length > 0) return "";
+  const blockers: string[] = [];
   for (const node of view.all("node")) {
     if (node.id === volume.home?.nodeId) continue;
-    const obstacle = moveObstacle(view, group, node, false);
+    const obstacle = moveBlocker(view, group, node, false);
     if (obstacle === "") return "";
-    obstacles.push(obstacle);
+    blockers.push(obstacle);
   }
-  return summaryOf(obstacles);
+  return summaryOf(blockers);
 }
 
 /** Pure: the group with a move of those volumes that are not on the node yet. */
@@ -116,7 +116,7 @@ export function mustMove(view: StoreView, group: readonly Volume[]): boolean {
   if (users.length === 0) return false;
   return (
     others.length > 0 ||
-    mountedAsGuest(view, group).some(({ home }) => home?.nodeId !== nodeId) ||
+    foreignVolumesOf(view, group).some(({ home }) => home?.nodeId !== nodeId) ||
     node?.spec?.availability === "DRAIN" ||
     users.some(({ next }) => !allows(next.spec, node)) ||
     users.some((user) => waitsForPaths(view, user, nodeId))
@@ -124,7 +124,7 @@ export function mustMove(view: StoreView, group: readonly Volume[]): boolean {
 }
 
 /** Pure: why the group cannot be brought to this node now; "" if it can. */
-export function moveObstacle(
+export function moveBlocker(
   view: StoreView,
   group: readonly Volume[],
   node: Node,
@@ -133,19 +133,19 @@ export function moveObstacle(
   const moving = group.filter(({ home }) => home?.nodeId !== node.id);
   if (moving.length > batchActionsMax) return `at most ${batchActionsMax} volumes move together`;
   const isFree = isOwnersMove(view, moving, isRequested);
-  const apart = mountedAsGuest(view, group).find(({ home }) => home?.nodeId !== node.id);
+  const apart = foreignVolumesOf(view, group).find(({ home }) => home?.nodeId !== node.id);
   if (apart !== undefined && !isFree)
     return `its task also mounts volume ${apart.id} of another stack, which is on node ${apart.home?.hostname}`;
   return (
-    moving.map((volume) => sourceObstacle(view, volume)).find((text) => text !== "") ||
-    targetObstacle(view, moving, node) ||
-    placementObstacle(view, isFree ? [] : usersToPlace(view, group), node) ||
+    moving.map((volume) => sourceBlocker(view, volume)).find((text) => text !== "") ||
+    targetBlocker(view, moving, node) ||
+    placementBlocker(view, isFree ? [] : usersToPlace(view, group), node) ||
     lackOf(node, "rsync") ||
-    spaceObstacle(view, moving, node)
+    spaceBlocker(view, moving, node)
   );
 }
 
-/** Pure: whether a request moves volumes that only guests mount. Those then have no say. */
+/** Pure: whether a user has asked to move volumes that only foreign users mount. Their constraints are then ignored. */
 export function isOwnersMove(
   view: StoreView,
   moving: readonly Volume[],
@@ -187,14 +187,14 @@ function isRunning(view: StoreView, user: User): boolean {
   );
 }
 
-// A volume that only guests mount leaves its node by itself only in a drain.
-function ownerObstacle(view: StoreView, group: readonly Volume[], target: Node): string {
-  const kept = group
+// A volume that only foreign users mount leaves its node by itself only in a drain.
+function ownerBlocker(view: StoreView, group: readonly Volume[], target: Node): string {
+  const foreign = group
     .filter(({ home }) => home?.nodeId !== target.id)
     .filter(({ home }) => view.get("node", home?.nodeId ?? "")?.spec?.availability !== "DRAIN")
     .find((volume) => isOwnerAway(view, volume));
-  if (kept === undefined) return "";
-  return `volume ${kept.id} belongs to stack ${ownerOf(view, kept)}, so only "skep volume move" moves it`;
+  if (foreign === undefined) return "";
+  return `volume ${foreign.id} belongs to stack ${ownerOf(view, foreign)}, so only "skep volume move" moves it`;
 }
 
 function isLeaving(view: StoreView, volume: Volume): boolean {
@@ -203,7 +203,7 @@ function isLeaving(view: StoreView, volume: Volume): boolean {
   );
 }
 
-// A path that is away for a moment moves nothing while the tasks run.
+// Only a pending task triggers a move, so that a briefly unmounted host path does not disturb running tasks.
 function waitsForPaths(view: StoreView, user: User, nodeId: string): boolean {
   const limit = pathLimitOf(view, user.next);
   if (!limit.nodes?.length || !excludes(limit, nodeId)) return false;
@@ -253,8 +253,8 @@ function isBusy(view: StoreView, group: readonly Volume[]): boolean {
   return new Set(leaving).size >= movesPerNodeMax;
 }
 
-function summaryOf(obstacles: readonly string[]): string {
-  const reasons = [...new Set(obstacles)].sort(byText);
+function summaryOf(blockers: readonly string[]): string {
+  const reasons = [...new Set(blockers)].sort(byText);
   if (reasons.length === 0) return "no node can take it: the swarm has no other node";
   const rest = reasons.length > reasonsMax ? `; and ${reasons.length - reasonsMax} more` : "";
   return `no node can take it: ${reasons.slice(0, reasonsMax).join("; ")}${rest}`;

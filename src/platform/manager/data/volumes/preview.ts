@@ -18,7 +18,10 @@ import { volumeReconciler } from "./volume-reconciler.ts";
 
 // The part of a dry run that concerns volumes. `scratch` is a transaction that is never committed.
 
-/** Finding kept data, recording users, finding the home and planning a move each take a round of the reconciler. */
+/**
+ * Finding managed volumes, recording users, finding the home and planning a move each take a round of the
+ * reconciler.
+ */
 const rounds = 6;
 
 /** Adds a service as it would be, with its new tasks, and lets the volume loop react. */

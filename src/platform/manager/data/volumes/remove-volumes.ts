@@ -38,7 +38,7 @@ export function planRemoval(view: StoreView, ref: string, copyRef: string): Remo
   const held = chooseCopy(ref, copies, copyRef);
   if (isHome(volume, held)) throw refuse(`copy ${copyRef} is its valid one, so leave out --copy`);
   const isLast =
-    !soundCopyOf(view, volume) && copies.filter((one) => !isHome(volume, one)).length === 1;
+    !soundCopyOf(view, volume) && copies.filter((other) => !isHome(volume, other)).length === 1;
   const reason = isLast ? needOf(view, volume, [held], services) : useOf(view, held);
   if (reason !== "") throw refuse(reason);
   return removalOf(volume, [held]);

@@ -12,7 +12,7 @@ import { consistencyGroupOf, isUnused } from "./consistency-group.ts";
 import { isOwnerAway } from "./guests.ts";
 import { isHome } from "./list-volumes.ts";
 import { ownerOf } from "./owner.ts";
-import { moved, moveObstacle } from "./plan-move.ts";
+import { moveBlocker, moved } from "./plan-move.ts";
 import { chooseCopy, copiesOfRef } from "./remove-volumes.ts";
 import { checkIdle, startTransfer, type TransferContext } from "./start-transfer.ts";
 import { groupOf } from "./volume-group.ts";
@@ -30,30 +30,31 @@ export function requestMove(
   context: TransferContext,
 ): TransferResponse {
   const volume = recordOf(tx, ref);
-  // The volumes of its guests follow by themselves.
+  // The volumes of its foreign users follow by themselves.
   const group = groupOf(tx, volume).filter(
-    (one) => !isOwnerAway(tx, volume) || ownerOf(tx, one) === ownerOf(tx, volume),
+    (member) => !isOwnerAway(tx, volume) || ownerOf(tx, member) === ownerOf(tx, volume),
   );
   const { transfer } = volume;
   const sharing = [...tx.all("volume")].filter(
-    (one) => transfer && one.transfer?.id === transfer.id,
+    (other) => transfer && other.transfer?.id === transfer.id,
   );
   if (transfer?.kind === "TRANSFER_MOVE" && transfer.toNodeId === node.id) {
     return { transferId: transfer.id, volumeIds: sharing.map(({ id }) => id) };
   }
   if (transfer?.isRequested && volume.home?.nodeId === node.id) {
-    for (const one of sharing) tx.update("volume", undone(one, "it was cancelled", context.nowMs));
+    for (const member of sharing)
+      tx.update("volume", undone(member, "it was cancelled", context.nowMs));
     return nothingToDo;
   }
-  for (const one of group) checkIdle(tx, one);
+  for (const member of group) checkIdle(tx, member);
   if (group.every(({ home }) => home?.nodeId === node.id)) return nothingToDo;
-  const obstacle = moveObstacle(tx, group, node, true);
-  if (obstacle !== "") {
-    const text = `volume ${ref} cannot move to node ${hostnameOf(node)}: ${obstacle}`;
+  const blocker = moveBlocker(tx, group, node, true);
+  if (blocker !== "") {
+    const text = `volume ${ref} cannot move to node ${hostnameOf(node)}: ${blocker}`;
     throw failedPrecondition(text);
   }
-  const moving = moved(group, node, true, context).filter((one) => one.transfer !== null);
-  for (const one of moving) putVolume(tx, one);
+  const moving = moved(group, node, true, context).filter((member) => member.transfer !== null);
+  for (const member of moving) putVolume(tx, member);
   return { transferId: moving[0]?.transfer?.id ?? "", volumeIds: moving.map(({ id }) => id) };
 }
 
@@ -79,7 +80,9 @@ export function requestUse(
       `node ${hostnameOf(node)} has no copy of volume ${ref}: bring the data there with "skep volume move", or add --empty to begin without it`,
     );
   }
-  const older = there.find((one) => isHome(volume, one) && isOlder(one.copy, volume.home ?? {}));
+  const older = there.find(
+    (candidate) => isHome(volume, candidate) && isOlder(candidate.copy, volume.home ?? {}),
+  );
   const held = chooseCopy(ref, there, copy || (older?.copy.id ?? ""));
   if (held !== older && isHome(volume, held) && held.copy.state === "COPY_ACTIVE")
     return nothingToDo;
@@ -100,7 +103,7 @@ function replacedWith(view: StoreView, volume: Volume, { node, copy }: HeldCopy)
   );
   return others.flatMap(({ id, replaced }) => {
     const same = replaced.findLast(
-      (one) => one.nodeId === node.id && isDeepStrictEqual(one.at, at),
+      (former) => former.nodeId === node.id && isDeepStrictEqual(former.at, at),
     );
     return same ? { id, copyId: same.copyId } : [];
   });

@@ -24,7 +24,7 @@ import { withOwner } from "./owner.ts";
 import { isLive, tasksAtHome, tasksOf, usersOf } from "./volume-tasks.ts";
 
 /** How long the copy that a move has left behind is kept. */
-export const oldCopyKeptMs = 7 * 24 * 60 * 60 * 1000;
+export const oldCopyRetentionMs = 7 * 24 * 60 * 60 * 1000;
 
 /** Pure: the volume after what its nodes have reported; undefined when there is nothing left to remember. */
 export function settleVolume(view: StoreView, stored: Volume): Volume | undefined {
@@ -43,7 +43,7 @@ export function settleVolume(view: StoreView, stored: Volume): Volume | undefine
 
 /** When the copy is deleted; undefined if it stays until the user removes it. */
 export function expiryMsOf({ at, expires }: ReplacedCopy): number | undefined {
-  return expires ? timestampMs(at) + oldCopyKeptMs : undefined;
+  return expires ? timestampMs(at) + oldCopyRetentionMs : undefined;
 }
 
 function withHome(view: StoreView, volume: Volume): Volume {
@@ -111,13 +111,13 @@ function withCopiesTidied(view: StoreView, volume: Volume): Volume {
   );
   const mayExpire = volume.transfer === null && soundCopyOf(view, volume) !== undefined;
   const expired = known.filter(
-    (one) =>
-      mayExpire && held.has(one.copyId) && (expiryMsOf(one) ?? Infinity) <= confirmedMs(view),
+    (copy) =>
+      mayExpire && held.has(copy.copyId) && (expiryMsOf(copy) ?? Infinity) <= confirmedMs(view),
   );
   const discarded = [...volume.discardedCopyIds, ...expired.map(({ copyId }) => copyId)];
   return {
     ...volume,
-    replaced: known.filter((one) => !expired.includes(one)),
+    replaced: known.filter((copy) => !expired.includes(copy)),
     discardedCopyIds: discarded.filter((id) => held.has(id)),
   };
 }

@@ -32,7 +32,7 @@ export function volumeWarnings(
   return [
     ...replicaWarnings(view, service, before),
     ...(isSame ? [] : twoWriters(view, service)),
-    ...separateVolumes(view, service),
+    ...duplicateVolumeWarnings(view, service),
     ...movedVolumes(view, service),
     ...optionWarnings(view, service),
     ...backupWarnings(view, service),
@@ -57,7 +57,7 @@ function twoWriters(view: StoreView, service: VolumeService): string[] {
 }
 
 /** Pure: tells of the volumes under whose name the service would get other data than their other users. */
-export function separateVolumes(view: StoreView, service: VolumeService): string[] {
+export function duplicateVolumeWarnings(view: StoreView, service: VolumeService): string[] {
   const serviceName = service.spec?.annotations?.name ?? "";
   return trackedVolumesOf(view, service, taskOfSlot(service, 1)).flatMap(({ name }) => {
     const { id } = volumeFor(view, service, name);

@@ -7,7 +7,7 @@ import { hostnameOf, isDown } from "../../../../model/volumes/copies.ts";
 import { completeObject } from "../../../../store/object-codecs.ts";
 import type { StoreView, Transaction } from "../../../../store/store-view.ts";
 import { isOwnerAway } from "./guests.ts";
-import { lackOf, placementObstacle, targetObstacle } from "./obstacles.ts";
+import { lackOf, placementBlocker, targetBlocker } from "./obstacles.ts";
 import { areStranded, capacityBlocker } from "./stranded-users.ts";
 import { groupOf, usersToMove, usersToMoveAll } from "./volume-group.ts";
 
@@ -57,9 +57,9 @@ export function startTransfer(
   const [name = ""] = volumeId.split("@");
   const volume = stored ?? completeObject("volume", { id: volumeId, name });
   checkIdle(tx, volume);
-  const obstacle = replacementObstacle(tx, volume, plan.kind, plan.node);
-  if (obstacle !== "") {
-    const text = `volume ${volumeId} cannot go to node ${hostnameOf(plan.node)}: ${obstacle}`;
+  const blocker = replacementBlocker(tx, volume, plan.kind, plan.node);
+  if (blocker !== "") {
+    const text = `volume ${volumeId} cannot go to node ${hostnameOf(plan.node)}: ${blocker}`;
     throw failedPrecondition(text);
   }
   const started = withTransfer(volume, { ...plan, id, isRequested: true }, context);
@@ -69,7 +69,7 @@ export function startTransfer(
 }
 
 /** Pure: why a node cannot get a restored, an existing or an empty copy as the volume's home; "" if it can. */
-export function replacementObstacle(
+export function replacementBlocker(
   view: StoreView,
   volume: Volume,
   kind: TransferKind,
@@ -77,7 +77,7 @@ export function replacementObstacle(
 ): string {
   const stays = volume.home?.nodeId === node.id && !isDown(node);
   return (
-    targetObstacle(view, [volume], node) ||
+    targetBlocker(view, [volume], node) ||
     (kind === "TRANSFER_RESTORE" ? lackOf(node, "restic") : "") ||
     (stays ? "" : usersBlocker(view, volume, node))
   );
@@ -87,7 +87,7 @@ export function replacementObstacle(
 // not wait for the deploy. The volume moves on by itself if the new constraints exclude this node.
 function usersBlocker(view: StoreView, volume: Volume, node: Node): string {
   const users = isOwnerAway(view, volume) ? [] : usersToMove(view, volume);
-  const blocker = placementObstacle(view, users, node);
+  const blocker = placementBlocker(view, users, node);
   if (blocker === "" || !isDown(view.get("node", volume.home?.nodeId ?? ""))) return blocker;
   const group = usersToMoveAll(view, groupOf(view, volume));
   return areStranded(view, group) ? capacityBlocker(view, users, node) : blocker;

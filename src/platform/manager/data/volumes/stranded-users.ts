@@ -3,7 +3,7 @@ import { matchesConstraints, parseConstraint } from "../../../../model/constrain
 import { excludes, pathLimitOf } from "../../../../model/host-paths/path-limit.ts";
 import { goalOf } from "../../../../model/volumes/giving-up.ts";
 import type { StoreView } from "../../../../store/store-view.ts";
-import { placementObstacle } from "./obstacles.ts";
+import { placementBlocker } from "./obstacles.ts";
 import type { User } from "./volume-tasks.ts";
 
 // The users of a volume are stranded if no available node can run them all, as after the loss of the only node that
@@ -11,7 +11,7 @@ import type { User } from "./volume-tasks.ts";
 
 /** Pure: whether no available node can run all these users. */
 export function areStranded(view: StoreView, users: readonly User[]): boolean {
-  return [...view.all("node")].every((node) => placementObstacle(view, users, node) !== "");
+  return [...view.all("node")].every((node) => placementBlocker(view, users, node) !== "");
 }
 
 /** Pure: what would keep the users from the node even after their constraints and host paths were changed; "" if nothing. */
@@ -19,7 +19,7 @@ export function capacityBlocker(view: StoreView, users: readonly User[], node: N
   const relaxed = users
     .filter(({ next }) => !excludes(pathLimitOf(view, next), node.id))
     .map((user) => withConstraints(user, []));
-  return placementObstacle(view, relaxed, node);
+  return placementBlocker(view, relaxed, node);
 }
 
 /** Pure: the user with the constraints that it will have once the release that is under way has ended. */

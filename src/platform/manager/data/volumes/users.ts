@@ -30,7 +30,7 @@ import { canMoveForDeploy } from "./deploy-moves.ts";
 import { originalOf } from "./empty-twin.ts";
 import { isLive, isPlaced } from "./volume-tasks.ts";
 
-/** A volume remembers so many services that no longer name it. The oldest is forgotten first. */
+/** The maximum number of former users in a record. The oldest is dropped first. */
 const formerUsersMax = 16;
 
 /** A volume that a service needs. */
@@ -41,7 +41,10 @@ interface Need {
   readonly nodeIds: Set<string>;
 }
 
-/** Pure: the volumes that change so that they list a service as it is now, and those that it needs and that are new. */
+/**
+ * Pure: the volume records to create or update, so that their lists of users match the service's present spec and
+ * tasks.
+ */
 export function planUsers(view: StoreView, serviceName: string): Volume[] {
   const found = view.byName("service", serviceName);
   const service = found?.pendingDelete ? undefined : found;
@@ -53,9 +56,9 @@ export function planUsers(view: StoreView, serviceName: string): Volume[] {
     changed.set(volume.id, withUser(volume, user));
   }
   for (const volume of view.all("volume")) {
-    const user = volume.users.find((one) => one.service === serviceName);
+    const user = volume.users.find((candidate) => candidate.service === serviceName);
     if (user === undefined || needs.has(volume.name) || changed.has(volume.id)) continue;
-    changed.set(volume.id, released(view, volume, user, service));
+    changed.set(volume.id, withFormerUser(view, volume, user, service));
   }
   for (const [name, need] of needs) {
     if (service === undefined) break;
@@ -64,18 +67,18 @@ export function planUsers(view: StoreView, serviceName: string): Volume[] {
     const original = before && originalOf(view, service, before);
     if (before !== undefined && original !== undefined) {
       changed.set(before.id, { ...before, users: [], home: null, hadHome: false });
-      // As one that has used the volume, the service loses its tasks on other nodes.
+      // `hasUsed` makes the reconciler stop the tasks that still run with the empty duplicate.
       const user = { service: serviceName, slot: need.slot, isCurrent: true, hasUsed: true };
       changed.set(original.id, withUser(original, user));
       continue;
     }
     const volume = volumeFor(view, service, name, runningOn);
     if (before !== undefined && before.id !== volume.id) {
-      changed.set(before.id, without(before, serviceName));
+      changed.set(before.id, withoutUser(before, serviceName));
     }
-    changed.set(volume.id, joined(view, volume, service, need.slot, runningOn));
+    changed.set(volume.id, withCurrentUser(view, volume, service, need.slot, runningOn));
   }
-  return [...changed.values()].filter((one) => isChanged(view, one));
+  return [...changed.values()].filter((volume) => isChanged(view, volume));
 }
 
 /** Whether the volume differs from the stored one. Decoding adds a marker for each optional field, which does not count. */
@@ -87,9 +90,9 @@ export function isChanged(view: StoreView, volume: Volume): boolean {
 }
 
 /**
- * Pure: the volume that a service gets for a name, which may not be stored yet. A service stays with the one that it has
- * used. Otherwise it shares an existing one, unless it runs elsewhere or its constraints keep it from the other users.
- * One that is giving the volume up waits instead of getting an empty one for the meantime.
+ * Pure: the volume that a service gets for a name; its record may not be stored yet. A service keeps the volume
+ * that it has used. Otherwise it shares an existing volume if it can, or else gets a duplicate with the id
+ * NAME@SERVICE.
  */
 export function volumeFor(
   view: StoreView,
@@ -100,21 +103,9 @@ export function volumeFor(
   const serviceName = service.spec?.annotations?.name ?? "";
   const own = volumeOfUser(view, serviceName, name);
   if (own?.users.some((user) => user.service === serviceName && user.hasUsed)) return own;
-  const spec = service.spec?.task ?? null;
   const volumes = view.volumesNamed(name).toSorted((a, b) => (a.id < b.id ? -1 : 1));
   const shared =
-    runningOn === ""
-      ? (volumes.find(({ home }) => home !== null && allows(spec, view.get("node", home.nodeId))) ??
-        volumes.find(
-          (volume) =>
-            isGivingUp(view, service, name) ||
-            isOnlyData(view, volume, service) ||
-            mayShare(view, withoutGuests(view, volume, service), serviceName, spec) ||
-            ((own === undefined || own.id === volume.id) &&
-              canMoveForDeploy(view, volume, service)),
-        ))
-      : (volumes.find(({ home }) => home?.nodeId === runningOn) ??
-        volumes.find(({ home, transfer }) => home === null && transfer === null));
+    runningOn === "" ? volumeToJoin(view, service, volumes, own) : volumeOnNode(volumes, runningOn);
   if (shared !== undefined) return shared;
   const id = volumes.some((volume) => volume.id === name) ? `${name}@${serviceName}` : name;
   const ownLabels = ownLabelsOf(view, name);
@@ -122,6 +113,33 @@ export function volumeFor(
   return (
     view.get("volume", id) ??
     completeObject("volume", { id, name, ownLabels, labels: ownLabels, wasDormant })
+  );
+}
+
+// For a service without a placed task. A volume that is already on an allowed node comes first.
+function volumeToJoin(
+  view: StoreView,
+  service: Pick<Service, "id" | "spec">,
+  volumes: readonly Volume[],
+  own: Volume | undefined,
+): Volume | undefined {
+  const serviceName = service.spec?.annotations?.name ?? "";
+  const spec = service.spec?.task ?? null;
+  const isOnAllowedNode = ({ home }: Volume) =>
+    home !== null && allows(spec, view.get("node", home.nodeId));
+  const isWorthWaitingFor = (volume: Volume) =>
+    isGivingUp(view, service, volume.name) ||
+    isOnlyData(view, volume, service) ||
+    mayShare(view, withoutForeignUsers(view, volume, service), serviceName, spec) ||
+    ((own === undefined || own.id === volume.id) && canMoveForDeploy(view, volume, service));
+  return volumes.find(isOnAllowedNode) ?? volumes.find(isWorthWaitingFor);
+}
+
+// For a service whose tasks already use the copy on this node.
+function volumeOnNode(volumes: readonly Volume[], nodeId: string): Volume | undefined {
+  return (
+    volumes.find(({ home }) => home?.nodeId === nodeId) ??
+    volumes.find(({ home, transfer }) => home === null && transfer === null)
   );
 }
 
@@ -137,8 +155,8 @@ function mayShare(view: StoreView, volume: Volume, name: string, spec: TaskSpec 
     if (node === undefined) return true;
     return !others.some(({ service, hasUsed }) => hasUsed || allows(specOf(service), node));
   }
-  const nodesOf = (one: TaskSpec | null | undefined) =>
-    [...view.all("node")].filter((node) => allows(one, node));
+  const nodesOf = (taskSpec: TaskSpec | null | undefined) =>
+    [...view.all("node")].filter((node) => allows(taskSpec, node));
   const mine = nodesOf(spec);
   return others.every(({ service }) => {
     const theirs = nodesOf(specOf(service));
@@ -146,7 +164,8 @@ function mayShare(view: StoreView, volume: Volume, name: string, spec: TaskSpec 
   });
 }
 
-// A guest waits for the owner's data. An empty volume of its own would keep the owner's from that node.
+// A foreign user waits for the owner's data. An empty duplicate would occupy the name on its node, and so block a
+// move of the owner's volume there.
 function isOnlyData(
   view: StoreView,
   volume: Volume,
@@ -163,8 +182,12 @@ function isOnlyData(
   );
 }
 
-// Guests do not keep a new service of the owner from its data.
-function withoutGuests(view: StoreView, volume: Volume, { spec }: Pick<Service, "spec">): Volume {
+// Foreign users do not keep a new service of the owner from its data.
+function withoutForeignUsers(
+  view: StoreView,
+  volume: Volume,
+  { spec }: Pick<Service, "spec">,
+): Volume {
   const owner = declaredOwnerOf(volume);
   if (owner === "" || stackOfSpec(spec) !== owner) return volume;
   const isOwn = (name: string) =>
@@ -188,7 +211,7 @@ function needsOf(view: StoreView, service: Service): Map<string, Need> {
     .flatMap(({ users }) => users.filter((user) => user.service === name))
     .map(({ slot }) => slot)
     .filter((slot) => slot > 0 && (replicas === 0 || slot <= replicas));
-  const keptSlots = service.kept?.volumes.map(({ slot }) => slot) ?? [];
+  const managedSlots = service.kept?.volumes.map(({ slot }) => slot) ?? [];
   const needs = new Map<string, Need>();
   const add = (task: TaskOfSlot, nodeId?: string): void => {
     if (isBarred(service, task)) return;
@@ -202,11 +225,12 @@ function needsOf(view: StoreView, service: Service): Map<string, Need> {
   for (const task of view.tasksOfService(service.id).filter(isLive)) {
     add(task, isPlaced(task) ? task.nodeId : undefined);
   }
-  for (const slot of new Set([1, ...knownSlots, ...keptSlots])) add(taskOfSlot(service, slot));
+  for (const slot of new Set([1, ...knownSlots, ...managedSlots])) add(taskOfSlot(service, slot));
   return needs;
 }
 
-// The volumes with a home of which the replicas use their nodes' own copies. The service returns to that home later.
+// The split volumes of a service: each replica uses its node's own copy. The home stays recorded, because the
+// service returns to it when it is scaled down.
 function splitVolumesOf(
   view: StoreView,
   service: Service,
@@ -220,7 +244,7 @@ function splitVolumesOf(
 }
 
 // A running task makes its node the home of a volume that has none. That is how an upgrade finds the homes.
-function joined(
+function withCurrentUser(
   view: StoreView,
   volume: Volume,
   service: Service,
@@ -252,23 +276,27 @@ function roleFields(role: Pick<VolumeUser, "isReadOnly" | "isDatabase">) {
 function withUser(volume: Volume, user: VolumeUser): Volume {
   const before = volume.users.find(({ service }) => service === user.service);
   if (before !== undefined) {
-    return { ...volume, users: volume.users.map((one) => (one === before ? user : one)) };
+    return { ...volume, users: volume.users.map((other) => (other === before ? user : other)) };
   }
   const former = volume.users.filter(({ isCurrent, isSplit }) => !isCurrent && !isSplit);
   const forgotten = former.slice(0, -formerUsersMax);
-  return { ...volume, users: [...volume.users.filter((one) => !forgotten.includes(one)), user] };
+  return {
+    ...volume,
+    users: [...volume.users.filter((other) => !forgotten.includes(other)), user],
+  };
 }
 
-// A service that now uses the volume as a cache writes to other copies too. The home counts as its data only while one
-// of its slots stays there. One that has handed the volume over leaves the home to its successor.
-function released(
+// If the service now mounts the volume as a cache and has left the home's node, the home no longer has its newest
+// data, so it is dropped from the users. In all other cases it stays as a former user, and finds the data again
+// later.
+function withFormerUser(
   view: StoreView,
   volume: Volume,
   { service: name, slot, hasUsed, ...role }: VolumeUser,
   service: Service | undefined,
 ): Volume {
   if (service !== undefined && usesOtherCopies(view, service, slot, volume)) {
-    const rest = without(volume, name);
+    const rest = withoutUser(volume, name);
     const isForgotten = rest.users.length === 0 && rest.transfer === null;
     return isForgotten ? { ...rest, home: null, hadHome: false } : rest;
   }
@@ -289,6 +317,6 @@ function staysOn(tasks: readonly Task[], nodeId: string | undefined): boolean {
   return tasks.some((task) => task.nodeId === nodeId && !elsewhere.has(task.slot));
 }
 
-function without(volume: Volume, service: string): Volume {
+function withoutUser(volume: Volume, service: string): Volume {
   return { ...volume, users: volume.users.filter((user) => user.service !== service) };
 }

@@ -4,7 +4,7 @@ import type { StoreView } from "../../../../store/store-view.ts";
 import { ownUsersOf } from "./guests.ts";
 import { isLive, tasksOf, type User, usersOf } from "./volume-tasks.ts";
 
-/** The users that a volume goes with in a drain. Guests count only while its owner does not mount it. */
+/** The users that a volume goes with in a drain. Foreign users count only while its owner does not mount it. */
 export function usersToMove(view: StoreView, volume: Volume): User[] {
   const own = ownUsersOf(view, volume);
   return own.length > 0 ? own : usersOf(view, volume);
@@ -20,17 +20,22 @@ export function usersToMoveAll(view: StoreView, volumes: readonly Volume[]): Use
   return [...found.values()];
 }
 
-/** The volumes with a home that move with this one, because each needs the others on its node. By id. */
+/**
+ * The placement group, sorted by id: the volumes that must be on one node with `first`, because tasks mount them
+ * together.
+ */
 export function groupOf(view: StoreView, first: Volume): Volume[] {
   const needed = [...neededBy(view, first).values()];
-  const hasGuests = needed.some((one) => usersToMove(view, one).length < usersOf(view, one).length);
+  const hasForeignUsers = needed.some(
+    (volume) => usersToMove(view, volume).length < usersOf(view, volume).length,
+  );
   return needed
-    .filter((one) => !hasGuests || neededBy(view, one).has(first.id))
+    .filter((volume) => !hasForeignUsers || neededBy(view, volume).has(first.id))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** The volumes of other stacks that the group's services mount as guests. The group goes where they are. */
-export function mountedAsGuest(view: StoreView, group: readonly Volume[]): Volume[] {
+/** The volumes of other stacks that the group's services mount as foreign users. The group goes where they are. */
+export function foreignVolumesOf(view: StoreView, group: readonly Volume[]): Volume[] {
   const ids = new Set(group.map(({ id }) => id));
   return group.flatMap((volume) => mountedWith(view, volume)).filter(({ id }) => !ids.has(id));
 }

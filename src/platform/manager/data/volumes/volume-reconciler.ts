@@ -54,15 +54,16 @@ function reconcileService(view: StoreView, name: string): Decision["changes"] {
   // These writes cause events, after which the users are planned with the right volumes.
   if (services.length + tasks.length > 0) {
     return [
-      ...services.map((one) => (tx: Transaction) => tx.update("service", one)),
-      ...tasks.map((one) => (tx: Transaction) => tx.update("task", one)),
+      ...services.map((updated) => (tx: Transaction) => tx.update("service", updated)),
+      ...tasks.map((task) => (tx: Transaction) => tx.update("task", task)),
     ];
   }
   const volumes = planUsers(view, name).map((volume) => withOwner(view, volume));
   const changes = volumes.map((volume) => (tx: Transaction) => write(tx, [volume], []));
   if (!isOfCompose(service?.spec?.task) || volumes.length + planRecords(view, service).length === 0)
     return changes;
-  // A new volume is marked as an heir together with its creation, for which its first task waits.
+  // A new volume is marked as the destination of a copy in the transaction that creates it, so its first task
+  // cannot start without the mark.
   const remember = (tx: Transaction): void =>
     write(tx, planRecords(tx, service).slice(0, batchActionsMax), []);
   return [...changes, remember];
@@ -76,8 +77,8 @@ function reconcileVolume(view: StoreView, id: string, context: TransferContext):
   // The write causes an event, after which the next step is planned.
   if (isChanged(view, volume)) return { changes: [(tx) => write(tx, [volume], [])] };
   const plan = planGroup(view, stored, context);
-  const changed = plan.volumes.filter((one) => isChanged(view, one));
-  // The events of these tasks bring the turn of the others.
+  const changed = plan.volumes.filter((planned) => isChanged(view, planned));
+  // Tasks beyond the batch limit are stopped in the next round, which the events of these trigger.
   const stopIds = [
     ...(plan.stopTaskIds ?? []),
     ...straysOf(view, stored).map((task) => task.id),
@@ -93,13 +94,13 @@ function planGroup(view: StoreView, volume: Volume, context: TransferContext): G
   const { transfer } = volume;
   if (transfer !== null) {
     const others = [...view.all("volume")].filter(
-      (one) => one.transfer?.id === transfer.id && one.id !== volume.id,
+      (other) => other.transfer?.id === transfer.id && other.id !== volume.id,
     );
     return advanceTransfer(view, [volume, ...others], transfer, context.nowMs);
   }
   if (volume.home === null) return { volumes: [{ ...volume, obstacle: "" }] };
   const group = groupOf(view, volume);
-  return group.some((one) => one.transfer !== null)
+  return group.some((member) => member.transfer !== null)
     ? { volumes: [] }
     : planMove(view, group, context);
 }
@@ -130,8 +131,8 @@ function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
       // A service that is being removed has another name.
       const names = specs.flatMap((spec) => spec?.annotations?.name ?? []);
       for (const name of names) yield `service/${name}`;
-      // The backups of kept volumes follow those of their stack.
-      yield* keepersOf(view, `${stackOfSpec(event.object.spec)}_`);
+      // Managed volumes inherit the backup settings of their stack.
+      yield* composeServiceKeys(view, `${stackOfSpec(event.object.spec)}_`);
       for (const { id, users } of view.all("volume")) {
         if (users.some(({ service }) => names.includes(service))) yield `volume/${id}`;
       }
@@ -139,7 +140,7 @@ function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
     }
     case "release":
       if (event.object.state !== event.previous?.state)
-        yield* keepersOf(view, `${event.object.stack}_`);
+        yield* composeServiceKeys(view, `${event.object.stack}_`);
       return;
     case "task":
       if (isOfCompose(event.object.spec)) yield `service/${event.object.serviceAnnotations?.name}`;
@@ -149,7 +150,7 @@ function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
       }
       return;
     case "volume":
-      yield* keepersOf(view, event.object.name);
+      yield* composeServiceKeys(view, event.object.name);
       for (const { service } of event.object.users) yield `service/${service}`;
       for (const { id } of view.volumesNamed(event.object.name)) yield `volume/${id}`;
       return;
@@ -159,7 +160,7 @@ function* keysOf(event: StoreEvent, view: StoreView): Iterable<string> {
 }
 
 // The services with Compose's meaning in the stacks with which the name begins.
-function* keepersOf(view: StoreView, name: string): Iterable<string> {
+function* composeServiceKeys(view: StoreView, name: string): Iterable<string> {
   for (const { spec } of view.all("service")) {
     if (isOfCompose(spec?.task) && name.startsWith(`${stackOfSpec(spec)}_`))
       yield `service/${spec?.annotations?.name}`;

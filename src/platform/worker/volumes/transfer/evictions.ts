@@ -7,7 +7,7 @@ import type { ContainerRuntime } from "../../../../runtime/container-runtime.ts"
 import type { VolumePart } from "../orders/volume-part.ts";
 
 /** The default drain and grace periods together. */
-const patienceMs = 15_000;
+const killAfterMs = 15_000;
 
 export interface EvictionsDeps {
   readonly runtime: Pick<ContainerRuntime, "kill">;
@@ -15,7 +15,7 @@ export interface EvictionsDeps {
   readonly log: Logger;
 }
 
-/** Kills the guests of a volume whose long grace period would keep its owner down during a transfer. */
+/** Kills the foreign users of a volume whose long grace period would keep its owner down during a transfer. */
 export class Evictions implements VolumePart {
   readonly #deps: EvictionsDeps;
   readonly #timers = new Map<string, Timer>();
@@ -33,7 +33,7 @@ export class Evictions implements VolumePart {
     }
     for (const id of ids) {
       if (this.#timers.has(id)) continue;
-      const timer = this.#deps.clock.setTimer(patienceMs, () => void this.#kill(id));
+      const timer = this.#deps.clock.setTimer(killAfterMs, () => void this.#kill(id));
       this.#timers.set(id, timer);
     }
   }

@@ -4,23 +4,23 @@ import type { Clock } from "../../../../base/clock.ts";
 import { isClusterError } from "../../../../base/errors.ts";
 import type { TransferStage } from "../../../../gen/skep/TransferStage.ts";
 
-/** How long another node may be out of reach. In the final stage a service waits. */
-const patienceMs = { STAGE_COPYING: 45_000, STAGE_FINAL: 12_000 };
+/** How long the other node may be unreachable. The final stage allows less, because the service is down during it. */
+const retryBudgetMs = { STAGE_COPYING: 45_000, STAGE_FINAL: 12_000 };
 /** The pause before another attempt doubles. The first is short, because the source's order may be on its way. */
 const retries = { initialMs: 50, maxMs: 1_000 };
 
-export interface Patience {
+export interface StageRetryOptions {
   readonly stage: TransferStage;
   readonly signal: AbortSignal;
   readonly clock: Clock;
 }
 
 /** Repeats `work` while it fails with UNAVAILABLE or ABORTED, for as long as the stage allows. */
-export async function patiently<T>(
-  { stage, signal, clock }: Patience,
+export async function retryWithinStage<T>(
+  { stage, signal, clock }: StageRetryOptions,
   work: () => Promise<T>,
 ): Promise<T> {
-  const limitMs = patienceMs[stage];
+  const limitMs = retryBudgetMs[stage];
   let failingSinceMs: number | undefined;
   let startMs = 0;
   const attempt = () => {
@@ -30,7 +30,7 @@ export async function patiently<T>(
   const when = (error: unknown): boolean => {
     if (signal.aborted || !isClusterError(error, "UNAVAILABLE", "ABORTED")) return false;
     const nowMs = clock.monotonic();
-    // An attempt that has lasted long had reached the other node.
+    // A long attempt must have reached the other node, so its failure starts a new retry period.
     if (failingSinceMs === undefined || nowMs - startMs > limitMs) failingSinceMs = nowMs;
     return nowMs - failingSinceMs <= limitMs;
   };

@@ -8,11 +8,11 @@ import type { TaskImages } from "../../images/task-images.ts";
 import { repeatLivePass } from "../rsync/live-passes.ts";
 import { runPass } from "../rsync/pass.ts";
 import type { Filling } from "./filling.ts";
-import { patiently } from "./patiently.ts";
+import { retryWithinStage } from "./patiently.ts";
 import { describeRemote, remoteSender, sourceOf } from "./remote-sender.ts";
 
 /** The pause between passes while the move waits for another volume or for a job. */
-const keepUpMs = 15_000;
+const passIntervalMs = 15_000;
 const shortPassMs = 3_000;
 const syncMsMax = 60_000;
 
@@ -31,7 +31,7 @@ export async function recordOfSource(
 ): Promise<DescribeCopyResponse> {
   const peers = openPeers();
   const describe = () => describeRemote(sourceOf(order, receive), peers, signal);
-  return await patiently({ stage: receive.stage, signal, clock }, describe).finally(() =>
+  return await retryWithinStage({ stage: receive.stage, signal, clock }, describe).finally(() =>
     peers.stop(),
   );
 }
@@ -43,7 +43,7 @@ export async function receiveMove(
   deps: ReceiveMoveDeps,
 ): Promise<void> {
   const { clock, random } = deps;
-  const patience = { stage: receive.stage, signal, clock };
+  const retryOptions = { stage: receive.stage, signal, clock };
   const peers = deps.openPeers();
   const from = remoteSender(sourceOf(order, receive), { peers, clock, random });
   const pass = { from, to: folder, workFolder, onProgress, signal, clock };
@@ -52,16 +52,18 @@ export async function receiveMove(
   const livePass = () => runPass({ ...pass, isLive: true }).then(sync);
   try {
     if (receive.stage === "STAGE_FINAL") {
-      await patiently(patience, () => runPass({ ...pass, isLive: false }));
+      await retryWithinStage(retryOptions, () => runPass({ ...pass, isLive: false }));
       return await withDeadline(clock, syncMsMax, "writing the copy to disk", sync());
     }
     for (const { reference, registryAuth } of receive.images) {
-      await patiently(patience, () => deps.taskImages.obtain(reference, registryAuth, signal));
+      await retryWithinStage(retryOptions, () =>
+        deps.taskImages.obtain(reference, registryAuth, signal),
+      );
     }
     for (;;) {
-      await patiently(patience, () => repeatLivePass(clock, shortPassMs, livePass));
+      await retryWithinStage(retryOptions, () => repeatLivePass(clock, shortPassMs, livePass));
       onReady();
-      await sleep(clock, keepUpMs, signal);
+      await sleep(clock, passIntervalMs, signal);
     }
   } finally {
     peers.stop();

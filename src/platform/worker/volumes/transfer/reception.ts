@@ -96,7 +96,8 @@ export class Reception {
     }
   }
 
-  // Later passes copy little, and would make the numbers start again. So they show only what is left of the whole.
+  // Later rsync passes copy only changes. They count against the largest total so far, so that the progress does
+  // not restart at zero.
   #progress(doneBytes: number, passBytes: number): void {
     const nowMs = this.#deps.clock.monotonic();
     const totalBytes = Math.max(this.#report.totalBytes, passBytes);

@@ -6,7 +6,7 @@ import { Reception, type ReceptionDeps } from "./reception.ts";
 import type { VolumeSource } from "./volume-source.ts";
 
 /** How soon a node notices that rsync was installed or removed. */
-const lookEveryMs = { missing: 3_000, installed: 60_000 };
+const probeIntervalMs = { missing: 3_000, installed: 60_000 };
 
 export interface TransfersDeps extends ReceptionDeps {
   readonly source: VolumeSource;
@@ -28,8 +28,8 @@ export class Transfers implements VolumePart {
   }
 
   async start(): Promise<void> {
-    await this.#lookForRsync();
-    this.#lookRegularly().catch(() => {}); // it ends with the abort
+    await this.#probeRsync();
+    this.#probePeriodically().catch(() => {}); // it ends with the abort
   }
 
   follow(orders: readonly VolumeOrder[]): void {
@@ -64,15 +64,15 @@ export class Transfers implements VolumePart {
     await Promise.all(this.#ending);
   }
 
-  async #lookRegularly(): Promise<never> {
+  async #probePeriodically(): Promise<never> {
     for (;;) {
-      const pauseMs = this.#hasRsync ? lookEveryMs.installed : lookEveryMs.missing;
+      const pauseMs = this.#hasRsync ? probeIntervalMs.installed : probeIntervalMs.missing;
       await sleep(this.#deps.clock, pauseMs, this.#stop.signal);
-      await this.#lookForRsync();
+      await this.#probeRsync();
     }
   }
 
-  async #lookForRsync(): Promise<void> {
+  async #probeRsync(): Promise<void> {
     const result = await tryCommand("sh", ["-c", "command -v rsync"]).catch(() => undefined);
     if (result !== undefined) this.#hasRsync = result.exitCode === 0;
   }

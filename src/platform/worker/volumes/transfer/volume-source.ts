@@ -20,7 +20,7 @@ import type { VolumeAgent } from "../orders/volume-agent.ts";
 import { folderSender } from "../rsync/sender.ts";
 import { writeTo } from "../rsync/write-to.ts";
 
-const signOfLifeMs = 1_000;
+const keepaliveMs = 1_000;
 const noData = Buffer.alloc(0);
 
 export const volumeSourceRoles = {
@@ -168,7 +168,7 @@ export class VolumeSource {
       const either = anySignal(signal, waited.signal);
       await Promise.race([
         agent.until(() => agent.isQuiet(copyId), either),
-        sleep(this.#clock, signOfLifeMs, either),
+        sleep(this.#clock, keepaliveMs, either),
       ]).finally(() => waited.abort());
       await write(noData);
     }

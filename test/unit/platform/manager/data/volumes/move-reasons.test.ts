@@ -2,7 +2,7 @@ import { policyLabel } from "../../../../../../src/api/syntax/volume-labels.ts";
 import type { TaskInput } from "../../../../../../src/gen/skep/Task.ts";
 import { toTimestamp } from "../../../../../../src/model/time.ts";
 import {
-  moveObstacle,
+  moveBlocker,
   mustMove,
   planMove,
 } from "../../../../../../src/platform/manager/data/volumes/plan-move.ts";
@@ -173,7 +173,7 @@ const oneCpu = (second: TaskInput): Situation => [
 
 table(
   "what is in the way of a requested move",
-  ofData((tx, data) => moveObstacle(tx, groupOf(tx, data), nodeIn(tx, 2), true)),
+  ofData((tx, data) => moveBlocker(tx, groupOf(tx, data), nodeIn(tx, 2), true)),
   {
     "the constraint of its user": [[{}, dbOn(1)], /service db cannot run on node host2/],
     "not the constraint of a guest": [orphaned({}, { on: 1 }), ""],

@@ -7,8 +7,8 @@ import type { VolumeCopyInput } from "../../../../../../src/gen/skep/VolumeCopy.
 import { backupObstacle } from "../../../../../../src/platform/manager/data/backups/backup-obstacle.ts";
 import { listVolumes } from "../../../../../../src/platform/manager/data/volumes/list-volumes.ts";
 import {
-  placementObstacle,
-  sourceObstacle,
+  placementBlocker,
+  sourceBlocker,
 } from "../../../../../../src/platform/manager/data/volumes/obstacles.ts";
 import { reorderedVolumes } from "../../../../../../src/platform/manager/data/volumes/orders.ts";
 import {
@@ -41,7 +41,7 @@ table(
   "what keeps a volume from a move and from a backup",
   (given: State) => {
     const view = stateWithData(given);
-    return [sourceObstacle(view, dataIn(view)), backupObstacle(view, dataIn(view))];
+    return [sourceBlocker(view, dataIn(view)), backupObstacle(view, dataIn(view))];
   },
   {
     nothing: [{}, ["", undefined]],
@@ -160,7 +160,7 @@ table(
 table(
   "a node takes no users of a volume",
   (availability: NodeAvailability) =>
-    placementObstacle(stateWith(), [], aHolder(2, [], { spec: { availability } })),
+    placementBlocker(stateWith(), [], aHolder(2, [], { spec: { availability } })),
   {
     "if it is drained": ["DRAIN", "node host2 is drained"],
     "if it is paused": ["PAUSE", "node host2 is paused"],

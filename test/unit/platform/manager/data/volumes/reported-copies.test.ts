@@ -4,7 +4,7 @@ import type { VolumeCopyInput } from "../../../../../../src/gen/skep/VolumeCopy.
 import { toTimestamp } from "../../../../../../src/model/time.ts";
 import { listVolumes } from "../../../../../../src/platform/manager/data/volumes/list-volumes.ts";
 import {
-  oldCopyKeptMs,
+  oldCopyRetentionMs,
   settleVolume,
 } from "../../../../../../src/platform/manager/data/volumes/settle-volume.ts";
 import { aCluster } from "../../../../../support/fakes/builders.ts";
@@ -63,7 +63,7 @@ const arriving = { home: { ...homeOn(1), isNew: true } };
 const holding = (copy: VolumeCopyInput) => ({ node: [aHolder(1, [copy])] });
 const remains = having({ id: "data" });
 const replaced = [{ copyId: "copy2", nodeId: "node2", expires: true, at: { seconds: 1 } }];
-const expiresAt = toTimestamp(1_000 + oldCopyKeptMs);
+const expiresAt = toTimestamp(1_000 + oldCopyRetentionMs);
 
 table(
   "the record of an unused volume",

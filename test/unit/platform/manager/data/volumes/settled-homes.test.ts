@@ -6,7 +6,7 @@ import { toTimestamp } from "../../../../../../src/model/time.ts";
 import { listVolumes } from "../../../../../../src/platform/manager/data/volumes/list-volumes.ts";
 import { volumeAssignments } from "../../../../../../src/platform/manager/data/volumes/orders.ts";
 import {
-  oldCopyKeptMs,
+  oldCopyRetentionMs,
   settleVolume,
 } from "../../../../../../src/platform/manager/data/volumes/settle-volume.ts";
 import { aCluster, aTask } from "../../../../../support/fakes/builders.ts";
@@ -56,7 +56,7 @@ table("a home", (node: Node[]) => settled([{}, { node }])?.home?.nodeId, {
 });
 
 const replaced = [{ copyId: "copy2", nodeId: "node2", expires: true, at: { seconds: 1 } }];
-const cluster = [aCluster({ agreedTime: { at: toTimestamp(1_000 + oldCopyKeptMs) } })];
+const cluster = [aCluster({ agreedTime: { at: toTimestamp(1_000 + oldCopyRetentionMs) } })];
 const spared = having({ replaced: [{ copyId: "copy2" }], discardedCopyIds: [] });
 
 table(

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { must } from "../../../../../../src/base/assert.ts";
 import { toTimestamp } from "../../../../../../src/model/time.ts";
 import { copiesOf } from "../../../../../../src/model/volumes/copies.ts";
-import { oldCopyKeptMs } from "../../../../../../src/platform/manager/data/volumes/settle-volume.ts";
+import { oldCopyRetentionMs } from "../../../../../../src/platform/manager/data/volumes/settle-volume.ts";
 import { aServiceSpec } from "../../../../../support/fakes/builders.ts";
 import {
   VolumeCluster,
@@ -193,7 +193,7 @@ describe("a volume follows its task", () => {
 
   it("deletes the old copy after some days of the agreed time, but not while the home is unreachable", async () => {
     await move("n2");
-    await cluster.memory.clock.run(oldCopyKeptMs);
+    await cluster.memory.clock.run(oldCopyRetentionMs);
     await cluster.changeNode("n3", withState("DOWN"));
     await cluster.settle();
     assert.equal(copies().length, 2, "the leader's clock alone deletes nothing");
